@@ -10,7 +10,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use mysql_async::prelude::Queryable as _;
-use mysql_async::{Conn, IoError, OptsBuilder, Params, Row, Value};
+use mysql_async::{Conn, IoError, OptsBuilder, Row, Value};
 use rusqlite::types::ValueRef;
 
 #[derive(Clone)]
@@ -134,7 +134,7 @@ pub(crate) struct MysqlLink {
     held: Vec<Conn>,
 }
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl MysqlLink {
@@ -161,6 +161,9 @@ impl MysqlLink {
             .pass(Some(address.password.clone()))
             .db_name(database)
             .prefer_socket(false)
+            // Without these two the library asks the server for them. oned's library sends nothing of its own.
+            .max_allowed_packet(Some(1 << 30))
+            .wait_timeout(Some(28_800))
             .socket(socket);
         let opened = self
             .runtime
@@ -202,8 +205,7 @@ impl MysqlLink {
                 done => return done,
             }
         }
-        self.connection = Some(self.open(None)?);
-        self.select()?;
+        self.connection = Some(self.open(Some(self.address.name.clone()))?);
         self.run(sql, parameters)
     }
 
@@ -211,19 +213,7 @@ impl MysqlLink {
         let Some(mut connection) = self.connection.take() else {
             return Err(DbError("MySQL server has gone away".to_owned()));
         };
-        let values: Vec<Value> = parameters
-            .iter()
-            .map(|p| Value::Bytes(p.as_bytes().to_vec()))
-            .collect();
-        let work = async {
-            if values.is_empty() {
-                connection.query::<Row, _>(sql).await
-            } else {
-                connection
-                    .exec::<Row, _, _>(sql, Params::Positional(values))
-                    .await
-            }
-        };
+        let work = connection.query::<Row, _>(with_values(sql, parameters));
         let outcome = self
             .runtime
             .block_on(async { tokio::time::timeout(QUERY_TIMEOUT, work).await });
@@ -233,10 +223,8 @@ impl MysqlLink {
                 Ok(rows.into_iter().map(texts_of).collect())
             }
             Ok(Err(error)) => {
-                // An error that the server reports leaves the connection usable, unless the server shuts down.
-                if let mysql_async::Error::Server(e) = &error
-                    && ![1053, 1927].contains(&e.code)
-                {
+                // oned retries no error that the server reports, not even the end of its session (7.4.0, `MySqlDB::exec_ext`).
+                if matches!(error, mysql_async::Error::Server(_)) {
                     self.connection = Some(connection);
                 }
                 Err(self.describe(&error))
@@ -244,6 +232,14 @@ impl MysqlLink {
             Err(_) => Err(DbError("Lost connection to server during query".to_owned())),
         }
     }
+}
+
+/// A statement with its values in its text, as oned sends it.
+fn with_values(sql: &str, parameters: &[&str]) -> String {
+    let mut values = parameters.iter().map(|text| Value::from(*text).as_sql(false));
+    sql.splitn(parameters.len() + 1, '?')
+        .map(|part| part.to_owned() + &values.next().unwrap_or_default())
+        .collect()
 }
 
 fn texts_of(row: Row) -> TextRow {

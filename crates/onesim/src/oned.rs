@@ -150,8 +150,9 @@ fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
     oned.log.info("ReM", "Starting Request Manager...");
     let port = oned.config.get("PORT");
     let listener = server::bind(oned.config.get("LISTEN_ADDRESS"), port)
+        .map(Arc::new)
         .map_err(|_| "Could not start the Request Manager".to_owned())?;
-    server::serve(&oned, listener);
+    server::serve(&oned, &listener);
     oned.log
         .info("ReM", &format!("Starting XML-RPC server, port {port} ..."));
     // Since 7.2. The port is open, the API is not simulated. gRPC takes 0.0.0.0 for all addresses, also those of IPv6.
@@ -168,6 +169,7 @@ fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
     oned.log.info("ReM", "Request Manager started.");
     scheduler::run(&oned);
     let _ = signals.forever().next();
+    server::close(&listener);
     stop(&oned, &mut drivers);
     Ok(())
 }

@@ -12,16 +12,22 @@ pub(crate) fn bind(address: &str, port: &str) -> io::Result<TcpListener> {
     TcpListener::bind((address, port))
 }
 
-/// Serves in the background until the process ends.
-pub(crate) fn serve(oned: &Arc<Oned>, listener: TcpListener) {
-    let oned = Arc::clone(oned);
+/// Serves in the background until [`close`].
+pub(crate) fn serve(oned: &Arc<Oned>, listener: &Arc<TcpListener>) {
+    let (oned, listener) = (Arc::clone(oned), Arc::clone(listener));
+    let is_open = |accepted: &io::Result<TcpStream>| !matches!(accepted, Err(error) if error.kind() == io::ErrorKind::InvalidInput);
     std::thread::spawn(move || {
-        for stream in listener.incoming().flatten() {
+        for stream in listener.incoming().take_while(is_open).flatten() {
             let oned = Arc::clone(&oned);
             // A client that closed its connection is not a failure of the server.
             std::thread::spawn(move || answer(&oned, &stream).ok());
         }
     });
+}
+
+/// Refuses new connections, as oned does at the beginning of its stop (7.4.0, `RequestManagerXRPC::finalize`).
+pub(crate) fn close(listener: &TcpListener) {
+    let _ = rustix::net::shutdown(listener, rustix::net::Shutdown::Both);
 }
 
 fn answer(oned: &Oned, stream: &TcpStream) -> io::Result<()> {

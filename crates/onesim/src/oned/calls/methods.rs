@@ -243,7 +243,8 @@ fn update_user(context: &Context<'_>) -> Outcome {
         _ => user.replace(attributes),
     }
     encrypt_template(context.oned, &mut user);
-    context.store().update(USER, &user)?;
+    // oned reports success whatever the database answers (7.4.0, `SharedAPI::update`).
+    let _ = context.store().update(USER, &user);
     Ok(oid.into())
 }
 
