@@ -15,7 +15,7 @@ use crate::backup::{BackupError, place};
 use crate::database::dump::ClientPrograms;
 use crate::database::objects::{self, Objects};
 use crate::database::state::DatabaseState;
-use crate::database::{encryption, migration, mysql};
+use crate::database::{encryption, mysql};
 use crate::files;
 use crate::format;
 use crate::paths::Paths;
@@ -132,7 +132,7 @@ impl Import<'_> {
             let programs = ClientPrograms::new(server, self.paths, self.tools)?;
             programs.dump_to(&old).await.map_err(BackupError::new)?;
         }
-        let mut record = Record {
+        let record = Record {
             token: Record::IMPORT.to_owned(),
             backup: source.description.clone(),
             database: name.clone(),
@@ -177,11 +177,7 @@ impl Import<'_> {
             self.stage
                 .note(&format!("the database that was replaced is in {}", old.display()));
         }
-        // They belong to the database that was here before.
-        migration::end(self.settings).await.map_err(BackupError::new)?;
-        files::remove(&self.paths.migration_marker())?;
-        record.complete = true;
-        record.save(self.paths)?;
+        record.finish(self.settings, self.paths).await?;
         Ok(imported)
     }
 

@@ -54,6 +54,22 @@ impl Record {
         Ok(files::write(&paths.restore_record(), &text, 0o600)?)
     }
 
+    /// Records that the database has its new content. A restore that the settings ask for counts as done too: the next start must not
+    /// replace what somebody has restored or imported by hand.
+    pub(crate) async fn finish(mut self, settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
+        // They belong to the database that was here before.
+        migration::end(settings).await.map_err(BackupError::new)?;
+        files::remove(&paths.migration_marker())?;
+        if let Some(request) = settings.restore() {
+            self.token.clone_from(&request.token);
+            restored::record(&self.token, settings, paths)
+                .await
+                .map_err(BackupError::new)?;
+        }
+        self.complete = true;
+        self.save(paths)
+    }
+
     pub(crate) fn remove(paths: &Paths) -> Result<(), BackupError> {
         Ok(files::remove(&paths.restore_record())?)
     }
@@ -129,7 +145,7 @@ impl Candidate<'_> {
         tools: &Tools,
     ) -> Result<Vec<String>, BackupError> {
         let mut warnings = Vec::new();
-        let mut record = Record {
+        let record = Record {
             token: token.to_owned(),
             backup: self.entry.id.clone(),
             database,
@@ -165,14 +181,7 @@ impl Candidate<'_> {
                 differences.join(", ")
             ));
         }
-        // They belong to the database that was here before.
-        migration::end(settings).await.map_err(BackupError::new)?;
-        files::remove(&paths.migration_marker())?;
-        restored::record(token, settings, paths)
-            .await
-            .map_err(BackupError::new)?;
-        record.complete = true;
-        record.save(paths)?;
+        record.finish(settings, paths).await?;
         Ok(warnings)
     }
 }

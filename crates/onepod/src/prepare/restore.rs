@@ -68,7 +68,7 @@ pub(crate) async fn run(
     if is_in_use && request.overwrite.as_deref() != Some(short_name) {
         stage.note(&format!(
             "{name} is in use and stays as it is: nothing was restored. To replace it by the backup, set \
-             ONEPOD_RESTORE_OVERWRITE={short_name}"
+             ONEPOD_RESTORE_OVERWRITE={short_name}, or give `onepod restore` the option --overwrite {short_name}"
         ));
         return Ok(false);
     }

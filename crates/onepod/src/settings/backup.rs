@@ -188,6 +188,14 @@ pub(super) fn selection(text: &str) -> Result<Selection, InvalidValue> {
     }
 }
 
+impl std::str::FromStr for Selection {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        selection(text).map_err(|InvalidValue { problem, advice }| format!("{problem}. {advice}"))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

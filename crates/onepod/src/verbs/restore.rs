@@ -1,7 +1,5 @@
 //! `onepod restore`: restores a backup in a pod whose front-end does not run.
 
-use std::env;
-use std::ffi::OsString;
 use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 
@@ -11,6 +9,7 @@ use super::tools::CommandTools;
 use super::{VerbResult, print, usage};
 use crate::paths::Paths;
 use crate::prepare;
+use crate::settings::Restore;
 use crate::status::StatusBoard;
 
 /// Arguments of `onepod restore`.
@@ -27,24 +26,14 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> VerbResult {
     if UnixStream::connect(paths.control()).is_ok() {
         return Err("a front-end runs in this container: nothing was changed. Use maintenance mode, or ONEPOD_RESTORE_SNAPSHOT".into());
     }
-    let request = [
-        ("ONEPOD_RESTORE_SNAPSHOT", Some(args.backup)),
-        (
-            "ONEPOD_RESTORE_TOKEN",
-            Some(format!("by hand, {:.0}", Timestamp::now())),
-        ),
-        ("ONEPOD_RESTORE_OVERWRITE", args.overwrite),
-    ];
-    let given = request
-        .into_iter()
-        .filter_map(|(name, value)| Some((name.into(), OsString::from(value?))));
-    let tools = CommandTools::with_environment(env::vars_os().chain(given), paths)?;
-    let request = tools
-        .settings
-        .restore()
-        .ok_or_else(|| usage("there is no backup to restore"))?;
+    let request = Restore {
+        snapshot: args.backup.parse().map_err(usage)?,
+        token: format!("by hand, {:.0}", Timestamp::now()),
+        overwrite: args.overwrite,
+    };
+    let tools = CommandTools::new(paths)?;
     let board = StatusBoard::new();
-    if !prepare::only_restore(request, &tools.settings, paths, &board, &tools.tools).await? {
+    if !prepare::only_restore(&request, &tools.settings, paths, &board, &tools.tools).await? {
         return Err("nothing was restored".into());
     }
     print("the next start of the front-end uses the restored database and files\n");

@@ -17,6 +17,7 @@ use support::testbed::TestBed;
 use support::wait::{pause, until};
 
 use crate::fault;
+use crate::import::start_maintenance;
 use crate::migration::OLDER;
 use crate::repository::{RESTIC, STOPPING_RESTIC, kill_half_way};
 
@@ -61,6 +62,43 @@ fn restored_after_total_loss() -> Result<()> {
         bed.create_data()?;
         front_end.stop()?;
         bed.start_again()?.stop()
+    })
+}
+
+/// The settings still ask for a restore over the database, and somebody restores and repairs it by hand. The next start keeps the result.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_restore_by_hand_is_not_overwritten() -> Result<()> {
+    fault(a_restore_by_hand_is_not_overwritten, |bed| {
+        configure(bed)?;
+        let mut front_end = bed.start_with_data()?;
+        back_up(&front_end)?;
+        front_end.stop()?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+        let mut maintenance = start_maintenance(bed)?;
+        let refused = maintenance.exec(&[], &["onepod", "restore", "latest"])?;
+        ensure!(
+            refused.code == 1 && refused.text().contains("--overwrite opennebula"),
+            "{}",
+            refused.text()
+        );
+        maintenance
+            .exec(&[], &["onepod", "restore", "latest", "--overwrite", "opennebula"])?
+            .success()?;
+        maintenance.stop()?;
+        bed.database
+            .query("REPLACE INTO opennebula.pool_control VALUES ('host_pool', 4711)")?;
+
+        let mut front_end = bed.start_again()?;
+        let ids = bed
+            .database
+            .query("SELECT last_oid FROM opennebula.pool_control")?;
+        ensure!(ids.contains("4711"), "the start has restored the backup again");
+        front_end.stop()
     })
 }
 
