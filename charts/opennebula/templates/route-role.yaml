@@ -10,7 +10,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames: [{{ include "opennebula.podNames" . | replace "," ", " }}]
-    verbs: [patch]
+    verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -44,7 +44,7 @@ struct Shared {
     status: Status,
     stages: Vec<StageRecord>,
     started_up: bool,
-    /// When this front-end ceased to be a standby.
+    /// When this front-end ceased to be a standby, or continued as the active one in a new container.
     took_over: Option<Instant>,
     /// `None` while this front-end is ready.
     downtime: Option<Downtime>,
@@ -436,6 +436,7 @@ impl Stage {
     /// Records that this front-end has taken the lease. `vacant` is how long no front-end had been ready, if that is known.
     pub(crate) fn take_over(&self, lease: LeaseView, vacant: Option<Duration>) {
         let mut shared = self.board.lock();
+        let reason = lease.takeover.as_ref().map(|takeover| takeover.reason);
         shared.status.lease = Some(lease);
         shared.downtime = Some(Downtime {
             since: Instant::now(),
@@ -444,6 +445,9 @@ impl Stage {
         });
         if shared.status.role.is_some() {
             shared.status.role = Some(Role::Active);
+            if reason == Some(TakeoverReason::Restart) {
+                shared.took_over = Some(Instant::now());
+            }
         }
         if shared.status.phase == Phase::Standby {
             shared.status.phase = Phase::Preparing;

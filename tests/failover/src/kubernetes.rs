@@ -9,7 +9,7 @@ use std::{fs, io};
 
 use anyhow::{Context as _, Result};
 use axum::extract::{Path as UrlPath, State};
-use axum::routing::patch;
+use axum::routing::get;
 use axum::{Json, Router};
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -44,7 +44,10 @@ impl Kubernetes {
             answers: watch::Sender::new(true),
         };
         let router = Router::new()
-            .route("/api/v1/namespaces/{namespace}/pods/{name}", patch(change_labels))
+            .route(
+                "/api/v1/namespaces/{namespace}/pods/{name}",
+                get(read_labels).patch(change_labels),
+            )
             .with_state(server.clone());
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -88,6 +91,19 @@ impl Kubernetes {
         Ok(file)
     }
 
+    async fn available(&self) {
+        // An error means that the sender is gone, which lives as long as this server.
+        let _ = self.answers.subscribe().wait_for(|answers| *answers).await;
+    }
+
+    fn metadata(&self, name: &str) -> Json<Value> {
+        let role = self.pods().get(name).map(|pod| pod.role.clone());
+        Json(json!({
+            "apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadata",
+            "metadata": {"name": name, "labels": {LABEL: role.unwrap_or_default()}},
+        }))
+    }
+
     fn pods(&self) -> MutexGuard<'_, BTreeMap<String, Pod>> {
         self.pods.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -98,14 +114,18 @@ async fn change_labels(
     UrlPath((_, name)): UrlPath<(String, String)>,
     Json(change): Json<Value>,
 ) -> Json<Value> {
-    // An error means that the sender is gone, which lives as long as this server.
-    let _ = server.answers.subscribe().wait_for(|answers| *answers).await;
+    server.available().await;
     let role = change["metadata"]["labels"][LABEL].as_str().unwrap_or_default();
     if let Some(pod) = server.pods().get_mut(&name) {
         role.clone_into(&mut pod.role);
     }
-    Json(json!({
-        "apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadata",
-        "metadata": {"name": name, "labels": {LABEL: role}},
-    }))
+    server.metadata(&name)
+}
+
+async fn read_labels(
+    State(server): State<Kubernetes>,
+    UrlPath((_, name)): UrlPath<(String, String)>,
+) -> Json<Value> {
+    server.available().await;
+    server.metadata(&name)
 }

@@ -118,6 +118,31 @@ fn a_standby_that_loses_the_database_cannot_take_over() {
     );
 }
 
+/// Otherwise the Services would wait until all services have started, and not only for oned.
+#[test]
+fn a_restarted_container_takes_over_from_itself() {
+    for (reason, answer) in [
+        (TakeoverReason::Restart, Some("taking over\n")),
+        (TakeoverReason::New, None),
+    ] {
+        let board = StatusBoard::new();
+        board.expect_others();
+        let takeover = Some(TakeoverView {
+            reason,
+            former: String::new(),
+            downtime_seconds: None,
+        });
+        board.stage("takeover").take_over(
+            LeaseView {
+                takeover,
+                ..LeaseView::default()
+            },
+            None,
+        );
+        assert_eq!(board.standby(), answer);
+    }
+}
+
 /// It is measured once: from the end of the last front-end until this one is ready for the first time.
 #[test]
 fn the_downtime_of_a_takeover_includes_that_of_the_last_front_end() {

@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
 use kube::api::{Api, Patch, PatchParams};
 use serde_json::json;
 use tokio::time::{sleep, timeout};
@@ -24,6 +25,10 @@ const ACTIVE: &str = "active";
 const STANDBY: &str = "standby";
 
 const INTERVAL: Duration = Duration::from_millis(500);
+
+/// The label is read after this many equal answers of the front-end in a row, because other front-ends and people change it too. One
+/// answer is not enough: a front-end that was frozen can still report itself as active for a moment.
+const ANSWERS_PER_RESYNC: u32 = 6;
 
 /// For one question to the pod, and one change of a label.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
@@ -57,8 +62,23 @@ pub(crate) async fn run(args: Args) -> VerbResult {
 /// Keeps the label as the front-end's state.
 async fn follow(args: &Args, pods: &Api<Pod>) -> Infallible {
     let (mut applied, mut reported) = (None, String::new());
+    let mut unchanged = 0;
     loop {
-        if let Some(role) = role(args).await
+        let role = role(args).await;
+        unchanged = if role.is_some() && role == applied {
+            unchanged + 1
+        } else {
+            0
+        };
+        if unchanged == ANSWERS_PER_RESYNC {
+            unchanged = 0;
+            if has_other_label(pods, &args.pod, applied).await {
+                // The role may have changed during that request.
+                applied = None;
+                continue;
+            }
+        }
+        if let Some(role) = role
             && applied != Some(role)
         {
             match apply(args, pods, role).await {
@@ -88,6 +108,12 @@ async fn role(args: &Args) -> Option<&'static str> {
         (200, "ready" | "taking over") => Some(ACTIVE),
         _ => None,
     }
+}
+
+/// False if the Kubernetes API does not tell.
+async fn has_other_label(pods: &Api<Pod>, name: &str, role: Option<&str>) -> bool {
+    let pod = timeout(REQUEST_TIMEOUT, pods.get_metadata(name)).await;
+    matches!(pod, Ok(Ok(pod)) if pod.labels().get(LABEL).map(String::as_str) != role)
 }
 
 async fn apply(args: &Args, pods: &Api<Pod>, role: &str) -> Result<(), String> {
@@ -159,6 +185,10 @@ mod tests {
             set(&pods, "one-0", ACTIVE).await.unwrap();
             server.fail("PATCH", 503, "no leader", 2);
             *state.lock().unwrap() = "taking over\n";
+            wait_for([Some(STANDBY), Some(ACTIVE)]).await;
+            // The other one was active while this one's container was down, and the sidecar has not seen that.
+            set(&pods, "one-0", ACTIVE).await.unwrap();
+            set(&pods, "one-1", STANDBY).await.unwrap();
             wait_for([Some(STANDBY), Some(ACTIVE)]).await;
         };
         let both = async {

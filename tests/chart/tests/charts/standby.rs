@@ -24,7 +24,7 @@ fn services_lead_to_the_active_pod_which_a_sidecar_labels() {
     let pods = find(&objects, "Role", "opennebula-route").at("/rules/0").clone();
     assert_eq!(
         pods,
-        json!({"apiGroups": [""], "resources": ["pods"], "resourceNames": ["opennebula-0", "opennebula-1"], "verbs": ["patch"]})
+        json!({"apiGroups": [""], "resources": ["pods"], "resourceNames": ["opennebula-0", "opennebula-1"], "verbs": ["get", "patch"]})
     );
     let containers = find(&objects, "StatefulSet", "opennebula")
         .list("/spec/template/spec/containers")
