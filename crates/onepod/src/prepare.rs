@@ -9,7 +9,7 @@ use tokio::time::{self, Instant};
 
 use crate::backup::BackupError;
 use crate::database::lock::{self, volume::VolumeLock};
-use crate::database::proxy::TlsProxy;
+use crate::database::proxy::{FailStop, TlsProxy};
 use crate::paths::Paths;
 use crate::process::tool::Tools;
 use crate::settings::{Database, Restore, Settings};
@@ -183,7 +183,12 @@ async fn bring_up(
     if interrupted.is_none() {
         database.begin_bootstrap(paths, &stage).await?;
     }
-    let proxy = database::start_proxy(&database.settings, paths, database.guard.proof())?;
+    let fail_stop = database.guard.proof().map(|proof| FailStop {
+        proof,
+        board: board.clone(),
+        reaper: tools.reaper.clone(),
+    });
+    let proxy = database::start_proxy(&database.settings, paths, fail_stop)?;
     stage.done();
 
     // It comes before migrate, because the vendor's database tool reads oned.conf.

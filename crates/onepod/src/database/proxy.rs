@@ -2,7 +2,7 @@
 //!
 //! The client libraries can use TLS too, but neither oned nor `onedb` has options for it: `MySQL`'s library, with which the
 //! vendor's packages for Ubuntu are linked, then uses TLS if the server offers it, and never checks who the server is. The proxy
-//! works with every library, also for `mysql` in a shell.
+//! works with every library, also for `mysql` in a shell. It also keeps failures of the server from oned (`fail_stop`).
 //!
 //! It takes part in the login, because TLS begins in the middle of it, and copies everything after that. Source of the
 //! protocol: "Connection Phase" in the `MySQL` Internals manual.
@@ -22,11 +22,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UnixListener};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
 use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
 
 use super::lock::Proof;
 use super::mysql::{self, MySqlError, REQUEST_TIMEOUT};
@@ -34,22 +35,13 @@ use super::tls::{self, Configurations};
 use crate::files::{self, FileError, failed};
 use crate::settings::{MySql, Tls};
 
-/// Capabilities of a server or a client.
-const CLIENT_PROTOCOL_41: u16 = 0x200;
-const CLIENT_SSL: u16 = 0x800;
+mod fail_stop;
+mod packet;
 
-/// The part of a client's login that it sends before TLS: capabilities, packet size, character set, and unused bytes.
-const LOGIN_HEADER: usize = 32;
-
-/// The longest packet of a login, in bytes. Attributes of the connection can have 64 KiB.
-const MAX_LOGIN_PACKET: usize = 1 << 20;
-
-/// The server's first byte of a packet that ends the login.
-const OK: u8 = 0x00;
-const ERROR: u8 = 0xff;
-
-/// `CR_CONN_HOST_ERROR`: clients report errors of a connection with it.
-const CONNECTION_ERROR: u16 = 2003;
+pub(crate) use fail_stop::FailStop;
+use packet::{
+    ERROR, OK, Packet, error_packet, read, read_header, read_payload, request_tls, take_offer, write,
+};
 
 /// Where the client libraries connect when the server is [`SOCKET_HOST`], unless this variable names another socket.
 pub(crate) const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";
@@ -78,17 +70,18 @@ impl TlsProxy {
         socket: PathBuf,
         proof: Option<Proof>,
     ) -> Result<Option<Self>, FileError> {
-        Self::start_with(server, socket, None, proof)
+        Self::start_with(server, socket, None, proof, None)
     }
 
     /// The same, and on the server's port inside the pod: a client of `MariaDB` that gets a port as an argument, as from `onedb`, takes
-    /// no socket (seen with 10.11).
+    /// no socket (seen with 10.11). `fail_stop` is for a pod that runs oned.
     pub(crate) fn start_with_port(
         server: &MySql,
         socket: PathBuf,
-        proof: Option<Proof>,
+        fail_stop: Option<FailStop>,
     ) -> Result<Option<Self>, FileError> {
-        Self::start_with(server, socket, Some(server.port()), proof)
+        let proof = fail_stop.as_ref().map(|fail_stop| fail_stop.proof.clone());
+        Self::start_with(server, socket, Some(server.port()), proof, fail_stop)
     }
 
     fn start_with(
@@ -96,6 +89,7 @@ impl TlsProxy {
         socket: PathBuf,
         port: Option<u16>,
         proof: Option<Proof>,
+        fail_stop: Option<FailStop>,
     ) -> Result<Option<Self>, FileError> {
         let Some(tls) = server.tls() else {
             return Ok(None);
@@ -105,13 +99,21 @@ impl TlsProxy {
             ..Relay::new(server, tls)
         });
         let listener = listen(&socket)?;
+        if fail_stop.is_some() {
+            fail_stop::share_with_children(&listener).map_err(failed("listen on", &socket))?;
+        }
         // Another container of the pod may have the port. Then only `onedb backup` by hand does not work.
         let port = port.and_then(|port| listen_on_port(port).ok());
         let task = tokio::spawn(async move {
             let mut connections = JoinSet::new();
             loop {
                 let accepted = tokio::select! {
-                    accepted = listener.accept() => accepted.map(|(client, _)| spawn(&mut connections, &relay, client)),
+                    accepted = listener.accept() => accepted.map(|(client, _)| {
+                        match fail_stop.as_ref().and_then(|fail_stop| fail_stop.session(&client)) {
+                            Some(session) => drop(connections.spawn(session.serve(Arc::clone(&relay), client))),
+                            None => spawn(&mut connections, &relay, client),
+                        }
+                    }),
                     accepted = accept(port.as_ref()) => accepted.map(|client| spawn(&mut connections, &relay, client)),
                     Some(_) = connections.join_next() => Ok(()),
                 };
@@ -197,34 +199,14 @@ impl Relay {
     ) -> Result<(), MySqlError> {
         let mut number = 0;
         let login = async {
-            let (mut server, mut greeting) = mysql::within(REQUEST_TIMEOUT, async {
-                let mut server = mysql::open(&self.server).await?;
-                let greeting = read(&mut server).await?;
-                Ok((server, greeting))
-            })
-            .await?;
+            let (server, greeting) = self.open().await?;
             if greeting.payload.first() == Some(&ERROR) {
                 write(&mut client, &greeting).await?;
                 return Ok(None);
             }
-            if !take_offer(&mut greeting.payload)? {
-                return Err(MySqlError::Tls(
-                    "the server does not offer TLS; configure a certificate on the server, or set DB_TLS=disabled"
-                        .to_owned(),
-                ));
-            }
-            write(&mut client, &greeting).await?;
-            let mut login = read(&mut client).await?;
-            number = login.number.wrapping_add(1);
-            let request = Packet {
-                number: login.number,
-                payload: request_tls(&mut login.payload)?,
-            };
-            write(&mut server, &request).await?;
-            let mut server = mysql::within(REQUEST_TIMEOUT, self.encrypt(server)).await?;
-            login.number = number;
-            write(&mut server, &login).await?;
-            Ok(Some(server))
+            self.begin_login(&mut client, server, greeting, &mut number)
+                .await
+                .map(Some)
         };
         match login.await {
             Ok(Some(server)) => {
@@ -241,7 +223,45 @@ impl Relay {
         }
     }
 
-    async fn encrypt(&self, server: TcpStream) -> Result<impl AsyncRead + AsyncWrite + use<>, MySqlError> {
+    /// Connects to the server, and reads its greeting, which can be an error.
+    async fn open(&self) -> Result<(TcpStream, Packet), MySqlError> {
+        mysql::within(REQUEST_TIMEOUT, async {
+            let mut server = mysql::open(&self.server).await?;
+            let greeting = read(&mut server).await?;
+            Ok((server, greeting))
+        })
+        .await
+    }
+
+    /// Passes the greeting on, and sends the client's login encrypted. `number` becomes that of the packet that the client expects next.
+    async fn begin_login(
+        &self,
+        client: &mut (impl AsyncRead + AsyncWrite + Unpin),
+        mut server: TcpStream,
+        mut greeting: Packet,
+        number: &mut u8,
+    ) -> Result<TlsStream<TcpStream>, MySqlError> {
+        if !take_offer(&mut greeting.payload)? {
+            return Err(MySqlError::Tls(
+                "the server does not offer TLS; configure a certificate on the server, or set DB_TLS=disabled"
+                    .to_owned(),
+            ));
+        }
+        write(client, &greeting).await?;
+        let mut login = read(client).await?;
+        *number = login.number.wrapping_add(1);
+        let request = Packet {
+            number: login.number,
+            payload: request_tls(&mut login.payload)?,
+        };
+        write(&mut server, &request).await?;
+        let mut server = mysql::within(REQUEST_TIMEOUT, self.encrypt(server)).await?;
+        login.number = *number;
+        write(&mut server, &login).await?;
+        Ok(server)
+    }
+
+    async fn encrypt(&self, server: TcpStream) -> Result<TlsStream<TcpStream>, MySqlError> {
         let config = self.configurations.current().map_err(MySqlError::Tls)?;
         let name = ServerName::try_from(self.server.host().to_owned())
             .map_err(|error| MySqlError::Tls(format!("DB_HOST cannot be in a certificate: {error}")))?;
@@ -261,185 +281,66 @@ async fn copy(
 ) -> io::Result<()> {
     let (mut from_client, mut to_client) = tokio::io::split(client);
     let (mut from_server, mut to_server) = tokio::io::split(server);
-    let requests = async {
-        loop {
-            let header = read_header(&mut from_client).await?;
-            // The first command after the login.
-            if header.number == 0 {
-                if let Some(proof) = proof
-                    && !proof.renewed().await
-                {
-                    return Ok(());
-                }
-                to_server.write_all(&header.bytes()).await?;
-                break;
-            }
-            let mut packet = read_payload(&mut from_client, header).await?;
-            packet.number = packet.number.wrapping_add(1);
-            write(&mut to_server, &packet).await?;
+    let may_send = async {
+        match proof {
+            Some(proof) => proof.renewed().await,
+            None => true,
         }
-        tokio::io::copy(&mut from_client, &mut to_server).await?;
-        to_server.shutdown().await
     };
     let answers = async {
-        loop {
-            let mut packet = read(&mut from_server).await?;
-            packet.number = packet.number.wrapping_sub(1);
-            write(&mut to_client, &packet).await?;
-            if matches!(packet.payload.first(), Some(&OK | &ERROR)) {
-                break;
-            }
-        }
+        let result = finish_login(&mut from_server, &mut to_client).await?;
+        write(&mut to_client, &result).await?;
         tokio::io::copy(&mut from_server, &mut to_client).await.map(drop)
     };
     tokio::select! {
-        ended = requests => ended,
+        ended = copy_requests(&mut from_client, &mut to_server, may_send) => ended,
         ended = answers => ended,
     }
 }
 
-/// The length and the number of a packet.
-#[derive(Debug, Clone, Copy)]
-struct Header {
-    length: usize,
-    number: u8,
-}
-
-impl Header {
-    fn bytes(self) -> [u8; 4] {
-        let [low, middle, high, ..] = self.length.to_le_bytes();
-        [low, middle, high, self.number]
-    }
-}
-
-#[derive(Debug)]
-struct Packet {
-    number: u8,
-    payload: Vec<u8>,
-}
-
-async fn read_header(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Header> {
-    let mut header = [0; 4];
-    stream.read_exact(&mut header).await?;
-    let [low, middle, high, number] = header;
-    Ok(Header {
-        length: usize::from(low) | usize::from(middle) << 8 | usize::from(high) << 16,
-        number,
-    })
-}
-
-async fn read_payload(stream: &mut (impl AsyncRead + Unpin), header: Header) -> io::Result<Packet> {
-    if header.length > MAX_LOGIN_PACKET {
-        return Err(not_mysql());
-    }
-    let mut payload = vec![0; header.length];
-    stream.read_exact(&mut payload).await?;
-    Ok(Packet {
-        number: header.number,
-        payload,
-    })
-}
-
-async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Packet> {
-    let header = read_header(stream).await?;
-    read_payload(stream, header).await
-}
-
-async fn write(stream: &mut (impl AsyncWrite + Unpin), packet: &Packet) -> io::Result<()> {
-    let header = Header {
-        length: packet.payload.len(),
-        number: packet.number,
+/// Copies the rest of the client's login, and then its commands. `may_send` runs when the first command has arrived.
+async fn copy_requests(
+    client: &mut (impl AsyncRead + Unpin),
+    server: &mut (impl AsyncWrite + Unpin),
+    may_send: impl Future<Output = bool>,
+) -> io::Result<()> {
+    let first_command = loop {
+        let header = read_header(client).await?;
+        if header.number == 0 {
+            break header;
+        }
+        let mut packet = read_payload(client, header).await?;
+        packet.number = packet.number.wrapping_add(1);
+        write(server, &packet).await?;
     };
-    stream
-        .write_all(&[&header.bytes(), packet.payload.as_slice()].concat())
-        .await?;
-    stream.flush().await
-}
-
-/// Removes the offer of TLS from a server's greeting, and returns whether there was one.
-fn take_offer(greeting: &mut [u8]) -> io::Result<bool> {
-    // The protocol's version, the server's version with its end, the connection's id, 8 random bytes and one unused.
-    let version = greeting.iter().skip(1).position(|byte| *byte == 0);
-    let offset = version.ok_or_else(not_mysql)? + 2 + 4 + 8 + 1;
-    let capabilities = greeting.get_mut(offset..).and_then(<[u8]>::first_chunk_mut);
-    let capabilities = capabilities.ok_or_else(not_mysql)?;
-    let offered = u16::from_le_bytes(*capabilities);
-    *capabilities = (offered & !CLIENT_SSL).to_le_bytes();
-    Ok(offered & CLIENT_SSL != 0)
-}
-
-/// Adds the wish for TLS to a client's login, and returns the part that asks the server for it.
-fn request_tls(login: &mut [u8]) -> io::Result<Vec<u8>> {
-    let capabilities = login.first_chunk_mut().ok_or_else(not_mysql)?;
-    let wanted = u16::from_le_bytes(*capabilities);
-    if wanted & CLIENT_PROTOCOL_41 == 0 {
-        return Err(not_mysql());
+    if !may_send.await {
+        return Ok(());
     }
-    *capabilities = (wanted | CLIENT_SSL).to_le_bytes();
-    login
-        .get(..LOGIN_HEADER)
-        .map(<[u8]>::to_vec)
-        .ok_or_else(not_mysql)
+    server.write_all(&first_command.bytes()).await?;
+    tokio::io::copy(client, server).await?;
+    server.shutdown().await
 }
 
-/// An error as a server sends it; only a client that has sent its login expects a state in it.
-fn error_packet(message: &str, has_state: bool) -> Vec<u8> {
-    let state: &[u8] = if has_state { b"#HY000" } else { b"" };
-    [
-        &[ERROR],
-        &CONNECTION_ERROR.to_le_bytes()[..],
-        state,
-        message.as_bytes(),
-    ]
-    .concat()
-}
-
-fn not_mysql() -> io::Error {
-    io::Error::new(
-        ErrorKind::InvalidData,
-        "this is not the protocol of MySQL or MariaDB",
-    )
+/// Copies the server's part of the login. Returns the packet that accepts or rejects it, which the client has not got.
+async fn finish_login(
+    server: &mut (impl AsyncRead + Unpin),
+    client: &mut (impl AsyncWrite + Unpin),
+) -> io::Result<Packet> {
+    loop {
+        let mut packet = read(server).await?;
+        packet.number = packet.number.wrapping_sub(1);
+        if matches!(packet.payload.first(), Some(&OK | &ERROR)) {
+            return Ok(packet);
+        }
+        write(client, &packet).await?;
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::duplex;
+    use tokio::io::{AsyncReadExt as _, duplex};
 
     use super::*;
-
-    /// The beginning of the greetings of `MariaDB` 10.11 and `MySQL` 8.0; the capabilities are the two bytes before `ff` and `08`.
-    const GREETINGS: [&[u8]; 2] = [
-        b"\x0a5.5.5-10.11.19-MariaDB\0\x21\0\0\0randomd8\0\xfe\xff\x2d\x02\0",
-        b"\x0a8.0.44\0\x0b\0\0\0randomd8\0\xff\xff\xff\x02\0",
-    ];
-
-    #[test]
-    fn programs_do_not_see_the_offer_of_tls() {
-        for greeting in GREETINGS {
-            let mut greeting = greeting.to_vec();
-            let before = greeting.clone();
-            assert!(take_offer(&mut greeting).unwrap());
-            let changed: Vec<_> = (0..greeting.len())
-                .filter(|index| greeting[*index] != before[*index])
-                .collect();
-            assert_eq!(changed.len(), 1);
-            assert_eq!(before[changed[0]] ^ greeting[changed[0]], 0x08);
-            assert!(!take_offer(&mut greeting).unwrap());
-            for length in 0..greeting.len() - 6 {
-                assert!(take_offer(&mut greeting[..length].to_vec()).is_err(), "{length}");
-            }
-        }
-    }
-
-    #[test]
-    fn the_request_for_tls_is_the_beginning_of_the_login() {
-        let mut login = [&0x00a2_0200_u32.to_le_bytes()[..], &[7; 28], b"oneadmin\0"].concat();
-        let request = request_tls(&mut login).unwrap();
-        assert_eq!(request, login[..LOGIN_HEADER]);
-        assert_eq!(request[..4], 0x00a2_0a00_u32.to_le_bytes());
-        assert!(request_tls(&mut [0; 40]).is_err(), "a client of MySQL 3");
-        assert!(request_tls(&mut login[..20].to_vec()).is_err());
-    }
 
     /// The server accepts the login, but gets no command of a front-end that has lost the lease.
     #[tokio::test]
@@ -464,25 +365,12 @@ mod tests {
                 renewed.send(()).unwrap();
                 assert_eq!(read(&mut database).await.unwrap().payload, command.payload);
             } else {
-                drop(renewed);
+                drop((renewed, asked));
                 copying.await.unwrap().unwrap();
                 let mut received = Vec::new();
                 database.read_to_end(&mut received).await.unwrap();
                 assert_eq!(received, b"");
             }
         }
-    }
-
-    #[tokio::test]
-    async fn a_packet_is_written_as_it_was_read() {
-        let wire = [&[3, 0, 0, 9][..], b"abc"].concat();
-        let packet = read(&mut &*wire).await.unwrap();
-        let mut written = Vec::new();
-        write(&mut written, &packet).await.unwrap();
-        assert_eq!(written, wire);
-        assert!(
-            read(&mut &[255, 255, 255, 1][..]).await.is_err(),
-            "too long for a login"
-        );
     }
 }

@@ -17,10 +17,9 @@ use crate::database::contents::{Charsets, Contents};
 use crate::database::lock::acquire::LeaseRequest;
 use crate::database::lock::renew::{HeldLease, LeaseKeeper};
 use crate::database::lock::volume::VolumeLock;
-use crate::database::lock::{Guard, Holder};
-use crate::database::lock::{Proof, Timing};
+use crate::database::lock::{Guard, Holder, Timing};
 use crate::database::mysql::{self, MySqlError};
-use crate::database::proxy::TlsProxy;
+use crate::database::proxy::{FailStop, TlsProxy};
 use crate::database::schema::Schema;
 use crate::database::sqlite;
 use crate::database::state::DatabaseState;
@@ -284,7 +283,7 @@ pub(crate) async fn current_state(settings: &Settings, paths: &Paths) -> Result<
 pub(crate) fn start_proxy(
     settings: &Settings,
     paths: &Paths,
-    proof: Option<Proof>,
+    fail_stop: Option<FailStop>,
 ) -> Result<Option<TlsProxy>, DatabaseError> {
     let Database::MySql(server) = settings.database() else {
         return Ok(None);
@@ -294,7 +293,7 @@ pub(crate) fn start_proxy(
             files::directory(&paths.run_mysqld(), 0o755)?;
             tracing::info!("database: all connections are encrypted (DB_TLS)");
         }
-        TlsProxy::start_with_port(server, paths.database_socket(), proof)
+        TlsProxy::start_with_port(server, paths.database_socket(), fail_stop)
     };
     start().map_err(|error| {
         DatabaseError::new(format!(

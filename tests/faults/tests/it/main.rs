@@ -40,6 +40,7 @@ mod services;
 mod stops;
 mod upgrade;
 mod volume;
+mod writes;
 
 use std::path::Path;
 use std::time::Duration;

@@ -57,10 +57,17 @@ impl Proof {
         (Self(sender), wanted)
     }
 
-    /// Waits until a renewal succeeds that is sent after this call. Returns whether one did.
+    /// Waits until a renewal succeeds that is sent after this call. Returns false when there will be no more renewals.
     pub(crate) async fn renewed(&self) -> bool {
-        let (sender, answer) = oneshot::channel();
-        self.0.send(sender).is_ok() && answer.await.is_ok()
+        loop {
+            let (sender, answer) = oneshot::channel();
+            if self.0.send(sender).is_err() {
+                return false;
+            }
+            if answer.await.is_ok() {
+                return true;
+            }
+        }
     }
 }
 
