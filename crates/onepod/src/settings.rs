@@ -280,6 +280,18 @@ impl Settings {
         &self.rows
     }
 
+    /// Names and values of the settings and overrides that all front-ends of a cloud should have in common, with secrets hidden.
+    pub(crate) fn common_values(&self) -> impl Iterator<Item = (String, String)> {
+        const OF_POD: [&str; 3] = ["ONEPOD_POD_UID", "ONEPOD_LISTEN", "OPENNEBULA_MONITOR_ADDRESS"];
+        // The active front-end follows changes of these files without a restart.
+        let is_reloaded = |row: &Row| self.secret_files.iter().any(|(name, _)| *name == row.name);
+        self.rows
+            .iter()
+            .filter(move |row| row.origin != Origin::Pod && !OF_POD.contains(&row.name) && !is_reloaded(row))
+            .map(|row| (row.name.to_owned(), row.value.clone()))
+            .chain(self.overrides.rows())
+    }
+
     /// The files that may change while the container runs, by the name of their setting.
     pub(crate) fn secret_files(&self) -> &[(&'static str, PathBuf)] {
         &self.secret_files

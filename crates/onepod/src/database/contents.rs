@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::bootstrap::{self, Mark};
-use super::lock::LEASE_TABLE;
+use super::lock::{LEASE_TABLE, drift};
 use super::{migration, restored};
 
 /// Rows that are read from one table: enough to see that there are more than those of the bootstrap.
@@ -113,7 +113,14 @@ impl Contents {
 
 /// onepod's own tables are not part of `OpenNebula`'s schema.
 fn is_own_table(name: &str) -> bool {
-    [bootstrap::TABLE, LEASE_TABLE, migration::TABLE, restored::TABLE].contains(&name)
+    [
+        bootstrap::TABLE,
+        LEASE_TABLE,
+        drift::TABLE,
+        migration::TABLE,
+        restored::TABLE,
+    ]
+    .contains(&name)
 }
 
 /// The character sets of a MariaDB database; empty for sqlite.

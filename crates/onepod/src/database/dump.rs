@@ -6,7 +6,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::lock::{LEASE_TABLE, Proof};
+use super::lock::{LEASE_TABLE, Proof, drift};
 use super::proxy::TlsProxy;
 use super::restored;
 use super::{bootstrap, mysql};
@@ -66,6 +66,7 @@ impl<'a> ClientPrograms<'a> {
                 "--no-tablespaces",
                 "--default-character-set=utf8mb4",
                 &format!("--ignore-table={name}.{LEASE_TABLE}"),
+                &format!("--ignore-table={name}.{}", drift::TABLE),
                 &format!("--ignore-table={name}.{}", restored::TABLE),
                 name,
             ]

@@ -45,13 +45,13 @@ use jiff::Timestamp;
 use tokio::sync::watch;
 
 pub(crate) mod acquire;
+pub(crate) mod drift;
 mod lease;
 mod named;
 pub(crate) mod renew;
 mod sessions;
 pub(crate) mod volume;
 
-pub(crate) use lease::Timing;
 use renew::LeaseKeeper;
 pub use renew::LeaseState;
 pub(crate) use renew::Proof;

@@ -15,9 +15,10 @@ use super::migrate::{self, Marker, MigrateError};
 use crate::database::bootstrap::{self, Mark};
 use crate::database::contents::{Charsets, Contents};
 use crate::database::lock::acquire::LeaseRequest;
+use crate::database::lock::drift::SettingsDrift;
 use crate::database::lock::renew::{HeldLease, LeaseKeeper};
 use crate::database::lock::volume::VolumeLock;
-use crate::database::lock::{Guard, Holder, Timing};
+use crate::database::lock::{Guard, Holder};
 use crate::database::mysql::{self, MySqlError};
 use crate::database::proxy::{FailStop, TlsProxy};
 use crate::database::schema::Schema;
@@ -81,12 +82,14 @@ pub(crate) async fn open(
         }
         Database::MySql(server) => {
             let claimant = Holder::this_pod(volume.as_ref(), settings.pod_uid());
-            let timing = if settings.has_standby() {
-                Timing::WITH_STANDBY
-            } else {
-                Timing::ALONE
-            };
-            let request = LeaseRequest::new(&server, claimant, timing);
+            let drift = settings.has_standby().then(|| {
+                let release = (
+                    "the release of OpenNebula".to_owned(),
+                    super::render::release(paths),
+                );
+                SettingsDrift::new(&server, settings.common_values().chain([release]))
+            });
+            let request = LeaseRequest::new(&server, claimant, drift);
             let client = Client {
                 settings: &settings,
                 needed: needed.as_ref(),
@@ -505,7 +508,7 @@ mod tests {
         };
         let root = Scratch::new();
         let stage = root.board.stage("database");
-        let request = LeaseRequest::new(&server, Holder::this_pod(None, None), Timing::ALONE);
+        let request = LeaseRequest::new(&server, Holder::this_pod(None, None), None);
         let client = Client {
             settings: &settings,
             needed: None,

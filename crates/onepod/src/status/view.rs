@@ -337,6 +337,9 @@ pub struct LeaseView {
     /// Absent if another front-end has the lease.
     #[serde(default)]
     pub takeover: Option<TakeoverView>,
+    /// On a standby: the names of its settings that differ from those of the active front-end.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub different_settings: Vec<String>,
 }
 
 /// How this front-end got the lease.
@@ -357,6 +360,12 @@ impl LeaseView {
             format!(" {} ago", span(now.duration_since(since)))
         });
         let start = format!("{} took it{time} (change {})", self.pod, self.generation);
+        if !self.different_settings.is_empty() {
+            return format!(
+                "{start}; this front-end differs from it in {}",
+                self.different_settings.join(", ")
+            );
+        }
         let Some(takeover) = &self.takeover else {
             return start;
         };

@@ -163,3 +163,34 @@ fn a_standby_does_not_repeat_a_restore() -> Result<()> {
         Ok(())
     })
 }
+
+/// It still takes over, as in a rolling update.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_standby_names_the_settings_that_differ() -> Result<()> {
+    fault(a_standby_names_the_settings_that_differ, |bed| {
+        let mut second = add_second(bed)?;
+        second.set("ONEPOD_KEEP_DUMPS", "9");
+        second.add_volume("/site")?;
+        fs::write(second.path("-site/config.yaml"), "oned: {MAX_CONN: 99}\n")?;
+        second.set("ONEPOD_CONFIG", "/site/config.yaml");
+        let mut first = bed.start_with_data()?;
+        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+        wait_standby(&mut standby)?;
+        standby.wait_output("differs from the active one in ONEPOD_CONFIG")?;
+        let names = standby.status()?["lease"]["different_settings"].to_string();
+        ensure!(
+            names == r#"["ONEPOD_CONFIG","ONEPOD_KEEP_DUMPS","oned.conf MAX_CONN"]"#,
+            "{names}"
+        );
+        let status = standby.exec(&[], &["onepod", "status"])?.text();
+        ensure!(status.contains("ONEPOD_KEEP_DUMPS"), "{status}");
+
+        first.stop()?;
+        standby.wait_started()?;
+        bed.check_database()
+    })
+}

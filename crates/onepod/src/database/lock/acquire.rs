@@ -7,6 +7,7 @@ use mysql_async::Conn;
 use tokio::time::{self, Instant};
 
 use super::Holder;
+use super::drift::SettingsDrift;
 use super::lease::{Lease, RenewError, Row, Timing};
 use super::named::{self, NamedLock};
 use super::renew::HeldLease;
@@ -36,11 +37,20 @@ pub(crate) struct LeaseRequest {
     knows_holder: bool,
     /// How long the sessions of a holder must stay away whose lease has expired.
     quiet_period: Duration,
+    /// `None` for a single front-end.
+    drift: Option<SettingsDrift>,
 }
 
 impl LeaseRequest {
-    pub(crate) fn new(server: &MySql, claimant: Holder, timing: Timing) -> Self {
+    /// One of several front-ends has a `drift`.
+    pub(crate) fn new(server: &MySql, claimant: Holder, drift: Option<SettingsDrift>) -> Self {
+        let timing = if drift.is_some() {
+            Timing::WITH_STANDBY
+        } else {
+            Timing::ALONE
+        };
         Self {
+            drift,
             lease: Lease::new(server, claimant, timing),
             last_seen: None,
             knows_holder: false,
@@ -78,12 +88,12 @@ impl LeaseRequest {
             };
             let Some(quiet_period) = self.claimable(&row) else {
                 let (holder, seconds) = (&row.holder, self.lease.timing.duration.as_secs());
-                if self.lease.timing == Timing::WITH_STANDBY {
+                if let Some(drift) = &mut self.drift {
                     let cause = format!(
                         "{holder} is active; this front-end takes over when that one ends, or has not renewed its lease for \
                          {seconds} s"
                     );
-                    stage.standby(&cause, row.view());
+                    stage.standby(&cause, row.view(drift.compare(connection, &row.token).await));
                 } else {
                     stage.waiting(&format!(
                         "{holder} uses {}, and two front-ends on one database corrupt it. This one continues when that one has \
@@ -127,6 +137,13 @@ impl LeaseRequest {
                 renewed_at: claimed_at,
             };
             wait_for_other_clients(connection, &mut held, &row.holder, quiet_period, server, stage).await?;
+            if let Some(drift) = &self.drift
+                && let Err(error) = drift.publish(connection, &self.lease.token).await
+            {
+                stage.note(&format!(
+                    "cannot publish the settings for a comparison by standbys: {error}"
+                ));
+            }
             return Ok(held);
         }
     }
@@ -233,7 +250,7 @@ mod tests {
             place: place.to_owned(),
             ..Holder::default()
         };
-        LeaseRequest::new(server, claimant, Timing::ALONE)
+        LeaseRequest::new(server, claimant, None)
     }
 
     #[tokio::test(start_paused = true)]

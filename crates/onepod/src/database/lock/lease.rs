@@ -78,12 +78,13 @@ impl Row {
     }
 
     /// The lease of its holder, for another front-end.
-    pub(super) fn view(&self) -> LeaseView {
+    pub(super) fn view(&self, different_settings: Vec<String>) -> LeaseView {
         LeaseView {
             pod: self.holder.pod.clone(),
             since: self.holder.since.parse().ok(),
             generation: self.generation,
             takeover: None,
+            different_settings,
         }
     }
 
@@ -102,6 +103,7 @@ impl Row {
             pod: claimant.pod.clone(),
             since: claimant.since.parse().ok(),
             generation: self.generation % MAX_COUNT + 1,
+            different_settings: Vec::new(),
             takeover: Some(TakeoverView {
                 reason,
                 former: self.holder.pod.clone(),
@@ -131,7 +133,7 @@ pub(super) struct Lease {
     /// The table with its database, quoted. The settings accept no database name with quotes in it.
     table: String,
     database: String,
-    token: String,
+    pub(super) token: String,
     pub(super) timing: Timing,
     pub(super) claimant: Holder,
 }

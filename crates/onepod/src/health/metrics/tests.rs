@@ -85,6 +85,7 @@ fn full_board() -> StatusBoard {
     board.expect_others();
     board.stage("takeover").take_over(
         LeaseView {
+            different_settings: Vec::new(),
             pod: "one-0".to_owned(),
             since: Some(Timestamp::UNIX_EPOCH),
             generation: 7,
