@@ -1,6 +1,6 @@
 //! Two front-ends: one is active, and the other takes over.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
@@ -21,6 +21,8 @@ use crate::release::{PASSWORD, Release, scenario};
 
 /// The port of the API's Service on every node.
 const API: u16 = 30733;
+/// That of monitord's Service.
+const MONITORD: u16 = 30734;
 
 /// The claim that both front-ends mount.
 const SHARED: &str = "images";
@@ -34,7 +36,10 @@ const IMAGE: &str = "/var/lib/one/datastores/1/image-of-the-test";
 fn two_front_ends() -> Result<()> {
     scenario(two_front_ends, |release| {
         release.step("install one front-end, a host and a VM", |release| {
-            release.install_with_vm(&json!({"service": {"api": {"type": "NodePort", "nodePort": API}}}))
+            release.install_with_vm(&json!({
+                "service": {"api": {"type": "NodePort", "nodePort": API}, "monitord": {"type": "NodePort"}},
+                "monitord": {"port": MONITORD},
+            }))
         })?;
         release.step(
             "two front-ends, with volumes of their own and a shared one",
@@ -103,9 +108,9 @@ fn two_front_ends() -> Result<()> {
                 release.check_vm()
             },
         )?;
+        release.step("a handover while a client writes and a host reports", hand_over)?;
         release.step("an upgrade while a client writes", |release| {
-            let password = release.cluster.secret(PASSWORD.0, PASSWORD.1)?;
-            let writer = Writer::start(release.cluster.node(API)?, format!("oneadmin:{password}"));
+            let writer = Writer::start(release)?;
             release.upgrade(&json!({"log": {"format": "json"}}))?;
             release.wait_ready()?;
             println!("{}", writer.finish()?);
@@ -130,6 +135,45 @@ fn two_front_ends() -> Result<()> {
     })
 }
 
+/// Deletes the active pod. The agent of a host keeps its socket, so connection tracking could lead its datagrams to the old pod for ever.
+fn hand_over(release: &mut Release) -> Result<()> {
+    let agent = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
+    expect_datagrams(release, &agent)?;
+    let (old, writer) = (release.active()?, Writer::start(release)?);
+    release.cluster.delete::<Pod>(&old)?;
+    until("another active front-end", Duration::from_mins(1), || {
+        // It keeps the entry of connection tracking from expiring.
+        agent.send_to(b"\n", release.cluster.node(MONITORD)?)?;
+        ensure!(release.active()? != old, "{old} is active");
+        Ok(())
+    })?;
+    release.wait_ready()?;
+    println!("{}", writer.finish()?);
+    expect_datagrams(release, &agent)
+}
+
+/// Waits until the active pod receives what this socket sends to monitord's Service.
+fn expect_datagrams(release: &Release, agent: &UdpSocket) -> Result<()> {
+    /// More than the pod gets from DNS and its dummy host meanwhile.
+    const DATAGRAMS: u64 = 100;
+    let received = || -> Result<u64> {
+        let counters = release.exec(&["cat", "/proc/net/snmp"])?;
+        let mut udp = counters.lines().filter_map(|line| line.strip_prefix("Udp: "));
+        udp.find_map(|line| line.split(' ').next()?.parse().ok())
+            .context("no InDatagrams")
+    };
+    let service = release.cluster.node(MONITORD)?;
+    until("datagrams at the active pod", Duration::from_mins(1), || {
+        let before = received()?;
+        for _ in 0..DATAGRAMS {
+            agent.send_to(b"\n", service)?;
+        }
+        let count = received()? - before;
+        ensure!(count >= DATAGRAMS, "{count} of {DATAGRAMS}");
+        Ok(())
+    })
+}
+
 /// As `kubectl scale` does.
 fn scale(release: &Release, replicas: u32) -> Result<()> {
     let sets: Api<StatefulSet> = Api::namespaced(release.cluster.client(), &release.cluster.namespace);
@@ -146,7 +190,14 @@ struct Writer {
 }
 
 impl Writer {
-    fn start(api: SocketAddr, session: String) -> Self {
+    fn start(release: &Release) -> Result<Self> {
+        let api = release.cluster.node(API)?;
+        let session = format!("oneadmin:{}", release.cluster.secret(PASSWORD.0, PASSWORD.1)?);
+        // An earlier writer's attributes would hide a loss.
+        let template = [Value::Int(0), Value::Text("WRITER=new"), Value::Int(0)];
+        until("the API's Service", Duration::from_mins(1), || {
+            call_at(api, &session, "one.user.update", &template)
+        })?;
         let stop = Arc::new(AtomicBool::new(false));
         let stopped = Arc::clone(&stop);
         let thread = thread::spawn(move || {
@@ -176,7 +227,7 @@ impl Writer {
                 pauses.join(" ")
             ))
         });
-        Self { stop, thread }
+        Ok(Self { stop, thread })
     }
 
     /// Stops after one more write, and returns what clients have noticed.
