@@ -17,8 +17,6 @@ use crate::history::{History, Operation, Record};
 
 /// How long a client waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(2);
-/// Between two calls of a client.
-const INTERVAL: Duration = Duration::from_millis(50);
 
 /// All clients use these objects. A few lead to conflicts, which is what the check needs.
 const OBJECTS: usize = 4;
@@ -68,8 +66,14 @@ enum Outcome {
 }
 
 impl<S: Service + Sync> Clients<S> {
-    /// Starts them. `session` is `user:password`.
-    pub(crate) fn start(count: usize, service: S, session: String, history: Arc<History>) -> Self {
+    /// Starts them. `session` is `user:password`, and `interval` the pause between two calls of a client.
+    pub(crate) fn start(
+        count: usize,
+        interval: Duration,
+        service: S,
+        session: String,
+        history: Arc<History>,
+    ) -> Self {
         let shared = Arc::new(Shared {
             service,
             session,
@@ -83,7 +87,8 @@ impl<S: Service + Sync> Clients<S> {
             thread::spawn(move || {
                 while !shared.ended.load(Ordering::Relaxed) {
                     shared.call(client);
-                    pause(INTERVAL);
+                    // Clients that call in step would leave gaps in which a fault meets no call.
+                    pause(interval.mul_f64(rand::random_range(0.5..1.5)));
                 }
             })
         });

@@ -11,6 +11,11 @@ use crate::front_ends::FrontEnds;
 /// How long a fault lasts that ends by itself. It is longer than the lease.
 pub(crate) const OUTAGE: Duration = Duration::from_secs(20);
 
+const FROZEN_TIME: Duration = Duration::from_mins(1);
+
+/// As while an operator changes the primary server. It is shorter than the deadline of the lease.
+const READ_ONLY_TIME: Duration = Duration::from_secs(1);
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 pub(crate) enum Fault {
     /// PID 1 is killed, and the kubelet starts the container again.
@@ -21,7 +26,7 @@ pub(crate) enum Fault {
     NodeLost,
     /// The node loses its network, and its front-end runs on.
     NetworkLost,
-    /// All processes stand still for a while, and continue.
+    /// All processes stand still for a minute, and continue.
     Frozen,
     /// The database ends all sessions.
     SessionsKilled,
@@ -29,13 +34,15 @@ pub(crate) enum Fault {
     ApiServerAway,
     /// The server of the database is killed and starts again.
     DatabaseKilled,
+    /// The database refuses writes for a second.
+    DatabaseReadOnly,
     /// One of two servers of the database is killed, and the other one serves.
     DatabaseFailsOver,
 }
 
 impl Fault {
     /// Those that need no cluster of databases.
-    pub(crate) const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::Killed,
         Self::Deleted,
         Self::NodeLost,
@@ -44,6 +51,7 @@ impl Fault {
         Self::SessionsKilled,
         Self::ApiServerAway,
         Self::DatabaseKilled,
+        Self::DatabaseReadOnly,
     ];
 
     pub(crate) fn title(self) -> &'static str {
@@ -56,6 +64,7 @@ impl Fault {
             Self::SessionsKilled => "sessions of the database killed",
             Self::ApiServerAway => "Kubernetes API away",
             Self::DatabaseKilled => "database killed and started again",
+            Self::DatabaseReadOnly => "database read-only for 1 s",
             Self::DatabaseFailsOver => "one of two databases killed",
         }
     }
@@ -66,9 +75,11 @@ impl Fault {
             Self::Killed => Some(7),
             Self::Deleted => Some(11),
             Self::NodeLost | Self::NetworkLost | Self::Frozen => Some(13),
-            Self::SessionsKilled | Self::ApiServerAway | Self::DatabaseKilled | Self::DatabaseFailsOver => {
-                None
-            }
+            Self::SessionsKilled
+            | Self::ApiServerAway
+            | Self::DatabaseKilled
+            | Self::DatabaseReadOnly
+            | Self::DatabaseFailsOver => None,
         }
     }
 
@@ -103,7 +114,7 @@ impl Fault {
             Self::Frozen => {
                 all.all[active].container()?.freeze(true)?;
                 answers()?;
-                rest(OUTAGE);
+                rest(FROZEN_TIME);
                 all.all[active].container()?.freeze(false)?;
             }
             Self::SessionsKilled => {
@@ -117,6 +128,11 @@ impl Fault {
             Self::DatabaseKilled => {
                 all.bed.database.kill();
                 all.bed.database.start()?;
+            }
+            Self::DatabaseReadOnly => {
+                all.bed.database.query("SET GLOBAL read_only = ON")?;
+                rest(READ_ONLY_TIME);
+                all.bed.database.query("SET GLOBAL read_only = OFF")?;
             }
             Self::DatabaseFailsOver => {
                 let galera = all.galera.as_mut().context("it needs --galera")?;

@@ -16,6 +16,7 @@ use support::process::{self, Running};
 use support::testbed::TestBed;
 use support::wait::until;
 
+use crate::clients::between;
 use crate::faults::Fault;
 use crate::galera::Galera;
 use crate::kubernetes::Kubernetes;
@@ -178,6 +179,14 @@ impl System for FrontEnds {
         fault.happen(self, answers)
     }
 
+    fn start_time(&mut self) -> Result<Option<Duration>> {
+        let active = self.active()?;
+        let metrics = self.all[active].container()?.get("/metrics")?.success()?;
+        let seconds = between(&metrics, "onepod_service_start_seconds{service=\"oned\"} ", "\n")
+            .context("no start of oned in the metrics")?;
+        Ok(Some(Duration::from_secs_f64(seconds.parse()?)))
+    }
+
     fn writers(&self) -> Result<Vec<String>> {
         Audit(&self.bed).writers()
     }
@@ -253,7 +262,8 @@ impl FrontEnd {
     }
 }
 
-/// Records in the database who changes users, by a trigger.
+/// Records in the database who changes users, by a trigger: the address of the session, and the generation of the lease at its first
+/// write. That also tells two containers of one pod apart.
 pub(crate) struct Audit<'a>(pub(crate) &'a TestBed);
 
 impl Audit<'_> {
@@ -261,24 +271,24 @@ impl Audit<'_> {
         let trigger = |event: &str| {
             format!(
                 "CREATE TRIGGER opennebula.audit_{event} AFTER {event} ON opennebula.user_pool FOR EACH ROW INSERT INTO audit.writes \
-                 (address) VALUES (SUBSTRING_INDEX(USER(), '@', -1));"
+                 (writer) VALUES (@writer := COALESCE(@writer, CONCAT(USER(), ' ', (SELECT generation FROM opennebula.onepod_lease))));"
             )
         };
         self.0
             .database
             .query(&format!(
-                "CREATE DATABASE audit; CREATE TABLE audit.writes (id BIGINT AUTO_INCREMENT PRIMARY KEY, address VARCHAR(64)); {}{}",
+                "CREATE DATABASE audit; CREATE TABLE audit.writes (id BIGINT AUTO_INCREMENT PRIMARY KEY, writer VARCHAR(128)); {}{}",
                 trigger("INSERT"),
                 trigger("UPDATE")
             ))
             .map(drop)
     }
 
-    /// The addresses of those who wrote since the last call, in order, each as often as it began.
+    /// Those who wrote since the last call, in order, each as often as it began.
     pub(crate) fn writers(&self) -> Result<Vec<String>> {
         let rows = self.0.database.query(
-            "SELECT address FROM (SELECT id, address, LAG(address) OVER (ORDER BY id) AS former FROM audit.writes) AS w WHERE \
-             former IS NULL OR former <> address ORDER BY id; TRUNCATE audit.writes",
+            "SELECT writer FROM (SELECT id, writer, LAG(writer) OVER (ORDER BY id) AS former FROM audit.writes) AS w WHERE \
+             former IS NULL OR former <> writer ORDER BY id; TRUNCATE audit.writes",
         )?;
         Ok(rows.lines().map(str::to_owned).collect())
     }

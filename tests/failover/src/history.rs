@@ -60,8 +60,11 @@ impl History {
     /// When clients learned that a write was executed that they had sent after `since`, in order.
     pub(crate) fn acknowledged(&self, since: u64) -> Vec<u64> {
         let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        // Clients wait for this lock, so the search ends at the first record that was complete before.
         let writes = records
             .iter()
+            .rev()
+            .take_while(|record| record.answer.is_none_or(|answer| answer >= since))
             .filter(|record| record.operation != Operation::Read && record.call >= since);
         let mut times: Vec<u64> = writes.filter_map(|record| record.answer).collect();
         times.sort_unstable();

@@ -61,6 +61,9 @@ struct Args {
     /// Faults in random order for this time instead
     #[arg(long, value_name = "NUMBER")]
     minutes: Option<u64>,
+    /// The mean pause between two calls of a client
+    #[arg(long, value_name = "MILLISECONDS", default_value_t = 50)]
+    interval: u64,
     /// Two servers as the database
     #[arg(long)]
     galera: bool,
@@ -158,7 +161,8 @@ fn finish(args: &Args, all: &mut impl System, session: String) -> Result<()> {
 /// Lets the faults happen, and writes the history.
 fn measure(args: &Args, all: &mut impl System, session: String) -> Result<Report> {
     let history = Arc::new(History::new());
-    let clients = Clients::start(CLIENTS, all.service(), session, Arc::clone(&history));
+    let interval = Duration::from_millis(args.interval);
+    let clients = Clients::start(CLIENTS, interval, all.service(), session, Arc::clone(&history));
     let answers = |count: usize| {
         let since = history.now();
         until("acknowledged writes", ANSWER_TIMEOUT, || {
@@ -172,9 +176,11 @@ fn measure(args: &Args, all: &mut impl System, session: String) -> Result<Report
         answers(QUIET_WRITES)?;
         all.writers()?;
         let since = history.now();
+        let former_start = all.start_time()?;
         answers(1)?;
         all.happen(fault, &|| answers(1)).context(fault.title())?;
-        report.add(fault, history.longest_gap(since), &all.writers()?);
+        let start = all.start_time()?.filter(|start| Some(*start) != former_start);
+        report.add(fault, history.longest_gap(since), start, &all.writers()?);
     }
     answers(QUIET_WRITES)?;
     clients.finish()?;

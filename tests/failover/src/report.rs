@@ -12,6 +12,8 @@ use crate::faults::Fault;
 struct Runs {
     /// Seconds without writes, one for each run.
     seconds: Vec<f64>,
+    /// The same without the start of oned, which depends on the machine.
+    without_start: Vec<f64>,
     /// Runs in which two front-ends wrote at the same time.
     two_writers: usize,
 }
@@ -20,10 +22,21 @@ struct Runs {
 pub(crate) struct Report(BTreeMap<Fault, Runs>);
 
 impl Report {
-    /// Adds a run. `writers` are the addresses of those who wrote, in order.
-    pub(crate) fn add(&mut self, fault: Fault, without_writes: Duration, writers: &[String]) {
+    /// Adds a run. `start` is how long oned took to start, if it did. `writers` are those who wrote, in order.
+    pub(crate) fn add(
+        &mut self,
+        fault: Fault,
+        without_writes: Duration,
+        start: Option<Duration>,
+        writers: &[String],
+    ) {
         let runs = self.0.entry(fault).or_default();
         runs.seconds.push(without_writes.as_secs_f64());
+        runs.without_start.push(
+            without_writes
+                .saturating_sub(start.unwrap_or_default())
+                .as_secs_f64(),
+        );
         runs.two_writers += usize::from(is_mixed(writers));
         print(&format!(
             "{}, run {}: {:.1} s without writes",
@@ -43,31 +56,34 @@ fn is_mixed(writers: &[String]) -> bool {
     writers.len() > 2
 }
 
+/// By the nearest rank.
+fn percentile(values: &[f64], percent: usize) -> f64 {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    let index = (sorted.len() * percent).div_ceil(100).saturating_sub(1);
+    sorted.get(index).copied().unwrap_or_default()
+}
+
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,
-            "| seconds without writes | runs | median | 95 % | longest | goal (95 %) | two writers |"
+            "| seconds without writes | runs | median | 95 % | longest | goal (95 %) | 95 % without oned's start | two writers |"
         )?;
-        writeln!(f, "|---|--:|--:|--:|--:|--:|--:|")?;
+        writeln!(f, "|---|--:|--:|--:|--:|--:|--:|--:|")?;
         for (fault, runs) in &self.0 {
-            let mut sorted = runs.seconds.clone();
-            sorted.sort_by(f64::total_cmp);
-            let rank = |percent: usize| {
-                let index = (sorted.len() * percent).div_ceil(100).saturating_sub(1);
-                sorted.get(index).copied().unwrap_or_default()
-            };
             let goal = fault
                 .goal()
                 .map_or_else(|| "–".to_owned(), |goal| format!("≤ {goal}"));
             writeln!(
                 f,
-                "| {} | {} | {:.1} | {:.1} | {:.1} | {goal} | {} |",
+                "| {} | {} | {:.1} | {:.1} | {:.1} | {goal} | {:.1} | {} |",
                 fault.title(),
-                sorted.len(),
-                rank(50),
-                rank(95),
-                rank(100),
+                runs.seconds.len(),
+                percentile(&runs.seconds, 50),
+                percentile(&runs.seconds, 95),
+                percentile(&runs.seconds, 100),
+                percentile(&runs.without_start, 95),
                 runs.two_writers
             )?;
         }
@@ -88,15 +104,16 @@ fn percentiles_are_of_runs_that_were_seen() {
         report.add(
             Fault::Killed,
             Duration::from_millis(tenths * 100),
+            Some(Duration::from_millis(100)),
             &writers("a b"),
         );
     }
-    report.add(Fault::Frozen, Duration::from_secs(9), &writers("a b a"));
+    report.add(Fault::Frozen, Duration::from_secs(9), None, &writers("a b a"));
     assert_eq!(
         report.to_string().lines().skip(2).collect::<Vec<_>>(),
         [
-            "| PID 1 killed | 20 | 1.0 | 1.9 | 2.0 | ≤ 7 | 0 |",
-            "| front-end stands still | 1 | 9.0 | 9.0 | 9.0 | ≤ 13 | 1 |"
+            "| PID 1 killed | 20 | 1.0 | 1.9 | 2.0 | ≤ 7 | 1.8 | 0 |",
+            "| front-end stands still | 1 | 9.0 | 9.0 | 9.0 | ≤ 13 | 9.0 | 1 |"
         ]
     );
 }

@@ -1,6 +1,7 @@
 //! What the measurement needs of several front-ends, whatever decides which one is active.
 
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::Result;
 
@@ -17,8 +18,13 @@ pub(crate) trait System {
     /// on is acknowledged.
     fn happen(&mut self, fault: Fault, answers: &dyn Fn() -> Result<()>) -> Result<()>;
 
-    /// The addresses of those who wrote to a common database since the last call, in order, each as often as it began.
+    /// Those who wrote to a common database since the last call, in order, each as often as it began.
     fn writers(&self) -> Result<Vec<String>>;
+
+    /// How long the active oned took to start; `None` if clients do not wait for a start.
+    fn start_time(&mut self) -> Result<Option<Duration>> {
+        Ok(None)
+    }
 
     /// Copies the logs of all containers and databases.
     fn copy_logs(&self, to: &Path) -> Result<()>;

@@ -13,8 +13,8 @@ use crate::sh::cmd;
 use crate::tools;
 use crate::verbs::suite;
 
-/// What every run of all checks tries: a planned change of the active front-end, and the loss of its node.
-const ALWAYS: [&str; 2] = ["deleted", "node-lost"];
+/// What every run of all checks tries: a planned change of the active front-end, the loss of its node, and writes that fail.
+const ALWAYS: [&str; 3] = ["deleted", "node-lost", "database-read-only"];
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
     suite::run_alone(repo, |progress| all(repo, args, progress))
