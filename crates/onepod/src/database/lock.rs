@@ -27,6 +27,8 @@
 //! 3. A holder that stood still, with its process or its whole machine, cannot measure the deadline. So the successor of an expired
 //!    lease first ends the former holder's sessions. Those of its oned go through `proxy`, which lets the first command of a new
 //!    session pass only after a renewal that was sent after the login: either that renewal fails, or the successor finds the session.
+//!    It cannot find sessions on another server of a cluster, so the proxy also passes nothing on after the deadline. That leaves a
+//!    holder there whose clock stood still too, or that stopped between this check and the next system call.
 //!    Without encryption there is no proxy. Then the successor begins only when no session has come back for 5 s, and a holder that
 //!    continues later can write until its next renewal.
 //! 4. A server whose clock was set back never reports an expired lease. A row that has not changed for twice the duration on the

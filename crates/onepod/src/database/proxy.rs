@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UnixListener};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
@@ -42,6 +42,9 @@ pub(crate) use fail_stop::FailStop;
 use packet::{
     ERROR, OK, Packet, error_packet, read, read_header, read_payload, request_tls, take_offer, write,
 };
+
+/// In bytes.
+const REQUEST_BUFFER_SIZE: usize = 8192;
 
 /// Where the client libraries connect when the server is [`SOCKET_HOST`], unless this variable names another socket.
 pub(crate) const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";
@@ -273,7 +276,8 @@ impl Relay {
 }
 
 /// Finishes the login, and copies everything after it. With a `proof`, the first command waits until the lease was renewed after the
-/// login: the next front-end ends every session that it finds, so that none of an old holder can write later.
+/// login: the next front-end ends every session that it finds, so that none of an old holder can write later. Later commands
+/// only pass while the lease is held.
 async fn copy(
     client: impl AsyncRead + AsyncWrite,
     server: impl AsyncRead + AsyncWrite,
@@ -281,10 +285,12 @@ async fn copy(
 ) -> io::Result<()> {
     let (mut from_client, mut to_client) = tokio::io::split(client);
     let (mut from_server, mut to_server) = tokio::io::split(server);
-    let may_send = async {
+    let may_send = |is_first| async move {
         match proof {
-            Some(proof) => proof.renewed().await,
             None => true,
+            Some(proof) if is_first => proof.renewed().await,
+            // Not for ever: this session may have locked the table of the lease, as a dump does.
+            Some(proof) => time::timeout(REQUEST_TIMEOUT, proof.held()).await == Ok(true),
         }
     };
     let answers = async {
@@ -298,11 +304,12 @@ async fn copy(
     }
 }
 
-/// Copies the rest of the client's login, and then its commands. `may_send` runs when the first command has arrived.
-async fn copy_requests(
+/// Copies the rest of the client's login, and then its commands. `may_send` decides about each part of them, and learns whether it is the
+/// first one.
+async fn copy_requests<F: Future<Output = bool>>(
     client: &mut (impl AsyncRead + Unpin),
     server: &mut (impl AsyncWrite + Unpin),
-    may_send: impl Future<Output = bool>,
+    may_send: impl Fn(bool) -> F,
 ) -> io::Result<()> {
     let first_command = loop {
         let header = read_header(client).await?;
@@ -313,11 +320,16 @@ async fn copy_requests(
         packet.number = packet.number.wrapping_add(1);
         write(server, &packet).await?;
     };
-    if !may_send.await {
+    if !may_send(true).await {
         return Ok(());
     }
     server.write_all(&first_command.bytes()).await?;
-    tokio::io::copy(client, server).await?;
+    let mut buffer = Vec::with_capacity(REQUEST_BUFFER_SIZE);
+    while client.read_buf(&mut buffer).await? > 0 && may_send(false).await {
+        server.write_all(&buffer).await?;
+        server.flush().await?;
+        buffer.clear();
+    }
     server.shutdown().await
 }
 
@@ -338,16 +350,17 @@ async fn finish_login(
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::{AsyncReadExt as _, duplex};
+    use tokio::io::duplex;
+    use tokio::sync::watch;
 
     use super::*;
 
     /// The server accepts the login, but gets no command of a front-end that has lost the lease.
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn commands_need_the_lease() {
         for has_lease in [true, false] {
             let ((mut program, client), (server, mut database)) = (duplex(64), duplex(64));
-            let (proof, mut asked) = Proof::new();
+            let (proof, mut asked) = Proof::new(watch::channel(time::Instant::now() + REQUEST_TIMEOUT).1);
             let copying = tokio::spawn(async move { copy(client, server, Some(&proof)).await });
             let ok = |number| Packet {
                 number,

@@ -2,12 +2,14 @@
 
 use std::fs;
 use std::os::unix::fs::symlink;
+use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use rustix::process::Signal;
 use support::container::{Container, Stdout};
-use support::wait::until;
+use support::random::word;
+use support::wait::{pause, until};
 
 use crate::pods::add_second;
 use crate::{backup, fault};
@@ -192,5 +194,52 @@ fn a_standby_names_the_settings_that_differ() -> Result<()> {
         first.stop()?;
         standby.wait_started()?;
         bed.check_database()
+    })
+}
+
+/// A successor on another server of a cluster cannot end the sessions of a frozen front-end. A statement that has waited in one of them is
+/// not executed when that front-end continues.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn an_old_session_cannot_write_after_a_freeze() -> Result<()> {
+    const LEASE_DURATION: Duration = Duration::from_secs(7);
+    const CLIENT: &str = "mysql -u oneadmin opennebula <<END\nCREATE TABLE late (id INT);\nsystem touch /tmp/connected\nsystem cat \
+                          /tmp/continue\nINSERT INTO late VALUES (1);\nEND";
+    fault(an_old_session_cannot_write_after_a_freeze, |bed| {
+        let password = word(24);
+        bed.database.grant(&password)?;
+        bed.pod.set_database_password(&password)?;
+        add_second(bed)?;
+        let mut frozen = bed.start_with_data()?;
+        let run = |script| {
+            frozen
+                .exec(
+                    &[("MYSQL_PWD", &password)],
+                    &["timeout", "60", "sh", "-c", script],
+                )?
+                .success()
+        };
+        run("mkfifo /tmp/continue")?;
+        let client = thread::scope(|scope| {
+            let client = scope.spawn(|| run(CLIENT));
+            until("the session", TIMEOUT, || run("ls /tmp/connected"))?;
+            frozen.signal(Signal::STOP)?;
+            run("echo > /tmp/continue")?;
+            pause(LEASE_DURATION);
+            bed.database
+                .query("UPDATE opennebula.onepod_lease SET token = 'next', place = 'next', generation = 2")?;
+            frozen.signal(Signal::CONT)?;
+            client.join().map_err(|_| anyhow!("the client panicked"))
+        })?;
+        frozen.wait()?;
+        let rows = bed.database.query("SELECT id FROM opennebula.late")?;
+        ensure!(
+            client.is_err() && rows.trim().is_empty(),
+            "the old session has written"
+        );
+        Ok(())
     })
 }

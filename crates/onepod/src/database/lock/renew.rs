@@ -38,6 +38,11 @@ pub(crate) struct HeldLease {
 }
 
 impl HeldLease {
+    /// From this time on, nothing may write without another renewal.
+    fn deadline(&self) -> Instant {
+        self.renewed_at + self.lease.timing.deadline
+    }
+
     pub(super) async fn renew(&mut self, connection: &mut Conn) -> Result<(), RenewError> {
         let sent_at = Instant::now();
         self.lease.renew(connection, self.named_lock.as_deref()).await?;
@@ -48,20 +53,31 @@ impl HeldLease {
 
 /// Proves that this front-end still has the lease.
 #[derive(Debug, Clone)]
-pub(crate) struct Proof(mpsc::UnboundedSender<oneshot::Sender<()>>);
+pub(crate) struct Proof {
+    wanted: mpsc::UnboundedSender<oneshot::Sender<()>>,
+    deadline: watch::Receiver<Instant>,
+}
 
 impl Proof {
-    /// The other end gets everybody who waits for a renewal.
-    pub(crate) fn new() -> (Self, mpsc::UnboundedReceiver<oneshot::Sender<()>>) {
-        let (sender, wanted) = mpsc::unbounded_channel();
-        (Self(sender), wanted)
+    /// `deadline` is that of the last renewal. The other end gets everybody who waits for a renewal.
+    pub(crate) fn new(
+        deadline: watch::Receiver<Instant>,
+    ) -> (Self, mpsc::UnboundedReceiver<oneshot::Sender<()>>) {
+        let (wanted, receiver) = mpsc::unbounded_channel();
+        (Self { wanted, deadline }, receiver)
+    }
+
+    /// True at once before the deadline of the last renewal; after it, the same as [`Self::renewed`].
+    pub(crate) async fn held(&self) -> bool {
+        let deadline = *self.deadline.borrow();
+        Instant::now() < deadline || self.renewed().await
     }
 
     /// Waits until a renewal succeeds that is sent after this call. Returns false when there will be no more renewals.
     pub(crate) async fn renewed(&self) -> bool {
         loop {
             let (sender, answer) = oneshot::channel();
-            if self.0.send(sender).is_err() {
+            if self.wanted.send(sender).is_err() {
                 return false;
             }
             if answer.await.is_ok() {
@@ -93,9 +109,11 @@ impl LeaseKeeper {
     pub(crate) fn start(connection: Conn, held: HeldLease, server: MySql, board: StatusBoard) -> Self {
         let (sender, state) = watch::channel(LeaseState::Held);
         let lease = held.lease.clone();
-        let (proof, wanted) = Proof::new();
+        let deadline = watch::Sender::new(held.deadline());
+        let (proof, wanted) = Proof::new(deadline.subscribe());
         let renewer = Renewer {
             wanted,
+            deadline,
             held,
             server: server.clone(),
             board: board.clone(),
@@ -134,6 +152,7 @@ impl LeaseKeeper {
 struct Renewer {
     /// Those who wait for the next renewal.
     wanted: mpsc::UnboundedReceiver<oneshot::Sender<()>>,
+    deadline: watch::Sender<Instant>,
     held: HeldLease,
     server: MySql,
     board: StatusBoard,
@@ -198,6 +217,7 @@ impl Renewer {
         time::timeout_at(self.response_deadline(), self.held.renew(connection))
             .await
             .unwrap_or_else(|_| Err(no_answer()))?;
+        self.deadline.send_replace(self.held.deadline());
         self.state
             .send_if_modified(|state| std::mem::replace(state, LeaseState::Held) != LeaseState::Held);
         Ok(())
@@ -205,12 +225,12 @@ impl Renewer {
 
     /// When the server must have answered, so that the fence is in time; at least a second from now.
     fn response_deadline(&self) -> Instant {
-        (self.held.renewed_at + self.held.lease.timing.deadline).max(Instant::now() + Duration::from_secs(1))
+        self.held.deadline().max(Instant::now() + Duration::from_secs(1))
     }
 
     /// Reports that nothing may write any more if the last renewal is too long ago.
     fn fence_if_due(&self, cause: &str) {
-        if self.held.renewed_at.elapsed() < self.held.lease.timing.deadline {
+        if Instant::now() < self.held.deadline() {
             return;
         }
         self.state.send_if_modified(|state| {
@@ -251,8 +271,7 @@ impl Renewer {
     async fn try_to_reconnect(&mut self, reported: &str) -> Result<Conn, RenewError> {
         let mut connection = {
             let mut login = pin!(mysql::connect(&self.server));
-            let deadline = self.held.renewed_at + self.held.lease.timing.deadline;
-            if let Ok(connection) = time::timeout_at(deadline, &mut login).await {
+            if let Ok(connection) = time::timeout_at(self.held.deadline(), &mut login).await {
                 connection?
             } else {
                 // The fence does not wait for a login that hangs.

@@ -136,11 +136,15 @@ async fn copy(
 ) -> Result<(), MySqlError> {
     let (mut from_client, mut to_client) = tokio::io::split(client);
     let (mut from_server, mut to_server) = tokio::io::split(server);
-    let first_command = Notify::new();
+    let first_command = &Notify::new();
     let requests = async {
-        let may_send = async {
-            first_command.notify_one();
-            proof.renewed().await
+        let may_send = |is_first| async move {
+            if is_first {
+                first_command.notify_one();
+                proof.renewed().await
+            } else {
+                proof.held().await
+            }
         };
         // If the server has closed the connection, its last answer decides what follows.
         let _ = copy_requests(&mut from_client, &mut to_server, may_send).await;
@@ -203,7 +207,12 @@ async fn discard(client: &mut (impl AsyncRead + Unpin)) {
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::duplex;
+    use std::time::Duration;
+
+    use tokio::io::{DuplexStream, duplex};
+    use tokio::sync::watch;
+    use tokio::task::JoinHandle;
+    use tokio::time::{self, Instant};
 
     use super::super::packet::{Packet, read};
     use super::*;
@@ -213,17 +222,31 @@ mod tests {
     const DUPLICATE: &[u8] = b"\xff\x26\x04#23000Duplicate entry";
     const READ_ONLY: &[u8] = b"\xff\x0a\x05#HY000read-only";
 
+    const DEADLINE: Duration = Duration::from_secs(4);
+
+    fn packet(number: u8, payload: &[u8]) -> Packet {
+        Packet {
+            number,
+            payload: payload.to_vec(),
+        }
+    }
+
+    /// The ends of oned and of the server, and the proxy between them. The lease is renewed once.
+    fn start() -> (DuplexStream, DuplexStream, JoinHandle<Result<(), MySqlError>>) {
+        let ((oned, client), (server, database)) = (duplex(64), duplex(64));
+        let (proof, mut asked) = Proof::new(watch::channel(Instant::now() + DEADLINE).1);
+        tokio::spawn(async move { asked.recv().await.map(|renewed| renewed.send(())) });
+        (
+            oned,
+            database,
+            tokio::spawn(async move { copy(client, server, &proof).await }),
+        )
+    }
+
     /// The server answers the login and each command with one of `answers`, and closes the connection at the next command. Returns how
     /// many of them oned got, and whether it is killed.
     async fn session(answers: &[&[u8]]) -> (usize, bool) {
-        let ((mut oned, client), (server, mut database)) = (duplex(64), duplex(64));
-        let (proof, mut asked) = Proof::new();
-        tokio::spawn(async move { asked.recv().await.map(|renewed| renewed.send(())) });
-        let copying = tokio::spawn(async move { copy(client, server, &proof).await });
-        let packet = |number, payload: &[u8]| Packet {
-            number,
-            payload: payload.to_vec(),
-        };
+        let (mut oned, mut database, copying) = start();
         let mut received = 0;
         for answer in answers {
             write(&mut database, &packet(1, answer)).await.unwrap();
@@ -237,13 +260,13 @@ mod tests {
         (received, copying.await.unwrap().is_err())
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_first_failure_looks_like_a_lost_connection() {
         assert_eq!(session(&[DONE, DONE]).await, (2, false));
         assert_eq!(session(&[DONE, DONE, READ_ONLY]).await, (2, false));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_failed_retry_kills_oned() {
         assert_eq!(session(&[]).await, (0, true));
         assert_eq!(session(&[DENIED]).await, (0, true));
@@ -251,7 +274,18 @@ mod tests {
         assert_eq!(session(&[DONE, READ_ONLY]).await, (1, true));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
+    async fn no_command_passes_after_the_deadline_of_the_lease() {
+        let (mut oned, mut database, _copying) = start();
+        for passes in [true, false] {
+            write(&mut database, &packet(1, DONE)).await.unwrap();
+            write(&mut oned, &packet(0, b"\x03UPDATE")).await.unwrap();
+            assert_eq!(read(&mut database).await.is_ok(), passes);
+            time::advance(DEADLINE).await;
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn errors_of_a_statement_reach_oned() {
         assert_eq!(session(&[DONE, DUPLICATE, DONE]).await, (3, false));
     }
