@@ -108,7 +108,7 @@ fn a_user_cannot_restart_oned_with_a_large_write() -> Result<()> {
     })
 }
 
-/// oned outlives a killed PID 1 by less than a millisecond, so a test cannot call it then. Its new connection waits if it holds the
+/// oned outlives a killed PID 1 only for a moment, so a test cannot call it then. Its new connection waits if it holds the
 /// proxy's listening socket itself.
 #[test]
 #[cfg_attr(
