@@ -83,8 +83,7 @@ fn schema(front_end: &Container, backend: &str, bed: &TestBed) -> Result<String>
     if backend == "mysql" {
         return bed.database.schema();
     }
-    let version = front_end.exec(&[], &["sqlite3", "/var/lib/one/one.db", QUERY])?;
-    Ok(version.success()?.trim().to_owned())
+    Ok(sqlite(front_end, QUERY)?.trim().to_owned())
 }
 
 fn set_schema(front_end: &Container, backend: &str, bed: &TestBed, from: &str, to: &str) -> Result<()> {
@@ -93,6 +92,11 @@ fn set_schema(front_end: &Container, backend: &str, bed: &TestBed, from: &str, t
     }
     let statements = ["local_db_versioning", "db_versioning"]
         .map(|table| format!("UPDATE {table} SET version = '{to}' WHERE version = '{from}';"));
-    let command = ["sqlite3", "/var/lib/one/one.db", &statements.concat()];
-    front_end.exec(&[], &command)?.success().map(drop)
+    sqlite(front_end, &statements.concat()).map(drop)
+}
+
+/// Waits for the lock of the file, because oned writes to it too.
+fn sqlite(front_end: &Container, sql: &str) -> Result<String> {
+    let command = ["sqlite3", "-cmd", ".timeout 10000", "/var/lib/one/one.db", sql];
+    front_end.exec(&[], &command)?.success()
 }
