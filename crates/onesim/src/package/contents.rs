@@ -19,7 +19,7 @@ macro_rules! asset {
 }
 
 /// First line of releases, name, dependencies.
-const PACKAGES: [(&str, &str, &str); 12] = [
+const PACKAGES: [(&str, &str, &str); 13] = [
     ("7.0", "opennebula-common", "passwd, openssh-client"),
     ("7.0", "opennebula-rubygems", "ruby, ruby-net-ldap"),
     ("7.0", "opennebula-libs", "ruby, opennebula-rubygems"),
@@ -36,6 +36,12 @@ const PACKAGES: [(&str, &str, &str); 12] = [
     ("7.0", "opennebula-gate", RUBY),
     ("7.0", "opennebula-fireedge", "nodejs, opennebula-common"),
     ("7.0", "opennebula-guacd", "opennebula-common"),
+    // For hypervisors. Unlike the vendor's, it brings no libvirt.
+    (
+        "7.0",
+        "opennebula-node-kvm",
+        "opennebula-common, ruby, rsync, sudo",
+    ),
     ("7.2", "opennebula-form", RUBY),
     ("7.4", "opennebula-ks", RUBY),
 ];
@@ -53,7 +59,7 @@ macro_rules! files {
 const FILES: [(&str, u32, &str, &str); 42] = files! {
     "opennebula-common" 0o644 "/usr/lib/onesim/cloud.rb" = "lib/cloud.rb"
     "opennebula-common" 0o644 "/usr/lib/tmpfiles.d/opennebula-common.conf" = "deb/tmpfiles.conf"
-    "opennebula-common" 0o644 "/usr/share/one/ssh/etc/config" = "sh/ssh-config"
+    "opennebula-common" 0o644 "/usr/share/one/ssh/config" = "sh/ssh-config"
     "opennebula-common" 0o440 "/etc/sudoers.d/opennebula" = "deb/sudoers"
     "opennebula-rubygems" 0o644 "/usr/share/one/gems/README" = "lib/placeholder"
     "opennebula-libs" 0o644 "/usr/lib/one/ruby/opennebula.rb" = "lib/placeholder"
@@ -276,7 +282,7 @@ fn postinst(package: &str) -> Option<String> {
             "{configuration}{}{end}",
             asset!("deb/opennebula.postinst")
         )),
-        "opennebula-rubygems" | "opennebula-libs" | "opennebula-migration" => None,
+        "opennebula-rubygems" | "opennebula-libs" | "opennebula-migration" | "opennebula-node-kvm" => None,
         _ => Some(format!("{configuration}{end}")),
     }
 }

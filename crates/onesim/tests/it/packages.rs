@@ -8,7 +8,7 @@ use std::process::Command;
 
 use crate::front_end::{PROGRAM, outcome};
 
-const NAMES: [&str; 10] = [
+const NAMES: [&str; 11] = [
     "opennebula",
     "opennebula-common",
     "opennebula-fireedge",
@@ -17,6 +17,7 @@ const NAMES: [&str; 10] = [
     "opennebula-guacd",
     "opennebula-libs",
     "opennebula-migration",
+    "opennebula-node-kvm",
     "opennebula-rubygems",
     "opennebula-tools",
 ];
@@ -101,7 +102,7 @@ fn the_repository_is_signed_and_has_the_vendors_names_and_paths() {
         "./usr/share/one/guacd/sbin/guacd ",
         "./usr/lib/one/sh/override/ssh\n",
         "./usr/lib/one/sh/ssh-socks-cleaner\n",
-        "./usr/share/one/ssh/etc/config\n",
+        "./usr/share/one/ssh/config\n",
         "./etc/one/oned.conf\n",
         "./etc/one/monitord.conf\n",
         "./etc/one/fireedge-server.conf\n",
