@@ -41,10 +41,11 @@ ARG ONE_REPOSITORY
 ARG ONE_REPOSITORY_FINGERPRINT
 # The latest time stamp of files, in seconds since 1970.
 ARG SOURCE_DATE_EPOCH=1751328000
-# The optional secret "apt" is an apt.conf, for networks with a proxy.
+# The optional secret "apt" is an apt.conf, for networks with a proxy; "ca" is the certificate authority of a private mirror.
 RUN --mount=type=bind,from=key,target=/mnt/key --mount=type=bind,source=image/install.sh,target=/mnt/install.sh \
-    --mount=type=bind,source=image/packages,target=/mnt/packages --mount=type=secret,id=apt \
-    bash /mnt/install.sh
+    --mount=type=bind,source=image/packages,target=/mnt/packages --mount=type=secret,id=apt --mount=type=secret,id=ca \
+    --mount=type=bind,source=image/check.sh,target=/mnt/check.sh \
+    bash /mnt/install.sh && bash /mnt/check.sh
 COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
 COPY --chmod=0644 image/services.toml /usr/share/onepod/services.toml
 # Fails if a program of an installed service is missing.
@@ -60,6 +61,8 @@ LABEL org.opencontainers.image.title="OpenNebula front-end" \
 USER 9869:9869
 WORKDIR /var/lib/one
 ENV HOME=/var/lib/one
+# For `kubectl exec`: without them, OpenNebula's commands reject templates that are not ASCII, and call a missing vi.
+ENV LANG=C.UTF-8 EDITOR=nano
 # For onepod alone, the services do not get it: glibc returns large blocks to the system, and does not learn to keep them.
 ENV MALLOC_MMAP_THRESHOLD_=131072
 # FireEdge, oned (XML-RPC, and gRPC since 7.2), OneFlow, OneGate, monitord, sshd, health

@@ -26,10 +26,11 @@ install -m 0644 /mnt/key/opennebula.asc /etc/apt/opennebula.asc
 [[ ${ONE_REPOSITORY_FINGERPRINT:-} =~ ^([0-9A-F]{40})?$ ]] ||
   die "ONE_REPOSITORY_FINGERPRINT is \"$ONE_REPOSITORY_FINGERPRINT\", must be 40 hexadecimal digits in upper case, or empty"
 signed_by=/etc/apt/opennebula.asc${ONE_REPOSITORY_FINGERPRINT:+,$ONE_REPOSITORY_FINGERPRINT}
-echo "deb [signed-by=$signed_by] $ONE_REPOSITORY stable opennebula" >/etc/apt/sources.list.d/opennebula.list
 # Exclude documentation except for licences.
 printf '%s\n' 'path-exclude=/usr/share/doc/*' 'path-include=/usr/share/doc/*/copyright' 'path-exclude=/usr/share/man/*' \
   'path-exclude=/usr/share/info/*' 'path-exclude=/usr/share/locale/*' >/etc/dpkg/dpkg.cfg.d/opennebula-image
+# A build that crashes is discarded, so dpkg need not sync each file.
+echo force-unsafe-io >>/etc/dpkg/dpkg.cfg.d/opennebula-image
 # stand_in PATH CODE: creates a temporary program that exits with CODE, for the scripts of the packages.
 stand_in() {
   [[ ! -e $1 ]] || return 0
@@ -40,13 +41,25 @@ stand_in() {
 stand_in /usr/sbin/policy-rc.d 101    # start no services
 stand_in /usr/bin/systemd-tmpfiles 0  # onepod creates the directories at each start
 
+# By default, apt only warns when it cannot connect to a repository.
+apt-get update -q --error-on=any || die "cannot read the repositories of the base image: check the network, or set a proxy in the secret apt"
+# The base image is pinned by digest, so fixes since its release are installed here.
+apt-get upgrade -qy --with-new-pkgs --no-install-recommends
+# The base image has no certificate authorities, and the vendor's repository is https.
+apt-get install -qy --no-install-recommends ca-certificates
+if [[ -s /run/secrets/ca ]]; then
+  scaffold+=(/etc/apt/opennebula-ca.crt /etc/apt/apt.conf.d/opennebula-ca)
+  cat /etc/ssl/certs/ca-certificates.crt /run/secrets/ca >/etc/apt/opennebula-ca.crt
+  echo 'Acquire::https::CaInfo "/etc/apt/opennebula-ca.crt";' >/etc/apt/apt.conf.d/opennebula-ca
+fi
+echo "deb [signed-by=$signed_by] $ONE_REPOSITORY stable opennebula" >/etc/apt/sources.list.d/opennebula.list
+apt-get update -q --error-on=any ||
+  die "cannot read the repository of OpenNebula: check ONE_REPOSITORY and its key, and give a private certificate authority as the secret ca"
+
 # The uid of the chart. The packages use the same, and keep an existing user.
 groupadd --gid 9869 oneadmin
 useradd --uid 9869 --gid 9869 --home-dir /var/lib/one --no-create-home --shell /bin/bash oneadmin
 
-apt-get update -q
-# The base image is pinned by digest, so fixes since its release are installed here.
-apt-get upgrade -qy --with-new-pkgs --no-install-recommends
 install=()
 versioned=()
 while read -r name _; do
@@ -89,6 +102,8 @@ chmod -R u+rwX,go+rX,go-w /usr/share/onepod/etc /usr/share/onepod/data
 # Without volumes, oneadmin and the group 0 can write here. An arbitrary uid has the group 0.
 install -d -o 9869 -g 0 -m 0775 /var/lib/one /var/log/one /run/lock/one /run/onepod /run/mysqld
 install -d -o 9869 -g 0 -m 0770 /etc/one /run/one
+# runc 1.1.5 gives a tmpfs the mode of the directory below it, see compose.yaml.
+chmod g+w /run
 chown -R 9869:0 /etc/one /var/log/one
 chmod -R g=u /etc/one /var/log/one
 
@@ -106,5 +121,6 @@ if command -v getcap >/dev/null; then
 fi
 # Remove files of the installation, and files that differ between builds.
 apt-get clean
+find /usr/lib/python3* /usr/share/python3 -name __pycache__ -prune -exec rm -r {} +
 rm -rf "${scaffold[@]}" /var/lib/apt/lists/* /var/cache/* /var/log/*.log /var/log/apt /tmp/* /var/tmp/* \
   /etc/passwd- /etc/group- /etc/shadow- /etc/gshadow- /var/lib/dpkg/*-old /var/lib/dpkg/lock* /var/lib/apt/extended_states

@@ -18,7 +18,8 @@ macro_rules! asset {
     };
 }
 
-/// First line of releases, name, dependencies.
+/// First line of releases, name, dependencies. Programs that drivers call are left out on purpose: the vendor's dependencies are
+/// not known, so `image/packages` must name them.
 const PACKAGES: [(&str, &str, &str); 13] = [
     ("7.0", "opennebula-common", "passwd, openssh-client"),
     ("7.0", "opennebula-rubygems", "ruby, ruby-net-ldap"),
@@ -26,8 +27,7 @@ const PACKAGES: [(&str, &str, &str); 13] = [
     (
         "7.0",
         "opennebula",
-        "opennebula-common, opennebula-tools, opennebula-libs, openssh-client, curl, wget, rsync, sqlite3, \
-         qemu-utils, genisoimage, iputils-arping, libcap2-bin, sudo",
+        "opennebula-common, opennebula-tools, opennebula-libs, iputils-arping, libcap2-bin, sudo",
     ),
     // No package depends on it.
     ("7.0", "opennebula-migration", "opennebula-common"),

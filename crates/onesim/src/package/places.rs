@@ -14,7 +14,7 @@ pub(super) struct PlacedFile {
     pub(super) content: &'static str,
 }
 
-/// The files of a release. 7.4 added some to those of 7.0, and none was removed.
+/// The files of a release. Those of 7.4 include all of 7.0, although the vendor has removed some IPAM drivers.
 pub(super) fn of(release: &str) -> impl Iterator<Item = PlacedFile> {
     let newest = release.starts_with("7.4.");
     LIST.lines()

@@ -24,12 +24,11 @@ const ALWAYS: [&str; 7] = [
 ];
 
 /// Packages of an init system, for administration or for building; `*` stands for anything.
-const UNWANTED: [&str; 8] = [
+const UNWANTED: [&str; 7] = [
     "systemd",
     "systemd-sysv",
     "supervisor",
     "vim*",
-    "nano",
     "ed",
     "npm",
     "gnupg*",
@@ -39,7 +38,7 @@ const UNWANTED: [&str; 8] = [
 /// the image, except wget.
 const ONLY_AS_DEPENDENCY: [&str; 3] = ["wget", "sudo", "cron"];
 
-const PROGRAMS: [&str; 12] = [
+const PROGRAMS: [&str; 11] = [
     "systemctl",
     "sudo",
     "sudoedit",
@@ -48,7 +47,6 @@ const PROGRAMS: [&str; 12] = [
     "crontab",
     "supervisord",
     "vi",
-    "nano",
     "npm",
     "npx",
     "corepack",

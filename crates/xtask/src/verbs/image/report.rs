@@ -18,6 +18,8 @@ enum EntryKind {
     OpenNebula,
     System,
     Remove,
+    /// A program or file that `image/check.sh` looks for.
+    Required,
 }
 
 /// A line of `image/packages`.
@@ -38,6 +40,7 @@ fn entries(text: &str) -> Result<Vec<Entry<'_>>> {
                 Some("opennebula") => Some(EntryKind::OpenNebula),
                 Some("system") => Some(EntryKind::System),
                 Some("remove") => Some(EntryKind::Remove),
+                Some("program" | "file") => Some(EntryKind::Required),
                 _ => None,
             };
             let (name, reason) = words
