@@ -35,10 +35,15 @@ pub(crate) fn cmd(program: impl AsRef<OsStr>) -> Cmd {
         .unwrap_or(program.as_ref())
         .to_string_lossy()
         .into_owned();
-    Cmd {
-        command: Command::new(program),
-        shown,
+    let mut command = Command::new(program);
+    // `cargo run` sets these for xtask. ring's build script watches them, so another cargo would compile it and its dependents again.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            command.env_remove(&name);
+        }
     }
+    Cmd { command, shown }
 }
 
 impl Cmd {

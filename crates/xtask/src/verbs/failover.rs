@@ -31,9 +31,9 @@ fn all(repo: &Repo, args: &[OsString], progress: &mut Progress) {
 }
 
 fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
-    // As the other tests, which have compiled it already.
+    // With --examples, cargo selects the same features as for the tests, which have compiled the dependencies already.
     cmd("cargo")
-        .args(["build", "--locked", "--workspace", "--bins"])
+        .args(["build", "--locked", "--workspace", "--bins", "--examples"])
         .dir(&repo.root)
         .run(&repo.logs().join("compile-failover.log"))?;
     let status = cmd(repo.target().join("debug/failover"))
