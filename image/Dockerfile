@@ -63,6 +63,8 @@ WORKDIR /var/lib/one
 ENV HOME=/var/lib/one
 # For `kubectl exec`: without them, OpenNebula's commands reject templates that are not ASCII, and call a missing vi.
 ENV LANG=C.UTF-8 EDITOR=nano
+# Ruby refuses a /tmp without the sticky bit, such as an emptyDir. onepod creates this directory.
+ENV TMP=/tmp/oneadmin
 # For onepod alone, the services do not get it: glibc returns large blocks to the system, and does not learn to keep them.
 ENV MALLOC_MMAP_THRESHOLD_=131072
 # FireEdge, oned (XML-RPC, and gRPC since 7.2), OneFlow, OneGate, monitord, sshd, health

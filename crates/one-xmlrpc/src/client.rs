@@ -36,6 +36,17 @@ pub enum UserRef {
     Id(i32),
 }
 
+/// What an operator can set a host to: `enum Status` in OpenNebula 7.4.0's `src/rm/api/HostAPI.h`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HostStatus {
+    /// Monitored, and gets new virtual machines.
+    Enabled = 0,
+    /// Only monitored.
+    Disabled = 1,
+    /// Not monitored.
+    Offline = 2,
+}
+
 /// Calls oned at one endpoint as one user. Cheap to make; no connection is kept.
 #[derive(Clone)]
 pub struct Client {
@@ -143,6 +154,42 @@ impl Client {
             &[Argument::Text(attributes), Argument::Int(MERGE)],
         )
         .await
+    }
+
+    /// `one.host.allocate`: registers a host with its drivers for monitoring and virtualization, and returns its number.
+    pub async fn host_allocate(
+        &self,
+        name: &str,
+        im_mad: &str,
+        vm_mad: &str,
+        cluster: i32,
+    ) -> Result<i32, Error> {
+        let method = "one.host.allocate";
+        let arguments = [
+            Argument::Text(name),
+            Argument::Text(im_mad),
+            Argument::Text(vm_mad),
+            Argument::Int(cluster),
+        ];
+        let id = match self.call(method, &arguments).await? {
+            Value::Int(id) => i32::try_from(id).ok(),
+            _ => None,
+        };
+        id.ok_or_else(|| Error::Malformed {
+            method,
+            reason: "the value is not the host's number".to_owned(),
+        })
+    }
+
+    /// `one.host.status`.
+    pub async fn host_status(&self, host: i32, status: HostStatus) -> Result<(), Error> {
+        self.change("one.host.status", host, &[Argument::Int(status as i32)])
+            .await
+    }
+
+    /// `one.host.delete`: oned refuses while the host has virtual machines.
+    pub async fn host_delete(&self, host: i32) -> Result<(), Error> {
+        self.change("one.host.delete", host, &[]).await
     }
 
     /// Calls `visit` once for each object of a pool, of all users, while they arrive. Of a pool with pages, the objects change between

@@ -17,7 +17,7 @@ mod transport;
 mod wire;
 mod xml;
 
-pub use client::{Client, UserRef};
+pub use client::{Client, HostStatus, UserRef};
 pub use credentials::{Credentials, CredentialsError};
 pub use document::{RaftState, StoredPassword, User, Zone};
 pub use endpoint::{Endpoint, EndpointError};

@@ -8,8 +8,9 @@ use clap::{Parser, Subcommand};
 use crate::paths::Paths;
 use crate::settings::schema::schema;
 use crate::verbs::{
-    EXIT_USAGE, VerbResult, backup, check, discover, drill, dump, import, layout, logs, print, print_error,
-    probe, proxy, quiesce, recover, render, restart, restore, route, run, secrets, ssh_key, status, verify,
+    EXIT_USAGE, VerbResult, backup, check, discover, drill, dump, host, import, layout, logs, print,
+    print_error, probe, proxy, quiesce, recover, render, restart, restore, route, run, secrets, ssh_key,
+    status, verify,
 };
 use crate::wakeups;
 
@@ -25,7 +26,7 @@ Except for `run`, `secrets`, `discover` and `route`, the commands are for people
   kubectl exec opennebula-0 -- onepod status      services, and what is wrong
   kubectl exec opennebula-0 -- onepod logs oned   its last messages
   kubectl exec opennebula-0 -- onepod restart fireedge
-  kubectl exec opennebula-0 -- onepod ssh-key     public keys for the hypervisors
+  kubectl exec opennebula-0 -- onepod host check  hypervisors and their connections
 
 `onepod help COMMAND` shows examples and exit codes. Exit code 64 always means invalid settings, names or arguments."
 )]
@@ -235,6 +236,24 @@ Examples:
   onepod import opennebula.tar.gz > config.yaml
   kubectl exec --stdin opennebula-0 -- onepod import - < opennebula.sql")]
     Import(import::Args),
+    /// Prepare, add and check hypervisors
+    #[command(after_help = "\
+Hypervisors need an address of the front-end: service.hypervisors.type in the chart, or OPENNEBULA_ADVERTISED_ADDRESS. All three
+commands are safe to repeat.
+
+Exit codes:
+   0  done, and no check has failed
+   1  a check has failed, or the host sends no monitoring data; the reason is printed
+  64  a name or an argument is not valid
+
+Examples:
+  kubectl exec opennebula-0 -- onepod host join-script | ssh root@kvm-1 sh
+  kubectl exec opennebula-0 -- onepod host add kvm-1
+  kubectl exec opennebula-0 -- onepod host check")]
+    Host {
+        #[command(subcommand)]
+        command: host::Command,
+    },
     /// Print the front-end's public ssh keys for the hypervisors
     SshKey(ssh_key::Args),
     /// Restore the last backup on trial (the chart's `CronJob`)
@@ -277,7 +296,7 @@ Exit codes:
 Examples:
   onepod secrets --key opennebula/password=password --key opennebula/one_key=hex64")]
     Secrets(secrets::Args),
-    /// Wait for the address of monitord's load balancer and write it to a file (the chart's init container)
+    /// Wait for the address of a load balancer and write it to a file (the chart's init container)
     #[command(after_help = "\
 Requires a service account that may get and watch this Service. Without an address in time, the
 file is empty, which means `auto` in OPENNEBULA_MONITOR_ADDRESS_FILE.
@@ -356,6 +375,7 @@ fn dispatch(verb: Verb, paths: Paths) -> VerbResult {
         Verb::Verify(args) => block_on(verify::run(args)),
         Verb::Dump(args) => block_on(dump::run(&args, &paths)),
         Verb::Import(args) => block_on(import::run(&args, &paths)),
+        Verb::Host { command } => block_on(host::run(command, &paths)),
         Verb::SshKey(args) => ssh_key::run(&args, &paths),
         Verb::Secrets(args) => block_on(secrets::run(args, &paths)),
         Verb::Discover(args) => block_on(discover::run(args)),

@@ -1,55 +1,157 @@
-//! Copies the drivers of a new release to the hypervisors, once after each upgrade.
-//!
-//! A hypervisor that reports keeps the drivers of the old release, because oned only copies them when it starts to monitor it (7.0.2 to
-//! 7.4.0, `src/im_mad/im_exec/one_im_exec.rb`). One that cannot be reached now therefore gets them when it is back.
+//! Hypervisors: the script that prepares one, the checks of its connections, its registration, and its copy of the remotes.
 
+use std::fmt;
+use std::str::FromStr;
 use std::time::Duration;
 
-use crate::files;
-use crate::format;
-use crate::paths::Paths;
-use crate::process::tool::{self, Tool, Tools};
-use crate::status::StatusBoard;
+use one_xmlrpc::{Client, Object, Pool};
 
-/// The vendor's tool copies to 15 hypervisors at a time.
-const TIMEOUT: Duration = Duration::from_mins(30);
+use crate::settings;
 
-/// Precedes the names of hypervisors in the output of the tool.
-const FAILED: &str = "Failed to update the following hosts";
+pub(crate) mod check;
+pub(crate) mod join;
+mod monitor_log;
+pub(crate) mod onegate_proxy;
+pub(crate) mod register;
+pub(crate) mod sync;
 
-pub(crate) async fn sync(paths: &Paths, tools: &Tools, board: &StatusBoard) -> Result<(), String> {
-    let text = |error: files::FileError| error.to_string();
-    let release = files::read_text(&paths.release())
-        .map_err(text)?
-        .unwrap_or_default();
-    let synced = paths.own_data().join("synced-release");
-    if files::read_text(&synced).map_err(text)?.as_ref() == Some(&release) {
-        return Ok(());
+pub(crate) const NO_ADDRESS: &str = "the front-end has no address for hypervisors: set service.hypervisors.type or \
+     hypervisors.address in the chart, or OPENNEBULA_ADVERTISED_ADDRESS in a plain container. If a load balancer got its address \
+     after this pod had started, restart the pod";
+
+/// The pool of hosts has no pages.
+pub(crate) const API_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// oned's limit for the name of an object, in bytes.
+const MAX_NAME_LENGTH: usize = 128;
+
+/// A name that oned accepts for a host, and that means nothing to a shell or to ssh's options.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct HostName(String);
+
+impl FromStr for HostName {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text.len() <= MAX_NAME_LENGTH && settings::is_host_name(text) {
+            return Ok(Self(text.to_owned()));
+        }
+        Err(format!(
+            "must be a DNS name of at most {MAX_NAME_LENGTH} characters or an IPv4 address, without user and port"
+        ))
     }
-    let mut onehost = Tool::new("onehost", paths.root().join("usr/bin/onehost"), TIMEOUT);
-    onehost.arguments = vec!["sync".into()];
-    let ended = tool::run(tools, onehost)
-        .await
-        .map_err(|error| error.to_string())?;
-    let failed = failed_hosts(&ended.lines);
-    if failed.is_empty() {
-        ended.success().map_err(|error| error.to_string())?;
-    } else {
-        let problem = format!(
-            "the drivers of this release could not be copied to {}: oned copies them when it can monitor these hosts again",
-            format::list(&failed)
-        );
-        tracing::warn!("hosts: {problem}");
-        board.error("hosts", &problem);
-    }
-    files::write(&synced, release.as_bytes(), 0o600).map_err(text)
 }
 
-fn failed_hosts(lines: &[String]) -> Vec<String> {
-    let lines = lines.iter().skip_while(|line| !line.contains(FAILED)).skip(1);
-    lines
-        .map_while(|line| Some(line.trim().strip_prefix("* ")?.to_owned()))
-        .collect()
+impl fmt::Display for HostName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// OpenNebula's drivers for a host with libvirt.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Driver {
+    /// Hardware virtualization
+    #[default]
+    Kvm,
+    /// Software emulation: slow, but needs no /dev/kvm
+    Qemu,
+}
+
+impl Driver {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Kvm => "kvm",
+            Self::Qemu => "qemu",
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HostState {
+    /// No monitoring data yet.
+    Init,
+    Monitored,
+    Error,
+    Disabled,
+    Offline,
+}
+
+/// A host that is registered in OpenNebula.
+#[derive(Debug, Clone)]
+pub(crate) struct Host {
+    pub(crate) id: i32,
+    pub(crate) name: String,
+    pub(crate) state: HostState,
+    pub(crate) cluster: i32,
+    /// `VM_MAD`.
+    pub(crate) driver_name: String,
+    pub(crate) cpus: u64,
+    pub(crate) memory_kib: u64,
+}
+
+impl Host {
+    /// `None` for a host without libvirt.
+    pub(crate) fn driver(&self) -> Option<Driver> {
+        clap::ValueEnum::from_str(&self.driver_name, true).ok()
+    }
+
+    pub(crate) fn is_named(&self, name: &HostName) -> bool {
+        self.name.eq_ignore_ascii_case(&name.0)
+    }
+
+    fn read(host: &Object) -> Option<Self> {
+        let cpus = host.parse::<u64>(5).unwrap_or(0) / 100;
+        Some(Self {
+            id: host.parse(0)?,
+            name: host.get(1)?.to_owned(),
+            // `enum HostState` in `include/Host.h`, 7.0.2 to 7.4.0. The state can change before the first data arrive.
+            state: match host.parse(2)? {
+                2 if cpus > 0 => HostState::Monitored,
+                3 => HostState::Error,
+                4 => HostState::Disabled,
+                8 => HostState::Offline,
+                _ => HostState::Init,
+            },
+            cluster: host.parse(3)?,
+            driver_name: host.get(4)?.to_owned(),
+            cpus,
+            memory_kib: host.parse(6).unwrap_or(0),
+        })
+    }
+}
+
+pub(crate) async fn registered(client: &Client) -> Result<Vec<Host>, one_xmlrpc::Error> {
+    const HOSTS: Pool = Pool {
+        method: "one.hostpool.info",
+        state: None,
+        has_pages: false,
+        element: "HOST",
+        wanted: &[
+            "ID",
+            "NAME",
+            "STATE",
+            "CLUSTER_ID",
+            "VM_MAD",
+            "HOST_SHARE/TOTAL_CPU",
+            "HOST_SHARE/TOTAL_MEM",
+        ],
+    };
+    let mut hosts = Vec::new();
+    client
+        .objects(&HOSTS, |host| hosts.extend(Host::read(host)))
+        .await?;
+    Ok(hosts)
+}
+
+/// A shell script with these variables in the place of its line `# VARIABLES`.
+fn with_variables(script: &str, variables: &[(&str, &str)]) -> String {
+    let assign = |(name, value): &(&str, &str)| format!("{name}='{}'\n", value.replace('\'', r"'\''"));
+    script.replacen(
+        "# VARIABLES\n",
+        &variables.iter().map(assign).collect::<String>(),
+        1,
+    )
 }
 
 #[cfg(test)]
@@ -57,10 +159,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_the_hosts_that_were_not_updated() {
-        let output = "* Adding a to upgrade\n* Adding b to upgrade\n\nFailed to update the following hosts:\n* a\n* b\n";
-        let lines: Vec<String> = output.lines().map(str::to_owned).collect();
-        assert_eq!(failed_hosts(&lines), ["a", "b"]);
-        assert_eq!(failed_hosts(&lines[..2]), Vec::<String>::new());
+    fn names_with_shell_characters_or_options_are_refused() {
+        for name in ["kvm-1", "KVM_1.example.org", "192.0.2.7"] {
+            assert_eq!(name.parse::<HostName>().unwrap().to_string(), name);
+        }
+        let long = "a.".repeat(64) + "a";
+        for name in [
+            "",
+            "a;id",
+            "$(id)",
+            "a b",
+            "a\nb",
+            "-V",
+            "root@a",
+            "a:22",
+            "2001:db8::1",
+            "7",
+            &long,
+        ] {
+            assert!(name.parse::<HostName>().is_err(), "{name}");
+        }
+    }
+
+    #[test]
+    #[expect(clippy::disallowed_methods, reason = "no reaper runs in this test")]
+    fn values_stay_text_in_a_script() {
+        let value = "it's $(echo a) `echo b` \"c\" \\\n# VARIABLES\n";
+        let script = with_variables("# VARIABLES\nprintf %s \"$value\"\n", &[("value", value)]);
+        let output = std::process::Command::new("sh")
+            .args(["-c", &script])
+            .output()
+            .unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stdout), value);
     }
 }

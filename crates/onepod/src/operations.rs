@@ -195,13 +195,18 @@ const IMAGES: Pool = Pool {
 };
 
 fn of_image(image: &Object) -> Option<OperationView> {
-    let state: i32 = image.parse(1)?;
-    let (_, name) = IMAGE_OPERATIONS.iter().find(|(number, _)| *number == state)?;
+    let name = image_operation(image.parse(1)?)?;
     Some(OperationView::new(
         ObjectKind::Image,
         image.parse(0).unwrap_or(-1),
         name,
     ))
+}
+
+/// The name of a state of images in which a driver works.
+pub(crate) fn image_operation(state: i32) -> Option<&'static str> {
+    let found = IMAGE_OPERATIONS.iter().find(|(number, _)| *number == state);
+    found.map(|(_, name)| *name)
 }
 
 fn details_of_image(image: &Object) -> Details {

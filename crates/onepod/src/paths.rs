@@ -112,12 +112,21 @@ paths! {
     timers = "var/lib/one/.onepod/timers"
     /// The list of the remotes that the last release installed.
     remotes_manifest = "var/lib/one/.onepod/remotes.manifest"
+    /// The release and the user's files that the hypervisors got last.
+    synced_remotes = "var/lib/one/.onepod/synced-release"
+    /// The hypervisors that did not get them.
+    unsynced_hosts = "var/lib/one/.onepod/unsynced-hosts"
     /// The user's files that a release replaced, one directory for each time.
     replaced = "var/lib/one/.onepod/replaced"
     /// Tells the next start about an unfinished migration.
     migration_marker = "var/lib/one/.onepod/migration.json"
     /// The packages' SSH client configuration as it was last merged into oneadmin's.
     ssh_config_base = "var/lib/one/.onepod/ssh_config"
+
+    /// Ruby's temporary files.
+    ruby_temporary = "tmp/oneadmin"
+    /// Where `FireEdge` stores uploads.
+    uploads = "var/tmp"
 
     /// OpenNebula's log files.
     log = "var/log/one"
@@ -155,5 +164,5 @@ paths! {
     /// The services to supervise.
     services = "usr/share/onepod/services.toml"
     /// The SSH client configuration that the packages recommend for oneadmin.
-    vendor_ssh_config = "usr/share/one/ssh/etc/config"
+    vendor_ssh_config = "usr/share/one/ssh/config"
 }

@@ -9,19 +9,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use jiff::Timestamp;
-use one_xmlrpc::Endpoint;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time;
 
-use crate::backup::create::Backups;
-use crate::backup::report;
 use crate::exporter::{CloudMetrics, Exporter};
 use crate::files::FileError;
 use crate::health::liveness::EventLoop;
 use crate::health::usage::{CpuCounters, UsageCache};
 use crate::health::{self, Sources, control};
-use crate::hosts;
 use crate::leader;
 use crate::log::{Log, own, rotate};
 use crate::paths::Paths;
@@ -29,7 +25,6 @@ use crate::prepare::{self, LeaseState, PrepareError, Prepared};
 use crate::process::identity::Identity;
 use crate::process::reaper::Reaper;
 use crate::process::signals::StopRequests;
-use crate::quiesce;
 use crate::raft;
 use crate::reconcile::Reconciler;
 use crate::reconcile::watch::Watch;
@@ -45,6 +40,7 @@ use crate::supervisor::timers::system_clock;
 use crate::supervisor::{ShutdownReason, SupervisorContext, supervise};
 use crate::trust;
 
+mod builtins;
 pub(crate) mod termination_message;
 
 /// How long the last log lines may take to be written, if standard output is slow.
@@ -280,9 +276,7 @@ impl Pod {
         let (settings_of_raft, paths_of_raft, board_of_raft) =
             (settings_of_backups.clone(), paths.clone(), board.clone());
         watches.spawn(async move { raft::watch(&settings_of_raft, &paths_of_raft, &board_of_raft).await });
-        let builtins = std::mem::take(&mut self.context.builtins);
-        let builtins = self.with_backups(builtins, settings_of_backups);
-        let builtins = self.with_upgrades(builtins, &oned);
+        let builtins = builtins::of_cloud(&self.context, settings_of_backups, &oned);
         let (paths, handle) = (paths.clone(), handle.clone());
         let (paths_of_task, oned_of_task, board) = (paths.clone(), oned.clone(), board.clone());
         watches.spawn(async move { recover::watch(&paths_of_task, &oned_of_task, &board).await });
@@ -292,64 +286,6 @@ impl Pod {
             async move { reconciler.run().await }
         });
         Some(watches)
-    }
-
-    /// Adds the functions that finish an upgrade.
-    fn with_upgrades(&self, builtins: Builtins, oned: &Endpoint) -> Builtins {
-        let resume = |is_early_accepted: bool| {
-            let (oned, paths) = (oned.clone(), self.context.paths.clone());
-            move || {
-                let (oned, paths) = (oned.clone(), paths.clone());
-                async move {
-                    let client = quiesce::log_in(&oned, None, &paths).await?;
-                    let now = (!is_early_accepted).then(Timestamp::now);
-                    if quiesce::end(&client, now)
-                        .await
-                        .map_err(|error| error.to_string())?
-                    {
-                        tracing::info!("quiesce: OpenNebula accepts changes again");
-                    }
-                    Ok(())
-                }
-            }
-        };
-        let (paths, tools, board) = (
-            self.context.paths.clone(),
-            self.context.tools(),
-            self.context.board.clone(),
-        );
-        builtins
-            .with("resume", resume(true))
-            .with("resume-after-deadline", resume(false))
-            .with("sync-hosts", move || {
-                let (paths, tools, board) = (paths.clone(), tools.clone(), board.clone());
-                async move { hosts::sync(&paths, &tools, &board).await }
-            })
-    }
-
-    /// Adds the functions of the timers for backups.
-    fn with_backups(&self, builtins: Builtins, settings: Settings) -> Builtins {
-        let Some(backup) = settings.backup() else {
-            return builtins;
-        };
-        let context = &self.context;
-        report::publish(backup, &context.paths, &context.board);
-        let backups = Backups {
-            settings,
-            paths: context.paths.clone(),
-            tools: context.tools(),
-            board: context.board.clone(),
-        };
-        let checks = backups.clone();
-        builtins
-            .with("backup", move || {
-                let backups = backups.clone();
-                async move { backups.create().await }
-            })
-            .with("backup-check", move || {
-                let checks = checks.clone();
-                async move { checks.check().await }
-            })
     }
 }
 

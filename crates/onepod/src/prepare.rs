@@ -10,6 +10,7 @@ use tokio::time::{self, Instant};
 use crate::backup::BackupError;
 use crate::database::lock::{self, volume::VolumeLock};
 use crate::database::proxy::{FailStop, TlsProxy};
+use crate::hosts::onegate_proxy;
 use crate::paths::Paths;
 use crate::process::tool::Tools;
 use crate::settings::{Database, Restore, Settings};
@@ -156,7 +157,8 @@ pub async fn prepare(
 
 async fn update_remotes(settings: &Settings, paths: &Paths, board: &StatusBoard) -> Result<(), PrepareError> {
     let stage = board.stage("remotes");
-    remotes::update(settings.extra_files(), paths, board, &stage)
+    let extra = onegate_proxy::extra_files(settings, paths).map_err(PrepareError::Remotes)?;
+    remotes::update(&extra, paths, board, &stage)
         .await
         .map_err(PrepareError::Remotes)?;
     stage.done();

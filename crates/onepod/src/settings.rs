@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use crate::log::Format;
 
+pub(crate) mod advertised;
 pub(crate) mod backup;
 mod cron;
 pub(crate) mod error;
@@ -31,6 +32,7 @@ pub(crate) mod tls;
 mod values;
 pub(crate) mod vendor;
 
+pub(crate) use advertised::Advertised;
 pub(crate) use backup::{Backup, Restore, Selection};
 pub(crate) use cron::CronSchedule;
 pub use error::ConfigErrors;
@@ -46,6 +48,7 @@ pub use secret::Secret;
 pub(crate) use service_environment::ServiceEnvironment;
 pub use ssh_key::{SshKey, SshKeyError};
 pub(crate) use tls::Tls;
+pub(crate) use values::is_host_name;
 
 /// The settings of one start.
 #[derive(Debug, Clone)]
@@ -57,6 +60,8 @@ pub struct Settings {
     ssh_key: Option<SshKey>,
     known_hosts: Option<String>,
     database: Database,
+    /// Boxed, because settings are part of large futures.
+    advertised: Box<Advertised>,
     hostname: String,
     monitor_address: String,
     listen: SocketAddr,
@@ -164,6 +169,10 @@ impl Settings {
 
     pub(crate) fn database(&self) -> &Database {
         &self.database
+    }
+
+    pub(crate) fn advertised(&self) -> &Advertised {
+        &self.advertised
     }
 
     pub(crate) fn hostname(&self) -> &str {
@@ -282,7 +291,12 @@ impl Settings {
 
     /// Names and values of the settings and overrides that all front-ends of a cloud should have in common, with secrets hidden.
     pub(crate) fn common_values(&self) -> impl Iterator<Item = (String, String)> {
-        const OF_POD: [&str; 3] = ["ONEPOD_POD_UID", "ONEPOD_LISTEN", "OPENNEBULA_MONITOR_ADDRESS"];
+        const OF_POD: [&str; 4] = [
+            "ONEPOD_POD_UID",
+            "ONEPOD_LISTEN",
+            "OPENNEBULA_ADVERTISED_ADDRESS",
+            "OPENNEBULA_MONITOR_ADDRESS",
+        ];
         // The active front-end follows changes of these files without a restart.
         let is_reloaded = |row: &Row| self.secret_files.iter().any(|(name, _)| *name == row.name);
         self.rows

@@ -22,7 +22,7 @@ pub use crate::status::view::{
 use crate::services::Kind;
 use probes::ProbeStats;
 use timeline::Timeline;
-use view::Status;
+use view::{Status, UnusableDatastore};
 
 /// How many of the last errors `/status` has.
 const MAX_ERRORS: usize = 50;
@@ -342,6 +342,19 @@ impl StatusBoard {
 
     pub(crate) fn set_interrupted(&self, interrupted: InterruptedView) {
         self.lock().status.interrupted = Some(interrupted);
+    }
+
+    /// `None` until they are known.
+    pub(crate) fn interrupted(&self) -> Option<Vec<OperationView>> {
+        Some(self.lock().status.interrupted.as_ref()?.operations.clone())
+    }
+
+    /// Returns the previous ones.
+    pub(crate) fn replace_unusable_datastores(
+        &self,
+        found: Vec<UnusableDatastore>,
+    ) -> Vec<UnusableDatastore> {
+        std::mem::replace(&mut self.lock().status.unusable_datastores, found)
     }
 
     pub(crate) fn set_raft_skipped_records(&self, count: u64) {

@@ -225,7 +225,7 @@ impl Supervisor {
                 if matches!(action, Action::Terminate(_)) && runner.timeout.is_none() {
                     tracing::info!("{}: stopping", runner.name());
                 }
-                runner.terminate(deadline, &reaper);
+                runner.terminate(deadline, &self.context);
             }
             Action::TimeOut(index) => self.runners.get_mut(index)?.time_out(),
             Action::Kill(index) => self.runners.get(index)?.kill("did not stop in time", &reaper),

@@ -12,6 +12,7 @@ pub(crate) mod check;
 pub(crate) mod discover;
 pub(crate) mod drill;
 pub(crate) mod dump;
+pub(crate) mod host;
 pub(crate) mod import;
 mod kubernetes;
 pub(crate) mod layout;

@@ -5,7 +5,6 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
 
 use crate::http;
 use crate::oned::session::sha256;
@@ -161,7 +160,6 @@ fn run(client: &Client, tool: &str, command: &str, arguments: &Arguments<'_>) ->
             let (im, vmm) = (driver(&["-i", "--im"])?, driver(&["-v", "--vm"])?);
             client.call("host.allocate", &[arguments.at(0)?.into(), im, vmm, (-1).into()])
         }
-        ("onehost", "sync") => sync_hosts(client),
         ("onevm", "create") => {
             let option = |name: &str| arguments.option(&[name]).unwrap_or_default();
             let (name, cpu, memory) = (option("--name"), option("--cpu"), option("--memory"));
@@ -186,36 +184,6 @@ fn run(client: &Client, tool: &str, command: &str, arguments: &Arguments<'_>) ->
         ("oneshowback", "calculate") => client.call("vmpool.calculateshowback", &[]),
         _ => Err(format!("Command {command} not found")),
     }
-}
-
-/// Only connects to the hosts: the drivers are the same anyway.
-fn sync_hosts(client: &Client) -> Result<String, Failed> {
-    let pool = xml::parse(&client.call("hostpool.info", &[])?).unwrap_or_default();
-    let names: Vec<&str> = pool.children.iter().map(|host| host.text_at("NAME")).collect();
-    if names.is_empty() {
-        return Ok("No hosts are going to be updated.".to_owned());
-    }
-    let failed: Vec<&&str> = names.iter().filter(|name| !is_reachable(name)).collect();
-    if failed.is_empty() {
-        return Ok("All hosts updated successfully.".to_owned());
-    }
-    let lines = failed.iter().map(|name| format!("\n* {name}"));
-    Err(format!(
-        "Failed to update the following hosts:{}",
-        lines.collect::<String>()
-    ))
-}
-
-#[expect(
-    clippy::disallowed_methods,
-    reason = "a short-lived tool with no other children"
-)]
-fn is_reachable(host: &str) -> bool {
-    let mut ssh = Command::new("ssh");
-    ssh.args(["-o", "BatchMode=yes", "-o", "ConnectTimeout=5", host, "true"]);
-    ssh.stdin(Stdio::null())
-        .output()
-        .is_ok_and(|output| output.status.success())
 }
 
 /// Ids and names.

@@ -150,8 +150,12 @@ pub(crate) fn monitord() -> u8 {
 /// Logs a hypervisor's message as the real daemon does: `TYPE STATUS HOST TIME PAYLOAD`. Its data are not stored.
 fn receive(message: &str, log: &Log) {
     let words: Vec<&str> = message.split_whitespace().collect();
-    if let ["MONITOR_HOST", "SUCCESS", host, _, _] = words.as_slice() {
-        log.info("HMM", &format!("Successfully monitored host: {host}"));
+    match words.as_slice() {
+        ["MONITOR_HOST", "SUCCESS", host, _, _] => {
+            log.info("HMM", &format!("Successfully monitored host: {host}"))
+        }
+        [word] => log.info("MDP", &format!("Received UNDEFINED msg: {word}")),
+        _ => {}
     }
 }
 

@@ -129,6 +129,13 @@ impl Store {
         self.db.run(&sql, &parameters)
     }
 
+    pub(crate) fn delete(&self, kind: Kind, oid: i64) -> Result<(), DbError> {
+        self.db.run(
+            &format!("DELETE FROM {} WHERE oid = ?", kind.table),
+            &[&oid.to_string()],
+        )
+    }
+
     /// A system attribute, such as the default quotas.
     pub(crate) fn system_attribute(&self, name: &str) -> Result<Option<Element>, DbError> {
         let sql = "SELECT body FROM system_attributes WHERE name = ?";

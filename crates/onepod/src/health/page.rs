@@ -88,7 +88,8 @@ impl Page<'_> {
         )?;
         self.header(out, release, refresh)?;
         out.write_str("<main>")?;
-        self.reasons(out)?;
+        alert(out, "reasons", "Not ready because", &self.status.reasons)?;
+        self.datastores(out)?;
         self.services(out)?;
         self.order(out)?;
         self.start(out)?;
@@ -148,15 +149,12 @@ impl Page<'_> {
         )
     }
 
-    fn reasons(&self, out: &mut String) -> fmt::Result {
-        if self.status.reasons.is_empty() {
-            return Ok(());
-        }
-        out.write_str("<section class=\"alert\" aria-labelledby=\"reasons\"><h2 id=\"reasons\">Not ready because</h2><ul>")?;
-        for reason in &self.status.reasons {
-            write!(out, "<li>{}</li>", Escaped(reason))?;
-        }
-        out.write_str("</ul></section>")
+    fn datastores(&self, out: &mut String) -> fmt::Result {
+        let datastores = self.status.unusable_datastores.iter();
+        let problems: Vec<_> = datastores
+            .map(|one| format!("{} ({}): {}", one.name, one.id, one.problem))
+            .collect();
+        alert(out, "datastores", "Unusable datastores", &problems)
     }
 
     fn services(&self, out: &mut String) -> fmt::Result {
@@ -438,6 +436,21 @@ impl Page<'_> {
         }
         out.write_str("</tbody></table></div></section>")
     }
+}
+
+/// A highlighted list; nothing without items.
+fn alert(out: &mut String, id: &str, title: &str, items: &[String]) -> fmt::Result {
+    if items.is_empty() {
+        return Ok(());
+    }
+    write!(
+        out,
+        "<section class=\"alert\" aria-labelledby=\"{id}\"><h2 id=\"{id}\">{title}</h2><ul>"
+    )?;
+    for item in items {
+        write!(out, "<li>{}</li>", Escaped(item))?;
+    }
+    out.write_str("</ul></section>")
 }
 
 fn section(out: &mut String, id: &str, title: &str) -> fmt::Result {

@@ -68,7 +68,13 @@ fn create_runtime_directories(paths: &Paths) -> Result<(), FileError> {
             files::writable(&path)?;
         }
     }
+    create_temporary_directory(paths)?;
     files::private_directory(&paths.ssh_socks())
+}
+
+/// Creates [`crate::process::RUBY_TEMPORARY`].
+pub(crate) fn create_temporary_directory(paths: &Paths) -> Result<(), FileError> {
+    files::private_directory(&paths.ruby_temporary())
 }
 
 /// Directories of the volume with their modes (the packages' install.sh, 7.0.2), and datastores that belong to root: a mount

@@ -5,16 +5,21 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 /// The names that `builtin` accepts in services.toml.
-pub(crate) const NAMES: [&str; 8] = [
+pub(crate) const NAMES: [&str; 10] = [
     "backup",
     "backup-check",
     "bootstrap",
+    "check-datastores",
+    "clean-uploads",
     "credentials",
     "resume",
     "resume-after-deadline",
     "rotate-logs",
     "sync-hosts",
 ];
+
+/// The function behind `stop.wait_for_operations`.
+pub(crate) const WAIT_FOR_OPERATIONS: &str = "wait-for-operations";
 
 /// A running call. It is dropped when the unit has to stop.
 pub(crate) type Call = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;
@@ -35,6 +40,16 @@ impl Builtins {
     {
         self.0.insert(name, Arc::new(move || Box::pin(function())));
         self
+    }
+
+    /// The same for a function that needs a state, which all its runs share.
+    pub(crate) fn with_state<S, F>(self, name: &'static str, state: S, function: fn(Arc<S>) -> F) -> Self
+    where
+        S: Send + Sync + 'static,
+        F: Future<Output = Result<(), String>> + Send + 'static,
+    {
+        let state = Arc::new(state);
+        self.with(name, move || function(Arc::clone(&state)))
     }
 
     pub(crate) fn call(&self, name: &str) -> Option<Call> {

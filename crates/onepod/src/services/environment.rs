@@ -34,7 +34,9 @@ const NO_PROXY: [&str; 2] = ["NO_PROXY", "no_proxy"];
 const OWN_ADDRESSES: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
 
 /// Variables that the image, container runtimes and shells set.
-const USUAL: [&str; 12] = [
+const USUAL: [&str; 14] = [
+    "EDITOR",
+    "TMP",
     "PATH",
     "HOME",
     "HOSTNAME",

@@ -188,7 +188,7 @@ fn reports_every_error_at_once() {
             "tasks.neither.command: exactly one of command and builtin",
             "tasks.neither.timeout_seconds: ",
             "tasks.misspelt: unknown field `readiness`",
-            "tasks.misspelt.builtin: \"credential\" must be one of backup, backup-check, bootstrap, credentials, resume, resume-after-deadline, rotate-logs, sync-hosts",
+            "tasks.misspelt.builtin: \"credential\" must be one of backup, backup-check, bootstrap, check-datastores, clean-uploads, credentials, resume, resume-after-deadline, rotate-logs, sync-hosts",
             "timers.never.schedule: exactly one of cron",
             "timers.always.schedule: exactly one of cron",
             "timers.late: unknown field `essential`",

@@ -48,6 +48,8 @@ pub(crate) struct Unit {
     pub(crate) stop_timeout: Duration,
     /// Work that may finish before the stop signal.
     pub(crate) drain: Option<Drain>,
+    /// When the pod stops, operations of OpenNebula's drivers may finish before the stop signal.
+    pub(crate) waits_for_operations: bool,
     pub(crate) success_exit: BTreeSet<i32>,
     pub(crate) logs: Vec<PathBuf>,
     pub(crate) remove_before_start: Vec<PathBuf>,
@@ -207,6 +209,13 @@ pub(super) fn read(kind: Kind, name: &str, table: Table, errors: &mut Vec<String
     let mut stop = fields.nested("stop");
     let (stop_signal, stop_timeout) = (stop.signal(), stop.seconds("timeout_seconds", 10));
     let drain = stop.drain();
+    let waits_for_operations = stop.get("wait_for_operations").unwrap_or(false);
+    if waits_for_operations && drain.is_some() {
+        stop.error(
+            "wait_for_operations",
+            "cannot be set together with wait_for_process",
+        );
+    }
     stop.reject_unknown();
     let unit = Unit {
         name: name.into(),
@@ -233,6 +242,7 @@ pub(super) fn read(kind: Kind, name: &str, table: Table, errors: &mut Vec<String
         stop_signal,
         stop_timeout,
         drain,
+        waits_for_operations,
         success_exit: fields.get("success_exit").unwrap_or_else(|| BTreeSet::from([0])),
         logs: fields.paths("logs"),
         remove_before_start: fields.paths("remove_before_start"),

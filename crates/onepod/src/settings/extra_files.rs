@@ -48,12 +48,12 @@ pub(crate) enum Place {
 }
 
 impl ExtraFile {
-    /// A program of onepod's among the remotes.
-    pub(super) fn of_onepod(path: &str, content: &str) -> Self {
+    /// A file of onepod's among the remotes.
+    pub(crate) fn of_onepod(path: &str, content: &str) -> Self {
         Self {
             place: Place::Remote(path.into()),
             content: content.into(),
-            is_executable: true,
+            is_executable: content.starts_with("#!"),
             origin: "onepod".into(),
         }
     }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use crate::files;
 
+use super::advertised::{self, Advertised};
 use super::backup::{self, Backup, Repository, Restore};
 use super::error::{ConfigError, ConfigErrors, Origin};
 use super::external_auth::ExternalAuth;
@@ -52,8 +53,12 @@ fn row(setting: &'static Setting, raw: &Raw, hostname: &str) -> Row {
             };
             (value, origin.clone())
         }
-        None if setting.name == "OPENNEBULA_HOSTNAME" => (hostname.to_owned(), Origin::Pod),
-        None => (setting.default.to_owned(), Origin::Unset),
+        None => match (setting.name, raw.get("OPENNEBULA_ADVERTISED_ADDRESS")) {
+            ("OPENNEBULA_HOSTNAME", None) => (hostname.to_owned(), Origin::Pod),
+            ("OPENNEBULA_HOSTNAME", Some(_)) => (hostname.to_owned(), Origin::Unset),
+            ("OPENNEBULA_MONITOR_ADDRESS", Some(address)) => (address.text.clone(), Origin::Unset),
+            _ => (setting.default.to_owned(), Origin::Unset),
+        },
     };
     Row {
         name: setting.name,
@@ -102,8 +107,10 @@ impl Resolver<'_> {
         let ssh_key = self.value("SSH_PRIVATE_KEY", ssh_key);
         let known_hosts = self.value("SSH_KNOWN_HOSTS", values::known_hosts);
         let database = self.database();
-        let hostname = self.hostname(&source.pod.hostname);
-        let monitor_address = self.value_or_default("OPENNEBULA_MONITOR_ADDRESS", values::monitor_address);
+        let advertised = self.advertised();
+        let derived_name = advertised.as_ref().and_then(Advertised::hostname);
+        let hostname = self.hostname(derived_name.unwrap_or(&source.pod.hostname));
+        let monitor_address = self.monitor_address(advertised.as_ref());
         let listen = self.value_or_default("ONEPOD_LISTEN", values::listen);
         let any_address = source.pod.any_address;
         let log_format = self.value_or_default("ONEPOD_LOG_FORMAT", values::log_format);
@@ -160,6 +167,7 @@ impl Resolver<'_> {
             ssh_key,
             known_hosts,
             database: database?,
+            advertised: Box::new(advertised?),
             hostname,
             monitor_address: monitor_address?,
             listen: available(listen?, any_address),
@@ -221,12 +229,46 @@ impl Resolver<'_> {
         self.value(name, rule).map(Secret::new)
     }
 
-    /// Without a setting, the pod's own name is used; if that is not valid, the setting is required.
-    fn hostname(&mut self, pod: &str) -> Option<String> {
+    fn advertised(&mut self) -> Option<Advertised> {
+        let address = self.value("OPENNEBULA_ADVERTISED_ADDRESS", advertised::address);
+        let ssh_port = self.value_or_default("OPENNEBULA_ADVERTISED_SSH_PORT", values::port);
+        let onegate_port = self.value_or_default("OPENNEBULA_ADVERTISED_ONEGATE_PORT", values::port);
+        let has_onegate_proxy = self.value_or_default("OPENNEBULA_ONEGATE_PROXY", values::yes_or_no)?;
+        if has_onegate_proxy && address.as_deref().is_some_and(advertised::is_ipv6) {
+            let advice = "Set OPENNEBULA_ADVERTISED_ADDRESS to an IPv4 address, or remove it.";
+            self.refuse(
+                "OPENNEBULA_ONEGATE_PROXY",
+                "the proxy cannot connect to an IPv6 address",
+                advice,
+            );
+        }
+        let name = self
+            .raw
+            .get("OPENNEBULA_HOSTNAME")
+            .map(|given| given.text.clone());
+        Some(Advertised {
+            ssh_address: address.clone().or(name),
+            address,
+            ssh_port: ssh_port?,
+            onegate_port: onegate_port?,
+            has_onegate_proxy,
+        })
+    }
+
+    fn monitor_address(&mut self, advertised: Option<&Advertised>) -> Option<String> {
+        const SETTING: &str = "OPENNEBULA_MONITOR_ADDRESS";
+        match advertised.and_then(|advertised| advertised.address.clone()) {
+            Some(address) if !self.raw.mentions(SETTING) => Some(address),
+            _ => self.value_or_default(SETTING, values::monitor_address),
+        }
+    }
+
+    /// Without a setting, `default` is used; if that is not valid, the setting is required.
+    fn hostname(&mut self, default: &str) -> Option<String> {
         if self.raw.mentions("OPENNEBULA_HOSTNAME") {
             return self.value("OPENNEBULA_HOSTNAME", values::hostname);
         }
-        values::hostname(pod)
+        values::hostname(default)
             .map_err(|InvalidValue { problem, .. }| {
                 let advice = "Set OPENNEBULA_HOSTNAME to a name at which hypervisors reach the front-end.";
                 let error = ConfigError::new("OPENNEBULA_HOSTNAME", Origin::Pod, problem, advice);

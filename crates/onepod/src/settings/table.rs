@@ -129,6 +129,30 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Secret,
     },
     Setting {
+        name: "OPENNEBULA_ADVERTISED_ADDRESS",
+        default: "none",
+        description: "Address or DNS name at which hypervisors reach the front-end. OPENNEBULA_HOSTNAME, OPENNEBULA_MONITOR_ADDRESS and ONEGATE_ENDPOINT in oned.conf follow from it unless they are set.",
+        form: Form::Line,
+    },
+    Setting {
+        name: "OPENNEBULA_ADVERTISED_SSH_PORT",
+        default: "22",
+        description: "Port at this address that leads to the container's port 2222.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "OPENNEBULA_ADVERTISED_ONEGATE_PORT",
+        default: "5030",
+        description: "Port at this address that leads to OneGate.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "OPENNEBULA_ONEGATE_PROXY",
+        default: "no",
+        description: "yes: guests reach OneGate through a proxy on their hypervisor, which connects to this address.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "OPENNEBULA_HOSTNAME",
         default: "the pod's host name",
         description: "Name under which hypervisors reach the front-end (HOSTNAME in oned.conf).",

@@ -270,7 +270,7 @@ pub(super) fn monitor_address(text: &str) -> Result<String, InvalidValue> {
 }
 
 /// A host name or an address; `port_setting` names the setting for the port, if there is one.
-fn address(text: &str, port_setting: &str) -> Result<String, InvalidValue> {
+pub(super) fn address(text: &str, port_setting: &str) -> Result<String, InvalidValue> {
     if text.parse::<IpAddr>().is_ok() || is_host_name(text) {
         return Ok(text.to_owned());
     }
@@ -295,7 +295,7 @@ fn address(text: &str, port_setting: &str) -> Result<String, InvalidValue> {
 }
 
 /// RFC 1123, section 2.1, and the underscore, which Compose and many private zones use.
-pub(super) fn is_host_name(text: &str) -> bool {
+pub(crate) fn is_host_name(text: &str) -> bool {
     let text = text.strip_suffix('.').unwrap_or(text);
     let numeric_end = text
         .rsplit('.')

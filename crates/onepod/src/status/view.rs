@@ -184,6 +184,8 @@ pub struct Status {
     /// Changes that are missing in the database of one of several servers with OpenNebula's Raft.
     #[serde(default)]
     pub(crate) raft_skipped_records: Option<u64>,
+    #[serde(default)]
+    pub(crate) unusable_datastores: Vec<UnusableDatastore>,
     /// Oldest first.
     #[serde(default)]
     pub(crate) errors: Vec<ErrorView>,
@@ -500,6 +502,15 @@ pub struct InterruptedView {
     /// When the present oned became ready.
     pub(crate) since: Timestamp,
     pub(crate) operations: Vec<OperationView>,
+}
+
+/// A datastore that cannot work in the pod.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct UnusableDatastore {
+    pub(crate) id: i32,
+    pub(crate) name: String,
+    /// With its remedy.
+    pub(crate) problem: String,
 }
 
 /// One of the user's own files.

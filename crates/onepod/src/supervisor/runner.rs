@@ -125,9 +125,9 @@ impl Runner {
     }
 
     /// Stops the run when its work has finished, by `deadline` at the latest.
-    pub(super) fn terminate(&mut self, deadline: Instant, reaper: &Reaper) {
+    pub(super) fn terminate(&mut self, deadline: Instant, context: &SupervisorContext) {
         if let Some(run) = &mut self.run {
-            run.terminate(&self.unit, deadline, reaper);
+            run.terminate(&self.unit, deadline, context);
         }
     }
 

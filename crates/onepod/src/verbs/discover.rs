@@ -1,4 +1,4 @@
-//! `onepod discover`: waits until the load balancer of monitord's Service has an address, and writes it to a file. An init
+//! `onepod discover`: waits until the load balancer of the hypervisors' Service has an address, and writes it to a file. An init
 //! container of the chart runs it, so that the front-end itself needs no access to the Kubernetes API.
 //!
 //! A missing load balancer delays the front-end but does not block it: after the timeout the file is empty, which means `auto`.
@@ -79,7 +79,7 @@ fn write(search: &Search, found: &Found, args: &Args) -> Result<(String, Option<
             let warning = format!(
                 "warning: {service} has no address after {}: {reason}. The front-end starts without it, and hypervisors send \
                  monitoring data to the source address of its ssh connections (auto). If they cannot reach that address, set \
-                 monitord.advertisedAddress, or restart the pod when the Service has an address: \
+                 hypervisors.address or monitord.advertisedAddress, or restart the pod when the Service has an address: \
                  kubectl -n {} get service {}",
                 format::span(waited),
                 service.namespace,
@@ -122,7 +122,7 @@ fn file(text: &str) -> Result<PathBuf, String> {
     }
 }
 
-fn duration(text: &str) -> Result<Duration, String> {
+pub(super) fn duration(text: &str) -> Result<Duration, String> {
     let given = text.parse().ok();
     given
         .and_then(|given: SignedDuration| Duration::try_from(given).ok())

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use super::{VerbResult, layout, print, usage};
 use crate::paths::Paths;
+use crate::prepare::layout::create_temporary_directory;
 use crate::prepare::render;
 use crate::settings;
 
@@ -13,6 +14,7 @@ pub(crate) async fn run(paths: &Paths) -> VerbResult {
     let settings = settings::load(env::vars_os()).map_err(usage)?;
     render::preview(&settings, paths).map_err(usage)?;
     layout::run(paths).await?;
+    create_temporary_directory(paths)?;
     render::render(&settings, paths).map_err(|error| format!("render: {error}"))?;
     let directory = paths.etc_one();
     print(&format!(

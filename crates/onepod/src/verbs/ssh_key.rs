@@ -47,6 +47,11 @@ pub(crate) fn run(args: &Args, paths: &Paths) -> VerbResult {
     Ok(ExitCode::from(u8::from(found.public.is_empty())))
 }
 
+/// The keys that the ssh client offers.
+pub(super) fn public_keys(paths: &Paths) -> Vec<String> {
+    find(paths, None).public
+}
+
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Found {
     /// Lines for `authorized_keys`.

@@ -8,7 +8,9 @@
 //! `BOOT_FAILURE` (7.0.2: `HostMonitorManager::start_host_monitor`, `VirtualMachineManager::trigger_deploy`).
 
 use std::collections::HashMap;
+use std::process::{Command, Stdio};
 use std::sync::Arc;
+use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use super::Oned;
@@ -35,6 +37,8 @@ struct Scheduler {
     pending: HashMap<i64, Instant>,
     /// When each new host is monitored next.
     new_hosts: HashMap<i64, Instant>,
+    /// The running logins to new hosts.
+    logins: HashMap<i64, JoinHandle<bool>>,
     monitord_conf: Config,
     /// monitord's log; `None` when its lines are lost.
     monitor_log: Option<Log>,
@@ -49,6 +53,7 @@ pub(crate) fn run(oned: &Arc<Oned>) {
         let mut scheduler = Scheduler {
             pending: HashMap::new(),
             new_hosts: HashMap::new(),
+            logins: HashMap::new(),
             monitor_log: conf.is("LOG", "SYSTEM", "file", "file").then(log).flatten(),
             monitord_conf: conf,
         };
@@ -85,8 +90,21 @@ fn monitor_hosts(oned: &Oned, scheduler: &mut Scheduler) -> Result<(), DbError> 
         }
         if driver == "dummy" {
             objects::monitored_dummy(&mut host);
+            oned.store.update(HOST, &host)?;
+            continue;
+        }
+        let login = scheduler
+            .logins
+            .remove(&oid)
+            .unwrap_or_else(|| log_in(oned, host.text_at("NAME")));
+        if !login.is_finished() {
+            scheduler.logins.insert(oid, login);
+            continue;
+        }
+        if login.join().unwrap_or(false) {
+            objects::monitored_dummy(&mut host);
+            objects::monitored_server(&mut host);
         } else {
-            // The simulation cannot reach any real host.
             host.set("PREV_STATE", 0);
             host.set("STATE", 3);
             oned.log
@@ -95,6 +113,17 @@ fn monitor_hosts(oned: &Oned, scheduler: &mut Scheduler) -> Result<(), DbError> 
         oned.store.update(HOST, &host)?;
     }
     Ok(())
+}
+
+/// Whether ssh reaches a host. That is enough to be monitored, because the first data come through it; no probe runs here. Without
+/// oneadmin's ssh configuration, no new host key is accepted (both seen with 7.4.0).
+#[expect(clippy::disallowed_methods, reason = "the simulator has no reaper")]
+fn log_in(oned: &Oned, host: &str) -> JoinHandle<bool> {
+    let is_configured = oned.place.var().join(".ssh/config").exists();
+    let mut ssh = Command::new("ssh");
+    ssh.args(["-oBatchMode=yes", "-oConnectTimeout=5", "--", host, "true"])
+        .stdin(Stdio::null());
+    std::thread::spawn(move || is_configured && ssh.output().is_ok_and(|output| output.status.success()))
 }
 
 /// Asks a new datastore for its space in MB. The real daemon repeats it.

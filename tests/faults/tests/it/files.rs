@@ -16,7 +16,7 @@ const HOOK: &str = "var/lib/one/remotes/hooks/alert.sh";
 const LDAP: &str = "etc/one/auth/ldap_auth.conf";
 
 /// Replaces the files of the next start.
-fn give(bed: &TestBed, files: &[(&str, &str)]) -> Result<()> {
+pub(crate) fn give(bed: &TestBed, files: &[(&str, &str)]) -> Result<()> {
     for directory in ["etc", "var"] {
         let _ = fs::remove_dir_all(bed.pod.path("-given").join(directory));
     }

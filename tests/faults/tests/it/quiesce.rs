@@ -103,6 +103,7 @@ fn older_image_is_refused_before_the_upgrade() -> Result<()> {
 fn hosts_without_the_new_drivers_are_named() -> Result<()> {
     fault(hosts_without_the_new_drivers_are_named, |bed| {
         let mut front_end = bed.start_with_data()?;
+        crate::drivers::wait_for_hosts(bed)?;
         for _ in 0..2 {
             front_end
                 .exec(&[], &["onepod", "restart", "sync-hosts"])?

@@ -38,6 +38,7 @@ pub(super) fn edits(
         "oned" => Ok(oned(settings, release)
             .into_iter()
             .chain(listening(&["LISTEN_ADDRESS"]))
+            .chain(onegate_endpoint(settings).filter(|_| !is_mounted))
             .collect()),
         // monitord logs to a file, as it does by default: on stderr its lines are lost, because oned gives its drivers none
         // (seen with 7.0.2).
@@ -106,6 +107,13 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
     ];
     edits.extend(values.map(|(setting, key, value)| edit(setting, &["DB", key], value)));
     edits
+}
+
+/// Without it, oned refuses virtual machines that ask for a token.
+fn onegate_endpoint(settings: &Settings) -> Option<Edit> {
+    let endpoint = settings.advertised().onegate_endpoint()?;
+    let is_enabled = !settings.disabled().contains("onegate");
+    is_enabled.then(|| edit("OPENNEBULA_ADVERTISED_ADDRESS", &["ONEGATE_ENDPOINT"], &endpoint))
 }
 
 fn is_at_least_7_4(release: &str) -> bool {

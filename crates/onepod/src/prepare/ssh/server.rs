@@ -10,7 +10,7 @@ use std::path::Path;
 use super::{Note, SshError};
 use crate::files;
 use crate::paths::Paths;
-use crate::process::identity;
+use crate::process::{RUBY_TEMPORARY, identity};
 use crate::settings::SshKey;
 
 /// Where the server listens; ports below 1024 need root.
@@ -92,6 +92,7 @@ fn configuration(host_key: &Path, authorized_keys: &Path, user: Option<&str>) ->
          PermitTTY no\n\
          PermitUserRC no\n\
          PermitUserEnvironment no\n\
+         SetEnv TMP={RUBY_TEMPORARY} LANG=C.UTF-8\n\
          PrintMotd no\n\
          \n\
          # Drivers start many copies at the same time, and share connections.\n\

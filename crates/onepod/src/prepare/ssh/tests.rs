@@ -272,7 +272,7 @@ fn the_client_configuration_follows_the_release_until_the_user_changes_it() {
     volume.prepare(None);
     assert_eq!(volume.text("config"), mine);
     let notes = volume.notes();
-    assert!(notes.contains("share/one/ssh/etc/config"), "{notes}");
+    assert!(notes.contains("share/one/ssh/config"), "{notes}");
     // A volume without a record of what was recommended.
     let volume = Volume::new();
     volume.recommend("Host *\n");

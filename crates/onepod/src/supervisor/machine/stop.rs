@@ -85,15 +85,18 @@ impl Machine {
     fn kill_time(&self, index: Index) -> Option<Now> {
         let unit = &self.nodes.get(index)?.unit;
         let without_drain = self.now.saturating_add(unit.stop_timeout);
-        let Some(drain) = &unit.drain else {
-            return Some(without_drain);
-        };
-        let drained = without_drain.saturating_add(drain.timeout);
+        let drain = unit.drain.as_ref().map(|drain| drain.timeout);
+        let drained = without_drain.saturating_add(drain.unwrap_or_default());
         let Phase::Stopping { deadline } = self.phase else {
             return Some(drained);
         };
         let latest = deadline.saturating_sub(self.dependencies_stop_time(index));
-        Some(drained.min(latest).max(without_drain))
+        let wanted = if unit.waits_for_operations {
+            latest
+        } else {
+            drained.min(latest)
+        };
+        Some(wanted.max(without_drain))
     }
 
     /// The time that the dependencies of a unit may take to stop, one after the other.

@@ -423,3 +423,23 @@ fn stop_of_the_pod_shortens_the_drain_of_a_restart() {
     assert_eq!(machine.step(Event::Stop, ms(100)), [ShortenDrain(0)]);
     assert_eq!(machine.step(Event::StopNow, ms(200)), [Kill(0)]);
 }
+
+#[test]
+fn only_a_stop_of_the_pod_leaves_time_for_operations() {
+    for (event, kill_at) in [(Event::Stop, 9_100), (Event::Restart(1), 1_100)] {
+        let waiting = Unit {
+            waits_for_operations: true,
+            ..service(&[0])
+        };
+        let (mut machine, _) = begun(&[service(&[]), waiting]);
+        assert_eq!(machine.step(Event::Ready(0), ms(10)), [Start(1)]);
+        assert_eq!(machine.step(Event::Ready(1), ms(20)), []);
+        assert_eq!(machine.step(event, ms(100)), [Terminate(1)]);
+        assert_eq!(
+            machine.state(1),
+            State::Stopping {
+                kill_at: Some(ms(kill_at))
+            }
+        );
+    }
+}

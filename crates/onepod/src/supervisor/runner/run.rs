@@ -9,12 +9,13 @@ use std::sync::Arc;
 use rustix::process::{Pid, Signal};
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::task::AbortHandle;
-use tokio::time::Instant;
+use tokio::time::{self, Instant};
 
 use crate::log::capture::{Capture, Lines, Tail};
 use crate::process::ENVIRONMENT;
 use crate::process::drain::{self, Drained};
 use crate::process::reaper::{Reaper, Started};
+use crate::services::builtin::{Call, WAIT_FOR_OPERATIONS};
 use crate::services::{Exec, Readiness, Unit};
 use crate::supervisor::machine::Index;
 use crate::supervisor::probe::{Probe, notify_socket};
@@ -91,7 +92,7 @@ impl Run {
     }
 
     /// Stops the run when its work has finished, by `deadline` at the latest, and ends its probe.
-    pub(super) fn terminate(&mut self, unit: &Unit, deadline: Instant, reaper: &Reaper) {
+    pub(super) fn terminate(&mut self, unit: &Unit, deadline: Instant, context: &SupervisorContext) {
         let (pid, probe, drain) = match &mut self.work {
             Work::Process {
                 pid, probe, drain, ..
@@ -100,20 +101,27 @@ impl Run {
             Work::Builtin(call) => return call.abort(),
         };
         probe.iter().for_each(AbortHandle::abort);
-        let Some(work) = &unit.drain else {
+        let reaper = context.reaper.clone();
+        let waiting = if let Some(work) = &unit.drain {
+            tokio::spawn(stop_after_process(
+                work.process.clone(),
+                unit.clone(),
+                pid,
+                deadline,
+                reaper,
+            ))
+        } else if unit.waits_for_operations && deadline > Instant::now() {
+            let operations = context.builtins.call(WAIT_FOR_OPERATIONS);
+            tokio::spawn(stop_after_operations(
+                operations,
+                unit.clone(),
+                pid,
+                deadline,
+                reaper,
+            ))
+        } else {
             return reaper.signal(pid, unit.stop_signal);
         };
-        let (process, unit, reaper) = (work.process.clone(), unit.clone(), reaper.clone());
-        let waiting = tokio::spawn(async move {
-            if wait_for_work(&unit.name, pid, &process, deadline).await == Drained::TimedOut {
-                // The work has to end before the service: what a service leaves in its process group is killed.
-                for member in drain::members(pid, &process).await {
-                    reaper.signal_member(pid, member, Signal::INT);
-                }
-                drain::wait(pid, &process, deadline + unit.stop_timeout / 2).await;
-            }
-            reaper.signal(pid, unit.stop_signal);
-        });
         if let Some(earlier) = drain.replace(waiting.abort_handle()) {
             earlier.abort();
         }
@@ -142,6 +150,40 @@ impl Run {
         probe.iter().chain(&drain).for_each(AbortHandle::abort);
         captures
     }
+}
+
+async fn stop_after_operations(
+    operations: Option<Call>,
+    unit: Unit,
+    pid: Pid,
+    deadline: Instant,
+    reaper: Reaper,
+) {
+    let name = &unit.name;
+    if let Some(operations) = operations
+        && time::timeout_at(deadline, operations).await.is_err()
+    {
+        tracing::warn!(
+            "{name}: cannot wait longer for operations (terminationGracePeriodSeconds, ONEPOD_STOP_TIMEOUT): after the next \
+             start, `onepod recover` lists those that were interrupted"
+        );
+    }
+    reaper.signal(pid, unit.stop_signal);
+    // The state machine would also grant it the time that the operations have not used.
+    time::sleep(unit.stop_timeout).await;
+    tracing::warn!("{name}: did not stop in time, killed");
+    reaper.signal(pid, Signal::KILL);
+}
+
+async fn stop_after_process(process: String, unit: Unit, pid: Pid, deadline: Instant, reaper: Reaper) {
+    if wait_for_work(&unit.name, pid, &process, deadline).await == Drained::TimedOut {
+        // The work has to end before the service: what a service leaves in its process group is killed.
+        for member in drain::members(pid, &process).await {
+            reaper.signal_member(pid, member, Signal::INT);
+        }
+        drain::wait(pid, &process, deadline + unit.stop_timeout / 2).await;
+    }
+    reaper.signal(pid, unit.stop_signal);
 }
 
 async fn wait_for_work(name: &str, pid: Pid, process: &str, deadline: Instant) -> Drained {

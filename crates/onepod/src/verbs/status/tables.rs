@@ -26,6 +26,7 @@ pub(super) fn all(status: &Status, now: Timestamp, view: View) -> String {
         backup(status, now, view),
         remotes(status, view),
         files(status, view),
+        datastores(status, view),
         errors(status, now, view),
         counts(status),
     ];
@@ -274,6 +275,18 @@ fn files(status: &Status, view: View) -> String {
     let mut table = Table::new(["ADDED FILES", "MODE", "FROM"], &[]);
     for file in &status.files {
         table.push([cell(&file.path), cell(&file.mode), cell(&file.origin)]);
+    }
+    table.render(view)
+}
+
+fn datastores(status: &Status, view: View) -> String {
+    let mut table = Table::new(["UNUSABLE DATASTORES", "ID", "PROBLEM"], &[]);
+    for datastore in &status.unusable_datastores {
+        table.push([
+            coloured(&datastore.name, Colour::Bad),
+            cell(datastore.id.to_string()),
+            cell(&datastore.problem),
+        ]);
     }
     table.render(view)
 }

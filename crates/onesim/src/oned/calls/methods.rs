@@ -3,7 +3,7 @@
 use super::{Context, Failure, Outcome, code};
 use crate::clock;
 use crate::db::DbError;
-use crate::objects::{self, ALL, CLUSTER, DATASTORE, HOST, Kind, USER, VM, ZONE};
+use crate::objects::{self, ALL, CLUSTER, DATASTORE, HOST, IMAGE, Kind, USER, VM, ZONE};
 use crate::oned::bootstrap::add_driver_attributes;
 use crate::oned::encryption::{decrypt_template, encrypt_template};
 use crate::oned::random_hex;
@@ -26,6 +26,9 @@ pub(super) fn find(name: &str) -> Option<Method> {
         "user.allocate" => allocate_user,
         "user.update" => update_user,
         "host.allocate" => allocate_host,
+        "host.status" => set_host_status,
+        "host.delete" => delete_host,
+        "image.allocate" => allocate_image,
         "datastore.allocate" => allocate_datastore,
         "vm.allocate" => allocate_vm,
         "vm.action" => act_on_vm,
@@ -264,6 +267,44 @@ fn allocate_host(context: &Context<'_>) -> Outcome {
     let oid = context.store().next_id(HOST)?;
     context.store().insert(HOST, &objects::host(oid, name, im, vmm))?;
     add_to_cluster(context, "HOSTS", oid)?;
+    Ok(oid.into())
+}
+
+fn set_host_status(context: &Context<'_>) -> Outcome {
+    let oid = context.int(1)?;
+    let mut host = context.object(HOST, oid)?;
+    // INIT, DISABLED and OFFLINE of `enum HostState`.
+    let state = match context.int(2)? {
+        0 => 0,
+        1 => 4,
+        _ => 8,
+    };
+    host.set("STATE", state);
+    context.store().update(HOST, &host)?;
+    Ok(oid.into())
+}
+
+fn delete_host(context: &Context<'_>) -> Outcome {
+    let oid = context.int(1)?;
+    context.object(HOST, oid)?;
+    let mut cluster = context.object(CLUSTER, 0)?;
+    if let Some(members) = cluster.child_mut("HOSTS") {
+        members.children.retain(|member| member.text != oid.to_string());
+    }
+    context.store().update(CLUSTER, &cluster)?;
+    context.store().delete(HOST, oid)?;
+    Ok(oid.into())
+}
+
+/// The image is ready at once, and no file is copied. The one at `PATH` stays, as with the real drivers.
+fn allocate_image(context: &Context<'_>) -> Outcome {
+    let (template, datastore) = (context.template(1)?, context.object(DATASTORE, context.int(2)?)?);
+    let name = template.get("NAME").unwrap_or_default();
+    context.check_name(IMAGE, name)?;
+    let oid = context.store().next_id(IMAGE)?;
+    let mut image = objects::image(oid, &context.caller, name, &datastore, None, clock::now());
+    image.replace(Element::cdata("PATH", template.get("PATH").unwrap_or_default()));
+    context.store().insert(IMAGE, &image)?;
     Ok(oid.into())
 }
 

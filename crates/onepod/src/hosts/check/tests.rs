@@ -1,0 +1,124 @@
+//! From the output of the probes to rows. The scenarios on a cluster run the probes themselves.
+
+use super::probe::Facts;
+use super::*;
+
+fn front_end() -> FrontEnd {
+    FrontEnd {
+        release: "7.4.0".to_owned(),
+        uid: 9869,
+        hostname: "192.0.2.1".to_owned(),
+        ssh: Some(("192.0.2.1".to_owned(), 22)),
+        monitor_address: "192.0.2.1".to_owned(),
+        monitor_port: 4124,
+        logs_messages: true,
+        onegate: Some(Uri::from_static("http://192.0.2.1:5030")),
+    }
+}
+
+fn host(name: &str) -> Host {
+    Host {
+        id: 0,
+        name: name.to_owned(),
+        state: HostState::Monitored,
+        cluster: 0,
+        driver_name: "kvm".to_owned(),
+        cpus: 1,
+        memory_kib: 1,
+    }
+}
+
+/// The rows that are not ok, for a healthy host with one other fact.
+fn findings(fact: &str, front_end: &FrontEnd) -> Vec<(Check, Verdict)> {
+    let healthy = "uid|0|9869,version|0|installed 7.4.0-1,libvirt|0|,virtualization|0|,ssh-to-front-end|0|,to b|0|,from b|0|,\
+                   monitoring-tcp|0|,monitoring-udp|0|,onegate|0|";
+    let lines = healthy.split(',').chain([fact]);
+    let output: String = lines
+        .map(|line| format!("onepod|{line}\n").replace('|', "\t"))
+        .collect();
+    let facts = Facts::parse(&format!("Welcome!\nwithout a line break{output}"));
+    let target = Target::new("a".parse().unwrap(), Driver::Kvm, 0, &[host("b")]);
+    let mut rows = verdict::of_probes(Ok(&facts), &target, front_end);
+    rows.retain(|(_, verdict)| verdict.result != Outcome::Ok);
+    rows
+}
+
+#[test]
+fn each_fault_fails_one_row_with_its_remedy() {
+    assert_eq!(findings("", &front_end()), []);
+    for (fact, check, remedy) in [
+        ("uid|0|1000", Check::Uid, "usermod --uid 9869"),
+        ("version|0|installed 7.4.0.1-1", Check::Version, "--upgrade"),
+        ("version|1|", Check::Version, "join-script`"),
+        ("libvirt|1|failed to connect", Check::Libvirt, "libvirtd"),
+        ("virtualization|1|", Check::Virtualization, "--driver qemu"),
+        (
+            "ssh-to-front-end|124|",
+            Check::SshToFrontEnd,
+            "TCP port 22 of 192.0.2.1",
+        ),
+        (
+            "ssh-to-front-end|255|Permission denied (publickey).",
+            Check::SshToFrontEnd,
+            "agent forwarding",
+        ),
+        (
+            "to b|255|Could not resolve hostname b",
+            Check::SshToHosts,
+            "/etc/hosts on a",
+        ),
+        (
+            "from b|255|Host key verification failed.",
+            Check::SshToHosts,
+            "`ssh-keygen -R a` as oneadmin on b",
+        ),
+        ("monitoring-tcp|124|", Check::MonitoringTcp, "TCP port 4124"),
+        ("monitoring-udp|1|", Check::MonitoringUdp, "UDP port 4124"),
+        ("onegate|1|", Check::Onegate, "192.0.2.1:5030"),
+    ] {
+        let rows = findings(fact, &front_end());
+        let has_remedy =
+            |verdict: &Verdict| verdict.remedy.as_ref().is_some_and(|text| text.contains(remedy));
+        assert!(
+            matches!(&rows[..], [(found, verdict)] if *found == check && has_remedy(verdict)),
+            "{fact}: {rows:?}"
+        );
+    }
+}
+
+#[test]
+fn udp_is_not_ok_without_a_proof_of_arrival() {
+    let quiet = FrontEnd {
+        logs_messages: false,
+        ..front_end()
+    };
+    let rows = findings("", &quiet);
+    assert!(
+        matches!(&rows[..], [(Check::MonitoringUdp, verdict)] if verdict.result == Outcome::Skipped),
+        "{rows:?}"
+    );
+}
+
+#[test]
+fn peers_are_the_next_monitored_hosts_of_the_cluster() {
+    let mut hosts = [
+        "a",
+        "b",
+        "c",
+        "own",
+        "down",
+        "elsewhere",
+        "containers",
+        "$(id)",
+        "d",
+    ]
+    .map(host);
+    hosts[4].state = HostState::Error;
+    hosts[5].cluster = 100;
+    hosts[6].driver_name = "lxc".to_owned();
+    let target = Target::new("OWN".parse().unwrap(), Driver::Kvm, 0, &hosts);
+    assert_eq!(
+        target.peers,
+        ["d", "a", "b"].map(|name| name.parse::<HostName>().unwrap())
+    );
+}

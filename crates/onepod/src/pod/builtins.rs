@@ -1,0 +1,96 @@
+//! The built-in functions of services.toml that work on a running OpenNebula.
+
+use jiff::Timestamp;
+use one_xmlrpc::Endpoint;
+
+use crate::backup::create::Backups;
+use crate::backup::report;
+use crate::hosts::sync::HostSync;
+use crate::paths::Paths;
+use crate::services::builtin::{Builtins, WAIT_FOR_OPERATIONS};
+use crate::settings::Settings;
+use crate::settle::Settle;
+use crate::status::StatusBoard;
+use crate::supervisor::SupervisorContext;
+use crate::{datastores, quiesce, uploads};
+
+#[derive(Clone)]
+struct Cloud {
+    oned: Endpoint,
+    paths: Paths,
+    board: StatusBoard,
+}
+
+/// The functions that the context has, and these.
+pub(super) fn of_cloud(context: &SupervisorContext, settings: Settings, oned: &Endpoint) -> Builtins {
+    let SupervisorContext { paths, board, .. } = context;
+    let cloud = Cloud {
+        oned: oned.clone(),
+        paths: paths.clone(),
+        board: board.clone(),
+    };
+    let sync = HostSync::new(
+        settings.clone(),
+        oned.clone(),
+        paths.clone(),
+        context.tools(),
+        board.clone(),
+    );
+    let settle = Settle::new(oned.clone(), paths.clone(), board.clone());
+    with_backups(context, settings)
+        .with_state("resume", cloud.clone(), |cloud| async move {
+            resume(&cloud, None).await
+        })
+        .with_state("resume-after-deadline", cloud.clone(), |cloud| async move {
+            resume(&cloud, Some(Timestamp::now())).await
+        })
+        .with_state("sync-hosts", sync, |sync| async move {
+            sync.run().await.map_err(|error| error.to_string())
+        })
+        .with_state("clean-uploads", cloud.clone(), |cloud| async move {
+            uploads::clean(&cloud.oned, &cloud.paths).await
+        })
+        .with_state("check-datastores", cloud, |cloud| async move {
+            datastores::check(&cloud.oned, &cloud.paths, &cloud.board).await;
+            Ok(())
+        })
+        .with_state(WAIT_FOR_OPERATIONS, settle, |settle| async move {
+            settle.wait().await;
+            Ok(())
+        })
+}
+
+/// `now` is as for [`quiesce::end`].
+async fn resume(cloud: &Cloud, now: Option<Timestamp>) -> Result<(), String> {
+    let client = quiesce::log_in(&cloud.oned, None, &cloud.paths).await?;
+    if quiesce::end(&client, now)
+        .await
+        .map_err(|error| error.to_string())?
+    {
+        tracing::info!("quiesce: OpenNebula accepts changes again");
+    }
+    Ok(())
+}
+
+fn with_backups(context: &SupervisorContext, settings: Settings) -> Builtins {
+    let builtins = context.builtins.clone();
+    let Some(backup) = settings.backup() else {
+        return builtins;
+    };
+    report::publish(backup, &context.paths, &context.board);
+    let backups = Backups {
+        settings,
+        paths: context.paths.clone(),
+        tools: context.tools(),
+        board: context.board.clone(),
+    };
+    builtins
+        .with_state("backup", backups.clone(), |backups| async move {
+            backups.create().await
+        })
+        .with_state(
+            "backup-check",
+            backups,
+            |backups| async move { backups.check().await },
+        )
+}
