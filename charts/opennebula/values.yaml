@@ -50,8 +50,8 @@ commonAnnotations: {}
 
 opennebula:
   # Name under which hypervisors reach the front-end (HOSTNAME in oned.conf), because drivers make hypervisors copy images from
-  # it over ssh. Empty: the pod's host name, <fullname>-0, which only works with shared datastores. Otherwise set a DNS name that
-  # resolves to the front-end on the hypervisors.
+  # it over ssh. Empty: it follows from the address for hypervisors (service.hypervisors). Without one it is the pod's host name,
+  # <fullname>-0, which only works with shared datastores.
   # @schema address
   hostname: ""
   # Your own Secret with oneadmin's password and the keys. Empty: the Job creates the Secret <fullname>.
@@ -140,9 +140,9 @@ monitord:
   # cluster's range, such as 30124.
   # @schema port
   port: 4124
-  # Address that hypervisors send data to. Empty: the address of the load balancer with type LoadBalancer, that of the pod's node
-  # with NodePort, and the source address of the front-end's ssh connection with ClusterIP, which only works without address
-  # translation.
+  # Address that hypervisors send data to. Empty: the address for hypervisors (service.hypervisors). Without one it depends on
+  # service.monitord.type: the address of the load balancer, that of the pod's node with NodePort, and the source address of the
+  # front-end's ssh connection with ClusterIP, which only works without address translation.
   # @schema address
   advertisedAddress: ""
   # Longest wait for the load balancer's address at the start; the front-end then starts without it.
@@ -523,6 +523,11 @@ service:
   # Port 5030.
   # @schema service
   onegate: {}
+  # One Service for all that hypervisors connect to: ssh, monitoring and OneGate. It exists when its type or hypervisors.address is
+  # set; service.type does not apply. The front-end's name, the monitoring address and ONEGATE_ENDPOINT follow from its address.
+  # @schema monitordService
+  hypervisors: {}
+  #  type: LoadBalancer
   # monitord.port over TCP and UDP. service.type does not apply; the default is ClusterIP. monitord.port is also the node port.
   # @schema monitordService
   monitord: {}
@@ -530,6 +535,26 @@ service:
   # Service. service.type does not apply; the default is ClusterIP.
   # @schema service
   ssh: {}
+
+# How hypervisors reach the Service of service.hypervisors.
+hypervisors:
+  # Address or DNS name that leads to this Service, whose type is then NodePort by default. Empty: the address of the load balancer,
+  # or that of the pod's node.
+  # @schema address
+  address: ""
+  # Its ports with the type NodePort. With other types they are 22, monitord.port and 5030.
+  nodePorts:
+    # For image transfers.
+    # @schema port
+    ssh: 30022
+    # TCP and UDP. A monitord.port other than 4124 takes precedence.
+    # @schema port
+    monitord: 30124
+    # For guests, or the proxy below.
+    # @schema port
+    onegate: 30030
+  # Guests reach OneGate through a proxy on their hypervisor, and need no route to the front-end.
+  onegateProxy: false
 
 # Access by host name, to the web interface and the other services.
 ingress:
@@ -699,10 +724,10 @@ dnsPolicy: ""
 # @schema object
 dnsConfig: {}
 
-# The services have 5 s less than this to stop, and usually need 8 s. With OneForm (7.2 and later), set 1800 or more: a stop waits
-# for running Terraform processes within this time.
+# An idle front-end stops in about 8 s. Running operations, such as image transfers and migrations, get 30 s less than this to finish.
+# With OneForm (7.2 and later), set 1800 or more: a stop also waits for running Terraform processes within this time.
 # @schema {"minimum": 1}
-terminationGracePeriodSeconds: 60
+terminationGracePeriodSeconds: 300
 # @schema {"minimum": 0}
 revisionHistoryLimit: 10
 # @schema object

@@ -66,7 +66,7 @@ image.tag is {{ .Values.image.tag | quote }}: must contain only letters, digits,
 {{- $fireedge := $config.fireedge | default dict -}}
 {{- $guacd := index $fireedge "guacd/port" | default (dig "guacd" "port" 4822 $fireedge) | int -}}
 {{- $chosen = append $chosen (dict "port" $guacd "name" (ternary "the port of guacd" "config.fireedge.guacd.port" (eq $guacd 4822))) -}}
-{{- $monitord := dict "port" (int .Values.monitord.port) "name" "monitord.port" -}}
+{{- $monitord := dict "port" (int (include "opennebula.monitord.port" .)) "name" "monitord.port" -}}
 {{- /* Blame the port that the user chose. */ -}}
 {{- $chosen = ternary (prepend $chosen $monitord) (append $chosen $monitord) (eq (int .Values.monitord.port) 4124) -}}
 {{- range include "opennebula.tpl" (dict "root" . "value" .Values.extraContainers) | fromYamlArray -}}
@@ -129,6 +129,12 @@ restore.snapshot is {{ $.Values.restore.snapshot | quote }}, but backup.existing
 {{- end -}}
 {{- if eq (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "NodePort" -}}
 {{- $chosen = append $chosen (dict "name" "monitord.port" "port" (int .Values.monitord.port)) -}}
+{{- end -}}
+{{- if eq (include "opennebula.hypervisors.type" .) "NodePort" -}}
+{{- range $name, $port := include "opennebula.hypervisors.ports" . | fromYaml -}}
+{{- $isOwn := eq (int $port) (int (get $.Values.hypervisors.nodePorts $name)) -}}
+{{- $chosen = append $chosen (dict "name" (ternary (printf "hypervisors.nodePorts.%s" $name) "monitord.port" $isOwn) "port" (int $port)) -}}
+{{- end -}}
 {{- end -}}
 {{- $taken := dict -}}
 {{- range $chosen -}}
@@ -207,8 +213,10 @@ bad
 {{- range .except }}{{ $found = append $found (list (first $entry) .) }}{{ end -}}
 {{- end -}}
 {{- end -}}
-{{- if has .Values.monitord.advertisedAddress (list "0.0.0.0" "::" "::1" "localhost") | or (regexMatch "^127[.]" .Values.monitord.advertisedAddress) }}
-monitord.advertisedAddress is {{ .Values.monitord.advertisedAddress | quote }}: hypervisors would send their monitoring data to themselves. Set the address at which they reach the front-end.
+{{- range $name, $address := dict "hypervisors.address" .Values.hypervisors.address "monitord.advertisedAddress" .Values.monitord.advertisedAddress -}}
+{{- if has $address (list "0.0.0.0" "::" "::1" "localhost") | or (regexMatch "^127[.]" $address) }}
+{{ $name }} is {{ $address | quote }}: hypervisors would send their monitoring data to themselves. Set the address at which they reach the front-end.
+{{- end -}}
 {{- end -}}
 {{- range $found -}}
 {{- if include "opennebula.badNetwork" (last .) }}

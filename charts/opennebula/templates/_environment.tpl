@@ -54,6 +54,19 @@ ONEPOD_BACKUP_INCLUDE: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with .Values.hypervisors.address }}
+OPENNEBULA_ADVERTISED_ADDRESS: {{ . | quote }}
+{{- end }}
+{{- $ports := include "opennebula.hypervisors.ports" . | fromYaml }}
+{{- if ne (int $ports.ssh) 22 }}
+OPENNEBULA_ADVERTISED_SSH_PORT: {{ int $ports.ssh | quote }}
+{{- end }}
+{{- if ne (int ($ports.onegate | default 5030)) 5030 }}
+OPENNEBULA_ADVERTISED_ONEGATE_PORT: {{ int $ports.onegate | quote }}
+{{- end }}
+{{- if .Values.hypervisors.onegateProxy }}
+OPENNEBULA_ONEGATE_PROXY: "yes"
+{{- end }}
 {{- with .Values.opennebula.hostname }}
 OPENNEBULA_HOSTNAME: {{ . | quote }}
 {{- end }}
@@ -67,7 +80,8 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- $file := dict -}}
 {{- $detail := ternary (dict "LOG/DEBUG_LEVEL" 5) (dict) .Values.debug -}}
 {{- $monitord := merge (deepCopy (.Values.config.monitord | default dict)) $detail -}}
-{{- if ne (int .Values.monitord.port) 4124 }}{{ $_ := set $monitord "NETWORK/PORT" (int .Values.monitord.port) }}{{ end -}}
+{{- $port := int (include "opennebula.monitord.port" .) -}}
+{{- if ne $port 4124 }}{{ $_ := set $monitord "NETWORK/PORT" $port }}{{ end -}}
 {{- with merge (deepCopy (.Values.config.oned | default dict)) $detail }}{{ $_ := set $file "oned" . }}{{ end -}}
 {{- with $monitord }}{{ $_ := set $file "monitord" . }}{{ end -}}
 {{- with merge (deepCopy (.Values.config.rank | default dict)) $detail }}{{ $_ := set $file "rank" . }}{{ end -}}

@@ -15,6 +15,18 @@ error: manifests do not depend on it. With `helm template` it finds nothing.
 persistence.enabled is {{ $persistence.enabled }} and persistence.shared.enabled is {{ $persistence.shared.enabled }}, but StatefulSet {{ $fullname }} has other volumes, which stay where they are with the images on them. Copy what you need, delete the StatefulSet (kubectl --namespace {{ $.Release.Namespace }} delete statefulset {{ $fullname }}), which keeps its volumes, and repeat the upgrade: {{ $page }}
 {{- end -}}
 {{- end -}}
+{{- if eq (include "opennebula.hypervisors.type" .) "NodePort" -}}
+{{- /* Helm creates a new Service before it deletes the old one. */ -}}
+{{- $own := include "opennebula.hypervisors.serviceName" . -}}
+{{- $wanted := include "opennebula.hypervisors.ports" . | fromYaml | values | toStrings -}}
+{{- range $service := (lookup "v1" "Service" .Release.Namespace "").items -}}
+{{- range .spec.ports -}}
+{{- if and (ne $service.metadata.name $own) (eq .protocol "TCP") (has (toString .nodePort) $wanted) }}
+hypervisors.nodePorts needs {{ .nodePort }}, but Service {{ $service.metadata.name }} still has this node port. Choose another one, or delete that Service first: kubectl --namespace {{ $.Release.Namespace }} delete service {{ $service.metadata.name }}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- if and .Values.persistence.enabled (not .Values.persistence.existingClaim) -}}
 {{- $name := include "opennebula.claimName" . -}}
 {{- $wanted := include "opennebula.accessModes" . | fromYamlArray | sortAlpha | join ", " -}}

@@ -9,25 +9,11 @@
 {{- define "opennebula.monitord.serviceName" -}}
 {{- $name := printf "%s-monitord" (include "opennebula.fullname" .) -}}
 {{- if eq (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "NodePort" -}}
-{{- printf "%s-node-%d" $name (int .Values.monitord.port) -}}
-{{- else if ne (int .Values.monitord.port) 4124 -}}
-{{- printf "%s-%d" $name (int .Values.monitord.port) -}}
+{{- printf "%s-node-%d" $name (int (include "opennebula.monitord.port" .)) -}}
+{{- else if ne (int (include "opennebula.monitord.port" .)) 4124 -}}
+{{- printf "%s-%d" $name (int (include "opennebula.monitord.port" .)) -}}
 {{- else -}}
 {{- $name -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Origin of the address for monitoring data: set, node, loadBalancer or connection. */}}
-{{- define "opennebula.monitord.addressFrom" -}}
-{{- $type := include "opennebula.serviceType" (dict "root" . "name" "monitord") -}}
-{{- if .Values.monitord.advertisedAddress -}}
-set
-{{- else if eq $type "NodePort" -}}
-node
-{{- else if eq $type "LoadBalancer" -}}
-loadBalancer
-{{- else -}}
-connection
 {{- end -}}
 {{- end -}}
 
@@ -43,10 +29,10 @@ connection
 {{- join "," $names -}}
 {{- end -}}
 
-{{/* One Service. Call with a dict: root, name (in the values), fullname, ports. */}}
+{{/* One Service. Call with a dict: root, name (in the values), fullname, ports, and optionally type. */}}
 {{- define "opennebula.service" -}}
 {{- $values := get .root.Values.service .name | default dict -}}
-{{- $type := include "opennebula.serviceType" . -}}
+{{- $type := .type | default (include "opennebula.serviceType" .) -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -81,6 +67,10 @@ spec:
   loadBalancerSourceRanges:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+  {{- end }}
+  {{- if has .name (list "hypervisors" "ssh") }}
+  # A pod that stops is not ready, but its transfers go on.
+  publishNotReadyAddresses: true
   {{- end }}
   selector:
     {{- include "opennebula.selectorLabels" .root | nindent 4 }}

@@ -164,6 +164,7 @@ Rejects contradictory values and renamed values of chart 0.2.6, all in one error
       (include "opennebula.checks.frontEnds" .)
       (include "opennebula.checks.ports" .)
       (include "opennebula.checks.nodePorts" .)
+      (include "opennebula.checks.hypervisors" .)
       (include "opennebula.checks.grpc" .)
       (include "opennebula.checks.networks" .)
       (include "opennebula.checks.logins" .)

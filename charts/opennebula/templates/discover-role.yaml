@@ -1,5 +1,6 @@
 {{- include "opennebula.defaults" . -}}
-{{- if eq (include "opennebula.monitord.addressFrom" .) "loadBalancer" }}
+{{- $address := include "opennebula.address" . | fromYaml -}}
+{{- if eq $address.from "loadBalancer" }}
 {{- $name := printf "%s-discover" (include "opennebula.fullname" .) -}}
 # Lets the init container read the address of this Service.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -9,7 +10,7 @@ metadata:
 rules:
   - apiGroups: [""]
     resources: [services]
-    resourceNames: [{{ include "opennebula.monitord.serviceName" . }}]
+    resourceNames: [{{ $address.service }}]
     verbs: [get, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -2,7 +2,7 @@
 {{- with .Values.networkPolicy }}
 {{- if .enabled }}
 {{- $clientPorts := include "opennebula.clientPorts" $ | trim }}
-{{- $monitordPort := int $.Values.monitord.port }}
+{{- $monitordPort := int (include "opennebula.monitord.port" $) }}
 # The front-end. docs/security.md explains the rules.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -102,7 +102,7 @@ spec:
         {{- end }}
     {{- end }}
     {{- include "opennebula.egress.proxy" $ | nindent 4 }}
-    {{- if or (include "opennebula.hasStandby" $) (eq (include "opennebula.monitord.addressFrom" $) "loadBalancer") }}
+    {{- if or (include "opennebula.hasStandby" $) (eq (include "opennebula.address" $ | fromYaml).from "loadBalancer") }}
     # The Kubernetes API, for the address of the load balancer or the label of the active pod.
     {{- include "opennebula.egress.kubernetes" $ | nindent 4 }}
     {{- end }}

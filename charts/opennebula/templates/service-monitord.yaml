@@ -4,7 +4,7 @@ TCP and UDP on one number, which oned tells the hypervisors: a node port has to 
 Helm 3 and `kubectl apply` match a Service's ports by number alone: when they change a list with one number twice, UDP
 is lost or gets another node port. So whatever changes the list is in the name, and such a change makes a new Service.
 */}}
-{{- $port := int .Values.monitord.port -}}
+{{- $port := int (include "opennebula.monitord.port" .) -}}
 {{- $byNode := eq (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "NodePort" -}}
 {{- $ports := list -}}
 {{- range $protocol := list "TCP" "UDP" -}}

@@ -3,7 +3,7 @@
 {{- $files := include "opennebula.secretFiles" . | fromYamlArray -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
 {{- $overrides := include "opennebula.configFile" . -}}
-{{- $addressFrom := include "opennebula.monitord.addressFrom" . -}}
+{{- $address := include "opennebula.address" . | fromYaml -}}
 {{- $hasStandby := not (empty (include "opennebula.hasStandby" .)) -}}
 {{- $innerMounts := include "opennebula.innerMounts" . -}}
 {{- $shared := .Values.persistence.shared.enabled -}}
@@ -58,9 +58,9 @@ spec:
       hostAliases:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      # oned alone takes 6 s to stop, the services before it 2 s each.
+      # Running operations may use this time; an idle front-end stops in about 8 s.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      {{- if or $innerMounts (eq $addressFrom "loadBalancer") .Values.extraInitContainers }}
+      {{- if or $innerMounts (eq $address.from "loadBalancer") .Values.extraInitContainers }}
       initContainers:
         {{- if $innerMounts }}
         # Creates the parent directories of extraVolumeMounts; the container runtime would create them as root.
@@ -87,15 +87,15 @@ spec:
               mountPath: /shared
             {{- end }}
         {{- end }}
-        {{- if eq $addressFrom "loadBalancer" }}
-        # Waits for the address of monitord's load balancer, and writes it to a file for the front-end. Only this container has the token.
+        {{- if eq $address.from "loadBalancer" }}
+        # Waits for the address of the load balancer, and writes it to a file for the front-end. Only this container has the token.
         - name: discover
           image: {{ include "opennebula.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - discover
             - --namespace={{ .Release.Namespace }}
-            - --service={{ include "opennebula.monitord.serviceName" . }}
+            - --service={{ $address.service }}
             - --timeout={{ .Values.monitord.discoveryTimeout }}
             - --output=/run/discovered/monitor-address
           # Shows errors in `kubectl describe pod`.
@@ -152,14 +152,14 @@ spec:
             {{- list (merge (dict "name" (printf "ONEPOD_ENV_%s__%s" $service .name)) .) | toYaml | nindent 12 }}
             {{- end }}
             {{- end }}
-            {{- if eq $addressFrom "node" }}
+            {{- if eq $address.from "node" }}
             # Every node forwards the node port.
-            - name: OPENNEBULA_MONITOR_ADDRESS
+            - name: {{ $address.setting }}
               valueFrom:
                 fieldRef:
                   fieldPath: status.hostIP
-            {{- else if eq $addressFrom "loadBalancer" }}
-            - name: OPENNEBULA_MONITOR_ADDRESS_FILE
+            {{- else if eq $address.from "loadBalancer" }}
+            - name: {{ $address.setting }}_FILE
               value: /run/discovered/monitor-address
             {{- end }}
             {{- if $overrides }}
@@ -198,7 +198,7 @@ spec:
             {{- end }}
             # Without UDP on the same port: Helm 3 would lose one of the two when the port changes.
             - name: monitord
-              containerPort: {{ int .Values.monitord.port }}
+              containerPort: {{ int (include "opennebula.monitord.port" .) }}
             - name: ssh
               containerPort: 2222
             - name: health
@@ -271,7 +271,7 @@ spec:
             {{- if include "opennebula.backup.enabled" . }}
             {{- include "opennebula.backup.mounts" . | nindent 12 }}
             {{- end }}
-            {{- if eq $addressFrom "loadBalancer" }}
+            {{- if eq $address.from "loadBalancer" }}
             - name: discovered
               mountPath: /run/discovered
               readOnly: true
@@ -355,11 +355,11 @@ spec:
         {{- if include "opennebula.backup.enabled" . }}
         {{- include "opennebula.backup.volumes" . | nindent 8 }}
         {{- end }}
-        {{- if eq $addressFrom "loadBalancer" }}
+        {{- if eq $address.from "loadBalancer" }}
         - name: discovered
           emptyDir: {}
         {{- end }}
-        {{- if or $hasStandby (eq $addressFrom "loadBalancer") }}
+        {{- if or $hasStandby (eq $address.from "loadBalancer") }}
         - name: token
           projected:
             defaultMode: 288

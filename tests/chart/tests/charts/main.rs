@@ -17,6 +17,7 @@ mod defaults;
 mod earlier;
 mod examples;
 mod flows;
+mod hypervisors;
 mod monitoring;
 mod network;
 mod notes;

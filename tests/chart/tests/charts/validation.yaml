@@ -248,3 +248,14 @@
 # Its values.yaml had these, empty.
 - [{ssh: null, opennebula: {monitorAddress: ""}, vnm: {}, fireedgeProxy: {}, mariadb: {auth: {password: "", rootPassword: ""}}}]
 - [{ssh: {privateKey: "", publicKey: ""}}]
+# The address for hypervisors.
+- [{hypervisors: {address: 127.0.0.1}}, hypervisors.address is "127.0.0.1", to themselves]
+- [{hypervisors: {address: "one.example:22"}}, hypervisors.address, without a port]
+- [{hypervisors: {address: 192.0.2.300}}, hypervisors.address, must be a DNS name or an IP address]
+- [{hypervisors: {address: "2001:db8::1"}}]
+- [{hypervisors: {address: one.example, nodePorts: {ssh: 22}}}, hypervisors.nodePorts.ssh is 22, node port range]
+- [{hypervisors: {address: one.example, nodePorts: {ssh: 30030}}}, like hypervisors.nodePorts.onegate]
+- [{hypervisors: {onegateProxy: true}}, hypervisors.onegateProxy, Set service.hypervisors.type]
+- [{service: {hypervisors: {type: ClusterIP}}}, hypervisors.address is empty]
+- [{service: {hypervisors: {loadBalancerIP: 192.0.2.1}}}, Set service.hypervisors.type]
+- [{service: {hypervisors: {type: LoadBalancer}, monitord: {type: LoadBalancer}}}, Remove service.monitord.type]

@@ -1,0 +1,73 @@
+{{/* The one Service and address through which hypervisors reach ssh, monitord and OneGate. */}}
+
+{{/* Type of this Service; empty without it. */}}
+{{- define "opennebula.hypervisors.type" -}}
+{{- (.Values.service.hypervisors | default dict).type | default (ternary "" "NodePort" (empty .Values.hypervisors.address)) -}}
+{{- end -}}
+
+{{/* The ports that hypervisors connect to, as a map. monitord listens on the port that it tells them. */}}
+{{- define "opennebula.hypervisors.ports" -}}
+{{- $ports := dict "ssh" 22 "monitord" 4124 "onegate" 5030 -}}
+{{- $type := include "opennebula.hypervisors.type" . -}}
+{{- $ssh := .Values.service.ssh | default dict -}}
+{{- if eq $type "NodePort" -}}
+{{- $ports = deepCopy .Values.hypervisors.nodePorts -}}
+{{- else if and (not $type) (eq (toString $ssh.type) "NodePort") $ssh.nodePort -}}
+{{- $_ := set $ports "ssh" $ssh.nodePort -}}
+{{- end -}}
+{{- if ne (int .Values.monitord.port) 4124 }}{{ $_ := set $ports "monitord" .Values.monitord.port }}{{ end -}}
+{{- if not .Values.onegate.enabled }}{{ $_ := unset $ports "onegate" }}{{ end -}}
+{{- toYaml $ports -}}
+{{- end -}}
+
+{{- define "opennebula.monitord.port" -}}
+{{- (include "opennebula.hypervisors.ports" . | fromYaml).monitord | int -}}
+{{- end -}}
+
+{{/* Whatever changes monitord's two ports is in the name: see service-monitord.yaml. */}}
+{{- define "opennebula.hypervisors.serviceName" -}}
+{{- $port := include "opennebula.monitord.port" . -}}
+{{- include "opennebula.fullname" . }}-hypervisors
+{{- if eq (include "opennebula.hypervisors.type" .) "NodePort" }}-n{{ $port }}{{ else if ne $port "4124" }}-{{ $port }}{{ end -}}
+{{- end -}}
+
+{{/*
+The address that the pod gets, as a map: its origin in "from" (set, node, loadBalancer or connection), the Service that has it, and
+onepod's setting for it. Without the Service for hypervisors, it is only the address for monitoring data.
+*/}}
+{{- define "opennebula.address" -}}
+{{- $type := include "opennebula.hypervisors.type" . -}}
+{{- $given := .Values.hypervisors.address -}}
+{{- if $type }}
+service: {{ include "opennebula.hypervisors.serviceName" . }}
+setting: OPENNEBULA_ADVERTISED_ADDRESS
+{{- else }}
+{{- $type = include "opennebula.serviceType" (dict "root" . "name" "monitord") }}
+{{- $given = .Values.monitord.advertisedAddress }}
+service: {{ include "opennebula.monitord.serviceName" . }}
+setting: OPENNEBULA_MONITOR_ADDRESS
+{{- end }}
+given: {{ $given | quote }}
+from: {{ if $given }}set{{ else }}{{ get (dict "NodePort" "node" "LoadBalancer" "loadBalancer") $type | default "connection" }}{{ end }}
+{{- end -}}
+
+{{- define "opennebula.checks.hypervisors" -}}
+{{- $type := include "opennebula.hypervisors.type" . -}}
+{{- $address := .Values.hypervisors.address -}}
+{{- if and $type (ne (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "ClusterIP") (not .Values.monitord.advertisedAddress) }}
+service.monitord.type is {{ .Values.service.monitord.type }}, but hypervisors send their monitoring data to the Service of service.hypervisors. Remove service.monitord.type, or set its address in monitord.advertisedAddress.
+{{- end -}}
+{{- if and (eq $type "ClusterIP") (not $address) }}
+service.hypervisors.type is ClusterIP, but hypervisors.address is empty. Set the address that leads to this Service, or use LoadBalancer or NodePort.
+{{- end -}}
+{{- if and (not $type) (omit (.Values.service.hypervisors | default dict) "type") }}
+service.hypervisors has values, but no type: there is no such Service. Set service.hypervisors.type.
+{{- end -}}
+{{- $isName := regexMatch "^([[:alnum:]]([-[:alnum:]]*[[:alnum:]])?[.]?)+$" $address | and (not (regexMatch "(^|[.])[0-9]+[.]?$" $address)) -}}
+{{- if and $address (not $isName) (include "opennebula.badNetwork" (printf "%s/32" $address)) }}
+hypervisors.address is {{ $address | quote }}: must be a DNS name or an IP address, without a port. The ports are in hypervisors.nodePorts.
+{{- end -}}
+{{- if and .Values.hypervisors.onegateProxy (or (not $type) (not .Values.onegate.enabled) (contains ":" $address)) }}
+hypervisors.onegateProxy is true, but the proxy has no OneGate at an IPv4 address to connect to. Set service.hypervisors.type or hypervisors.address, and onegate.enabled.
+{{- end -}}
+{{- end -}}
