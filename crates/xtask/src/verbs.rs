@@ -11,6 +11,7 @@ mod failover;
 mod faults;
 mod image;
 mod manifests;
+mod push;
 pub(crate) mod release;
 mod suite;
 mod test;
@@ -37,6 +38,8 @@ pub(crate) enum Verb {
     },
     /// Removes the clusters of this checkout and their files, but not the cache
     Down,
+    /// Builds the image, pushes it to your registry, and prints the `helm install` for it
+    Push(push::Push),
     /// Runs every check of the repository, including the scenarios on a cluster
     Test {
         #[command(flatten)]
@@ -104,6 +107,7 @@ impl Verb {
         match self {
             Self::Up { packages } => up::run(&packages.of(&repo)?),
             Self::Down => down::run(&repo),
+            Self::Push(push) => push.run(&repo),
             Self::Test { packages } => test::run(&packages.of(&repo)?),
             Self::Check { parts } => check::run(&repo, &parts),
             Self::Bench { args } => bench::run(&repo, &args),

@@ -96,7 +96,7 @@ pub(crate) fn set_up(repo: &Repo, progress: &mut Progress) -> Result<()> {
 }
 
 /// Finds Helm: that of an earlier check, of the offline cluster or of the machine. Compiles it if there is none.
-fn any_helm(repo: &Repo) -> Result<PathBuf> {
+pub(super) fn any_helm(repo: &Repo) -> Result<PathBuf> {
     let own = HELM.path(repo);
     let of_cluster = offline::programs(repo).map(|programs| programs.join("helm"));
     let found = [Some(own.clone()), of_cluster.ok(), which("helm")];

@@ -27,6 +27,7 @@ use crate::repo::Repo;
 use crate::serve::serve;
 use crate::sh::cmd;
 use crate::tools::{CRANE, TRIVY};
+use crate::verbs::push;
 use crate::versions::{Architecture, Entry, Line, Version, Versions};
 
 const BOTH: [Architecture; 2] = [Architecture::Amd64, Architecture::Arm64];
@@ -60,6 +61,9 @@ fn rehearse(repo: &Repo, progress: &mut Progress) -> Result<()> {
     let registry = progress.step("local registry", || {
         LocalRegistry::start(repo, &dir.path().join("registry"))
     })?;
+    progress.test("make push prints a command that installs its image", || {
+        push::rehearse::run(repo, &registry).map(|()| Counts::PASSED)
+    });
     let mut versions = Versions::read(&repo.versions())?;
     let lines: Vec<Line> = versions.lines().map(|(line, _)| line).collect();
     for line in lines {

@@ -1,0 +1,133 @@
+//! `push`: builds `image/Dockerfile` with the user's Docker or buildah, pushes it to the user's registry, and prints the command that
+//! installs it. Unlike `up`, it never falls back to the simulated packages.
+
+mod destination;
+pub(super) mod rehearse;
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, Result, bail, ensure};
+
+use crate::devcluster::docker_answers;
+use crate::images::{Origin, Packages, Source};
+use crate::progress::{self, Progress};
+use crate::registry::Digest;
+use crate::repo::Repo;
+use crate::sh::{cmd, which};
+use crate::versions::Version;
+use crate::{files, serve};
+use destination::Destination;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Push {
+    /// Such as registry.example.org/me; the image is pushed as `opennebula` below it
+    #[arg(long, env = "REGISTRY", value_name = "REGISTRY")]
+    registry: Destination,
+    /// Another release than the default one of versions.json
+    #[arg(long, env = "ONE_VERSION", value_name = "X.Y.Z")]
+    release: Option<Version>,
+    /// By default Docker if its engine answers, otherwise buildah
+    #[arg(long, value_enum)]
+    builder: Option<Builder>,
+    #[command(flatten)]
+    packages: Packages,
+    /// More options for the build, such as `--secret id=ca,src=FILE`
+    #[arg(last = true)]
+    options: Vec<OsString>,
+}
+
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+enum Builder {
+    Docker,
+    Buildah,
+}
+
+impl Push {
+    pub(crate) fn run(&self, repo: &Repo) -> Result<ExitCode> {
+        let mut repo = self.packages.of(repo)?;
+        if let Some(release) = self.release {
+            repo.release = release.to_string();
+        }
+        let command = self.publish(&repo, &Origin::for_published_base(&repo))?;
+        progress::say(&format!("\nThe image is pushed. Install it with:\n\n{command}"));
+        Ok(ExitCode::SUCCESS)
+    }
+
+    /// Returns the `helm install` for the pushed image.
+    fn publish(&self, repo: &Repo, origin: &Origin) -> Result<String> {
+        ensure!(
+            *origin != Origin::Simulated,
+            "cannot reach the vendor's packages of {}: check the release and the network, or set ONE_REPOSITORY to a mirror",
+            repo.release
+        );
+        let builder = match self.builder {
+            Some(builder) => builder,
+            None if docker_answers() => Builder::Docker,
+            None if which("buildah").is_some() => Builder::Buildah,
+            None => bail!("cannot build the image: start Docker, or install buildah"),
+        };
+        let source = Source::prepare(repo, origin)?;
+        let image = self.registry.image(&repo.release);
+        let mut progress = Progress::start();
+        progress.step(&format!("build {image}"), || {
+            self.build(repo, builder, &source, &image)
+        })?;
+        let digest = progress
+            .step("push", || self.push(repo, builder, &image))
+            .with_context(|| {
+                format!("cannot push {image}: check REGISTRY, and `docker login` or `buildah login`")
+            })?;
+        Ok(self.registry.helm_install(&repo.release, &digest))
+    }
+
+    fn build(&self, repo: &Repo, builder: Builder, source: &Source, image: &str) -> Result<()> {
+        let command = match builder {
+            Builder::Docker => cmd("docker").arg("build").env("DOCKER_BUILDKIT", "1"),
+            // The OCI format has no HEALTHCHECK.
+            Builder::Buildah => cmd("buildah").args([
+                "bud",
+                "--format",
+                "docker",
+                "--ignorefile",
+                "image/Dockerfile.dockerignore",
+            ]),
+        };
+        let arguments = source.arguments(serve::serve)?;
+        command
+            .args(["--file", "image/Dockerfile", "--tag", image])
+            // The vendor has no other architecture. A repository in a folder is served on 127.0.0.1.
+            .args(["--platform", "linux/amd64", "--network", "host"])
+            .args(["--build-arg", &format!("ONE_VERSION={}", repo.release)])
+            .args(arguments.iter().flat_map(|argument| ["--build-arg", argument]))
+            .args(&self.options)
+            .arg(".")
+            .dir(&repo.root)
+            .run(&repo.logs().join("push-build.log"))
+    }
+
+    fn push(&self, repo: &Repo, builder: Builder, image: &str) -> Result<Digest> {
+        let log = repo.logs().join("push.log");
+        match builder {
+            Builder::Docker => {
+                cmd("docker").args(["push", image]).run(&log)?;
+                let output = files::read(&log)?;
+                let digest = output
+                    .split_whitespace()
+                    .rfind(|word| word.starts_with("sha256:"));
+                digest.context("docker push printed no digest")?.parse()
+            }
+            Builder::Buildah => {
+                let file = tempfile::NamedTempFile::new()?;
+                cmd("buildah")
+                    .args(["push", "--digestfile"])
+                    .arg(file.path())
+                    // As Docker does.
+                    .args(self.registry.is_loopback().then_some("--tls-verify=false"))
+                    .arg(image)
+                    .run(&log)?;
+                files::read(file.path())?.trim().parse()
+            }
+        }
+    }
+}
