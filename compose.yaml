@@ -1,20 +1,35 @@
 # Runs the front-end and MariaDB on one machine with Docker or Podman. For Kubernetes, use the chart.
 #
 #   mkdir --mode=0700 secrets && openssl rand -hex 16 > secrets/database-password && chmod 0644 secrets/database-password
-#   docker compose up --detach --wait
+#   docker compose up --build --detach --wait
 #   docker compose exec opennebula onepod status --credentials
 #
 # Then open http://localhost:2616. Both containers read the database password with different uids: the file is world-readable, and only
 # the owner can enter its folder.
+#
+# All ports are on loopback. For hypervisors, set OPENNEBULA_ADVERTISED_ADDRESS to an IPv4 address of this machine that they reach.
+# OPENNEBULA_VERSION=X.Y.Z builds another release than the default one.
 name: opennebula
 
 services:
   opennebula:
-    image: docker.io/pablodelarco/opennebula:${OPENNEBULA_VERSION:-latest}
-    hostname: opennebula # the name of the front-end for oned and the hypervisors
+    build:
+      context: .
+      dockerfile: image/Dockerfile
+      # An argument without a value comes from the environment, or else from the Dockerfile.
+      args:
+        - ONE_VERSION${OPENNEBULA_VERSION:+=}${OPENNEBULA_VERSION:-}
+        - ONE_REPOSITORY
+        - ONE_REPOSITORY_KEY
+        - ONE_REPOSITORY_FINGERPRINT
+    platform: linux/amd64 # the vendor has no other packages
+    hostname: opennebula
     restart: unless-stopped
-    stop_grace_period: 30s # the servers need 2 s, oned 6 s
+    stop_grace_period: 5m # for running operations; an idle front-end stops in seconds
     environment:
+      ONEPOD_STOP_TIMEOUT: "295"
+      OPENNEBULA_ADVERTISED_ADDRESS: ${OPENNEBULA_ADVERTISED_ADDRESS:-}
+      OPENNEBULA_ADVERTISED_SSH_PORT: "2222"
       DB_BACKEND: mysql
       DB_HOST: mariadb
       DB_USER: opennebula
@@ -26,6 +41,8 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
+    # runc 1.1.5 ignores the modes below and uses those of the image, in which the group 0 can write.
+    group_add: ["0"]
     # World-writable, because Podman cannot set the owner of a tmpfs, and the container has one user.
     tmpfs:
       - /etc/one:mode=1777
@@ -34,11 +51,12 @@ services:
       - /tmp:mode=1777
       - /var/tmp:mode=1777
     ports:
-      - "2616:2616" # Sunstone
+      - "127.0.0.1:2616:2616" # Sunstone
       - "127.0.0.1:2633:2633" # the API
-      - "4124:4124" # monitoring data of hypervisors
-      - "4124:4124/udp"
-      - "2222:2222" # copies from hypervisors
+      - "${OPENNEBULA_ADVERTISED_ADDRESS:-127.0.0.1}:4124:4124" # monitoring data of hypervisors
+      - "${OPENNEBULA_ADVERTISED_ADDRESS:-127.0.0.1}:4124:4124/udp"
+      - "${OPENNEBULA_ADVERTISED_ADDRESS:-127.0.0.1}:2222:2222" # copies from hypervisors
+      - "${OPENNEBULA_ADVERTISED_ADDRESS:-127.0.0.1}:5030:5030" # OneGate
 
   mariadb:
     image: docker.io/library/mariadb:11.8

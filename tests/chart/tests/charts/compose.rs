@@ -30,3 +30,19 @@ fn compose_and_chart_agree() {
     let composed = compose["services"]["mariadb"]["image"].as_str();
     assert_eq!(image.unwrap().split('@').next(), composed);
 }
+
+#[test]
+fn compose_builds_the_checkout_and_publishes_on_loopback() {
+    let compose = crate::yaml("compose.yaml");
+    let service = &compose["services"]["opennebula"];
+    assert_eq!(service["build"]["dockerfile"], "image/Dockerfile");
+    assert!(service["image"].is_null(), "Compose would try to pull it");
+    for port in items(&service["ports"]) {
+        let port = port.as_str().unwrap();
+        let addresses = ["127.0.0.1:", "${OPENNEBULA_ADVERTISED_ADDRESS:-127.0.0.1}:"];
+        assert!(
+            addresses.iter().any(|address| port.starts_with(address)),
+            "{port}"
+        );
+    }
+}
