@@ -84,6 +84,10 @@ pub struct Pod {
     pub without: Vec<&'static str>,
     /// Additional volumes, by their path in the container. They outlive it.
     pub volumes: Vec<&'static str>,
+    /// File systems in memory in the place of emptyDirs, as Docker's `--tmpfs PATH:OPTIONS`.
+    pub tmpfs: Vec<String>,
+    /// Supplementary groups.
+    pub groups: Vec<u32>,
     /// How many containers it has had.
     pub containers: u32,
     dir: PathBuf,
@@ -158,6 +162,8 @@ impl Pod {
             },
             without: Vec::new(),
             volumes: Vec::new(),
+            tmpfs: Vec::new(),
+            groups: Vec::new(),
             containers: 0,
             dir: dir.to_owned(),
             identity,

@@ -58,7 +58,7 @@ fn check(config: &Value, release: &str) -> Findings {
         findings.add_unless(valid, "Labels", format!("{label} is \"{value}\""));
     }
     let environment = environment(config);
-    for name in ["PATH", "HOME"] {
+    for name in ["PATH", "HOME", "LANG"] {
         findings.add_unless(
             environment.contains_key(name),
             "Env",
@@ -84,7 +84,7 @@ fn each_deviation_is_named() {
         "User": "9869:9869", "ExposedPorts": {"2633/tcp": {}}, "StopSignal": "SIGTERM",
         "Healthcheck": {"Test": ["CMD", "/usr/local/bin/onepod", "probe", "ready"]},
         "Entrypoint": ["/usr/local/bin/onepod"], "Cmd": ["run"], "WorkingDir": "/var/lib/one",
-        "Env": ["PATH=/bin", "HOME=/var/lib/one", "DB_PASSWORD_FILE=/x"],
+        "Env": ["PATH=/bin", "HOME=/var/lib/one", "LANG=C.UTF-8", "DB_PASSWORD_FILE=/x"],
         "Labels": {
             "org.opencontainers.image.title": "a", "org.opencontainers.image.description": "b",
             "org.opencontainers.image.version": "7.2.0", "org.opencontainers.image.licenses": "c",
@@ -110,10 +110,10 @@ fn each_deviation_is_named() {
         ),
         ("Healthcheck", json!({"Test": ["NONE"]}), "Healthcheck: \"\""),
         ("ExposedPorts", json!({}), "ExposedPorts: none"),
-        ("Env", json!(["PATH=/bin"]), "Env: HOME is missing"),
+        ("Env", json!(["PATH=/bin", "LANG=C"]), "Env: HOME is missing"),
         (
             "Env",
-            json!(["PATH=/", "HOME=/", "db_password=abc"]),
+            json!(["PATH=/", "HOME=/", "LANG=C", "db_password=abc"]),
             "Env: db_password is a secret",
         ),
     ] {

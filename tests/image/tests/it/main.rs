@@ -10,6 +10,8 @@
 //! Some tests read the files of the unpacked image. The others run it, each in namespaces of its own, under runc with `SQLite`, no
 //! setting and no Secret.
 
+mod build_checks;
+mod compose;
 mod configuration;
 mod findings;
 mod first_run;
@@ -23,5 +25,6 @@ mod privileges;
 mod rootfs;
 mod sockets;
 mod standalone;
+mod tools;
 mod unpacked;
 mod written_paths;

@@ -17,6 +17,8 @@ impl Pod {
                 "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
             ),
             ("HOME", "/var/lib/one"),
+            ("LANG", "C.UTF-8"),
+            ("TMP", "/tmp/oneadmin"),
             ("MALLOC_MMAP_THRESHOLD_", "131072"),
             ("HOSTNAME", &self.hostname),
         ];
@@ -45,6 +47,17 @@ impl Pod {
             let access = if *writable { "rw" } else { "ro" };
             json!({"destination": target, "type": "bind", "source": source, "options": ["rbind", "rprivate", access]})
         }));
+        for tmpfs in &self.tmpfs {
+            let (target, options) = tmpfs.split_once(':').unwrap_or((tmpfs, "rw"));
+            let options: Vec<_> = ["noexec", "nosuid", "nodev"]
+                .into_iter()
+                .chain(options.split(','))
+                .collect();
+            if let Some(mount) = mounts.iter_mut().find(|mount| mount["destination"] == target) {
+                *mount =
+                    json!({"destination": target, "type": "tmpfs", "source": "tmpfs", "options": options});
+            }
+        }
         // What socket(2) returns on a kernel without IPv6: EAFNOSUPPORT for AF_INET6.
         let seccomp = (!self.has_ipv6).then(|| {
             json!({"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [{
@@ -58,6 +71,7 @@ impl Pod {
         let network = self.network.map(|name| format!("/run/netns/{name}"));
         namespaces.extend(network.map(|path| json!({"type": "network", "path": path})));
         let (user, group) = (self.identity.user, self.identity.group);
+        let groups = [&[group], self.groups.as_slice()].concat();
         json!({
             "ociVersion": "1.0.2",
             "hostname": self.hostname,
@@ -66,7 +80,7 @@ impl Pod {
                 "args": self.command,
                 "cwd": "/var/lib/one",
                 "env": environment,
-                "user": {"uid": user, "gid": group, "additionalGids": [group]},
+                "user": {"uid": user, "gid": group, "additionalGids": groups},
                 "noNewPrivileges": true,
                 "capabilities": {"bounding": [], "effective": [], "permitted": [], "ambient": []},
             },

@@ -1,0 +1,40 @@
+//! The programs that drivers and commands call work in the restricted container, with the environment of `kubectl exec`.
+
+use anyhow::{Result, ensure};
+use support::pod::Identity;
+
+use crate::standalone;
+
+const SCRIPT: &str = r#"
+cd /var/tmp
+mkdir context && echo 'NAME = "Málaga"' >context/template
+ruby -e 'exit File.read("context/template").valid_encoding?'
+"$EDITOR" --version
+xorriso -as mkisofs -o context.iso -V CONTEXT -J -R context
+xz context.iso
+test "$(file --brief --mime-type context.iso.xz)" = application/x-xz
+qemu-img create disk 320M
+mkfs -F -t ext4 disk
+mkfs.xfs -f disk
+qemu-img info --output json disk | jq -e '."virtual-size"'
+python3 -c 'import decimal, yaml'
+test "$(TZ=Asia/Tokyo date +%z)" = +0900
+"#;
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
+)]
+fn programs_of_drivers_and_commands_work() -> Result<()> {
+    standalone::run(
+        programs_of_drivers_and_commands_work,
+        Identity::ONEADMIN,
+        |_, standalone| {
+            standalone.pod.command = ["bash", "-euxc", SCRIPT].map(str::to_owned).to_vec();
+            let mut container = standalone.start()?;
+            ensure!(container.wait()? == 0, "{}", container.output());
+            Ok(())
+        },
+    )
+}
