@@ -2,6 +2,7 @@
 //! with a compiled onepod. Every part is built again only when its inputs change.
 
 mod front_end;
+mod https;
 mod layers;
 mod packages;
 mod repository;
@@ -47,7 +48,7 @@ pub(crate) fn build(repo: &Repo, profile: Profile, progress: &mut Progress) -> R
     let lock = lock(repo)?;
     let origin = Origin::choose(repo);
     let parts = Parts::prepare(repo, &origin, profile, progress)?;
-    let mariadb = progress.step("database image", || parts.store.mariadb(&parts.base))?;
+    let mariadb = progress.step("database image", || parts.store.mariadb())?;
     let front_end = progress.step("front-end image", || parts.front_end())?;
     Ok(Images {
         store: parts.store,

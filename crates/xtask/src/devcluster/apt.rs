@@ -32,6 +32,11 @@ pub(crate) const CLUSTER: &[Requirement] = &[
     ("unshare", "util-linux"),
     ("buildah", "buildah"),
     ("debootstrap", "debootstrap"),
+    // The stand-in for MariaDB's image is Debian, also on Ubuntu.
+    (
+        "/usr/share/keyrings/debian-archive-keyring.gpg",
+        "debian-archive-keyring",
+    ),
     ("curl", "curl"),
     // The simulated packages and their signed repository.
     ("dpkg-deb", "dpkg"),
@@ -189,6 +194,7 @@ fn network_part(dump: &str) -> String {
         .collect();
     // This machine serves the simulated packages.
     text.push_str("Acquire::http::Proxy::127.0.0.1 \"DIRECT\";\n");
+    text.push_str("Acquire::https::Proxy::127.0.0.1 \"DIRECT\";\n");
     text
 }
 
@@ -201,7 +207,8 @@ mod tests {
         let dump = "APT \"\";\nDPkg::Post-Invoke:: \"rm x\";\nAcquire::http::Proxy \"http://p:1\";\nAcquire::Check-Date \"false\";\n";
         assert_eq!(
             network_part(dump),
-            "Acquire::http::Proxy \"http://p:1\";\nAcquire::Check-Date \"false\";\nAcquire::http::Proxy::127.0.0.1 \"DIRECT\";\n"
+            "Acquire::http::Proxy \"http://p:1\";\nAcquire::Check-Date \"false\";\nAcquire::http::Proxy::127.0.0.1 \"DIRECT\";\n\
+             Acquire::https::Proxy::127.0.0.1 \"DIRECT\";\n"
         );
     }
 

@@ -140,11 +140,30 @@ impl Source {
         })
     }
 
+    /// Where this machine reads the packages.
+    pub(super) fn repository(&self) -> Repository {
+        match &self.location {
+            Location::Repository(repository) => repository.clone(),
+            Location::Folder { dir, release } => Repository {
+                address: format!("file://{}/repo/{release}/Ubuntu/24.04", dir.display()),
+                key: format!("{}/repo/repo2.key", dir.display()),
+            },
+        }
+    }
+
     /// The name in the store for an image with these packages.
     pub(crate) fn image(&self, release: &str) -> String {
         match self.location {
             Location::Repository(_) => format!("opennebula-{release}"),
             Location::Folder { .. } => format!("opennebula-simulated-{release}"),
+        }
+    }
+
+    /// Whether the repository is a folder of this machine.
+    pub(super) fn is_local(&self) -> bool {
+        match &self.location {
+            Location::Repository(repository) => repository.address.starts_with("file://"),
+            Location::Folder { .. } => true,
         }
     }
 

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, bail};
 use serde_json::Value;
 
 use super::front_end::name;
+use super::https::HttpsProxy;
 use super::layers::{self, Layer};
 use super::packages::Source;
 use crate::devcluster::apt;
@@ -18,8 +19,10 @@ use crate::repo::Repo;
 use crate::serve;
 use crate::sh::{Cmd, cmd};
 
-/// MariaDB's image in the chart's values. The stand-in has this name inside the cluster.
-const MARIADB: &str = "docker.io/library/mariadb:11.8";
+/// The tag of MariaDB's image in the chart's values, which the stand-in has inside the cluster.
+const MARIADB_SERIES: &str = "11.8";
+/// The release of Debian that has this series.
+const MARIADB_DEBIAN: &str = "trixie";
 
 /// The time stamp of the files in a build, in seconds since 1970: 2025-07-01, when `OpenNebula` 7.0.0 was released. Builds from the same
 /// inputs are identical.
@@ -121,7 +124,7 @@ impl Store {
             .env("BUILDAH_FORMAT", "docker") // the OCI format has no HEALTHCHECK
     }
 
-    fn log(&self, what: &str) -> PathBuf {
+    pub(super) fn log(&self, what: &str) -> PathBuf {
         self.repo.logs().join(format!("image-{what}.log"))
     }
 
@@ -132,7 +135,12 @@ impl Store {
     }
 
     /// Builds an image unless it is in the store, and removes older images of the same name.
-    fn build(&self, name: &str, number: &str, build: impl FnOnce(&str) -> Result<()>) -> Result<String> {
+    pub(super) fn build(
+        &self,
+        name: &str,
+        number: &str,
+        build: impl FnOnce(&str) -> Result<()>,
+    ) -> Result<String> {
         let stored = format!("localhost/{name}:{number}");
         if self.buildah(["inspect", "--type", "image", &stored]).succeeds() {
             return Ok(stored);
@@ -151,7 +159,7 @@ impl Store {
     }
 
     /// `buildah bud` with the machine's settings of apt as a secret of the build.
-    fn bud(&self, stored: &str) -> Result<Cmd> {
+    pub(super) fn bud(&self, stored: &str) -> Result<Cmd> {
         let file = self.repo.state.join("apt.conf");
         files::write(&file, apt::network_settings()?)?;
         let secret = format!("id=apt,src={}", file.display());
@@ -160,20 +168,24 @@ impl Store {
 
     /// The base image, made from the machine's own distribution; its name in the store.
     pub(super) fn base(&self) -> Result<String> {
-        let distribution = Distribution::read();
+        self.bootstrap("opennebula-base", &Distribution::read())
+    }
+
+    /// Only the required packages of a distribution, as in its published image: more would hide what a recipe forgets.
+    fn bootstrap(&self, name: &str, distribution: &Distribution) -> Result<String> {
         let recipe = self.repo.root.join("cluster/images/base");
-        let (mirror, sources) = sources(&distribution)?;
+        let (mirror, sources) = sources(distribution)?;
         let number = Inputs::default()
             .word(&sources)
             .word(std::env::consts::ARCH)
             .path(&recipe)?
             .number();
-        self.build("opennebula-base", &number, |stored| {
+        self.build(name, &number, |stored| {
             let context = self.repo.cache.join(format!("base-{number}"));
             let root = context.join("root");
             files::empty_folder(&context)?;
             cmd("debootstrap")
-                .args(["--variant=minbase", "--include=ca-certificates"])
+                .arg("--variant=minbase")
                 .arg(&distribution.codename)
                 .arg(&root)
                 .arg(mirror)
@@ -198,17 +210,28 @@ impl Store {
     }
 
     /// The stand-in for MariaDB's image.
-    pub(super) fn mariadb(&self, base: &str) -> Result<Image> {
+    pub(super) fn mariadb(&self) -> Result<Image> {
+        let debian = Distribution {
+            id: "debian".to_owned(),
+            codename: MARIADB_DEBIAN.to_owned(),
+            ..Distribution::default()
+        };
+        let base = self.bootstrap("opennebula-database-base", &debian)?;
         let recipe = self.repo.root.join("cluster/images/mariadb");
-        let number = Inputs::default().word(base).path(&recipe)?.number();
+        let number = Inputs::default()
+            .word(&base)
+            .word(MARIADB_SERIES)
+            .path(&recipe)?
+            .number();
         let stored = self.build("opennebula-mariadb", &number, |stored| {
             self.bud(stored)?
                 .args(["--build-arg", &format!("BASE_IMAGE={base}")])
+                .args(["--build-arg", &format!("SERIES={MARIADB_SERIES}")])
                 .arg(&recipe)
                 .run(&self.log("mariadb"))
         })?;
         Ok(Image {
-            name: MARIADB.to_owned(),
+            name: format!("docker.io/library/mariadb:{MARIADB_SERIES}"),
             stored,
             number,
         })
@@ -277,7 +300,7 @@ impl Store {
     }
 
     /// Copies the files of an image into a folder.
-    fn copy_out(&self, stored: &str, to: &Path) -> Result<()> {
+    pub(super) fn copy_out(&self, stored: &str, to: &Path) -> Result<()> {
         let log = self.log("unpack");
         files::empty_folder(to)?;
         let container = "opennebula-unpacked";
@@ -304,13 +327,26 @@ impl Store {
         stored: &str,
     ) -> Result<()> {
         let root = &self.repo.root;
-        let [repository, key, fingerprint] = source.arguments(serve::serve)?;
+        let [mut repository, key, fingerprint] = source.arguments(serve::serve)?;
+        let mut bud = self.bud(stored)?;
+        let proxy;
+        if source.is_local() {
+            let backend = repository.split('/').nth(2).unwrap_or_default();
+            proxy = HttpsProxy::start(backend, &self.log("https"))?;
+            repository = repository.replace(
+                &format!("http://{backend}"),
+                &format!("https://{}", proxy.address()),
+            );
+            bud = bud.args([
+                "--secret",
+                &format!("id=ca,src={}", proxy.certificate().display()),
+            ]);
+        }
         // A folder with only this file, so that the other files beside it do not change the build.
         let context = self.repo.state.join("onepod");
         files::empty_folder(&context)?;
         fs::copy(onepod, context.join("onepod")).with_context(|| onepod.display().to_string())?;
-        self.bud(stored)?
-            .args(["--build-context", &format!("onepod={}", context.display())])
+        bud.args(["--build-context", &format!("onepod={}", context.display())])
             .args(["--build-arg", &format!("BASE_IMAGE={base}")])
             .args(["--build-arg", &format!("ONE_VERSION={}", self.repo.release)])
             .args(["--build-arg", &repository, "--build-arg", &key])
