@@ -38,7 +38,8 @@ install_deb() {
   $apt update || fail "apt cannot read all its repositories. If $repository is among them, see --repository"
   version=$(apt-cache madison $package | awk -v prefix="$release-" 'index($3, prefix) == 1 { print $3; exit }')
   [ "$version" ] || fail "$repository has no $package $release: see --repository"
-  $apt install "$package=$version"
+  # The drivers need both, which are only recommended. Without xmllint, guests boot but cannot migrate.
+  $apt install "$package=$version" sudo libxml2-utils
 }
 
 installed_rpm() { if rpm -q --quiet $package; then rpm -q --qf '%{VERSION}' $package; fi; }
