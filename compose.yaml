@@ -22,7 +22,7 @@ services:
         - ONE_REPOSITORY
         - ONE_REPOSITORY_KEY
         - ONE_REPOSITORY_FINGERPRINT
-    platform: linux/amd64 # the vendor has no other packages
+    platform: linux/amd64 # the only one that is tested
     hostname: opennebula
     restart: unless-stopped
     stop_grace_period: 5m # for running operations; an idle front-end stops in seconds

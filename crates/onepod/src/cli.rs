@@ -52,7 +52,7 @@ Exit codes:
 
 Examples:
   onepod run
-  docker run -e DB_BACKEND=sqlite -v one:/var/lib/one -p 2616:2616 pablodelarco/opennebula")]
+  docker run -e DB_BACKEND=sqlite -v one:/var/lib/one -p 2616:2616 localhost/opennebula")]
     Run,
     /// Validate the settings and print the plan
     #[command(after_help = "\
@@ -80,7 +80,7 @@ Exit codes:
 
 Examples:
   onepod layout
-  docker run --rm -v one:/var/lib/one pablodelarco/opennebula layout")]
+  docker run --rm -v one:/var/lib/one localhost/opennebula layout")]
     Layout,
     /// Write OpenNebula's configuration files without starting it (for maintenance)
     #[command(after_help = "\
@@ -269,7 +269,7 @@ Exit codes:
 Examples:
   onepod drill
   onepod drill --rehearsal
-  docker run --rm -e ONEPOD_BACKUP_REPOSITORY=/backup -e ONEPOD_BACKUP_PASSWORD=... -v backup:/backup pablodelarco/opennebula drill")]
+  docker run --rm -e ONEPOD_BACKUP_REPOSITORY=/backup -e ONEPOD_BACKUP_PASSWORD=... -v backup:/backup localhost/opennebula drill")]
     Drill(drill::Args),
     /// Check login and all services of a running OpenNebula (the helm test)
     #[command(after_help = "\

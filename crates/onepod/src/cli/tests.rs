@@ -96,6 +96,8 @@ fn documented_commands_are_valid() {
                 continue;
             };
             let command = rest.split([';', '|', '#', '<', '>', '\'', '"']).next().unwrap();
+            // The tutorial's variables.
+            let command = command.replace("$HOST", "kvm-").replace("$DRIVER", "kvm");
             let words: Vec<&str> = command.split_whitespace().collect();
             let is_command = (before.is_empty() || before.ends_with(' '))
                 && !before.contains('#')

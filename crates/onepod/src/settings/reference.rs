@@ -78,7 +78,7 @@ release's.
 The files of the release document their keys, with defaults:
 
 ```sh
-docker run --rm --entrypoint cat pablodelarco/opennebula:7.2.0 /usr/share/onepod/etc/oned.conf
+docker run --rm --entrypoint cat localhost/opennebula /usr/share/onepod/etc/oned.conf
 kubectl --namespace opennebula exec opennebula-0 -- cat /usr/share/onepod/etc/oned.conf
 ```
 

@@ -156,7 +156,7 @@ fn error(line: &str, name: &str, words: &[String], existing: &[String]) -> Optio
             let other = other.split('=').next().unwrap();
             let variable = other
                 .chars()
-                .all(|letter| letter.is_ascii_uppercase() || letter == '_');
+                .all(|letter| letter.is_ascii_uppercase() || letter.is_ascii_digit() || letter == '_');
             (!variable && !is_in(OTHERS, other)).then(|| format!("unknown: {other}"))
         }
     }
@@ -224,7 +224,7 @@ fn render_command(helm: &Helm, words: &[String]) -> String {
                 fs::write(&path, "kvm-1 ssh-ed25519 AAAA\n").unwrap();
                 arguments.extend([word.to_owned(), format!("{name}={}", path.display())]);
             }
-            other => arguments.push(other.to_owned()),
+            other => arguments.push(other.replace("$REGISTRY", "registry.example.org")),
         }
     }
     let mut arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();

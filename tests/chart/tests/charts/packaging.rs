@@ -192,7 +192,7 @@ fn the_pages_in_the_package_can_be_read_without_the_repository() {
             );
         }
         let command = page.split("```sh\n").nth(1).unwrap();
-        let expected = "helm install opennebula oci://ghcr.io/pablodelarco/charts/opennebula ";
+        let expected = "helm install opennebula charts/opennebula ";
         assert!(command.starts_with(expected), "{chart}: {command}");
         let metadata = yaml(format!("{chart}/Chart.yaml"));
         let icon = metadata["icon"].as_str().unwrap();

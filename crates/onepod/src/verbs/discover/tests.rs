@@ -279,7 +279,7 @@ async fn writes_the_address_or_an_empty_file_with_a_warning() {
     for part in [
         "Service opennebula-monitord in namespace cloud has no address after 2m0s: no address yet",
         "(auto)",
-        "set monitord.advertisedAddress, or restart the pod",
+        "set hypervisors.address or monitord.advertisedAddress, or restart the pod",
         "kubectl -n cloud get service opennebula-monitord",
     ] {
         assert!(warning.contains(part), "{part}: {warning}");
