@@ -141,8 +141,8 @@ mod tests {
         const READY: i32 = 1;
         const LOCKED: i32 = 4;
         const DAY: i64 = 86_400;
-        let cases: [(&[(i32, i64)], i64, bool); 7] = [
-            (&[(READY, 0)], 1, true),
+        let cases = [
+            (&[(READY, 0)][..], 1, true),
             (&[(READY, -1)], 1, false),
             (&[(LOCKED, 0), (READY, 0)], DAY, false),
             (&[(IMAGE_ERROR, 0)], 1, false),

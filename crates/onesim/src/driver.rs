@@ -152,7 +152,7 @@ fn receive(message: &str, log: &Log) {
     let words: Vec<&str> = message.split_whitespace().collect();
     match words.as_slice() {
         ["MONITOR_HOST", "SUCCESS", host, _, _] => {
-            log.info("HMM", &format!("Successfully monitored host: {host}"))
+            log.info("HMM", &format!("Successfully monitored host: {host}"));
         }
         [word] => log.info("MDP", &format!("Received UNDEFINED msg: {word}")),
         _ => {}
