@@ -186,9 +186,14 @@ impl Cluster {
             &format!("the end of namespace {}", self.namespace),
             Duration::from_mins(5),
             || {
-                let found = self.wait(namespaces.get_opt(&self.namespace))?;
-                ensure!(found.is_none(), "it still exists");
-                Ok(())
+                if self.wait(namespaces.get_opt(&self.namespace))?.is_none() {
+                    return Ok(());
+                }
+                // Unless the namespace changes, its controller returns only after half of the pods' grace period.
+                let pods = self.list::<Pod>()?.len();
+                let patch = Patch::Merge(json!({"metadata": {"annotations": {"pods": pods.to_string()}}}));
+                self.wait(namespaces.patch(&self.namespace, &PatchParams::default(), &patch))?;
+                bail!("it still exists, with {pods} pods")
             },
         )?;
         until("the end of the volumes", Duration::from_mins(3), || {
