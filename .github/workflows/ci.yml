@@ -164,6 +164,35 @@ jobs:
           include-hidden-files: true
           retention-days: 7
 
+  hypervisors:
+    name: tutorial with two hypervisors
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/restore-cache
+        id: cache
+        with:
+          name: hypervisors
+      - name: Run the scenarios with hypervisors
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask e2e --packages vendor hypervisors
+      - uses: ./.github/actions/save-cache
+        if: ${{ !cancelled() && steps.cache.outputs.hit != 'true' }}
+        with:
+          key: ${{ steps.cache.outputs.key }}
+      - name: Upload logs
+        if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: logs-hypervisors
+          path: .state/log
+          include-hidden-files: true
+          retention-days: 7
+
   rehearsal:
     name: rehearsal of a release
     runs-on: ubuntu-24.04
@@ -262,7 +291,7 @@ jobs:
     # The check that branch protection requires. Its name does not depend on the release lines.
     name: required
     if: always()
-    needs: [lint, tests, chart, image, faults, rehearsal, lines, e2e]
+    needs: [lint, tests, chart, image, faults, hypervisors, rehearsal, lines, e2e]
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     permissions: {}
@@ -274,7 +303,7 @@ jobs:
   report-failure:
     name: report a failure
     if: failure() && github.event_name == 'push'
-    needs: [lint, tests, chart, image, faults, rehearsal, lines, e2e]
+    needs: [lint, tests, chart, image, faults, hypervisors, rehearsal, lines, e2e]
     permissions:
       issues: write # opens an issue
     uses: ./.github/workflows/open-issue.yml

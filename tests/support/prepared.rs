@@ -2,7 +2,12 @@
 #![expect(clippy::print_stdout, reason = "cargo reads it")]
 
 fn main() {
-    for (variable, cfg) in [("TEST_IMAGE", "image"), ("TEST_CLUSTER", "cluster")] {
+    for (variable, cfg) in [
+        ("TEST_IMAGE", "image"),
+        ("TEST_CLUSTER", "cluster"),
+        ("TEST_HYPERVISORS", "hypervisors"),
+        ("TEST_REAL_PACKAGES", "real_packages"),
+    ] {
         println!("cargo::rustc-check-cfg=cfg({cfg})");
         println!("cargo::rerun-if-env-changed={variable}");
         if std::env::var_os(variable).is_some() {

@@ -3,6 +3,7 @@
 
 mod front_end;
 mod https;
+mod hypervisor;
 mod layers;
 mod packages;
 mod repository;
@@ -41,6 +42,17 @@ impl Images {
         self.mariadb.load(&self.store, cluster)?;
         self.front_end.load(&self.store, cluster)
     }
+
+    /// Prepares test hosts for the packages of these images, and returns their folder.
+    pub(crate) fn hypervisors(&self, repo: &Repo) -> Result<PathBuf> {
+        hypervisor::prepare(repo, &self.origin)
+    }
+}
+
+/// Prepares test hosts without the other images, and returns their folder.
+pub(crate) fn hypervisors(repo: &Repo) -> Result<PathBuf> {
+    let _lock = lock(repo)?;
+    hypervisor::prepare(repo, &Origin::choose(repo))
 }
 
 /// Builds the images of the cluster, with the vendor's packages where they can be reached.

@@ -38,6 +38,14 @@ impl Running {
         Ok(exit_code(self.child.wait()?))
     }
 
+    /// Sends SIGTERM unless it has exited, so that it can clean up, and waits for its exit code.
+    pub fn terminate(&mut self) -> Result<i32> {
+        if self.exit_code()?.is_none() {
+            signal(self.pid(), Signal::TERM)?;
+        }
+        self.wait()
+    }
+
     /// Its process id in the namespace of the test.
     #[must_use]
     pub fn pid(&self) -> u32 {

@@ -11,7 +11,8 @@ use crate::devcluster::kind::{self, Content, HTTP_PORT, Kind, NODES};
 use crate::devcluster::leftovers::Traces;
 use crate::devcluster::offline::{self, Cluster};
 use crate::devcluster::{apt, conformance, docker_answers, published_chart, requirements};
-use crate::images::{self, Images, Packages};
+use crate::files;
+use crate::images::{self, Images, Origin, Packages};
 use crate::lock::Lock;
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
@@ -35,12 +36,15 @@ pub(crate) struct E2e {
     /// On kind: use this published image instead of building one
     #[arg(long, value_name = "NAME@DIGEST", conflicts_with = "repository")]
     image: Option<String>,
-    /// On kind: the packages to build the image with
+    /// The packages to build the image with
     #[arg(long, value_enum, default_value = "any", conflicts_with = "repository")]
     packages: Which,
     /// The last published chart, which one scenario upgrades to this one
     #[arg(long, value_name = "CHART")]
     from: Option<String>,
+    /// Only prepare the test hosts, and print their folder
+    #[arg(long, conflicts_with = "on")]
+    prepare_hypervisors: bool,
     /// Part of the name of a scenario, or options of the test program such as `--list`
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     args: Vec<OsString>,
@@ -73,9 +77,16 @@ impl E2e {
                 progress.step("packages of the system", || {
                     apt::install(repo, &[apt::CLUSTER, apt::TESTS])
                 })?;
+                if self.prepare_hypervisors {
+                    progress::say(&images::hypervisors(repo)?.display().to_string());
+                    return Ok(ExitCode::SUCCESS);
+                }
                 progress.step("programs of the cluster", || offline::build(repo))?;
                 progress.step("Helm 3", || offline::build_helm3(repo))?;
                 let images = images::build(repo, images::Profile::Published, &mut progress)?;
+                if self.packages == Which::Vendor && images.origin == Origin::Simulated {
+                    bail!("--packages vendor: cannot reach {}", images::VENDOR);
+                }
                 scenarios(repo, &images, self.from.as_deref(), &self.args, &mut progress);
             }
             On::Kind => self.on_kind(repo, &mut progress)?,
@@ -95,7 +106,6 @@ impl E2e {
         let given = [
             (self.kubernetes.is_some(), "--kubernetes"),
             (self.image.is_some(), "--image"),
-            (self.packages != Which::Any, "--packages"),
         ];
         match given.iter().find(|(given, _)| *given) {
             Some((_, name)) => bail!("{name} needs `--on kind`"),
@@ -147,6 +157,8 @@ impl E2e {
                     kubectl: "kubectl".into(),
                     ingress: cluster.ingress,
                     missing_features: kind::MISSING_FEATURES,
+                    hypervisors: None,
+                    has_guest: false,
                 };
                 progress.test("scenarios", || {
                     test(repo, &target, self.from.as_deref(), &self.args)
@@ -170,6 +182,11 @@ pub(crate) fn scenarios(
     progress: &mut Progress,
 ) {
     let cluster = Cluster::of_scenarios(repo);
+    let mut hypervisors = None;
+    progress.test("test hosts", || {
+        hypervisors = Some(images.hypervisors(repo)?);
+        Ok(Counts::PASSED)
+    });
     let mut before = None;
     let mut lock = None;
     let up = progress.test("cluster", || {
@@ -191,6 +208,8 @@ pub(crate) fn scenarios(
                 kubectl: format!("{} kubectl", programs.join("kube").display()),
                 ingress: format!("{}:{HTTP_PORT}", cluster.node_ip()),
                 missing_features: "",
+                hypervisors,
+                has_guest: images.origin != Origin::Simulated,
             };
             test(repo, &target, from, args)
         });
@@ -223,6 +242,10 @@ struct Target {
     ingress: String,
     /// What the cluster does not have, see `tests/e2e/tests/it/needs.rs`. Everything else must work.
     missing_features: &'static str,
+    /// The folder of the test hosts, which attach only to the offline cluster.
+    hypervisors: Option<PathBuf>,
+    /// Whether the test hosts have real packages, and a guest to boot.
+    has_guest: bool,
 }
 
 /// The upgrade from the last release comes last, because its image takes the place of this one's on the nodes.
@@ -238,9 +261,17 @@ fn test(repo: &Repo, target: &Target, from: Option<&str>, args: &[OsString]) -> 
         ("TEST_CACHE", cache.as_os_str()),
         ("TEST_PICTURES", logs.as_os_str()),
     ];
+    if let Some(folder) = &target.hypervisors {
+        environment.push(("TEST_HYPERVISORS", folder.as_os_str()));
+    }
+    if target.has_guest {
+        environment.push(("TEST_REAL_PACKAGES", OsStr::new("1")));
+    }
     let own = ["--nocapture", "--skip", "last_release"].map(OsString::from);
     let args = [&own[..], args].concat();
     let mut counts = suite::run(repo, "e2e", "scenarios.log", &environment, &args)?;
+    let log = files::read(&logs.join("scenarios.log"))?;
+    counts.not_possible += u64::try_from(log.matches(" ... ignored").count())?;
     if let Some(from) = from {
         environment.push(("TEST_LAST_RELEASE", OsStr::new(from)));
         let args = ["--nocapture", "last_release"].map(OsString::from);
@@ -300,7 +331,7 @@ mod tests {
 
     #[test]
     fn rejects_flags_of_kind_without_it() {
-        for words in ["--kubernetes 1.35", "--image a@sha256:b", "--packages vendor"] {
+        for words in ["--kubernetes 1.35", "--image a@sha256:b"] {
             let error = parse(words).reject_kind_only_flags().unwrap_err().to_string();
             assert!(error.contains("--on kind"), "{error}");
         }

@@ -49,6 +49,21 @@ pub(crate) struct Browser {
 
 impl Browser {
     pub(crate) fn open(site: &Site<'_>) -> Result<Self> {
+        Self::start(&[
+            &format!("--host-resolver-rules=MAP {}:443 {}", site.hostname, site.address),
+            &format!("--ignore-certificate-errors-spki-list={}", site.key),
+        ])
+    }
+
+    /// A browser that resolves no other name than `localhost`.
+    pub(crate) fn open_on_localhost() -> Result<Self> {
+        Self::start(&[
+            "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost",
+            "--window-size=1200,720",
+        ])
+    }
+
+    fn start(options: &[&str]) -> Result<Self> {
         let profile = tempfile::tempdir()?;
         let address = TcpListener::bind(("127.0.0.1", 0))?.local_addr()?;
         let [browser, driver] = programs().context("apt-get install chromium chromium-driver")?;
@@ -72,9 +87,8 @@ impl Browser {
             "--disable-background-networking",
             "--window-size=1400,900",
             &format!("--user-data-dir={}", profile.path().join("profile").display()),
-            &format!("--host-resolver-rules=MAP {}:443 {}", site.hostname, site.address),
-            &format!("--ignore-certificate-errors-spki-list={}", site.key),
         ];
+        let arguments = [&arguments[..], options].concat();
         let capabilities = json!({"capabilities": {"alwaysMatch": {
             "browserName": "chrome",
             "goog:chromeOptions": {"binary": browser, "args": arguments},
@@ -128,10 +142,20 @@ impl Browser {
         self.find(selector).is_ok()
     }
 
-    /// The visible page as PNG.
-    pub(crate) fn picture(&self) -> Result<Vec<u8>> {
+    /// Runs the body of a JavaScript function in the page; returns its result.
+    pub(crate) fn evaluate(&self, script: &str) -> Result<Value> {
+        self.post("/execute/sync", &json!({"script": script, "args": []}))
+    }
+
+    /// Saves the visible page as PNG in `TEST_PICTURES`, if that is set.
+    pub(crate) fn save_picture(&self, name: &str) -> Result<()> {
+        let Some(folder) = std::env::var_os("TEST_PICTURES") else {
+            return Ok(());
+        };
         let answer = self.get("/screenshot")?;
-        Ok(base64::engine::general_purpose::STANDARD.decode(answer.as_str().context("no picture")?)?)
+        let picture =
+            base64::engine::general_purpose::STANDARD.decode(answer.as_str().context("no picture")?)?;
+        Ok(std::fs::write(PathBuf::from(folder).join(name), picture)?)
     }
 
     /// Closes the browser, which would outlive chromedriver.

@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::io::{Read as _, Write as _};
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
@@ -112,7 +112,7 @@ fn in_browser(release: &mut Release, certificate: &Certificate) -> Result<()> {
     } else {
         "login-failed.png"
     };
-    save_picture(&browser, picture)?;
+    browser.save_picture(picture)?;
     browser.close()?;
     result
 }
@@ -128,19 +128,12 @@ fn log_in(release: &Release, browser: &Browser) -> Result<()> {
     browser.click(button)?;
     browser.wait_for_text("body", "Wrong username or password")?;
     browser.open_page(&url)?;
-    save_picture(browser, "login-before.png")?;
+    browser.save_picture("login-before.png")?;
     browser.type_into(user, "oneadmin")?;
     browser.type_into(password, &release.cluster.secret(PASSWORD.0, PASSWORD.1)?)?;
     ensure!(!browser.has(main_layout), "the login page has {main_layout}");
     browser.click(button)?;
     browser.wait_for_text(main_layout, "")
-}
-
-fn save_picture(browser: &Browser, name: &str) -> Result<()> {
-    if let Some(folder) = std::env::var_os("TEST_PICTURES") {
-        fs::write(Path::new(&folder).join(name), browser.picture()?)?;
-    }
-    Ok(())
 }
 
 /// A console's WebSocket is opened, and a large file arrives complete.

@@ -14,6 +14,8 @@
 //! | `TEST_KUBECTL` | kubectl, with arguments if it needs any; by default `kubectl` |
 //! | `TEST_INGRESS` | `ADDRESS:PORT` of the ingress controller; by default port 30080 of the first node |
 //! | `TEST_CLUSTER_LACKS` | what the cluster is known not to have, see `needs.rs`; by default the cluster is asked |
+//! | `TEST_HYPERVISORS` | the folder that `cargo xtask e2e --prepare-hypervisors` prints; needs root and the cluster of `cluster/` |
+//! | `TEST_REAL_PACKAGES` | set if the image and that folder have real OpenNebula, for the tutorial |
 //! | `TEST_LAST_RELEASE` | the last published chart, for the upgrade from it |
 //! | `TEST_CACHE` | a folder for pyone, which comes from `PyPI` |
 //! | `TEST_PICTURES` | a folder for pictures of the browser |
@@ -32,6 +34,7 @@ mod database;
 mod forward;
 mod gitops;
 mod helm;
+mod hypervisors;
 mod ingress;
 mod install;
 mod maintenance;
@@ -40,6 +43,7 @@ mod pod;
 mod pyone;
 mod release;
 mod rotation;
+mod shell;
 mod standby;
 mod upgrade;
 mod values;

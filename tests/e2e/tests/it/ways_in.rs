@@ -1,8 +1,7 @@
 //! The ways into the chart: from its version 0.2.6, and from a machine with the vendor's packages. The commands are those of
 //! docs/upgrading.md, as they stand there.
 
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt as _;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
@@ -11,30 +10,17 @@ use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 use serde_json::{Value, json};
 use support::process::run;
-use tempfile::TempDir;
 
 use crate::cluster::until;
 use crate::pod::{describe, is_ready};
 use crate::release::{FRONT_END, READY_TIMEOUT, Release, dummy_drivers, expect_oneadmin, scenario};
+use crate::shell::Shell;
 
 const PAGE: &str = include_str!("../../../../docs/upgrading.md");
 const IMAGES: &str = include_str!("../../../../charts/opennebula/images.txt");
 
 /// The password of oneadmin in the old release.
 const PASSWORD: &str = "ThePasswordOfOldTimes4";
-
-/// Makes `kubectl` and `helm` of the commands use the namespace, the chart and the images of the scenario.
-const WRAPPER: &str = r#"#!/bin/bash
-[[ "$*" == "create namespace "* ]] && exit
-arguments=()
-for argument; do
-  [[ $before == --namespace ]] && argument=$TEST_NAMESPACE
-  [[ $argument == oci://* ]] && argument=$TEST_CHART
-  arguments+=("$argument")
-  before=$argument
-done
-[[ $1 == install || $1 == upgrade ]] && arguments+=(--set image.tag=)
-"#;
 
 /// Virtual machines, the old password and the old keys survive both moves.
 #[test]
@@ -45,17 +31,19 @@ done
 fn ways_in() -> Result<()> {
     scenario(ways_in, |release| {
         let shell = Shell::new(release)?;
+        let drivers = format!("config: {}\n", dummy_drivers()["config"]);
+        fs::write(shell.directory.path().join("values.yaml"), drivers)?;
         release.step("the release 0.2.6", |release| install_earlier(release, &shell))?;
         let key = release.exec(&["cat", "/var/lib/one/.one/one_key"])?;
         release.step("the steps from 0.2.6", |release| {
-            shell.play("## From the chart 0.2.6")?;
+            shell.play(PAGE, "## From the chart 0.2.6")?;
             check(release, &key)
         })?;
         release.step("an archive, and nothing else is left", |release| {
             leave_archive(release, &shell)
         })?;
         release.step("the steps with the archive", |release| {
-            shell.play("### In the cluster")?;
+            shell.play(PAGE, "### In the cluster")?;
             let config = fs::read_to_string(shell.directory.path().join("config.yaml"))?;
             ensure!(config.contains("VM_MAD[NAME=dummy]"), "config.yaml is {config}");
             check(release, &key)
@@ -63,80 +51,10 @@ fn ways_in() -> Result<()> {
         release.step("a rehearsal alone", |release| {
             // As the page says.
             shell.run("cat before.yaml >> values.yaml")?;
-            shell.play("## Rehearse an upgrade")?;
+            shell.play(PAGE, "## Rehearse an upgrade")?;
             check(release, &key)
         })
     })
-}
-
-/// A directory in which the commands run.
-struct Shell {
-    directory: TempDir,
-    namespace: String,
-    chart: String,
-    kubeconfig: String,
-}
-
-impl Shell {
-    fn new(release: &Release) -> Result<Self> {
-        let directory = tempfile::tempdir()?;
-        let kubectl = std::env::var("TEST_KUBECTL").unwrap_or_else(|_| "kubectl".to_owned());
-        let helm = release.helm.program.display().to_string();
-        for (name, program) in [("kubectl", kubectl), ("helm", helm)] {
-            let path = directory.path().join(name);
-            fs::write(&path, format!("{WRAPPER}exec {program} \"${{arguments[@]}}\"\n"))?;
-            fs::set_permissions(path, Permissions::from_mode(0o755))?;
-        }
-        let drivers = format!("config: {}\n", dummy_drivers()["config"]);
-        fs::write(directory.path().join("values.yaml"), drivers)?;
-        Ok(Self {
-            directory,
-            namespace: release.cluster.namespace.clone(),
-            chart: release.helm.chart.display().to_string(),
-            kubeconfig: release.helm.kubeconfig.display().to_string(),
-        })
-    }
-
-    fn run(&self, commands: &str) -> Result<String> {
-        let directory = self.directory.path();
-        let path = format!("{}:{}", directory.display(), std::env::var("PATH")?);
-        let mut bash = Command::new("bash");
-        bash.args(["-e", "-o", "pipefail", "-c", commands])
-            .current_dir(directory)
-            .env("PATH", path)
-            .env("KUBECONFIG", &self.kubeconfig)
-            .env("TEST_NAMESPACE", &self.namespace)
-            .env("TEST_CHART", &self.chart);
-        run(&mut bash)
-    }
-
-    /// Writes the files and runs the commands of a section.
-    fn play(&self, heading: &str) -> Result<()> {
-        let (_, section) = PAGE.split_once(heading).with_context(|| heading.to_owned())?;
-        let section = section.split("\n## ").next().unwrap_or_default();
-        let mut commands = 0;
-        for block in section.split("```").skip(1).step_by(2) {
-            let (language, text) = block.split_once('\n').unwrap_or_default();
-            let lines: Vec<&str> = text
-                .lines()
-                .map(|line| line.strip_prefix("   ").unwrap_or(line))
-                .collect();
-            let text = lines.join("\n");
-            match (
-                language,
-                text.lines().next().and_then(|line| line.strip_prefix("# ")),
-            ) {
-                ("yaml", Some(file)) => fs::write(self.directory.path().join(file), &text)?,
-                ("", _) => {
-                    self.run(&text).with_context(|| text.clone())?;
-                    commands += 1;
-                }
-                _ => {}
-            }
-        }
-        ensure!(commands > 0, "{heading} has no commands");
-        Ok(())
-    }
 }
 
 /// Fails unless the front-end has the host of before, its password and its key.

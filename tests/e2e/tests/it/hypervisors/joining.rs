@@ -1,0 +1,239 @@
+//! `onepod host join-script`, `add` and `check` with good and bad input, for simulated and real packages.
+
+use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::core::v1::{Pod, Service};
+use serde_json::{Value, json};
+use support::process::{Output, output};
+
+use super::{Host, Hosts};
+use crate::release::{FRONT_END, Release, scenario};
+use crate::shell::Shell;
+
+const NETWORK: u8 = 2;
+/// kube-proxy serves the address in a Service's status, and the hosts route it to the node.
+const LOAD_BALANCER: &str = "10.215.0.1";
+/// Content, owner and mode of what the join script may change, and the network.
+const SNAPSHOT: &str = "
+    find /etc /var/lib/one /var/lib/dpkg/status -printf '%p %u:%g %m %l\\n' -type f -exec md5sum {} + 2>&1 | sort
+    ip -4 -brief address; ip route";
+
+/// Something that is wrong with a host.
+struct Fault {
+    name: String,
+    /// The check that must fail.
+    check: &'static str,
+    inject: String,
+    repair: String,
+}
+
+#[test]
+#[cfg_attr(
+    not(all(cluster, hypervisors)),
+    ignore = "needs the offline cluster and its test hosts: `cargo xtask e2e` prepares them"
+)]
+fn join_add_check() -> Result<()> {
+    scenario(join_add_check, |release| {
+        let hosts = Hosts::start(release, NETWORK)?;
+        let (first, second) = (&hosts.first, &hosts.second);
+        let shell = &Shell::new(release)?;
+        release.step("a load balancer gets its address late", |release| {
+            late_address(release, shell, first)
+        })?;
+        let script = onepod_host(shell, "join-script")?.success()?;
+        release.step("an unknown distribution", |_| {
+            unknown_distribution(first, &script)
+        })?;
+        release.step("a host that has not joined", |release| {
+            expect_refusal(release, shell, first, "qemu", "ssh")
+        })?;
+        release.step("both hosts join", |_| hosts.run(&script))?;
+        release.step("the script again changes nothing", |_| {
+            expect_unchanged(first, || first.run(&script).map(drop))
+        })?;
+        release.step("names with shell characters", |release| bad_names(release, shell))?;
+        release.step("no /dev/kvm", |release| {
+            expect_refusal(release, shell, first, "kvm", "virtualization")
+        })?;
+        release.step("add the first host, twice", |release| {
+            add(release, shell, first)?;
+            add(release, shell, first)
+        })?;
+        release.step("the second host passes", |_| {
+            expect_all_ok(shell, &format!("{} --driver qemu", second.address), 1)
+        })?;
+        for fault in faults(&hosts) {
+            release.step(&fault.name, |release| {
+                second.run(&fault.inject)?;
+                expect_refusal(release, shell, second, "qemu", fault.check)?;
+                if fault.check == "version" {
+                    expect_script_error(second, &script, "6.10.0")?;
+                }
+                second.run(&fault.repair).map(drop)
+            })?;
+        }
+        release.step("add the second host", |release| {
+            add(release, shell, second)?;
+            expect_all_ok(shell, "", 2)
+        })?;
+        release.step("change to node ports, and join again", |release| {
+            // The tutorial has the default ports, and may run at the same time.
+            let values = json!({
+                "service": {"hypervisors": {"type": "NodePort"}},
+                "hypervisors": {"nodePorts": {"ssh": 30041, "monitord": 30042, "onegate": 30043}},
+            });
+            release.replace_pod(|release| release.upgrade(&values))?;
+            hosts.run(&onepod_host(shell, "join-script")?.success()?)?;
+            expect_all_ok(shell, "", 2)
+        })
+    })
+}
+
+/// Faults of the second host.
+fn faults(hosts: &Hosts) -> Vec<Fault> {
+    let blocked = |check, hook: &str, rule: &str| Fault {
+        name: format!("{check} is blocked"),
+        check,
+        inject: format!(
+            "nft 'add table ip fault; add chain ip fault block {{ type filter hook {hook} priority 0; }}
+             add rule ip fault block {rule}'"
+        ),
+        repair: "nft delete table ip fault".to_owned(),
+    };
+    let key = "/etc/ssh/ssh_host_ed25519_key";
+    vec![
+        blocked("ssh", "input", &format!("ip saddr {} tcp dport 22 reject with tcp reset", hosts.gateway())),
+        blocked("ssh-to-front-end", "output", &format!("ip daddr {LOAD_BALANCER} tcp dport 22 reject with tcp reset")),
+        blocked("ssh-to-hosts", "output", &format!("ip daddr {} tcp dport 22 reject with tcp reset", hosts.first.address)),
+        blocked("monitoring-tcp", "output", "tcp dport 4124 reject with tcp reset"),
+        // A bad checksum: as behind a firewall, the packets vanish and the sender gets no error.
+        blocked("monitoring-udp", "output", "udp dport 4124 ip checksum set 0"),
+        blocked("onegate", "output", "tcp dport 5030 reject with tcp reset"),
+        Fault {
+            name: "a changed host key".to_owned(),
+            check: "ssh",
+            inject: format!("mv {key}* /root && ssh-keygen -q -t ed25519 -N '' -f {key} && systemctl restart ssh"),
+            repair: "mv /root/ssh_host_* /etc/ssh && systemctl restart ssh".to_owned(),
+        },
+        Fault {
+            name: "a node package of another release".to_owned(),
+            check: "version",
+            inject: "sed -i.good '/^Package: opennebula-node-kvm$/,/^$/s/^Version: .*/Version: 6.10.0-1/' /var/lib/dpkg/status".to_owned(),
+            repair: "mv /var/lib/dpkg/status.good /var/lib/dpkg/status".to_owned(),
+        },
+    ]
+}
+
+fn late_address(release: &mut Release, shell: &Shell, host: &Host) -> Result<()> {
+    release.install(&json!({
+        "service": {"hypervisors": {"type": "LoadBalancer"}},
+        "monitord": {"discoveryTimeout": "1s"},
+    }))?;
+    for command in ["join-script", &format!("add {} --driver qemu", host.address)] {
+        let output = onepod_host(shell, command)?;
+        let says_restart = output.stderr.to_lowercase().contains("restart");
+        ensure!(
+            output.code != 0 && output.stdout.is_empty() && says_restart,
+            "{command}: {output:?}"
+        );
+    }
+    let status = json!({"status": {"loadBalancer": {"ingress": [{"ip": LOAD_BALANCER}]}}});
+    release
+        .cluster
+        .patch_status::<Service>("opennebula-hypervisors", &status)?;
+    release.replace_pod(|release| release.cluster.delete::<Pod>(FRONT_END))
+}
+
+fn unknown_distribution(host: &Host, script: &str) -> Result<()> {
+    host.run("mv /etc/os-release /root && printf 'ID=plan9\\nVERSION_ID=4\\n' >/etc/os-release")?;
+    expect_script_error(host, script, "plan9")?;
+    host.run("mv /root/os-release /etc").map(drop)
+}
+
+fn bad_names(release: &Release, shell: &Shell) -> Result<()> {
+    for name in [
+        "a;touch /tmp/ran",
+        "$(touch /tmp/ran)",
+        "-oProxyCommand=touch /tmp/ran",
+    ] {
+        for command in ["add", "check"] {
+            let output = onepod_host(shell, &format!("{command} -- '{name}'"))?;
+            ensure!(
+                output.code == 64 && output.stderr.contains(name),
+                "{command} {name}: {output:?}"
+            );
+        }
+    }
+    release.exec(&["test", "!", "-e", "/tmp/ran"]).map(drop)
+}
+
+fn add(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
+    onepod_host(shell, &format!("add {} --driver qemu", host.address))?.success()?;
+    ensure!(is_registered(release, host)?, "the host is not registered");
+    Ok(())
+}
+
+/// Exactly this check fails, with a remedy, and `add` registers nothing.
+fn expect_refusal(release: &Release, shell: &Shell, host: &Host, driver: &str, check: &str) -> Result<()> {
+    let arguments = format!("{} --driver {driver}", host.address);
+    let (code, mut rows) = run_checks(shell, &arguments)?;
+    rows.retain(|row| row["result"] == "failed");
+    ensure!(
+        code == 1 && rows.len() == 1 && rows[0]["check"] == check,
+        "exit code {code}, failed: {rows:?}"
+    );
+    ensure!(
+        rows[0]["remedy"]
+            .as_str()
+            .is_some_and(|remedy| !remedy.is_empty()),
+        "no remedy"
+    );
+    let output = onepod_host(shell, &format!("add {arguments}"))?;
+    ensure!(output.code == 1, "add: {output:?}");
+    ensure!(!is_registered(release, host)?, "the host is registered");
+    Ok(())
+}
+
+fn expect_all_ok(shell: &Shell, arguments: &str, hosts: usize) -> Result<()> {
+    let (code, rows) = run_checks(shell, arguments)?;
+    let checked = rows.iter().filter(|row| row["check"] == "ssh").count();
+    // The driver qemu needs no hardware virtualization.
+    let is_ok = |row: &Value| row["result"] == "ok" || row["check"] == "virtualization";
+    ensure!(
+        code == 0 && checked == hosts && rows.iter().all(is_ok),
+        "exit code {code}: {rows:?}"
+    );
+    Ok(())
+}
+
+fn expect_script_error(host: &Host, script: &str, reason: &str) -> Result<()> {
+    expect_unchanged(host, || {
+        let error = host.run(script).err().context("the script succeeds")?;
+        ensure!(format!("{error:#}").contains(reason), "{error:#}");
+        Ok(())
+    })
+}
+
+fn expect_unchanged(host: &Host, action: impl FnOnce() -> Result<()>) -> Result<()> {
+    host.run(&format!("({SNAPSHOT}) >/run/before"))?;
+    action()?;
+    host.run(&format!("({SNAPSHOT}) | diff /run/before -")).map(drop)
+}
+
+fn is_registered(release: &Release, host: &Host) -> Result<bool> {
+    Ok(release.exec(&["onehost", "list"])?.contains(&host.address))
+}
+
+fn run_checks(shell: &Shell, arguments: &str) -> Result<(i32, Vec<Value>)> {
+    let output = onepod_host(shell, &format!("check {arguments} --json"))?;
+    Ok((
+        output.code,
+        serde_json::from_str(&output.stdout).with_context(|| output.text())?,
+    ))
+}
+
+/// Through kubectl, which reports the exit code.
+fn onepod_host(shell: &Shell, arguments: &str) -> Result<Output> {
+    output(&mut shell.command(&format!(
+        "kubectl --namespace opennebula exec {FRONT_END} -- onepod host {arguments}"
+    ))?)
+}

@@ -1,0 +1,139 @@
+//! docs/tutorial.md on real OpenNebula. The commands are those of the page; only its variables have other values.
+
+use std::os::unix::fs::symlink;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+use support::wait::{GiveUp, until_every};
+
+use super::{Host, Hosts, address, console, drivers, restart};
+use crate::cluster::until;
+use crate::release::{Release, scenario};
+use crate::shell::{Shell, blocks};
+
+const PAGE: &str = include_str!("../../../../../docs/tutorial.md");
+const INSTALL: &str = "## 1. Install, and add a host";
+const NETWORK: u8 = 1;
+const FIRST_GUEST: u8 = 100;
+/// QEMU emulates the guest's processor.
+const GUEST_TIMEOUT: Duration = Duration::from_mins(6);
+
+#[test]
+#[cfg_attr(
+    not(all(cluster, hypervisors, real_packages)),
+    ignore = "needs real packages and the offline cluster: `cargo xtask e2e --repository ADDRESS`"
+)]
+fn tutorial() -> Result<()> {
+    scenario(tutorial, |release| {
+        let hosts = Hosts::start(release, NETWORK)?;
+        let shell = reader_shell(release, &hosts)?;
+        release.step("from no installation to a monitored host", |release| {
+            shell.play(PAGE, INSTALL)?;
+            let host = show(release, "host", &hosts.first.address)?;
+            let memory = host["HOST_SHARE"]["TOTAL_MEM"].as_str().unwrap_or("0");
+            ensure!(host["STATE"] == "2" && memory != "0", "{host}");
+            Ok(())
+        })?;
+        release.step("a qcow2 guest boots with context and calls OneGate", |release| {
+            shell.play(PAGE, "## 2. Boot a guest")?;
+            let vm = wait_for_guest(release, "first")?;
+            ensure!(vm["TEMPLATE"]["DISK"][0]["FORMAT"] == "qcow2", "{vm}");
+            Ok(())
+        })?;
+        let booted = boot_id(&hosts.first)?;
+        release.step("its console in a browser", |release| {
+            console::open(release, &shell, &commands("## 3. Open its console")?)
+        })?;
+        release.step("live migration", |release| {
+            shell.play(PAGE, "## 4. Migrate it live")?;
+            wait_for_guest(release, "first")?;
+            for (host, expected) in [(&hosts.first, ""), (&hosts.second, "one-0")] {
+                let running = host.run("virsh list --name")?;
+                ensure!(running.trim() == expected, "{} runs {running:?}", host.address);
+            }
+            ensure!(boot_id(&hosts.first)? == booted, "the guest rebooted");
+            shell.play(PAGE, "## If a step fails")
+        })?;
+        release.step("the pod is deleted during PROLOG", |release| {
+            restart::during_prolog(release, &hosts)
+        })?;
+        drivers::check(release, &hosts, &shell)?;
+        ensure!(boot_id(&hosts.first)? == booted, "the first guest rebooted");
+        Ok(())
+    })
+}
+
+#[test]
+fn three_commands_lead_to_a_monitored_host() {
+    let commands = commands(INSTALL).unwrap().replace("\\\n", "");
+    assert!(
+        commands.lines().count() <= 3 && !commands.contains([';', '&']),
+        "{commands}"
+    );
+}
+
+/// Waits until a guest runs and has reported to OneGate; returns it.
+pub(super) fn wait_for_guest(release: &Release, name: &str) -> Result<Value> {
+    until_every(
+        Duration::from_secs(2),
+        &format!("the guest {name}"),
+        GUEST_TIMEOUT,
+        || {
+            let vm = show(release, "vm", name)?;
+            let (state, attributes) = (&vm["LCM_STATE"], &vm["USER_TEMPLATE"]);
+            ensure!(attributes["ERROR"].is_null(), GiveUp(attributes.to_string()));
+            ensure!(
+                state == "3" && attributes["READY"] == "YES",
+                "LCM_STATE {state}, {attributes}"
+            );
+            Ok(vm)
+        },
+    )
+}
+
+/// `one<kind> show`.
+pub(super) fn show(release: &Release, kind: &str, name: &str) -> Result<Value> {
+    let text = release.exec(&[&format!("one{kind}"), "show", name, "--json"])?;
+    let mut object: Value = serde_json::from_str(&text).context(text)?;
+    Ok(object[kind.to_uppercase()].take())
+}
+
+/// Where the first guest serves its context files and its boot ID.
+pub(super) fn first_guest_url() -> String {
+    format!("http://{}", address(NETWORK, FIRST_GUEST))
+}
+
+fn commands(heading: &str) -> Result<String> {
+    let blocks: Vec<_> = blocks(PAGE, heading)?.into_iter().map(|(_, text)| text).collect();
+    Ok(blocks.join("\n"))
+}
+
+fn reader_shell(release: &Release, hosts: &Hosts) -> Result<Shell> {
+    let mut shell = Shell::new(release)?;
+    symlink(&hosts.first.ssh, shell.directory.path().join("ssh"))?;
+    shell.variables = vec![
+        // The node has the image under the chart's default name.
+        ("REGISTRY", "docker.io/pablodelarco".to_owned()),
+        ("HOST1", hosts.first.address.clone()),
+        ("HOST2", hosts.second.address.clone()),
+        ("DRIVER", "qemu".to_owned()),
+        ("FIRST_IP", address(NETWORK, FIRST_GUEST)),
+        ("GATEWAY", hosts.gateway()),
+        ("IMAGE_URL", format!("http://{}/guest.qcow2", address(NETWORK, 2))),
+    ];
+    let documented = commands("## Before you start")?;
+    let names = documented.lines().filter_map(|line| line.split('=').next());
+    ensure!(
+        names.eq(shell.variables.iter().map(|(name, _)| *name)),
+        "the page has other variables: {documented}"
+    );
+    Ok(shell)
+}
+
+fn boot_id(from: &Host) -> Result<String> {
+    let url = format!("{}/boot-id", first_guest_url());
+    until(&url, Duration::from_mins(1), || {
+        from.run(&format!("curl -fsS --max-time 10 {url}"))
+    })
+}

@@ -1,0 +1,112 @@
+//! Runs the commands of a page in docs/ as they stand there.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use support::process::{run, with_timeout};
+use tempfile::TempDir;
+
+use crate::release::Release;
+
+/// Pages have loops that wait without a limit.
+const BLOCK_TIMEOUT: Duration = Duration::from_mins(15);
+
+/// Makes `kubectl` and `helm` of the commands use the namespace, the chart and the images of the scenario.
+const WRAPPER: &str = r#"#!/bin/bash
+[[ "$*" == "create namespace "* ]] && exit
+PATH=${PATH#*:} # or a plain `kubectl` would be this script again
+arguments=()
+for argument; do
+  [[ $before == --namespace ]] && argument=$TEST_NAMESPACE
+  [[ $argument == oci://* || $argument == charts/opennebula ]] && argument=$TEST_CHART
+  arguments+=("$argument")
+  before=$argument
+done
+[[ $1 == install || $1 == upgrade ]] && arguments+=(--set image.tag=)
+"#;
+
+/// A directory in which the commands run.
+pub(crate) struct Shell {
+    pub(crate) directory: TempDir,
+    pub(crate) namespace: String,
+    pub(crate) chart: String,
+    /// The variables that the reader of the page sets.
+    pub(crate) variables: Vec<(&'static str, String)>,
+    kubeconfig: String,
+}
+
+impl Shell {
+    pub(crate) fn new(release: &Release) -> Result<Self> {
+        let directory = tempfile::tempdir()?;
+        let kubectl = std::env::var("TEST_KUBECTL").unwrap_or_else(|_| "kubectl".to_owned());
+        let helm = release.helm.program.display().to_string();
+        for (name, program) in [("kubectl", kubectl), ("helm", helm)] {
+            let path = directory.path().join(name);
+            fs::write(&path, format!("{WRAPPER}exec {program} \"${{arguments[@]}}\"\n"))?;
+            fs::set_permissions(path, Permissions::from_mode(0o755))?;
+        }
+        Ok(Self {
+            directory,
+            variables: Vec::new(),
+            namespace: release.cluster.namespace.clone(),
+            chart: release.helm.chart.display().to_string(),
+            kubeconfig: release.helm.kubeconfig.display().to_string(),
+        })
+    }
+
+    pub(crate) fn run(&self, commands: &str) -> Result<String> {
+        run(&mut self.command(commands)?)
+    }
+
+    pub(crate) fn command(&self, commands: &str) -> Result<Command> {
+        let directory = self.directory.path();
+        let path = format!("{}:{}", directory.display(), std::env::var("PATH")?);
+        let mut bash = with_timeout(BLOCK_TIMEOUT, "bash");
+        bash.args(["-e", "-o", "pipefail", "-c", commands])
+            .current_dir(directory)
+            .envs(self.variables.clone())
+            .env("PATH", path)
+            .env("KUBECONFIG", &self.kubeconfig)
+            .env("TEST_NAMESPACE", &self.namespace)
+            .env("TEST_CHART", &self.chart);
+        Ok(bash)
+    }
+
+    /// Writes the files and runs the commands of a section.
+    pub(crate) fn play(&self, page: &str, heading: &str) -> Result<()> {
+        let mut commands = 0;
+        for (language, text) in blocks(page, heading)? {
+            match (
+                language,
+                text.lines().next().and_then(|line| line.strip_prefix("# ")),
+            ) {
+                ("yaml", Some(file)) => fs::write(self.directory.path().join(file), &text)?,
+                ("", _) => {
+                    self.run(&text).with_context(|| text.clone())?;
+                    commands += 1;
+                }
+                _ => {}
+            }
+        }
+        ensure!(commands > 0, "{heading} has no commands");
+        Ok(())
+    }
+}
+
+/// The language and the text of each fenced block of a section.
+pub(crate) fn blocks<'a>(page: &'a str, heading: &str) -> Result<Vec<(&'a str, String)>> {
+    let (_, section) = page.split_once(heading).with_context(|| heading.to_owned())?;
+    let section = section.split("\n## ").next().unwrap_or_default();
+    let blocks = section.split("```").skip(1).step_by(2).map(|block| {
+        let (language, text) = block.split_once('\n').unwrap_or_default();
+        let lines: Vec<&str> = text
+            .lines()
+            .map(|line| line.strip_prefix("   ").unwrap_or(line))
+            .collect();
+        (language, lines.join("\n"))
+    });
+    Ok(blocks.collect())
+}
