@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
+use super::Driver;
 use crate::paths::Paths;
 
 /// How much of the log's end is read, in bytes.
@@ -42,7 +43,22 @@ pub(super) fn failure(host: i32, paths: &Paths) -> String {
 }
 
 fn last_failure(log: &str, host: i32) -> Option<String> {
-    let (_, rest) = log.rsplit_once(&format!(" host {host}: "))?;
+    let after = |mark: String| Some(log.rsplit_once(&mark)?.1);
+    // While the driver retries, the reason is only in the record after the failed command.
+    let attempts = [Driver::Kvm, Driver::Qemu].map(|driver| {
+        let command = after(format!("/run_monitord_client {} {host} ", driver.name()))?;
+        Some(command.split_once("[MDP]")?.1.split_once(": ")?.1)
+    });
+    let found = attempts
+        .into_iter()
+        .chain([after(format!(" host {host}: "))])
+        .flatten();
+    let latest = found.filter_map(|rest| Some((rest.len(), record(rest)?))).min();
+    latest.map(|(_, reason)| reason)
+}
+
+/// The rest of the first record, on one line.
+fn record(rest: &str) -> Option<String> {
     // The output of a probe goes on until the next record, which names the zone.
     let lines = rest.lines().take_while(|line| !line.contains(" [Z"));
     let reason = lines
@@ -75,5 +91,17 @@ mod tests {
         assert_eq!(last_failure(log, 1).unwrap(), "cannot load sqlite3");
         assert_eq!(last_failure(log, 11), None);
         assert_eq!(last_failure(log, 2), None);
+    }
+
+    #[test]
+    fn finds_the_reason_while_the_driver_retries() {
+        let log = "12:00 [Z0][MDP][W]: Start monitor failed for host 2: earlier\n\
+                   12:01 [Z0][MDP][I]: Command execution failed (exit code: 1): /var/tmp/one/im/run_monitord_client qemu 2 b; fi\n\
+                   12:01 [Z0][MDP][I]: Error executing a probe: cannot load sqlite3\n\
+                   12:01 [Z0][MDP][I]: from probe_db.rb\n";
+        assert_eq!(
+            last_failure(log, 2).unwrap(),
+            "Error executing a probe: cannot load sqlite3"
+        );
     }
 }

@@ -18,8 +18,8 @@ pub(crate) enum RegisterError {
     UnknownCluster(String),
     #[error("its monitoring has failed: {0}. `onepod logs oned` has the output of the probes")]
     Monitoring(String),
-    #[error("it has sent no monitoring data within {} s (--timeout): see `onepod logs oned`", .0.as_secs())]
-    Timeout(Duration),
+    #[error("it has sent no monitoring data within {seconds} s (--timeout): {reason}")]
+    Timeout { seconds: u64, reason: String },
     #[error("somebody has disabled or deleted it meanwhile")]
     Withdrawn,
 }
@@ -70,7 +70,8 @@ pub(crate) async fn wait_until_monitored(
             }
         }
     };
-    timeout(limit, poll)
-        .await
-        .unwrap_or(Err(RegisterError::Timeout(limit)))
+    timeout(limit, poll).await.map_err(|_| RegisterError::Timeout {
+        seconds: limit.as_secs(),
+        reason: monitor_log::failure(id, paths),
+    })?
 }

@@ -50,7 +50,7 @@ pub(super) fn of_state(host: &Host, reason: impl FnOnce() -> String) -> Verdict 
         HostState::Monitored => ok("monitored"),
         HostState::Disabled => skipped("disabled by an operator"),
         HostState::Offline => skipped("set offline by an operator"),
-        HostState::Init => failed("no monitoring data yet", retry),
+        HostState::Init => failed(format!("no monitoring data yet: {}", reason()), retry),
         HostState::Error => failed(format!("error: {}", reason()), retry),
     }
 }

@@ -84,7 +84,9 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> VerbResult {
     ));
     match register::wait_until_monitored(client, id, args.timeout, paths).await {
         Ok(host) => Ok(report(&host)),
-        Err(error @ (RegisterError::Monitoring(_) | RegisterError::Timeout(_))) if registered.is_none() => {
+        Err(error @ (RegisterError::Monitoring(_) | RegisterError::Timeout { .. }))
+            if registered.is_none() =>
+        {
             Err(match client.host_delete(id).await {
                 Ok(()) => format!("{name} was not added: {error}").into(),
                 Err(refusal) => format!("{name}: {error}. It stays registered: {refusal}").into(),
