@@ -79,7 +79,7 @@ pub(crate) struct Pod {
 
 impl Pod {
     /// Starts the log, the reaper and the health endpoint.
-    pub(crate) fn start(settings: &Settings, paths: Paths) -> Result<Self, StartError> {
+    pub(crate) fn start(settings: &Settings, paths: Paths, stop: StopRequests) -> Result<Self, StartError> {
         let log = Log::on_stdout(settings.log_format()).map_err(StartError::Log)?;
         log.hide(
             redaction::of_settings(settings)
@@ -94,7 +94,6 @@ impl Pod {
         {
             tracing::warn!("{warning}");
         }
-        let stop = StopRequests::listen().map_err(StartError::Signals)?;
         let reaper = Reaper::start().map_err(StartError::Reaper)?;
         let board = StatusBoard::new();
         board.stage("settings").done();

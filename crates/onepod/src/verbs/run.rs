@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 
 use super::{VerbResult, usage};
 use crate::paths::Paths;
-use crate::pod::{Pod, termination_message};
+use crate::pod::{Pod, StartError, termination_message};
 use crate::prepare::{self, render};
+use crate::process::signals::StopRequests;
 use crate::services::Config;
 use crate::settings;
 
@@ -20,6 +21,8 @@ pub(crate) async fn run(services: Option<PathBuf>, paths: Paths) -> VerbResult {
 }
 
 async fn start(services: Option<PathBuf>, paths: Paths) -> VerbResult {
+    // First of all: the kernel drops signals for PID 1 until it handles them, and the pod would stay for its whole grace period.
+    let stop = StopRequests::listen().map_err(StartError::Signals)?;
     let file = services.clone().unwrap_or_else(|| paths.services());
     // Programs are always looked up below /, also if tests use another root.
     let config = Config::load(&file, Path::new("/")).map_err(usage)?;
@@ -27,7 +30,7 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> VerbResult {
     if services.is_none() {
         render::preview(&settings, &paths).map_err(usage)?;
     }
-    let pod = Pod::start(&settings, paths)?;
+    let pod = Pod::start(&settings, paths, stop)?;
     let config = config.with_settings(&settings);
     if services.is_some() {
         return Ok(pod.run(config, async { Ok(None) }).await);

@@ -1,13 +1,40 @@
 //! How the pod ends: stop requests, services that do not stop, failures, and an invalid services.toml.
 
 use std::fs;
+use std::net::TcpListener;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use rustix::fs::{CWD, Mode, OFlags};
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::pod::{Process, Services, until};
+use crate::pod::{Process, Services, in_namespace, until};
+
+#[test]
+fn stop_request_while_the_configuration_is_read_is_not_lost() {
+    let directory = TempDir::new().unwrap();
+    let services = directory.path().join("services.toml");
+    rustix::fs::mkfifoat(CWD, &services, Mode::RWXU).unwrap();
+    let listen = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let mut command = in_namespace();
+    command
+        .args([env!("CARGO_BIN_EXE_onepod"), "supervise", "--services"])
+        .arg(&services)
+        .arg("--root")
+        .arg(directory.path())
+        .env_clear()
+        .env("ONEPOD_LISTEN", listen.to_string())
+        .stdout(Stdio::null());
+    let (mut process, _) = Process::start(&mut command);
+    let flags = OFlags::WRONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    let pipe = until("a reader of the file", || {
+        rustix::fs::open(&services, flags, Mode::empty()).ok()
+    });
+    process.signal_only_child(Signal::TERM);
+    drop(pipe);
+    assert_eq!(until("the exit", || process.exit()), 0);
+}
 
 #[test]
 fn second_stop_request_kills_the_services() {
