@@ -72,8 +72,8 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> VerbResult {
                 ));
                 return Ok(ExitCode::SUCCESS);
             }
-            HostState::Init => host.id,
-            HostState::Error => register::restart_monitoring(client, host.id)
+            // A host whose probes fail can also stay in its first state.
+            HostState::Init | HostState::Error => register::restart_monitoring(client, host.id)
                 .await
                 .map(|()| host.id)?,
         },

@@ -1,11 +1,14 @@
 //! `onepod host join-script`, `add` and `check` with good and bad input, for simulated and real packages.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::{Pod, Service};
 use serde_json::{Value, json};
 use support::process::{Output, output};
 
 use super::{Host, Hosts};
+use crate::cluster::until;
 use crate::release::{FRONT_END, Release, scenario};
 use crate::shell::Shell;
 
@@ -69,6 +72,12 @@ fn join_add_check() -> Result<()> {
                     expect_script_error(second, &script, "6.10.0")?;
                 }
                 second.run(&fault.repair).map(drop)
+            })?;
+        }
+        // The simulator runs no probes.
+        if cfg!(real_packages) {
+            release.step("the probes fail", |release| {
+                failing_probes(release, shell, second)
             })?;
         }
         release.step("add the second host", |release| {
@@ -143,6 +152,32 @@ fn late_address(release: &mut Release, shell: &Shell, host: &Host) -> Result<()>
     release.replace_pod(|release| release.cluster.delete::<Pod>(FRONT_END))
 }
 
+/// Leaves the host repaired, and registered without monitoring data.
+fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
+    const REASON: &str = "ruby is broken";
+    host.run(&format!(
+        "printf '#!/bin/sh\\necho {REASON} >&2; exit 1' | install /dev/stdin /usr/local/bin/ruby"
+    ))?;
+    let output = onepod_host(
+        shell,
+        &format!("add {} --driver qemu --timeout 30s", host.address),
+    )?;
+    ensure!(output.code == 1 && output.stderr.contains(REASON), "{output:?}");
+    ensure!(!is_registered(release, host)?, "the host is registered");
+
+    let created = release.exec(&["onehost", "create", &host.address, "--im", "qemu", "--vm", "qemu"])?;
+    let attempt = format!(
+        "Start monitor .* host:? {}\\b",
+        created.trim().trim_start_matches("ID: ")
+    );
+    until("the driver's last attempt", Duration::from_mins(2), || {
+        release.exec(&["grep", "-E", &attempt, "/var/log/one/monitor.log"])
+    })?;
+    let output = onepod_host(shell, "check")?;
+    ensure!(output.code == 1 && output.stdout.contains(REASON), "{output:?}");
+    host.run("rm /usr/local/bin/ruby").map(drop)
+}
+
 fn unknown_distribution(host: &Host, script: &str) -> Result<()> {
     host.run("mv /etc/os-release /root && printf 'ID=plan9\\nVERSION_ID=4\\n' >/etc/os-release")?;
     expect_script_error(host, script, "plan9")?;
@@ -167,7 +202,8 @@ fn bad_names(release: &Release, shell: &Shell) -> Result<()> {
 }
 
 fn add(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
-    onepod_host(shell, &format!("add {} --driver qemu", host.address))?.success()?;
+    // Less than the three minutes after which monitord retries by itself.
+    onepod_host(shell, &format!("add {} --driver qemu --timeout 2m", host.address))?.success()?;
     ensure!(is_registered(release, host)?, "the host is not registered");
     Ok(())
 }
