@@ -72,9 +72,13 @@ fn create_runtime_directories(paths: &Paths) -> Result<(), FileError> {
     files::private_directory(&paths.ssh_socks())
 }
 
-/// Creates [`crate::process::RUBY_TEMPORARY`].
+/// Creates [`crate::process::RUBY_TEMPORARY`], if the container has a writable `/tmp`.
 pub(crate) fn create_temporary_directory(paths: &Paths) -> Result<(), FileError> {
-    files::private_directory(&paths.ruby_temporary())
+    let path = paths.ruby_temporary();
+    if path.parent().is_some_and(mounts::is_writable) {
+        files::private_directory(&path)?;
+    }
+    Ok(())
 }
 
 /// Directories of the volume with their modes (the packages' install.sh, 7.0.2), and datastores that belong to root: a mount

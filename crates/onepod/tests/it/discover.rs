@@ -96,7 +96,7 @@ fn an_api_that_never_answers_costs_the_timeout_and_leaves_an_empty_file() {
     assert_eq!((code, address.as_deref()), (0, Some("")), "{said}");
     for part in [
         "warning: Service opennebula-monitord in namespace cloud has no address after 1s: no response from the",
-        "set monitord.advertisedAddress",
+        "set hypervisors.address or monitord.advertisedAddress",
     ] {
         assert!(said.contains(part), "{part}: {said}");
     }
