@@ -101,7 +101,9 @@ fn run_as_oneadmin(front: &Front) -> (Command, SocketAddr) {
     let listen = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     // The repository may be in a directory that only its owner can enter, such as /root.
     let program = front.dir.path().join("onepod");
-    fs::copy(env!("CARGO_BIN_EXE_onepod"), &program).unwrap();
+    // In another process: a child of another test would inherit the open file, which then cannot be executed.
+    let (code, _) = output(Command::new("cp").arg(env!("CARGO_BIN_EXE_onepod")).arg(&program));
+    assert_eq!(code, 0);
     let listen_on = listen.to_string();
     let pairs = [("OPENNEBULA_HOSTNAME", "one"), ("ONEPOD_LISTEN", &listen_on)];
     let mut command = command(&program, front, &["run"], &pairs);
