@@ -10,16 +10,18 @@ pub(crate) mod published_chart;
 pub(crate) mod requirements;
 
 use std::path::PathBuf;
-use std::thread;
+use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 
-use crate::images::{self, Origin, Profile};
+use crate::images::{self, Origin};
 use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
 use kind::Kind;
 use offline::Cluster;
+
+const DOCKER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A running cluster that has the images.
 #[derive(Debug)]
@@ -52,7 +54,7 @@ impl Access {
 
 /// Whether a Docker engine answers; a client alone is not enough.
 pub(crate) fn docker_answers() -> bool {
-    cmd("timeout").args(["10", "docker", "info"]).succeeds()
+    cmd("docker").arg("info").succeeds_within(DOCKER_TIMEOUT)
 }
 
 /// Starts the cluster of `make up` and loads the images.
@@ -63,17 +65,9 @@ pub(crate) fn start(repo: &Repo, progress: &mut Progress) -> Result<Access> {
     }
     requirements::check(repo)?;
     progress.expect_steps(10);
-    // Compiling takes longest, and the steps before the cluster mostly wait for the network and the disk.
-    let programs = thread::spawn({
-        let repo = repo.clone();
-        move || offline::build(&repo)
-    });
-    progress.step("packages of the system", || apt::install(repo, &[apt::CLUSTER]))?;
-    let images = images::build(repo, Profile::Development, progress)?;
-    progress.step("programs of the cluster, compiled since the start", || {
-        programs
-            .join()
-            .map_err(|_| anyhow!("the thread that runs `cluster build` panicked"))?
+    let images = offline::build_beside(repo, progress, |progress| {
+        progress.step("packages of the system", || apt::install(repo, &[apt::CLUSTER]))?;
+        images::build(repo, progress)
     })?;
     let cluster = Cluster::of_up(repo);
     progress.step("cluster", || cluster.up())?;

@@ -13,7 +13,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 
-pub(crate) use front_end::{Profile, name, onepod, repository, simulator};
+pub(crate) use front_end::{Profile, name, onepod, program, repository, simulator};
 pub(crate) use layers::Layer;
 pub(crate) use packages::{Origin, Source, VENDOR};
 pub(crate) use repository::{Packages, Repository};
@@ -56,10 +56,10 @@ pub(crate) fn hypervisors(repo: &Repo) -> Result<PathBuf> {
 }
 
 /// Builds the images of the cluster, with the vendor's packages where they can be reached.
-pub(crate) fn build(repo: &Repo, profile: Profile, progress: &mut Progress) -> Result<Images> {
+pub(crate) fn build(repo: &Repo, progress: &mut Progress) -> Result<Images> {
     let lock = lock(repo)?;
     let origin = Origin::choose(repo);
-    let parts = Parts::prepare(repo, &origin, profile, progress)?;
+    let parts = Parts::prepare(repo, &origin, progress)?;
     let mariadb = progress.step("database image", || parts.store.mariadb())?;
     let front_end = progress.step("front-end image", || parts.front_end())?;
     Ok(Images {
@@ -74,14 +74,14 @@ pub(crate) fn build(repo: &Repo, profile: Profile, progress: &mut Progress) -> R
 /// Builds and unpacks the front-end's image, with the packages of `--repository` or the simulated ones.
 pub(crate) fn unpacked(repo: &Repo, progress: &mut Progress) -> Result<Unpacked> {
     let _lock = lock(repo)?;
-    Parts::prepare(repo, &named_or_simulated(repo), Profile::Published, progress)?.unpacked(repo, progress)
+    Parts::prepare(repo, &named_or_simulated(repo), progress)?.unpacked(repo, progress)
 }
 
 /// Builds the front-end's image with the simulated packages, pushes it to a registry on this machine, and returns its digest
 /// there.
 pub(crate) fn pushed(repo: &Repo, to: &str, progress: &mut Progress) -> Result<String> {
     let _lock = lock(repo)?;
-    let parts = Parts::prepare(repo, &Origin::Simulated, Profile::Published, progress)?;
+    let parts = Parts::prepare(repo, &Origin::Simulated, progress)?;
     progress.step(&format!("front-end image {}, pushed", repo.release), || {
         parts.front_end()?.push(&parts.store, to)
     })
@@ -98,7 +98,7 @@ pub(crate) struct Comparison {
 
 pub(crate) fn compared(repo: &Repo, progress: &mut Progress) -> Result<Comparison> {
     let _lock = lock(repo)?;
-    let parts = Parts::prepare(repo, &named_or_simulated(repo), Profile::Published, progress)?;
+    let parts = Parts::prepare(repo, &named_or_simulated(repo), progress)?;
     let ours = parts.unpacked(repo, progress)?;
     let layers = progress.step("layers of the image", || parts.layers())?;
     let (earlier, earlier_root) = progress.step("the earlier image", || {
@@ -115,7 +115,7 @@ pub(crate) fn compared(repo: &Repo, progress: &mut Progress) -> Result<Compariso
 /// Builds the same image twice without a cache, and returns the layers of both.
 pub(crate) fn built_twice(repo: &Repo, progress: &mut Progress) -> Result<[Vec<Layer>; 2]> {
     let _lock = lock(repo)?;
-    let parts = Parts::prepare(repo, &named_or_simulated(repo), Profile::Published, progress)?;
+    let parts = Parts::prepare(repo, &named_or_simulated(repo), progress)?;
     progress.step("the same image built twice", || {
         Ok([parts.layers()?, parts.layers()?])
     })
@@ -140,10 +140,10 @@ struct Parts {
 }
 
 impl Parts {
-    fn prepare(repo: &Repo, origin: &Origin, profile: Profile, progress: &mut Progress) -> Result<Self> {
+    fn prepare(repo: &Repo, origin: &Origin, progress: &mut Progress) -> Result<Self> {
         let store = Store::open(repo);
         let base = progress.step("base image", || store.base())?;
-        let onepod = progress.step("onepod", || onepod(repo, profile))?;
+        let onepod = progress.step("onepod", || onepod(repo))?;
         let packages = match origin {
             Origin::Simulated => "simulated packages".to_owned(),
             Origin::Repository(repository) => format!("packages of {}", repository.address),

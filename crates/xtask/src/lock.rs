@@ -37,7 +37,7 @@ impl Lock {
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                progress::say(&format!(
+                progress::aside(&format!(
                     "        waiting for another `cargo xtask` that uses the {named}"
                 ));
                 file.lock().with_context(|| path.display().to_string())?;

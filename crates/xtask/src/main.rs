@@ -9,6 +9,7 @@ mod digest;
 mod files;
 mod images;
 mod lock;
+mod nextest;
 mod progress;
 mod registry;
 mod release;

@@ -1,17 +1,22 @@
-//! What a verb prints: its steps with their durations, and a table at the end.
+//! What a verb prints: its steps with their durations, and a table at the end. Only results go to standard output, because workflows
+//! capture it.
 #![expect(
     clippy::print_stdout,
     clippy::print_stderr,
     reason = "a command's terminal is its user interface"
 )]
 
-use std::fmt::Write as _;
+mod summary;
+
 use std::fs;
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::{Error, Result};
+
+pub(crate) use summary::Counts;
+use summary::{Row, table};
 
 #[derive(Debug)]
 pub(crate) struct Progress {
@@ -20,54 +25,6 @@ pub(crate) struct Progress {
     /// The number of steps, if the verb knows it.
     expected: Option<usize>,
     rows: Vec<Row>,
-}
-
-/// A finished step.
-#[derive(Debug)]
-struct Row {
-    name: String,
-    seconds: f64,
-    counts: Counts,
-    remark: String,
-}
-
-/// Results of tests, with the names of failed ones if they are known.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Counts {
-    pub(crate) passed: u64,
-    pub(crate) failed: u64,
-    /// Tests that need something that this machine or cluster does not have.
-    pub(crate) not_possible: u64,
-    pub(crate) failures: Vec<String>,
-}
-
-impl Counts {
-    /// For a step that is one test.
-    pub(crate) const PASSED: Self = Self::passed(1);
-    pub(crate) const FAILED: Self = Self {
-        passed: 0,
-        failed: 1,
-        not_possible: 0,
-        failures: Vec::new(),
-    };
-
-    pub(crate) const fn passed(passed: u64) -> Self {
-        Self {
-            passed,
-            failed: 0,
-            not_possible: 0,
-            failures: Vec::new(),
-        }
-    }
-}
-
-impl std::ops::AddAssign for Counts {
-    fn add_assign(&mut self, other: Self) {
-        self.passed += other.passed;
-        self.failed += other.failed;
-        self.not_possible += other.not_possible;
-        self.failures.extend(other.failures);
-    }
 }
 
 impl Progress {
@@ -124,16 +81,12 @@ impl Progress {
     /// Counts a step that is left out on purpose.
     pub(crate) fn skip(&mut self, name: &str, why: &str) {
         self.begun += 1;
-        println!(
-            "[{}] {}{name}: skipped, {why}",
-            clock(self.since.elapsed()),
-            self.number()
-        );
+        self.done(name, Instant::now(), Counts::skipped(why), String::new());
     }
 
     fn begin(&mut self, name: &str) {
         self.begun += 1;
-        println!("[{}] {}{name} …", clock(self.since.elapsed()), self.number());
+        eprintln!("[{}] {}{name} …", clock(self.since.elapsed()), self.number());
     }
 
     fn number(&self) -> String {
@@ -144,11 +97,12 @@ impl Progress {
 
     fn done(&mut self, name: &str, since: Instant, counts: Counts, remark: String) {
         let seconds = since.elapsed().as_secs_f64();
-        let outcome = if counts.failed > 0 { "FAILED" } else { "done" };
-        println!(
-            "[{}] {name}: {outcome} in {seconds:.1} s",
-            clock(self.since.elapsed())
-        );
+        let outcome = match (counts.failed, counts.passed, counts.skipped) {
+            (1.., ..) => format!("FAILED in {seconds:.1} s"),
+            (0, 0, 1..) => format!("skipped, {}", counts.skip_reasons.join(", ")),
+            _ => format!("done in {seconds:.1} s"),
+        };
+        eprintln!("[{}] {name}: {outcome}", clock(self.since.elapsed()));
         self.rows.push(Row {
             name: name.to_owned(),
             seconds,
@@ -174,60 +128,12 @@ impl Progress {
     }
 }
 
-fn table(rows: &[Row], elapsed: Duration) -> (String, Counts) {
-    let width = rows
-        .iter()
-        .map(|row| row.name.chars().count())
-        .max()
-        .unwrap_or(0)
-        .max(4);
-    let mut total = Counts::default();
-    let mut text = format!(
-        "{:width$} {:>9} {:>7} {:>7} {:>12}\n",
-        "step", "seconds", "passed", "failed", "not possible"
-    );
-    for Row {
-        name,
-        seconds,
-        counts,
-        remark,
-    } in rows
-    {
-        total += counts.clone();
-        let _ = writeln!(
-            text,
-            "{}",
-            format!(
-                "{name:width$} {seconds:>9.1} {:>7} {:>7} {:>12} {remark}",
-                counts.passed, counts.failed, counts.not_possible
-            )
-            .trim_end()
-        );
-    }
-    let _ = writeln!(text, "{:width$} {:>9.1}", "all", elapsed.as_secs_f64());
-    // Repeated at the end, because some systems keep only the end of a log.
-    for row in rows.iter().filter(|row| row.counts.failed > 0) {
-        let names = match row.counts.failures.as_slice() {
-            [] => row.remark.clone(),
-            names => names.join(", "),
-        };
-        let _ = write!(text, "\nFAILED {}: {names}", row.name);
-    }
-    if total.failed > 0 {
-        text.push('\n');
-    }
-    if total.not_possible > 0 {
-        let _ = write!(text, "\n{} not possible here", total.not_possible);
-    }
-    let _ = write!(text, "\n{} passed, {} failed", total.passed, total.failed);
-    (text, total)
-}
-
+/// Prints a result.
 pub(crate) fn say(text: &str) {
     println!("{text}");
 }
 
-/// Prints to standard error, for verbs whose output another program reads.
+/// Prints anything else, to standard error.
 pub(crate) fn aside(text: &str) {
     eprintln!("{text}");
 }
@@ -237,7 +143,7 @@ pub(crate) fn still_running(command: &str, elapsed: Duration, log: &Path) {
     let text = fs::read_to_string(log).unwrap_or_default();
     let shorten = |text: &str| text.trim().chars().take(100).collect::<String>();
     let last = text.lines().rev().map(shorten).find(|line| !line.is_empty());
-    println!(
+    eprintln!(
         "        {} s `{}`: {}",
         elapsed.as_secs(),
         command.split(' ').take(2).collect::<Vec<_>>().join(" "),
@@ -279,44 +185,5 @@ mod tests {
         );
         assert_eq!(remark("there is no Go"), "there is no Go");
         assert_eq!(remark(""), "");
-    }
-
-    #[test]
-    fn the_table_ends_with_the_failed_tests_and_the_sum() {
-        let row = |name: &str, passed, failed, remark: &str| Row {
-            name: name.to_owned(),
-            seconds: 1.25,
-            counts: Counts {
-                passed,
-                failed,
-                not_possible: failed,
-                failures: (0..failed).map(|number| format!("{name}-{number}")).collect(),
-            },
-            remark: remark.to_owned(),
-        };
-        let rows = [
-            row("format", 1, 0, ""),
-            row("crates", 40, 2, ""),
-            Row {
-                counts: Counts::FAILED,
-                ..row("scenarios", 0, 0, "not tried: no image")
-            },
-        ];
-        let (text, total) = table(&rows, Duration::from_secs(9));
-        assert_eq!((total.passed, total.failed), (41, 3));
-        assert_eq!(
-            text,
-            "step        seconds  passed  failed not possible\n\
-             format          1.2       1       0            0\n\
-             crates          1.2      40       2            2\n\
-             scenarios       1.2       0       1            0 not tried: no image\n\
-             all             9.0\n\
-             \n\
-             FAILED crates: crates-0, crates-1\n\
-             FAILED scenarios: not tried: no image\n\
-             \n\
-             2 not possible here\n\
-             41 passed, 3 failed"
-        );
     }
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 
-use crate::images::Repository;
+use crate::images::{Profile, Repository};
 use crate::versions::Versions;
 
 const VERSIONS: &str = "versions.json";
@@ -21,6 +21,8 @@ pub(crate) struct Repo {
     pub(crate) release: String,
     /// The repository of `--repository`.
     pub(crate) repository: Option<Repository>,
+    /// How the onepod of images is compiled.
+    pub(crate) profile: Profile,
 }
 
 impl Repo {
@@ -42,6 +44,7 @@ impl Repo {
             cache: cache.join("opennebula-kubernetes"),
             release: release.to_string(),
             repository: None,
+            profile: Profile::Development,
             root,
         })
     }
@@ -58,6 +61,14 @@ impl Repo {
     pub(crate) fn of_release(&self, release: &str) -> Self {
         Self {
             release: release.to_owned(),
+            ..self.clone()
+        }
+    }
+
+    /// The same checkout, with onepod compiled as in published images.
+    pub(crate) fn optimized(&self) -> Self {
+        Self {
+            profile: Profile::Published,
             ..self.clone()
         }
     }

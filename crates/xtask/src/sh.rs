@@ -20,6 +20,7 @@ use crate::progress;
 
 /// How often a long command is reported.
 const REPORT_INTERVAL: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Lines of a failed command's output that its error shows.
 const SHOWN_LINES: usize = 40;
 
@@ -119,7 +120,7 @@ impl Cmd {
             .with_context(|| self.shown.clone())?;
         drop(self.command); // closes our writing ends, so that reading ends with the program
         for line in BufReader::new(read).lines().map_while(Result::ok) {
-            progress::say(&line);
+            progress::aside(&line);
             writeln!(copy, "{line}").with_context(|| log.display().to_string())?;
         }
         child.wait().context(self.shown)
@@ -176,6 +177,20 @@ impl Cmd {
             .stderr(Stdio::null())
             .status()
             .is_ok_and(|status| status.success())
+    }
+
+    /// The same with a time limit, after which it is killed. macOS has no `timeout`.
+    pub(crate) fn succeeds_within(mut self, limit: Duration) -> bool {
+        let command = self.command.stdin(Stdio::null());
+        let Ok(mut child) = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn() else {
+            return false;
+        };
+        let since = Instant::now();
+        while since.elapsed() < limit && matches!(child.try_wait(), Ok(None)) {
+            thread::sleep(POLL_INTERVAL);
+        }
+        let _ = child.kill();
+        child.wait().is_ok_and(|status| status.success())
     }
 
     /// Runs it on this terminal.
@@ -280,6 +295,15 @@ mod tests {
             .unwrap();
         assert_eq!(service.first_line, "here");
         drop(service);
+    }
+
+    #[test]
+    fn a_time_limit_needs_no_other_program() {
+        let limit = Duration::from_mins(1);
+        let without_path = |script| cmd("/bin/sh").args(["-c", script]).env("PATH", "/nowhere");
+        assert!(without_path("exit 0").succeeds_within(limit));
+        assert!(!without_path("exit 1").succeeds_within(limit));
+        assert!(!without_path("kill -STOP $$").succeeds_within(Duration::from_millis(50)));
     }
 
     #[test]

@@ -40,8 +40,11 @@ pub(crate) enum Verb {
     Down,
     /// Builds the image, pushes it to your registry, and prints the `helm install` for it
     Push(push::Push),
-    /// Runs every check of the repository, including the scenarios on a cluster
+    /// Runs every check of the repository, including the scenarios on a cluster; or a part of them
     Test {
+        /// Which checks
+        #[arg(long, value_enum, default_value = "all")]
+        scope: test::Scope,
         #[command(flatten)]
         packages: Packages,
     },
@@ -90,7 +93,7 @@ pub(crate) enum Verb {
     /// What the vendor released, and what follows from it for this repository
     #[command(subcommand)]
     Release(release::Release),
-    /// Runs the scenarios on their own cluster, and removes it
+    /// Runs the scenarios on their own cluster, and removes it; or on an existing one
     E2e(e2e::E2e),
     /// Validates the rendered chart against the schemas of several releases of Kubernetes
     Manifests(manifests::Manifests),
@@ -108,7 +111,7 @@ impl Verb {
             Self::Up { packages } => up::run(&packages.of(&repo)?),
             Self::Down => down::run(&repo),
             Self::Push(push) => push.run(&repo),
-            Self::Test { packages } => test::run(&packages.of(&repo)?),
+            Self::Test { scope, packages } => test::run(&packages.of(&repo)?, scope),
             Self::Check { parts } => check::run(&repo, &parts),
             Self::Bench { args } => bench::run(&repo, &args),
             Self::Image { what } => image::run(

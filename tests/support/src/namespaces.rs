@@ -49,7 +49,7 @@ pub fn isolated<T: Copy>(
     let mut command = command();
     command
         .arg(std::env::current_exe()?)
-        .args(["--exact", name, "--nocapture"])
+        .args(["--exact", name, "--include-ignored", "--nocapture"])
         .env(INSIDE, name);
     let code = run(&mut command, &log, timeout);
     print(&fs::read_to_string(&log)?);

@@ -1,5 +1,6 @@
 //! Installs the packages of Debian or Ubuntu whose programs are missing, without starting services.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -47,41 +48,48 @@ pub(crate) const CLUSTER: &[Requirement] = &[
 pub(crate) const LINTERS: &[Requirement] = &[
     ("curl", "curl"),
     ("git", "git"),
-    ("shellcheck", "shellcheck"),
     ("/usr/share/doc/python3-venv/copyright", "python3-venv"),
 ];
 
-/// For the tests of the charts, which evaluate the alerts.
-pub(crate) const CHART: &[Requirement] = &[("promtool", "prometheus")];
-
-/// For the tests, in addition to [`CLUSTER`].
-pub(crate) const TESTS: &[Requirement] = &[
+/// For the tests of the crates. Without root, those that need a missing one are skipped.
+pub(crate) const CRATES: &[Requirement] = &[
     ("mariadbd", "mariadb-server"),
     ("mariadb", "mariadb-client"),
-    ("faketime", "faketime"),
     ("ruby", "ruby"),
     ("/usr/share/doc/ruby-webrick/copyright", "ruby-webrick"),
+    ("/usr/share/doc/ruby-saml/copyright", "ruby-saml"),
     ("node", "nodejs"),
-    ("python3", "python3"),
     ("/usr/share/doc/python3-venv/copyright", "python3-venv"),
-    ("slapd", "slapd"),
     ("sshd", "openssh-server"),
     ("ssh-agent", "openssh-client"),
     ("rsync", "rsync"),
+    ("ip", "iproute2"),
     ("sqlite3", "sqlite3"),
-    ("shellcheck", "shellcheck"),
-    ("promtool", "prometheus"),
+    ("dpkg-deb", "dpkg"),
+    ("apt-ftparchive", "apt-utils"),
+    ("gpg", "gnupg"),
     ("gpgv", "gpgv"),
     ("git", "git"),
     // `script` is the terminal in which `onepod status` runs.
     ("script", "bsdutils"),
     // For the page of /status.
     ("chromium", "chromium"),
-    ("chromedriver", "chromium-driver"),
     ("/usr/share/doc/fonts-dejavu-core/copyright", "fonts-dejavu-core"),
 ];
 
-/// For the benchmarks, in addition to [`TESTS`]: other supervisors, and tools that measure them.
+/// For the tests of an image and the scenarios.
+pub(crate) const SYSTEM: [&[Requirement]; 3] = [
+    CLUSTER,
+    CRATES,
+    &[
+        ("faketime", "faketime"),
+        ("slapd", "slapd"),
+        ("prometheus", "prometheus"),
+        ("chromedriver", "chromium-driver"),
+    ],
+];
+
+/// For the benchmarks, in addition to [`SYSTEM`]: other supervisors, and tools that measure them.
 pub(crate) const BENCH: &[Requirement] = &[
     ("supervisord", "supervisor"),
     ("s6-svscan", "s6"),
@@ -93,14 +101,8 @@ pub(crate) const BENCH: &[Requirement] = &[
 
 /// Installs the missing packages, and returns their names.
 pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<Vec<&'static str>> {
-    let packages: Vec<&str> = required
-        .iter()
-        .copied()
-        .flatten()
-        .filter(|(file, _)| !present(file))
-        .map(|(_, package)| *package)
-        .filter(|package| !BROWSER.contains(package) || is_available(package))
-        .collect();
+    let mut packages = absent(required);
+    packages.retain(|package| !BROWSER.contains(package) || is_available(package));
     if packages.is_empty() {
         return Ok(packages);
     }
@@ -121,6 +123,25 @@ pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<Vec<&'
         get(&install).run(&log)?;
     }
     Ok(packages)
+}
+
+/// The packages that are not installed.
+pub(crate) fn absent(required: &[&[Requirement]]) -> Vec<&'static str> {
+    let absent = required
+        .iter()
+        .copied()
+        .flatten()
+        .filter(|(file, _)| !present(file));
+    Vec::from_iter(absent.map(|(_, package)| *package).collect::<BTreeSet<_>>())
+}
+
+/// Whether this is root on a machine with apt.
+pub(crate) fn can_install() -> bool {
+    is_root() && which("apt-get").is_some()
+}
+
+pub(crate) fn is_root() -> bool {
+    cmd("id").arg("-u").read().is_ok_and(|uid| uid == "0")
 }
 
 /// Whether apt has this package. Without package lists the answer is yes, and the installation reports the error.
@@ -213,16 +234,8 @@ mod tests {
     }
 
     #[test]
-    fn packages_are_listed_once() {
-        let mut names: Vec<&str> = CLUSTER
-            .iter()
-            .chain(TESTS)
-            .chain(BENCH)
-            .map(|(_, package)| *package)
-            .collect();
-        let all = names.len();
-        names.sort_unstable();
-        names.dedup();
-        assert_eq!(names.len(), all);
+    fn a_package_of_two_lists_is_installed_once() {
+        let list = [("/no/such/file", "b"), ("sh", "dash"), ("no-such-program", "a")];
+        assert_eq!(absent(&[&list, &list]), ["a", "b"]);
     }
 }

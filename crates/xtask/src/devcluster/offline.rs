@@ -3,10 +3,12 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::path::PathBuf;
+use std::thread;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, anyhow};
 
 use crate::files;
+use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd, which};
 use crate::tools::TOOLCHAIN;
@@ -104,14 +106,22 @@ impl Cluster {
     }
 }
 
-/// Compiles the programs of the cluster, unless they are in the cache.
-pub(crate) fn build(repo: &Repo) -> Result<()> {
-    script_with_go(repo, "build").run(&repo.logs().join("programs.log"))
-}
-
-/// Compiles Helm 3, which only tests use, unless it is in the cache.
-pub(crate) fn build_helm3(repo: &Repo) -> Result<()> {
-    script_with_go(repo, "build-helm3").run(&repo.logs().join("helm3.log"))
+/// Compiles the programs of the cluster unless they are in the cache. That takes longest, so `steps`, which mostly wait for the network
+/// and the disk, run meanwhile.
+pub(crate) fn build_beside<T>(
+    repo: &Repo,
+    progress: &mut Progress,
+    steps: impl FnOnce(&mut Progress) -> Result<T>,
+) -> Result<T> {
+    let build = script_with_go(repo, "build");
+    let log = repo.logs().join("programs.log");
+    let programs = thread::spawn(move || build.run(&log));
+    let value = steps(progress)?;
+    progress.step("programs of the cluster, compiled meanwhile", || {
+        let built = programs.join();
+        built.map_err(|_| anyhow!("the thread that runs `cluster build` panicked"))?
+    })?;
+    Ok(value)
 }
 
 fn script_with_go(repo: &Repo, command: &str) -> Cmd {

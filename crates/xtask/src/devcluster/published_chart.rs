@@ -1,21 +1,23 @@
 //! Installs the chart as users do: packaged, pushed to a registry on this machine, and installed from there. The scenarios test
 //! what it does then.
 
+use std::path::Path;
+
 use anyhow::{Result, ensure};
 
-use super::offline::{self, Cluster};
 use crate::registry::LocalRegistry;
 use crate::repo::Repo;
 use crate::sh::cmd;
+use crate::tools::HELM;
 use crate::verbs::release::chart::{package, push};
 
 const NAMESPACE: &str = "published-chart";
 
-pub(crate) fn check(repo: &Repo, cluster: &Cluster) -> Result<()> {
+pub(crate) fn check(repo: &Repo, kubeconfig: &Path) -> Result<()> {
     let log = |what: &str| repo.logs().join(format!("published-chart-{what}.log"));
     let folder = tempfile::tempdir()?;
     let out = folder.path().join("dist");
-    let helm = offline::programs(repo)?.join("helm");
+    let helm = HELM.path(repo);
     package(&repo.root, &helm, &out, None)?;
     let registry = LocalRegistry::start(repo, &folder.path().join("registry"))?;
     let charts = format!("oci://{}/charts", registry.address);
@@ -29,7 +31,7 @@ pub(crate) fn check(repo: &Repo, cluster: &Cluster) -> Result<()> {
         cmd(&helm)
             .args([what, "opennebula", "--namespace", NAMESPACE])
             .args(more)
-            .env("KUBECONFIG", cluster.kubeconfig())
+            .env("KUBECONFIG", kubeconfig)
             // Helm must not read the user's repositories and credentials.
             .env("HELM_CONFIG_HOME", folder.path())
             .env("HELM_CACHE_HOME", folder.path())

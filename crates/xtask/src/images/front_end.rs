@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 
 use crate::files;
 use crate::repo::Repo;
-use crate::sh::{Cmd, cmd};
+use crate::sh::cmd;
 use crate::tools::CARGO_AUDITABLE;
 
 /// How onepod is compiled.
@@ -19,32 +19,47 @@ pub(crate) enum Profile {
 }
 
 /// Compiles onepod, and returns the path of the binary.
-pub(crate) fn onepod(repo: &Repo, profile: Profile) -> Result<PathBuf> {
-    if profile == Profile::Development {
-        return compile(repo, cmd("cargo"), &["--package", "onepod"], "debug/onepod");
+pub(crate) fn onepod(repo: &Repo) -> Result<PathBuf> {
+    if repo.profile == Profile::Development {
+        return stripped(repo, "onepod");
     }
     CARGO_AUDITABLE.install(repo)?;
-    compile(
-        repo,
-        cmd(CARGO_AUDITABLE.path(repo)).arg("auditable"),
-        &["--profile", "image", "--package", "onepod"],
-        "image/onepod",
-    )
+    cmd(CARGO_AUDITABLE.path(repo))
+        .args([
+            "auditable",
+            "build",
+            "--locked",
+            "--profile=image",
+            "--package=onepod",
+        ])
+        .dir(&repo.root)
+        .run(&repo.logs().join("compile-onepod.log"))?;
+    Ok(repo.target().join("image/onepod"))
 }
 
 /// Compiles the simulator, which also makes the simulated packages, and returns the path of the binary.
 pub(crate) fn simulator(repo: &Repo) -> Result<PathBuf> {
-    compile(repo, cmd("cargo"), &["--package", "onesim"], "debug/onesim")
+    stripped(repo, "onesim")
 }
 
-fn compile(repo: &Repo, cargo: Cmd, args: &[&str], binary: &str) -> Result<PathBuf> {
-    let name = args.last().unwrap_or(&"cargo");
-    cargo
-        .args(["build", "--locked"])
-        .args(args)
+/// Compiles a program of the workspace without optimization, and returns its path.
+pub(crate) fn program(repo: &Repo, name: &str) -> Result<PathBuf> {
+    // With --workspace and --examples, cargo selects the same features as for the tests, and shares their dependencies.
+    cmd("cargo")
+        .args(["build", "--locked", "--workspace", "--examples", "--bin", name])
         .dir(&repo.root)
         .run(&repo.logs().join(format!("compile-{name}.log")))?;
-    Ok(repo.target().join(binary))
+    Ok(repo.target().join("debug").join(name))
+}
+
+/// The same without what depends on the path of the checkout, so that another checkout finds the image in the cache.
+fn stripped(repo: &Repo, name: &str) -> Result<PathBuf> {
+    let (compiled, stripped) = (program(repo, name)?, repo.state.join(format!("stripped-{name}")));
+    cmd("strip")
+        .args(["--remove-section=.note.gnu.build-id", "-o"])
+        .args([&stripped, &compiled])
+        .read()?;
+    Ok(stripped)
 }
 
 /// The image that the chart uses by default.

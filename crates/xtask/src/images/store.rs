@@ -28,6 +28,11 @@ const MARIADB_DEBIAN: &str = "trixie";
 /// inputs are identical.
 const EPOCH: &str = "1751328000";
 
+/// The instructions of the Dockerfile that depend on onepod.
+const REPLACE_ONEPOD: &str = r#"COPY --chmod=0755 onepod /usr/local/bin/onepod
+RUN ["/usr/local/bin/onepod", "check", "--image"]
+"#;
+
 /// An image in the store.
 #[derive(Debug)]
 pub(super) struct Image {
@@ -237,18 +242,29 @@ impl Store {
         })
     }
 
+    /// The Dockerfile runs only when the packages or the recipe change. A changed onepod, as in most runs, replaces the one in its image.
     pub(super) fn front_end(&self, base: &str, onepod: &Path, source: &Source) -> Result<Image> {
         let root = &self.repo.root;
-        let number = Inputs::default()
+        let packages = Inputs::default()
             .word(base)
             .word(&self.repo.release)
             .word(&source.number)
-            .path(onepod)?
             .path(&root.join("image"))?
             .number();
         // Each origin and release has its own name, so that one does not remove the other.
-        let stored = self.build(&source.image(&self.repo.release), &number, |stored| {
+        let image = source.image(&self.repo.release);
+        let installed = self.build(&format!("{image}-packages"), &packages, |stored| {
             self.build_front_end(base, onepod, source, &[], stored)
+        })?;
+        let number = Inputs::default().word(&packages).path(onepod)?.number();
+        let stored = self.build(&image, &number, |stored| {
+            let context = self.onepod_context(onepod)?;
+            files::write(
+                &context.join("Containerfile"),
+                format!("FROM {installed}\n{REPLACE_ONEPOD}"),
+            )?;
+            let bud = self.bud(stored)?.args(["--timestamp", EPOCH]);
+            bud.arg(context).run(&self.log("onepod"))
         })?;
         Ok(Image {
             name: name(root)?,
@@ -318,6 +334,14 @@ impl Store {
         copied
     }
 
+    /// A folder with only this file, so that the other files beside it do not change the build.
+    fn onepod_context(&self, onepod: &Path) -> Result<PathBuf> {
+        let context = self.repo.state.join("onepod");
+        files::empty_folder(&context)?;
+        fs::copy(onepod, context.join("onepod")).with_context(|| onepod.display().to_string())?;
+        Ok(context)
+    }
+
     fn build_front_end(
         &self,
         base: &str,
@@ -342,10 +366,7 @@ impl Store {
                 &format!("id=ca,src={}", proxy.certificate().display()),
             ]);
         }
-        // A folder with only this file, so that the other files beside it do not change the build.
-        let context = self.repo.state.join("onepod");
-        files::empty_folder(&context)?;
-        fs::copy(onepod, context.join("onepod")).with_context(|| onepod.display().to_string())?;
+        let context = self.onepod_context(onepod)?;
         bud.args(["--build-context", &format!("onepod={}", context.display())])
             .args(["--build-arg", &format!("BASE_IMAGE={base}")])
             .args(["--build-arg", &format!("ONE_VERSION={}", self.repo.release)])

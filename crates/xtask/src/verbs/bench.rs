@@ -20,9 +20,9 @@ const PROFILE: &str = "image";
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
     let mut progress = Progress::start();
     progress.step("packages of the system", || {
-        apt::install(repo, &[apt::CLUSTER, apt::TESTS, apt::BENCH])
+        apt::install(repo, &[&apt::SYSTEM[..], &[apt::BENCH]].concat())
     })?;
-    let image = images::unpacked(repo, &mut progress)?;
+    let image = images::unpacked(&repo.optimized(), &mut progress)?;
     progress.step("benchmark program", || {
         cmd("cargo")
             .args(["build", "--locked", "--profile", PROFILE, "--package", "bench"])

@@ -1,25 +1,29 @@
 //! `check`: the checks that need no cluster. Without a part it is for contributors: the fastest checks run first, and it needs no root,
-//! installs no packages, and compiles only this repository and Helm.
+//! installs no packages, and leaves out the integration tests.
 
-use std::collections::BTreeSet;
+mod languages;
+mod lint;
+mod needs;
+mod vendor_files;
+
 use std::env;
-use std::ffi::OsStr;
-use std::fs;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 
-use crate::devcluster::{apt, offline};
-use crate::progress::{self, Counts, Progress};
+use crate::devcluster::apt;
+use crate::nextest::{self, Ignored, Suite};
+use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
-use crate::sh::{Cmd, cmd, tail, which};
-use crate::tools::{ACTIONLINT, CARGO_DENY, HADOLINT, HELM, HELM3, Tool, ZIZMOR};
-use crate::verbs::workflows;
-use crate::{charts, files};
+use crate::sh::cmd;
+use crate::tools::{HELM, HELM3, PROMTOOL, Tool};
+use lint::Install;
 
-/// The list of vulnerable crates that cargo-deny downloads.
-const ADVISORIES: &str = "https://github.com/rustsec/advisory-db/info/refs?service=git-upload-pack";
+/// Names the folder with the vendor's files, see CONTRIBUTING.md.
+const FIXTURES: &str = "OPENNEBULA_FIXTURES";
+const CHART_TESTS: &str = "package(chart-tests)";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Part {
@@ -29,284 +33,134 @@ pub(crate) enum Part {
     Tests,
     /// `helm lint` and the tests of the charts, with Helm 3 and 4
     Chart,
+    /// The tests that read the vendor's files, with those of an image of real packages; needs root
+    VendorFiles,
 }
 
 pub(crate) fn run(repo: &Repo, parts: &[Part]) -> Result<ExitCode> {
     let mut progress = Progress::start();
     if parts.is_empty() {
-        progress.expect_steps(11);
-        lint(repo, Missing::Skip, &mut progress);
-        progress.test("unit tests", || {
-            let all = ["--workspace", "--exclude", "chart-tests", "--lib", "--bins"];
-            cargo_test(repo, &all, &[])
-        });
-        let helm = any_helm(repo)?;
-        lint_charts(repo, std::slice::from_ref(&helm), &mut progress);
-        test_charts(repo, helm.as_os_str(), &mut progress);
+        lint::all(repo, Install::Nothing, &mut progress);
+        progress.step("Helm", || any_helm(repo))?;
+        lint_charts(repo, &mut progress);
+        let only = format!("kind(lib) | kind(bin) | {CHART_TESTS}");
+        test(repo, Some(&only), &mut progress);
     }
     for part in parts {
         match part {
             Part::Lint => {
-                install(repo, &LINTERS, &[apt::LINTERS], &mut progress)?;
-                lint(repo, Missing::Fail, &mut progress);
+                install(repo, &[apt::LINTERS], &[], &mut progress)?;
+                lint::all(repo, Install::Everything, &mut progress);
             }
             Part::Tests => {
-                install(repo, &[], &[apt::CLUSTER, apt::TESTS], &mut progress)?;
-                let all = ["--workspace", "--exclude", "chart-tests"];
-                progress.test("tests of the crates", || cargo_test(repo, &all, &[]));
+                install(repo, &[apt::CRATES], &[HELM], &mut progress)?;
+                test(repo, Some(&format!("not {CHART_TESTS}")), &mut progress);
+                test_documentation(repo, &mut progress);
             }
             Part::Chart => {
-                install(repo, &HELMS, &[apt::CHART], &mut progress)?;
-                let helms = HELMS.map(|helm| helm.path(repo));
-                lint_charts(repo, &helms, &mut progress);
-                let helms = env::join_paths(&helms).context("the paths of Helm")?;
-                test_charts(repo, &helms, &mut progress);
+                install(repo, &[], &[HELM, HELM3, PROMTOOL], &mut progress)?;
+                lint_charts(repo, &mut progress);
+                test(repo, Some(CHART_TESTS), &mut progress);
             }
+            Part::VendorFiles => vendor_files::test(repo, &mut progress)?,
         }
     }
     Ok(progress.finish())
 }
 
-const LINTERS: [Tool; 4] = [HADOLINT, ACTIONLINT, ZIZMOR, CARGO_DENY];
-const HELMS: [Tool; 2] = [HELM, HELM3];
-
-fn install(
-    repo: &Repo,
-    tools: &[Tool],
-    packages: &[&[apt::Requirement]],
-    progress: &mut Progress,
-) -> Result<()> {
-    progress.step("packages of the system", || apt::install(repo, packages))?;
-    for tool in tools {
-        progress.step(&format!("{} {}", tool.name, tool.version), || tool.install(repo))?;
-    }
+/// `make test`: all lints, and all tests that need no image.
+pub(crate) fn all(repo: &Repo, progress: &mut Progress) -> Result<()> {
+    install(
+        repo,
+        &[apt::LINTERS, apt::CRATES],
+        &[HELM, HELM3, PROMTOOL],
+        progress,
+    )?;
+    lint::all(repo, Install::Quick, progress);
+    lint_charts(repo, progress);
+    test(repo, None, progress);
+    test_documentation(repo, progress);
     Ok(())
 }
 
-/// Installs what [`statics`] needs, except for cargo-deny: it compiles for minutes, and `check lint` runs it in every pull request.
-pub(crate) fn set_up(repo: &Repo, progress: &mut Progress) -> Result<()> {
-    install(
-        repo,
-        &[HADOLINT, ACTIONLINT, ZIZMOR],
-        &[apt::CLUSTER, apt::TESTS],
-        progress,
-    )?;
-    progress.step("programs of the cluster", || offline::build(repo))?;
-    progress.step("Helm 3", || offline::build_helm3(repo))
+/// Installs what this user can. The checks that need the rest are reported as skipped.
+fn install(
+    repo: &Repo,
+    packages: &[&[apt::Requirement]],
+    tools: &[Tool],
+    progress: &mut Progress,
+) -> Result<()> {
+    if apt::can_install() {
+        progress.step("packages of the system", || apt::install(repo, packages))?;
+    }
+    progress.step("tools", || {
+        let mut tools = tools.iter();
+        tools.try_for_each(|tool| tool.install_if_possible(repo).map(drop))
+    })
 }
 
-/// Finds Helm: that of an earlier check, of the offline cluster or of the machine. Compiles it if there is none.
+/// Finds Helm 4 or Helm 3, and installs Helm 4 if there is none.
 pub(super) fn any_helm(repo: &Repo) -> Result<PathBuf> {
-    let own = HELM.path(repo);
-    let of_cluster = offline::programs(repo).map(|programs| programs.join("helm"));
-    let found = [Some(own.clone()), of_cluster.ok(), which("helm")];
-    if let Some(helm) = found.into_iter().flatten().find(|helm| helm.is_file()) {
+    if let Some(helm) = helms(repo).into_iter().next() {
         return Ok(helm);
     }
-    progress::say("        Helm is not installed: compiling it, once");
     HELM.install(repo)?;
-    Ok(own)
+    Ok(HELM.path(repo))
 }
 
-/// Runs all lints, with both releases of Helm that the offline cluster has.
-pub(crate) fn statics(repo: &Repo, progress: &mut Progress) {
-    lint(repo, Missing::Skip, progress);
-    match offline::programs(repo) {
-        Ok(programs) => lint_charts(repo, &["helm", "helm3"].map(|helm| programs.join(helm)), progress),
-        Err(error) => progress.not_tried("charts", &format!("{error:#}")),
-    }
+fn helms(repo: &Repo) -> Vec<PathBuf> {
+    [HELM, HELM3].iter().filter_map(|helm| helm.find(repo)).collect()
 }
 
-fn lint_charts(repo: &Repo, helms: &[PathBuf], progress: &mut Progress) {
-    progress.test("helm lint", || {
-        for (helm, number) in helms.iter().zip(1..) {
+fn lint_charts(repo: &Repo, progress: &mut Progress) {
+    for (name, helm) in [("Helm 4", HELM), ("Helm 3", HELM3)] {
+        let step = format!("charts with {name}");
+        let Some(helm) = helm.find(repo) else {
+            progress.skip(&step, &format!("without {name}: install it, micromamba or Go"));
+            continue;
+        };
+        progress.test(&step, || {
             cmd(helm)
                 .args(["lint", "--strict", "charts/opennebula", "charts/mariadb"])
                 .dir(&repo.root)
-                .run(&repo.logs().join(format!("helm-{number}.log")))?;
-        }
-        Ok(Counts::PASSED)
+                .run(&repo.logs().join("helm-lint.log"))
+                .map(|()| Counts::PASSED)
+        });
+    }
+}
+
+fn test(repo: &Repo, only: Option<&str>, progress: &mut Progress) {
+    if let Err(error) = progress.step("compile the tests", || nextest::compile(repo)) {
+        progress.test("tests", || Err(error));
+        return;
+    }
+    progress.test("tests", || {
+        let helms = env::join_paths(helms(repo)).context("the paths of Helm")?;
+        let promtool = OsString::from(PROMTOOL.path(repo));
+        let fixtures = env::var_os(FIXTURES).map(PathBuf::from);
+        let suite = Suite {
+            profile: "crates",
+            log: "tests",
+            environment: &[("HELM", &helms), ("PROMTOOL", &promtool)],
+            only,
+            missing: &needs::missing(repo, fixtures.as_deref()),
+            ignored: match fixtures {
+                Some(_) => Ignored::Run,
+                None => Ignored::Skip("the vendor's files: set OPENNEBULA_FIXTURES, see CONTRIBUTING.md"),
+            },
+            args: &[],
+        };
+        suite.run(repo)
     });
 }
 
-fn test_charts(repo: &Repo, helms: &OsStr, progress: &mut Progress) {
-    progress.test("tests of the charts", || {
-        cargo_test(repo, &["--package", "chart-tests"], &[("HELM", helms)])
-    });
-}
-
-/// What to do with a lint whose program is not installed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Missing {
-    Fail,
-    Skip,
-}
-
-/// Runs the lints, those that take no time first.
-fn lint(repo: &Repo, missing: Missing, progress: &mut Progress) {
-    let mut run = |name: &str, programs: &[PathBuf], lint: &dyn Fn() -> Result<Counts>| {
-        if missing == Missing::Skip && !programs.iter().all(|program| program.is_file()) {
-            progress.skip(
-                name,
-                "its program is not installed: `cargo xtask check lint` installs it",
-            );
-        } else {
-            progress.test(name, lint);
-        }
-    };
-    let passes = |command: Cmd, log: &str| {
-        command
+/// nextest does not run the examples in documentation comments.
+fn test_documentation(repo: &Repo, progress: &mut Progress) {
+    progress.test("examples in the documentation", || {
+        cmd("cargo")
+            .args(["test", "--locked", "--workspace", "--doc"])
             .dir(&repo.root)
-            .run(&repo.logs().join(log))
+            .run(&repo.logs().join("doctests.log"))
             .map(|()| Counts::PASSED)
-    };
-    let cargo = |args: &[&str], log: &str| passes(cmd("cargo").args(args), log);
-    run("format", &[], &|| cargo(&["fmt", "--all", "--check"], "fmt.log"));
-    run(
-        "shell scripts",
-        &[which("shellcheck").unwrap_or_default()],
-        &|| passes(cmd("shellcheck").args(shell_scripts(repo)?), "shellcheck.log"),
-    );
-    run("Dockerfiles", &[HADOLINT.path(repo)], &|| {
-        let files = git_files(repo, &["*Dockerfile", "*Containerfile"])?;
-        let hadolint = cmd(HADOLINT.path(repo)).args(["--no-color", "--failure-threshold", "style"]);
-        passes(hadolint.args(files), "hadolint.log")
     });
-    run("workflows", &[ACTIONLINT.path(repo), ZIZMOR.path(repo)], &|| {
-        workflows::check(repo)
-    });
-    run("accepted vulnerabilities", &[], &|| {
-        super::release::ignores::read(repo).map(|_| Counts::PASSED)
-    });
-    run("dependencies", &[CARGO_DENY.path(repo)], &|| {
-        check_dependencies(repo)
-    });
-    run("clippy", &[], &|| {
-        let all = ["clippy", "--locked", "--workspace", "--all-targets"];
-        cargo(&[&all[..], &["--", "--deny", "warnings"]].concat(), "clippy.log")
-    });
-    run("values of the charts", &[], &|| {
-        charts::check(repo).map(|()| Counts::PASSED)
-    });
-}
-
-fn check_dependencies(repo: &Repo) -> Result<Counts> {
-    let check = |what: &[&str]| {
-        cmd(CARGO_DENY.path(repo))
-            .args(["--workspace", "--all-features", "check"])
-            .args(what)
-            .dir(&repo.root)
-            .run(&repo.logs().join("deny.log"))
-    };
-    check(&["bans", "licenses", "sources"])?;
-    let answers = cmd("curl")
-        .args(["--fail", "--silent", "--max-time", "5", ADVISORIES])
-        .succeeds();
-    if answers {
-        check(&["advisories"])?;
-    } else {
-        progress::say("        skipped the known vulnerabilities of crates: cannot reach RustSec's list");
-    }
-    Ok(Counts::PASSED)
-}
-
-pub(crate) fn cargo_test(repo: &Repo, packages: &[&str], env: &[(&str, &OsStr)]) -> Result<Counts> {
-    let log = repo.logs().join("cargo-test.log");
-    // Each test that reads the vendor's files adds a line.
-    let readers = repo.logs().join("fixtures-readers");
-    files::write(&readers, "")?;
-    let tests = cmd("cargo")
-        .args(["test", "--locked", "--no-fail-fast"])
-        .args(packages)
-        .env("OPENNEBULA_FIXTURES_READERS", &readers)
-        .dir(&repo.root);
-    let status = env
-        .iter()
-        .fold(tests, |tests, (name, value)| tests.env(name, value))
-        .logged(&log)?;
-    let output = files::read(&log)?;
-    let counts = libtest(&output);
-    let readers = files::read(&readers)?;
-    progress::say(&match readers.lines().collect::<BTreeSet<_>>().len() {
-        0 => {
-            "        no test read the vendor's files: set OPENNEBULA_FIXTURES, see CONTRIBUTING.md".to_owned()
-        }
-        count => format!("        {count} tests read the vendor's files in OPENNEBULA_FIXTURES"),
-    });
-    if !status.success() {
-        progress::say(&format!(
-            "{}\n(the complete output: {})",
-            tail(&output, 60),
-            log.display()
-        ));
-        if counts.failed == 0 {
-            bail!("cargo test ended with {status}, but reports no failed test");
-        }
-    }
-    Ok(counts)
-}
-
-/// The sum of the lines `test result: ok. 3 passed; 0 failed; …`, the names in `test NAME ... FAILED`, and the lines of steps that are
-/// not possible on a cluster.
-pub(crate) fn libtest(text: &str) -> Counts {
-    let mut total = Counts::default();
-    for line in text.lines() {
-        total.not_possible += u64::from(line.starts_with("not possible here: "));
-        if let Some(name) = line
-            .strip_prefix("test ")
-            .and_then(|line| line.strip_suffix(" ... FAILED"))
-        {
-            total.failures.push(name.to_owned());
-        }
-    }
-    for line in text
-        .lines()
-        .filter_map(|line| line.trim().strip_prefix("test result: "))
-    {
-        for part in line.split([';', '.']) {
-            match part.trim().split_once(' ') {
-                Some((number, "passed")) => total.passed += number.parse().unwrap_or(0),
-                Some((number, "failed")) => total.failed += number.parse().unwrap_or(0),
-                _ => {}
-            }
-        }
-    }
-    total
-}
-
-fn git_files(repo: &Repo, patterns: &[&str]) -> Result<Vec<String>> {
-    let files = cmd("git").arg("ls-files").args(patterns).dir(&repo.root).read()?;
-    Ok(files.lines().map(str::to_owned).collect())
-}
-
-/// The files whose first line names a shell.
-fn shell_scripts(repo: &Repo) -> Result<Vec<String>> {
-    let mut files = git_files(repo, &[])?;
-    files.retain(|file| {
-        fs::read(repo.root.join(file)).is_ok_and(|bytes| {
-            let first = bytes.split(|&byte| byte == b'\n').next().unwrap_or_default();
-            first.starts_with(b"#!") && (first.ends_with(b"sh") || first.ends_with(b"bash"))
-        })
-    });
-    Ok(files)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn sums_the_results_of_all_test_binaries() {
-        let text = "running 3 tests\ntest result: ok. 3 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.00s\n\
-                    \ntest machine::restarts ... FAILED\nnot possible here: grow: no such volume\n\ntest result: FAILED. 10 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out; finished in 1.50s\n";
-        assert_eq!(
-            libtest(text),
-            Counts {
-                passed: 13,
-                failed: 2,
-                not_possible: 1,
-                failures: vec!["machine::restarts".to_owned()],
-            }
-        );
-    }
 }

@@ -1,24 +1,25 @@
-//! `e2e`: runs the scenarios on their own cluster, offline or kind, and removes it afterwards. The cluster of `up` can run beside it.
+//! `e2e`: runs the scenarios on their own cluster, offline or kind, and removes it afterwards; or on an existing one. The cluster of `up` can run
+//! beside it.
 
-use std::ffi::{OsStr, OsString};
+mod scenarios;
+
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
 
-use crate::devcluster::kind::{self, Content, HTTP_PORT, Kind, NODES};
+use crate::devcluster::kind::{self, Content, Kind, NODES};
 use crate::devcluster::leftovers::Traces;
 use crate::devcluster::offline::{self, Cluster};
-use crate::devcluster::{apt, conformance, docker_answers, published_chart, requirements};
-use crate::files;
+use crate::devcluster::{apt, conformance, docker_answers, requirements};
 use crate::images::{self, Images, Origin, Packages};
 use crate::lock::Lock;
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
-use crate::tools::{HELM, HELM3};
-use crate::verbs::suite;
 use crate::versions::{Line, Versions};
+pub(crate) use scenarios::Selection;
+use scenarios::Target;
 
 #[derive(Debug, Args)]
 pub(crate) struct E2e {
@@ -39,15 +40,14 @@ pub(crate) struct E2e {
     /// The packages to build the image with
     #[arg(long, value_enum, default_value = "any", conflicts_with = "repository")]
     packages: Which,
-    /// The last published chart, which one scenario upgrades to this one
-    #[arg(long, value_name = "CHART")]
-    from: Option<String>,
+    /// Use this cluster, whose nodes must have the images, instead of creating one
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["on", "line", "kubernetes", "image", "packages", "prepare_hypervisors"])]
+    kubeconfig: Option<PathBuf>,
     /// Only prepare the test hosts, and print their folder
     #[arg(long, conflicts_with = "on")]
     prepare_hypervisors: bool,
-    /// Part of the name of a scenario, or options of the test program such as `--list`
-    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
-    args: Vec<OsString>,
+    #[command(flatten)]
+    selection: Selection,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -70,24 +70,30 @@ impl E2e {
     pub(crate) fn run(&self, repo: &Repo) -> Result<ExitCode> {
         let repo = &self.repository.of(&self.of_line(repo)?)?;
         let mut progress = Progress::start();
+        if let Some(kubeconfig) = &self.kubeconfig {
+            let target = Target {
+                kubeconfig: (kubeconfig.canonicalize())
+                    .with_context(|| format!("--kubeconfig {}", kubeconfig.display()))?,
+                ..Target::default()
+            };
+            scenarios::run(repo, &target, &self.selection, &mut progress);
+            return Ok(progress.finish());
+        }
         match self.on {
             On::Offline => {
                 self.reject_kind_only_flags()?;
                 requirements::check(repo)?;
-                progress.step("packages of the system", || {
-                    apt::install(repo, &[apt::CLUSTER, apt::TESTS])
-                })?;
+                progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
                 if self.prepare_hypervisors {
                     progress::say(&images::hypervisors(repo)?.display().to_string());
                     return Ok(ExitCode::SUCCESS);
                 }
-                progress.step("programs of the cluster", || offline::build(repo))?;
-                progress.step("Helm 3", || offline::build_helm3(repo))?;
-                let images = images::build(repo, images::Profile::Published, &mut progress)?;
+                let images =
+                    offline::build_beside(repo, &mut progress, |progress| images::build(repo, progress))?;
                 if self.packages == Which::Vendor && images.origin == Origin::Simulated {
                     bail!("--packages vendor: cannot reach {}", images::VENDOR);
                 }
-                scenarios(repo, &images, self.from.as_deref(), &self.args, &mut progress);
+                on_offline_cluster(repo, &images, &self.selection, &mut progress);
             }
             On::Kind => self.on_kind(repo, &mut progress)?,
         }
@@ -143,26 +149,16 @@ impl E2e {
         if !docker_answers() {
             bail!("kind needs a Docker engine, and none answers: use `--on offline`");
         }
-        for tool in [HELM, HELM3] {
-            progress.step(&format!("{} {}", tool.name, tool.version), || tool.install(repo))?;
-        }
         let _lock = Lock::take(repo, "scenarios")?;
         kind.delete()?; // left by an interrupted run
         match kind.start(progress) {
             Ok(cluster) => {
                 let target = Target {
                     kubeconfig: cluster.kubeconfig,
-                    helm: HELM.path(repo),
-                    helm3: HELM3.path(repo),
-                    kubectl: "kubectl".into(),
-                    ingress: cluster.ingress,
-                    missing_features: kind::MISSING_FEATURES,
-                    hypervisors: None,
-                    has_guest: false,
+                    missing_features: Some(kind::MISSING_FEATURES),
+                    ..Target::default()
                 };
-                progress.test("scenarios", || {
-                    test(repo, &target, self.from.as_deref(), &self.args)
-                });
+                scenarios::run(repo, &target, &self.selection, progress);
             }
             Err(error) => {
                 progress::complain(&error);
@@ -174,11 +170,10 @@ impl E2e {
 }
 
 /// Starts the offline cluster, runs the scenarios, removes the cluster, and checks that it leaves nothing on the machine.
-pub(crate) fn scenarios(
+pub(crate) fn on_offline_cluster(
     repo: &Repo,
     images: &Images,
-    from: Option<&str>,
-    args: &[OsString],
+    selection: &Selection,
     progress: &mut Progress,
 ) {
     let cluster = Cluster::of_scenarios(repo);
@@ -199,24 +194,14 @@ pub(crate) fn scenarios(
     });
     if up {
         progress.test("features of the cluster", || conformance::check(repo, &cluster));
-        progress.test("scenarios", || {
-            let programs = offline::programs(repo)?;
-            let target = Target {
-                kubeconfig: cluster.kubeconfig(),
-                helm: programs.join("helm"),
-                helm3: programs.join("helm3"),
-                kubectl: format!("{} kubectl", programs.join("kube").display()),
-                ingress: format!("{}:{HTTP_PORT}", cluster.node_ip()),
-                missing_features: "",
-                hypervisors,
-                has_guest: images.origin != Origin::Simulated,
-            };
-            test(repo, &target, from, args)
-        });
-        progress.test("the chart from a registry", || {
-            published_chart::check(repo, &cluster)?;
-            Ok(Counts::PASSED)
-        });
+        let target = Target {
+            kubeconfig: cluster.kubeconfig(),
+            programs: offline::programs(repo).ok(),
+            missing_features: Some(""),
+            hypervisors,
+            has_guest: images.origin != Origin::Simulated,
+        };
+        scenarios::run(repo, &target, selection, progress);
     } else {
         progress.not_tried("scenarios", "the cluster did not start");
     }
@@ -229,55 +214,6 @@ pub(crate) fn scenarios(
         Ok(Counts::PASSED)
     });
     drop(lock);
-}
-
-/// How the scenarios reach a cluster.
-struct Target {
-    kubeconfig: PathBuf,
-    helm: PathBuf,
-    helm3: PathBuf,
-    /// Program and first arguments.
-    kubectl: String,
-    /// `ADDRESS:PORT` from this machine.
-    ingress: String,
-    /// What the cluster does not have, see `tests/e2e/tests/it/needs.rs`. Everything else must work.
-    missing_features: &'static str,
-    /// The folder of the test hosts, which attach only to the offline cluster.
-    hypervisors: Option<PathBuf>,
-    /// Whether the test hosts have real packages, and a guest to boot.
-    has_guest: bool,
-}
-
-/// The upgrade from the last release comes last, because its image takes the place of this one's on the nodes.
-fn test(repo: &Repo, target: &Target, from: Option<&str>, args: &[OsString]) -> Result<Counts> {
-    let (cache, logs) = (repo.cache.join("e2e"), repo.logs());
-    let mut environment = vec![
-        ("TEST_CLUSTER", target.kubeconfig.as_os_str()),
-        ("TEST_HELM", target.helm.as_os_str()),
-        ("TEST_HELM3", target.helm3.as_os_str()),
-        ("TEST_KUBECTL", OsStr::new(&target.kubectl)),
-        ("TEST_INGRESS", OsStr::new(&target.ingress)),
-        ("TEST_CLUSTER_LACKS", OsStr::new(target.missing_features)),
-        ("TEST_CACHE", cache.as_os_str()),
-        ("TEST_PICTURES", logs.as_os_str()),
-    ];
-    if let Some(folder) = &target.hypervisors {
-        environment.push(("TEST_HYPERVISORS", folder.as_os_str()));
-    }
-    if target.has_guest {
-        environment.push(("TEST_REAL_PACKAGES", OsStr::new("1")));
-    }
-    let own = ["--nocapture", "--skip", "last_release"].map(OsString::from);
-    let args = [&own[..], args].concat();
-    let mut counts = suite::run(repo, "e2e", "scenarios.log", &environment, &args)?;
-    let log = files::read(&logs.join("scenarios.log"))?;
-    counts.not_possible += u64::try_from(log.matches(" ... ignored").count())?;
-    if let Some(from) = from {
-        environment.push(("TEST_LAST_RELEASE", OsStr::new(from)));
-        let args = ["--nocapture", "last_release"].map(OsString::from);
-        counts += suite::run(repo, "e2e", "scenarios-last-release.log", &environment, &args)?;
-    }
-    Ok(counts)
 }
 
 #[cfg(test)]
@@ -298,10 +234,13 @@ mod tests {
 
     #[test]
     fn other_words_select_scenarios() {
-        assert_eq!(parse("rollback --exact").args, ["rollback", "--exact"]);
+        assert_eq!(parse("rollback --exact").selection.args, ["rollback", "--exact"]);
         let both = parse("--on kind --line 7.2 --from oci://x/y rollback");
-        assert_eq!((both.on, both.args), (On::Kind, vec!["rollback".into()]));
-        assert_eq!(both.from.as_deref(), Some("oci://x/y"));
+        assert_eq!(
+            (both.on, both.selection.args),
+            (On::Kind, vec!["rollback".into()])
+        );
+        assert_eq!(both.selection.from.as_deref(), Some("oci://x/y"));
     }
 
     #[test]

@@ -10,33 +10,31 @@ use anyhow::{Result, bail};
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::tools;
 use crate::verbs::suite;
+use crate::{images, tools};
 
-/// What every run of all checks tries: a planned change of the active front-end, the loss of its node, and writes that fail.
-const ALWAYS: [&str; 3] = ["deleted", "node-lost", "database-read-only"];
+/// The arguments of the runs of `make test-all`.
+const SERIES: [&str; 3] = ["--runs 3", "--galera database-fails-over", "--clock 30 node-lost"];
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
-    suite::run_alone(repo, |progress| all(repo, args, progress))
+    // It measures pauses.
+    let repo = &repo.optimized();
+    suite::run_alone(repo, |progress| once(repo, "failover", args, progress))
 }
 
-pub(crate) fn always(repo: &Repo, progress: &mut Progress) {
-    all(repo, &ALWAYS.map(OsString::from), progress);
+pub(crate) fn series(repo: &Repo, progress: &mut Progress) {
+    for words in SERIES {
+        let args: Vec<_> = words.split(' ').map(OsString::from).collect();
+        once(repo, &format!("failover {words}"), &args, progress);
+    }
 }
 
-fn all(repo: &Repo, args: &[OsString], progress: &mut Progress) {
-    suite::test_image(repo, "failover", progress, |image| {
-        test(repo, &image.rootfs, args)
-    });
+fn once(repo: &Repo, name: &str, args: &[OsString], progress: &mut Progress) {
+    suite::test_image(repo, name, progress, |image| test(repo, &image.rootfs, args));
 }
 
 fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
-    // With --examples, cargo selects the same features as for the tests, which have compiled the dependencies already.
-    cmd("cargo")
-        .args(["build", "--locked", "--workspace", "--bins", "--examples"])
-        .dir(&repo.root)
-        .run(&repo.logs().join("compile-failover.log"))?;
-    let status = cmd(repo.target().join("debug/failover"))
+    let status = cmd(images::program(repo, "failover")?)
         .arg("--rootfs")
         .arg(rootfs)
         .arg("--checker")

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 
 use crate::lock::Lock;
+use crate::nextest::Suite;
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::verbs::suite;
@@ -22,6 +23,12 @@ pub(crate) fn all(repo: &Repo, args: &[OsString], progress: &mut Progress) {
 
 fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
     let _lock = Lock::take(repo, "faults")?;
-    let environment = [("TEST_IMAGE", rootfs.as_os_str())];
-    suite::run(repo, "faults", "faults.log", &environment, args)
+    let suite = Suite {
+        profile: "faults",
+        log: "faults",
+        environment: &[("TEST_IMAGE", rootfs.as_os_str())],
+        args,
+        ..Suite::default()
+    };
+    suite.run(repo)
 }

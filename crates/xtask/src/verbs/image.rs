@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 use crate::devcluster::{apt, requirements};
 use crate::images::{self, Packages, Unpacked};
 use crate::lock::Lock;
+use crate::nextest::Suite;
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
 use crate::verbs::suite;
@@ -35,9 +36,7 @@ pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
     let mut progress = Progress::start();
     let set_up = |progress: &mut Progress| {
         requirements::check_for_images(repo)?;
-        progress.step("packages of the system", || {
-            apt::install(repo, &[apt::CLUSTER, apt::TESTS])
-        })
+        progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))
     };
     match what {
         Image::Bake(bake) => return bake.print(repo).map(|()| ExitCode::SUCCESS),
@@ -49,12 +48,12 @@ pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
         Image::Build(packages) => {
             let repo = &packages.of(repo)?;
             set_up(&mut progress)?;
-            return images::build(repo, images::Profile::Published, &mut progress).map(|_| ExitCode::SUCCESS);
+            return images::build(&repo.optimized(), &mut progress).map(|_| ExitCode::SUCCESS);
         }
         Image::Report(packages) => {
             let repo = &packages.of(repo)?;
             set_up(&mut progress)?;
-            return report::write(repo, &mut progress).map(|()| ExitCode::SUCCESS);
+            return report::write(&repo.optimized(), &mut progress).map(|()| ExitCode::SUCCESS);
         }
         Image::Contract(packages) => {
             let repo = &packages.of(repo)?;
@@ -81,10 +80,13 @@ pub(crate) fn contract(repo: &Repo, progress: &mut Progress) {
         }
     };
     for release in releases {
-        let repo = repo.of_release(&release);
-        let name = format!("contract of the image {release}");
-        suite::test_image(&repo, &name, progress, |image| check(&repo, image));
+        contract_of_release(&repo.of_release(&release), progress);
     }
+}
+
+pub(crate) fn contract_of_release(repo: &Repo, progress: &mut Progress) {
+    let name = format!("contract of the image {}", repo.release);
+    suite::test_image(repo, &name, progress, |image| check(repo, image));
 }
 
 fn releases(repo: &Repo) -> Result<Vec<String>> {
@@ -106,7 +108,13 @@ fn check(repo: &Repo, image: &Unpacked) -> Result<Counts> {
         ("TEST_IMAGE", image.rootfs.as_os_str()),
         ("TEST_REPORT", report.as_os_str()),
     ];
-    suite::run(repo, "image", &format!("{name}.log"), &environment, &[])
+    let suite = Suite {
+        profile: "image",
+        log: &name,
+        environment: &environment,
+        ..Suite::default()
+    };
+    suite.run(repo)
 }
 
 /// Checks that two builds from the same inputs have the same layers.
@@ -120,7 +128,7 @@ pub(crate) fn reproduce(repo: &Repo, progress: &mut Progress) {
             } else {
                 "DIFFERENT"
             };
-            progress::say(&format!("        {verdict}: {} {}", one.digest, one.made_by));
+            progress::aside(&format!("        {verdict}: {} {}", one.digest, one.made_by));
         }
         if first.is_empty() || first != second {
             bail!("the layers differ: image/install.sh must not depend on the time or on random values")

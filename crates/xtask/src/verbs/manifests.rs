@@ -113,8 +113,7 @@ mod tests {
             root: dir.path().to_owned(),
             state: dir.path().join("state"),
             cache: dir.path().join("cache"),
-            release: "7.0.0".to_owned(),
-            repository: None,
+            ..Repo::find()?
         };
         let name = |file: Option<(String, PathBuf)>| file.map_or("none".to_owned(), |(name, _)| name);
         Ok(values(&repo)?.into_iter().map(name).collect())

@@ -1,35 +1,62 @@
-//! `test`: every check of the repository, from the formatting to the scenarios on a cluster. After a failed check it continues with
+//! `test`: the checks of the repository, from the formatting to the scenarios on a cluster. After a failed check it continues with
 //! those that do not need it.
 
 use std::process::ExitCode;
 
 use anyhow::Result;
 
-use crate::devcluster::requirements;
+use crate::devcluster::{apt, offline, requirements};
 use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::verbs::{check, e2e, failover, faults, image, release};
 use crate::{images, progress};
 
-pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Scope {
+    /// Lints, and the tests of the crates and charts; needs no root
+    Quick,
+    /// Faults, image contract and scenarios, for the default release line
+    System,
+    /// Both with the optimized onepod, and all lines, reproducibility, a rehearsal of a release and series of failovers
+    All,
+}
+
+pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
     let mut progress = Progress::start();
-    requirements::check(repo)?;
-    check::set_up(repo, &mut progress)?;
-    check::statics(repo, &mut progress);
-    progress.test("tests of the crates and charts", || {
-        check::cargo_test(repo, &["--workspace"], &[])
-    });
-    faults::all(repo, &[], &mut progress);
-    failover::always(repo, &mut progress);
-    image::contract(repo, &mut progress);
-    image::reproduce(repo, &mut progress);
-    release::rehearse::all(repo, &mut progress);
-    match images::build(repo, images::Profile::Published, &mut progress) {
-        Ok(images) => e2e::scenarios(repo, &images, None, &[], &mut progress),
-        Err(error) => {
-            progress::complain(&error);
-            progress.not_tried("scenarios", "an image could not be built");
+    if scope != Scope::Quick {
+        requirements::check(repo)?;
+    }
+    if scope != Scope::System {
+        check::all(repo, &mut progress)?;
+    }
+    match scope {
+        Scope::Quick => {}
+        Scope::System => system(repo, &mut progress, image::contract_of_release)?,
+        Scope::All => {
+            let repo = &repo.optimized();
+            system(repo, &mut progress, image::contract)?;
+            image::reproduce(repo, &mut progress);
+            release::rehearse::all(repo, &mut progress);
+            failover::series(repo, &mut progress);
         }
     }
     Ok(progress.finish())
+}
+
+fn system(repo: &Repo, progress: &mut Progress, contract: fn(&Repo, &mut Progress)) -> Result<()> {
+    progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
+    let images = offline::build_beside(repo, progress, |progress| images::build(repo, progress).map(drop));
+    if let Err(error) = images {
+        progress::complain(&error);
+        progress.not_tried(
+            "faults, contract and scenarios",
+            "an image or the cluster could not be built",
+        );
+        return Ok(());
+    }
+    faults::all(repo, &[], progress);
+    contract(repo, progress);
+    let images = images::build(repo, progress)?;
+    e2e::on_offline_cluster(repo, &images, &e2e::Selection::default(), progress);
+    Ok(())
 }

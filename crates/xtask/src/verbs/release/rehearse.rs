@@ -36,9 +36,7 @@ const NOTHING: &Replaceable = &Replaceable::new();
 pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
     let mut progress = Progress::start();
     requirements::check_for_images(repo)?;
-    progress.step("packages of the system", || {
-        apt::install(repo, &[apt::CLUSTER, apt::TESTS])
-    })?;
+    progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
     all(repo, &mut progress);
     Ok(if progress.report() {
         ExitCode::SUCCESS
@@ -105,7 +103,7 @@ fn rehearse(repo: &Repo, progress: &mut Progress) -> Result<()> {
                 "        Trivy is not installed, `cargo xtask release gate` compiles it in ten minutes",
             );
             return Ok(Counts {
-                not_possible: 1,
+                skipped: 1,
                 ..Counts::default()
             });
         }

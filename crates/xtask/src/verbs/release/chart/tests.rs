@@ -45,11 +45,8 @@ fn a_published_version_becomes_a_patch_release() {
 #[test]
 fn packages_are_reproducible() {
     let repo = Repo::find().unwrap();
-    let helm = crate::devcluster::offline::programs(&repo).map(|programs| programs.join("helm"));
-    let Some(helm) = helm.ok().filter(|helm| helm.is_file()) else {
-        println!("skipped: the cluster's programs with helm are not built");
-        return;
-    };
+    let helm = HELM.find(&repo);
+    let helm = helm.expect("this test needs Helm 4: `make test` installs it");
     let dir = TempDir::new().unwrap();
     let (release, _) = default_line(&repo.root).unwrap();
     let image: Image = format!("{release}-r1@sha256:{}", "0".repeat(64)).parse().unwrap();

@@ -1,0 +1,147 @@
+//! Runs a suite of tests with cargo-nextest. Each suite is a profile in `.config/nextest.toml`.
+
+mod report;
+
+use std::ffi::{OsStr, OsString};
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+
+use crate::progress::{self, Counts};
+use crate::repo::Repo;
+use crate::sh::{Cmd, cmd};
+use crate::tools::NEXTEST;
+use crate::{files, sh};
+
+/// Something that this machine does not have, and the tests that are skipped for it.
+#[derive(Debug, Clone)]
+pub(crate) struct Missing {
+    /// What it is, and how to get it.
+    pub(crate) what: String,
+    /// A filterset of nextest.
+    pub(crate) tests: &'static str,
+}
+
+/// What to do with tests that have `#[ignore]`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Ignored {
+    /// What they need is in the environment.
+    #[default]
+    Run,
+    Only,
+    Skip(&'static str),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Suite<'a> {
+    pub(crate) profile: &'a str,
+    /// The name of its files in `.state/log`.
+    pub(crate) log: &'a str,
+    pub(crate) environment: &'a [(&'a str, &'a OsStr)],
+    /// A filterset for a part of the suite.
+    pub(crate) only: Option<&'a str>,
+    pub(crate) missing: &'a [Missing],
+    pub(crate) ignored: Ignored,
+    /// Arguments as for a test program: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--test-threads=N`.
+    pub(crate) args: &'a [OsString],
+}
+
+/// Compiles the tests of the whole workspace: for a single package, cargo would compile most crates again, because it selects other
+/// features. Returns the file that lists the test programs.
+pub(crate) fn compile(repo: &Repo) -> Result<PathBuf> {
+    NEXTEST.install(repo)?;
+    let all = ["--locked", "--workspace"];
+    cmd("cargo")
+        .args(["test", "--no-run"])
+        .args(all)
+        .dir(&repo.root)
+        .run(&repo.logs().join("compile-tests.log"))?;
+    let list = nextest(repo, "list")
+        .args(["--list-type=binaries-only", "--message-format=json"])
+        .args(all);
+    let file = repo.state.join("test-programs.json");
+    files::replace(&file, &list.read()?)?;
+    Ok(file)
+}
+
+fn nextest(repo: &Repo, command: &str) -> Cmd {
+    cmd(NEXTEST.path(repo)).args(["nextest", command]).dir(&repo.root)
+}
+
+impl Suite<'_> {
+    pub(crate) fn run(&self, repo: &Repo) -> Result<Counts> {
+        let programs = compile(repo)?;
+        let (own, of_tests): (Vec<_>, Vec<_>) = self
+            .args
+            .iter()
+            .filter(|arg| *arg != "--list")
+            .partition(|arg| arg.to_string_lossy().starts_with("--test-threads="));
+        // With the list of programs, nextest does not call cargo, which would compile for another environment.
+        let select = |command: &str, filter: &str, options: &[&OsStr]| {
+            let part = self.only.unwrap_or("all()");
+            nextest(repo, command)
+                .args(["--profile", self.profile, "--binaries-metadata"])
+                .arg(&programs)
+                .arg(format!("--filterset=({part}) & ({filter})"))
+                .args(options)
+                .arg("--")
+                .args(&of_tests)
+        };
+        let ignored = OsStr::new(match self.ignored {
+            Ignored::Run => "--run-ignored=all",
+            Ignored::Only => "--run-ignored=only",
+            Ignored::Skip(_) => "--run-ignored=default",
+        });
+        let list = |filter: &str, ignored: &OsStr| {
+            report::selected(&select("list", filter, &[ignored, "--message-format=json".as_ref()]).read()?)
+        };
+        let not_missing = self
+            .missing
+            .iter()
+            .map(|missing| format!(" - ({})", missing.tests));
+        let possible = format!("all(){}", not_missing.collect::<String>());
+        if self.args.iter().any(|arg| arg == "--list") {
+            progress::say(&Vec::from_iter(list(&possible, ignored)?).join("\n"));
+            return Ok(Counts::default());
+        }
+
+        let mut groups = Vec::new();
+        for Missing { what, tests } in self.missing {
+            groups.push((what.as_str(), list(tests, ignored)?));
+        }
+        if let Ignored::Skip(what) = self.ignored {
+            groups.push((what, list("all()", "--run-ignored=only".as_ref())?));
+        }
+        let mut counts = report::skipped(groups);
+
+        let junit = repo
+            .root
+            .join("target/nextest")
+            .join(self.profile)
+            .join("junit.xml");
+        let _ = fs::remove_file(&junit);
+        let log = repo.logs().join(format!("{}.log", self.log));
+        // A selection whose tests are all skipped is not a mistake.
+        let no_tests = if counts.skipped > 0 { "pass" } else { "fail" };
+        let no_tests = OsString::from(format!("--no-tests={no_tests}"));
+        let mut options = vec![ignored, &no_tests];
+        options.extend(own.iter().map(|arg| arg.as_os_str()));
+        let run = select("run", &possible, &options);
+        let status = (self.environment.iter())
+            .fold(run, |run, (name, value)| run.env(name, value))
+            // Their errors say what happened; backtraces would hide them.
+            .env("RUST_BACKTRACE", "0")
+            .tee(&log)?;
+        if junit.exists() {
+            counts += report::results(&files::read(&junit)?)?;
+        }
+        if !status.success() && counts.failed == 0 {
+            bail!(
+                "nextest ended with {status}:\n{}",
+                sh::tail(&files::read(&log)?, 5)
+            );
+        }
+        Ok(counts)
+    }
+}

@@ -1,0 +1,112 @@
+//! Reads nextest's list of tests and its `JUnit` report.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use serde_json::Value;
+
+use crate::progress::Counts;
+
+/// How a scenario reports a step that it skips.
+const SKIPPED_STEP: &str = "skipped: ";
+
+/// The tests of `nextest list --message-format=json` that match its filters, as `PROGRAM NAME`.
+pub(super) fn selected(json: &str) -> Result<BTreeSet<String>> {
+    let list: Value = serde_json::from_str(json).context("cannot read nextest's list of tests")?;
+    let programs = list["rust-suites"].as_object();
+    let mut names = BTreeSet::new();
+    for (program, suite) in programs.context("nextest's list has no test programs")? {
+        let tests = suite["testcases"].as_object().into_iter().flatten();
+        let matching = tests.filter(|(_, test)| test["filter-match"]["status"] == "matches");
+        names.extend(matching.map(|(name, _)| format!("{program} {name}")));
+    }
+    Ok(names)
+}
+
+/// Counts the tests of each reason. A test with several reasons is skipped once.
+pub(super) fn skipped(groups: Vec<(&str, BTreeSet<String>)>) -> Counts {
+    let mut all = BTreeSet::new();
+    let mut reasons = Vec::new();
+    for (what, tests) in groups.into_iter().filter(|(_, tests)| !tests.is_empty()) {
+        reasons.push(format!("{} without {what}", tests.len()));
+        all.extend(tests);
+    }
+    Counts {
+        skipped: all.len() as u64,
+        skip_reasons: reasons,
+        ..Counts::default()
+    }
+}
+
+pub(super) fn results(junit: &str) -> Result<Counts> {
+    let report = roxmltree::Document::parse(junit).context("cannot read nextest's report")?;
+    let mut counts = Counts::default();
+    for test in report.descendants().filter(|node| node.has_tag_name("testcase")) {
+        let attribute = |name| test.attribute(name).unwrap_or_default();
+        let child = |name: &str| test.children().find(|node| node.has_tag_name(name));
+        let name = format!("{} {}", attribute("classname"), attribute("name"));
+        // Newer releases of nextest can list the tests that did not run; those are counted from the list.
+        if child("skipped").is_some() {
+            continue;
+        }
+        if child("failure").or_else(|| child("error")).is_some() {
+            counts.failed += 1;
+            counts.failures.push(name.clone());
+        } else {
+            counts.passed += 1;
+        }
+        let output = child("system-out")
+            .and_then(|node| node.text())
+            .unwrap_or_default();
+        for step in output.lines().filter_map(|line| line.strip_prefix(SKIPPED_STEP)) {
+            counts += Counts::skipped(step);
+        }
+        let seconds = attribute("time")
+            .parse()
+            .with_context(|| format!("the time of {name}"))?;
+        counts.durations.push((Duration::from_secs_f64(seconds), name));
+    }
+    Ok(counts)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn counts_results_and_skipped_steps() {
+        let counts = results(
+            r#"<testsuites><testsuite name="e2e::it">
+                 <testcase name="a" classname="e2e::it" time="1.500"><system-out>x: passed
+skipped: grow: no such volume</system-out></testcase>
+                 <testcase name="b" classname="e2e::it" time="0.250"><failure type="test failure"/></testcase>
+                 <testcase name="c" classname="e2e::it" time="0.000"><error type="execution failure"/></testcase>
+                 <testcase name="d" classname="e2e::it"><skipped/></testcase>
+               </testsuite></testsuites>"#,
+        )
+        .unwrap();
+        assert_eq!((counts.passed, counts.failed, counts.skipped), (1, 2, 1));
+        assert_eq!(counts.failures, ["e2e::it b", "e2e::it c"]);
+        assert_eq!(counts.skip_reasons, ["grow: no such volume"]);
+        assert_eq!(
+            counts.durations[0],
+            (Duration::from_millis(1500), "e2e::it a".to_owned())
+        );
+    }
+
+    #[test]
+    fn a_test_with_two_reasons_is_skipped_once() {
+        let list = r#"{"rust-suites": {"a": {"testcases": {
+            "one": {"filter-match": {"status": "matches"}},
+            "two": {"filter-match": {"status": "mismatch", "reason": "expression"}}}}, "b": {}}}"#;
+        let tests = selected(list).unwrap();
+        let counts = skipped(vec![
+            ("root", tests.clone()),
+            ("sshd", tests),
+            ("Ruby", BTreeSet::new()),
+        ]);
+        assert_eq!((counts.passed, counts.skipped), (0, 1));
+        assert_eq!(counts.skip_reasons, ["1 without root", "1 without sshd"]);
+    }
+}

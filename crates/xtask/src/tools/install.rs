@@ -1,0 +1,214 @@
+//! Finds a suitable release of a program, or installs one.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use semver::{Version, VersionReq};
+
+use super::{Registry, TOOLCHAIN, Tool};
+use crate::devcluster::apt;
+use crate::lock::Lock;
+use crate::repo::Repo;
+use crate::sh::{cmd, which};
+use crate::{files, progress};
+
+impl Tool {
+    /// The program's file, which exists after [`Self::install`].
+    pub(crate) fn path(&self, repo: &Repo) -> PathBuf {
+        self.find(repo).unwrap_or_else(|| self.cached(repo))
+    }
+
+    /// The program in the cache, or a suitable release in `PATH`.
+    pub(crate) fn find(&self, repo: &Repo) -> Option<PathBuf> {
+        let cached = Some(self.cached(repo)).filter(|file| file.exists());
+        cached.or_else(|| which(self.name).filter(|program| self.is_suitable(program)))
+    }
+
+    pub(crate) fn install(&self, repo: &Repo) -> Result<()> {
+        if self.install_prebuilt(repo)? {
+            return Ok(());
+        }
+        let _lock = self.lock(repo)?;
+        if self.find(repo).is_none() {
+            self.install_from_registry(repo)?;
+        }
+        ensure!(
+            self.find(repo).is_some(),
+            "the installation of {} {} left no such program: see {}",
+            self.name,
+            self.requirement(),
+            self.log(repo).display()
+        );
+        Ok(())
+    }
+
+    /// Installs it unless this machine lacks what that takes, which is then the result.
+    pub(crate) fn install_if_possible(&self, repo: &Repo) -> Result<Option<String>> {
+        if self.install_prebuilt(repo)? {
+            return Ok(None);
+        }
+        let (is_possible, remedy) = match self.registry {
+            Registry::PyPi(_) => (has_venv(), "apt-get install python3-venv".to_owned()),
+            Registry::Go(_) | Registry::GoJsonV2(_) => (which("go").is_some(), "install Go".to_owned()),
+            Registry::Npm => (which("npm").is_some(), "apt-get install npm".to_owned()),
+            Registry::Crates => (true, String::new()),
+            Registry::Apt(package) => (apt::can_install(), format!("apt-get install {package}")),
+        };
+        if is_possible {
+            return self.install(repo).map(|()| None);
+        }
+        let other = self.conda_package.map_or("", |_| ", or install micromamba");
+        Ok(Some(format!(
+            "{} {}: {remedy}{other}",
+            self.name,
+            self.requirement()
+        )))
+    }
+
+    /// Installs it only if that needs no compiler and no root. True when the program is there afterwards.
+    pub(crate) fn install_prebuilt(&self, repo: &Repo) -> Result<bool> {
+        let _lock = self.lock(repo)?;
+        if self.find(repo).is_some() {
+            return Ok(true);
+        }
+        let (Some(package), Some(micromamba)) = (self.conda_package, which("micromamba")) else {
+            return Ok(false);
+        };
+        let folder = self.folder(repo);
+        files::remove_folder(&folder)?;
+        let status = cmd(micromamba)
+            .args(["create", "--yes", "--override-channels", "--channel=conda-forge"])
+            .arg("--root-prefix")
+            .arg(repo.cache.join("conda"))
+            .arg("--prefix")
+            .arg(&folder)
+            .arg(format!("{package}{}", self.requirement()))
+            .logged(&self.log(repo))?;
+        if status.success() && self.is_suitable(&self.cached(repo)) {
+            return Ok(true);
+        }
+        progress::aside(&format!(
+            "        conda-forge has no usable {package}, see {}",
+            self.log(repo).display()
+        ));
+        files::remove_folder(&folder)?;
+        Ok(false)
+    }
+
+    fn install_from_registry(&self, repo: &Repo) -> Result<()> {
+        let Self { name, version, .. } = self;
+        let (folder, log) = (self.folder(repo), self.log(repo));
+        let go_install = |package: &str, experiment: &str| {
+            let missing =
+                || format!("{name} is compiled with Go, which is not installed: see https://go.dev/dl");
+            cmd(which("go").with_context(missing)?)
+                .args(["install", &format!("{package}@v{version}")])
+                .env("GOBIN", folder.join("bin"))
+                .env("GOTOOLCHAIN", TOOLCHAIN)
+                .env("GOEXPERIMENT", experiment)
+                .run(&log)
+        };
+        match self.registry {
+            Registry::PyPi(package) => {
+                cmd("python3").args(["-m", "venv"]).arg(&folder).run(&log)?;
+                cmd(folder.join("bin/pip"))
+                    .args(["install", "--quiet", &format!("{package}=={version}")])
+                    .run(&log)
+            }
+            Registry::Npm => cmd("npm")
+                .args(["install", "--global", &format!("{name}@{version}"), "--prefix"])
+                .arg(&folder)
+                .run(&log),
+            Registry::Go(package) => go_install(package, ""),
+            Registry::GoJsonV2(package) => go_install(package, "jsonv2"),
+            Registry::Crates => cmd("cargo")
+                .args(["install", name, "--version", version, "--locked", "--debug"])
+                .arg("--root")
+                .arg(&folder)
+                .run(&log),
+            Registry::Apt(package) => apt::install(repo, &[&[(name, package)]]).map(drop),
+        }
+    }
+
+    /// In the syntax that Cargo and conda share.
+    fn requirement(&self) -> String {
+        match self.accepts {
+            "" => format!("={}", self.version),
+            range => range.to_owned(),
+        }
+    }
+
+    fn is_suitable(&self, program: &Path) -> bool {
+        let output = cmd(program).arg(self.version_argument).read();
+        output.is_ok_and(|text| self.accepts_release_in(&text))
+    }
+
+    /// Judges the first release number in a text.
+    fn accepts_release_in(&self, text: &str) -> bool {
+        let mut words = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+        let release = words.find_map(|word| Version::parse(word).ok());
+        let requirement = VersionReq::parse(&self.requirement()).ok();
+        release
+            .zip(requirement)
+            .is_some_and(|(release, requirement)| requirement.matches(&release))
+    }
+
+    fn cached(&self, repo: &Repo) -> PathBuf {
+        self.folder(repo).join("bin").join(self.name)
+    }
+
+    fn folder(&self, repo: &Repo) -> PathBuf {
+        repo.cache.join("tools").join(self.label())
+    }
+
+    fn lock(&self, repo: &Repo) -> Result<Lock> {
+        Lock::take_in_cache(repo, &self.label())
+    }
+
+    fn log(&self, repo: &Repo) -> PathBuf {
+        repo.logs().join(format!("{}-install.log", self.label()))
+    }
+
+    fn label(&self) -> String {
+        format!("{}-{}", self.name, self.version)
+    }
+}
+
+/// Debian's Python creates virtual environments only with another package.
+fn has_venv() -> bool {
+    cmd("python3").args(["-c", "import ensurepip"]).succeeds()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::tools::{ACTIONLINT, HELM, HELM3, NEXTEST, PROMTOOL, SHELLCHECK};
+
+    #[test]
+    fn reads_the_release_that_a_program_prints() {
+        let helm4 = r#"version.BuildInfo{Version:"v4.2.0", GitCommit:"0646808", GoVersion:"go1.26.3"}"#;
+        let helm3 = r#"version.BuildInfo{Version:"v3.15.1", GitCommit:"e211f2a", GoVersion:"go1.22.3"}"#;
+        for (tool, text, is_accepted) in [
+            (HELM, helm4, true),
+            (HELM, helm3, false),
+            (HELM3, helm3, true),
+            (HELM3, &helm3.replace("3.15.1", "3.14.4"), false),
+            (NEXTEST, "cargo-nextest 0.9.132 (6e4a9d6f2 2026-03-20)", true),
+            (PROMTOOL, "promtool, version 2.42.0+ds (branch: debian/sid)", true),
+            (
+                SHELLCHECK,
+                "ShellCheck - shell script analysis tool\nversion: 0.9.0",
+                true,
+            ),
+            (ACTIONLINT, "1.7.12\nbuilt with go1.26.1", true),
+            (ACTIONLINT, "1.7.13\nbuilt with go1.26.1", false),
+            (ACTIONLINT, "(devel)", false),
+        ] {
+            assert_eq!(
+                tool.accepts_release_in(text),
+                is_accepted,
+                "{}: {text}",
+                tool.name
+            );
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! Linters for Go, Python, Ruby and JavaScript. A linter is installed only when it has a file to check.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+
+use super::lint::Source;
+use crate::files;
+use crate::repo::Repo;
+use crate::sh::cmd;
+use crate::tools::{ESLINT, GOLANGCI_LINT, MYPY, RUBOCOP, RUFF, Tool};
+
+/// Files that are older than these lints. Do not add to the list.
+const EXEMPT: [&str; 24] = [
+    "cluster/cmd/coredns/main.go",
+    "cluster/cmd/hostpath-provisioner/grow.go",
+    "cluster/cmd/hostpath-provisioner/main.go",
+    "cluster/cmd/kube/main.go",
+    "cluster/cmd/netpol/main.go",
+    "cluster/cmd/pause/main.go",
+    "cluster/traefik/dns/dns.go",
+    "cluster/traefik/ecs/ecs.go",
+    "crates/onepod/src/prepare/migrate/preload.rb",
+    "crates/onepod/src/settings/external_auth/saml-authenticate",
+    "crates/onesim/assets/lib/bundle.sunstone.js",
+    "crates/onesim/assets/lib/cloud.rb",
+    "crates/onesim/assets/lib/fireedge.js",
+    "crates/onesim/assets/lib/oneflow-server.rb",
+    "crates/onesim/assets/lib/oneform-server.rb",
+    "crates/onesim/assets/lib/onegate-server.rb",
+    "crates/onesim/assets/lib/onehem-server.rb",
+    "crates/onesim/assets/lib/oneks-server.rb",
+    "crates/onesim/assets/remotes/ldap-authenticate",
+    "crates/onesim/tests/it/scenario.py",
+    "tests/bench/exporter/exporter.py",
+    "tests/e2e/scripts/one.py",
+    "tests/failover/checker/main.go",
+    "tests/registry/main.go",
+];
+
+/// `ESLint`'s recommended rules, from the packages that it depends on.
+const ESLINT_CONFIG: &str = "const { node, browser } = require.main.require('globals');
+module.exports = [require.main.require('@eslint/js').configs.recommended, { languageOptions: { globals: { ...node, ...browser } } }];";
+
+pub(super) struct Linter {
+    pub(super) name: &'static str,
+    pub(super) tool: Tool,
+    pub(super) run: fn(&Repo, &[&str]) -> Result<()>,
+    applies: fn(&Source) -> bool,
+}
+
+const LINTERS: [Linter; 5] = [
+    Linter {
+        name: "Go",
+        tool: GOLANGCI_LINT,
+        run: lint_go,
+        applies: |source| is_written_in(source, &["go"], "go"),
+    },
+    Linter {
+        name: "Python",
+        tool: RUFF,
+        run: |repo, files| lint(repo, &RUFF, &["check", "--no-cache"], files),
+        applies: |source| is_written_in(source, &["py"], "python"),
+    },
+    Linter {
+        name: "Python's types",
+        tool: MYPY,
+        run: |repo, files| {
+            lint(
+                repo,
+                &MYPY,
+                &["--strict", "--scripts-are-modules", "--cache-dir=.state/mypy"],
+                files,
+            )
+        },
+        applies: |source| {
+            is_written_in(source, &["py"], "python") && !source.path.split('/').any(|part| part == "tests")
+        },
+    },
+    Linter {
+        name: "Ruby",
+        tool: RUBOCOP,
+        run: |repo, files| lint(repo, &RUBOCOP, &["--cache=false"], files),
+        applies: |source| is_written_in(source, &["rb"], "ruby"),
+    },
+    Linter {
+        name: "JavaScript",
+        tool: ESLINT,
+        run: |repo, files| {
+            files::write(&repo.state.join("eslint.cjs"), ESLINT_CONFIG)?;
+            lint(repo, &ESLINT, &["--config=.state/eslint.cjs"], files)
+        },
+        applies: |source| is_written_in(source, &["js", "cjs", "mjs"], "node"),
+    },
+];
+
+/// The linters that have files to check, with these.
+pub(super) fn plan(sources: &[Source]) -> Vec<(Linter, Vec<&str>)> {
+    let with_files = |linter: Linter| {
+        let paths = sources.iter().filter(|source| (linter.applies)(source));
+        let mut paths: Vec<&str> = paths.map(|source| source.path.as_str()).collect();
+        paths.retain(|path| !EXEMPT.contains(path));
+        (!paths.is_empty()).then_some((linter, paths))
+    };
+    LINTERS.into_iter().filter_map(with_files).collect()
+}
+
+fn is_written_in(source: &Source, extensions: &[&str], interpreter: &str) -> bool {
+    let extension = Path::new(&source.path).extension().unwrap_or_default();
+    source.interpreter == interpreter || extensions.iter().any(|known| extension == *known)
+}
+
+fn lint(repo: &Repo, tool: &Tool, options: &[&str], files: &[&str]) -> Result<()> {
+    let linter = cmd(tool.path(repo)).args(options).args(files);
+    linter
+        .dir(&repo.root)
+        .run(&repo.logs().join(format!("{}.log", tool.name)))
+}
+
+/// The linter takes whole packages, so its findings in older files are dropped.
+fn lint_go(repo: &Repo, files: &[&str]) -> Result<()> {
+    let packages: BTreeSet<_> = files.iter().filter_map(|file| Path::new(file).parent()).collect();
+    for package in packages {
+        let output = cmd(GOLANGCI_LINT.path(repo))
+            .args([
+                "run",
+                "--issues-exit-code=0",
+                "--path-mode=abs",
+                "--show-stats=false",
+            ])
+            .args(["--max-issues-per-linter=0", "--max-same-issues=0"])
+            .args(["--output.text.print-issued-lines=false", "."])
+            .dir(repo.root.join(package))
+            .read()?;
+        let is_exempt = |line: &str| EXEMPT.iter().any(|file| line.contains(&format!("/{file}:")));
+        let findings: Vec<&str> = output.lines().filter(|line| !is_exempt(line)).collect();
+        ensure!(findings.is_empty(), "{}", findings.join("\n"));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_files_get_the_linters_of_their_language() {
+        let sources = [
+            ("tests/registry/main.go", ""),
+            ("tests/registry/faults.go", ""),
+            ("image/tool", "#!/usr/bin/env python3\n"),
+            ("tests/e2e/scripts/two.py", ""),
+            ("crates/hook", "#!/usr/bin/ruby -w\n"),
+            ("image/install.sh", "#!/usr/bin/env bash\n"),
+        ]
+        .map(|(path, content)| Source::new(path, content.as_bytes()));
+        let plan: Vec<_> = plan(&sources)
+            .into_iter()
+            .map(|(linter, files)| (linter.name, files))
+            .collect();
+        assert_eq!(
+            plan,
+            [
+                ("Go", vec!["tests/registry/faults.go"]),
+                ("Python", vec!["image/tool", "tests/e2e/scripts/two.py"]),
+                ("Python's types", vec!["image/tool"]),
+                ("Ruby", vec!["crates/hook"]),
+            ]
+        );
+    }
+
+    #[test]
+    fn exempt_files_exist() {
+        let root = Repo::find().unwrap().root;
+        for file in EXEMPT {
+            assert!(root.join(file).is_file(), "remove {file} from the list");
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! The lints of `check`.
+
+use std::fs;
+
+use anyhow::Result;
+
+use super::languages;
+use crate::charts;
+use crate::progress::{Counts, Progress};
+use crate::repo::Repo;
+use crate::sh::{Cmd, cmd};
+use crate::tools::{ACTIONLINT, CARGO_DENY, HADOLINT, SHELLCHECK, Tool, ZIZMOR};
+use crate::verbs::{release, workflows};
+
+/// The list of vulnerable crates that cargo-deny downloads.
+const ADVISORIES: &str = "https://github.com/rustsec/advisory-db/info/refs?service=git-upload-pack";
+
+/// Which missing programs are installed. A lint without its program is skipped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Install {
+    Nothing,
+    /// What this user can install, but cargo-deny only if it need not be compiled, which takes minutes.
+    Quick,
+    /// A program that cannot be installed fails its lint.
+    Everything,
+}
+
+impl Install {
+    /// Returns why the program is not there.
+    fn provide(self, repo: &Repo, tool: &Tool) -> Result<Option<String>> {
+        let is_there = match self {
+            Self::Everything => return tool.install(repo).map(|()| None),
+            Self::Quick if tool.name != CARGO_DENY.name => return tool.install_if_possible(repo),
+            Self::Quick => tool.install_prebuilt(repo)?,
+            Self::Nothing => tool.find(repo).is_some(),
+        };
+        Ok((!is_there).then(|| format!("{}: `cargo xtask check lint` installs it", tool.name)))
+    }
+}
+
+/// Runs the lints, those that take no time first.
+pub(super) fn all(repo: &Repo, install: Install, progress: &mut Progress) {
+    let mut run = |name: &str, tools: &[Tool], lint: &dyn Fn() -> Result<Counts>| {
+        progress.test(name, || {
+            for tool in tools {
+                if let Some(missing) = install.provide(repo, tool)? {
+                    return Ok(Counts::skipped(&format!("without {missing}")));
+                }
+            }
+            lint()
+        });
+    };
+    let passes = |command: Cmd, log: &str| {
+        let log = repo.logs().join(log);
+        command.dir(&repo.root).run(&log).map(|()| Counts::PASSED)
+    };
+    let cargo = |args: &str, log: &str| passes(cmd("cargo").args(args.split(' ')), log);
+    run("format", &[], &|| cargo("fmt --all --check", "fmt.log"));
+    run("shell scripts", &[SHELLCHECK], &|| {
+        let mut scripts = sources(repo)?;
+        scripts.retain(|source| ["sh", "bash"].contains(&source.interpreter.as_str()));
+        let paths = scripts.iter().map(|script| &script.path);
+        passes(cmd(SHELLCHECK.path(repo)).args(paths), "shellcheck.log")
+    });
+    run("Dockerfiles", &[HADOLINT], &|| {
+        let files = git_files(repo, &["*Dockerfile", "*Containerfile"])?;
+        let hadolint = cmd(HADOLINT.path(repo)).args(["--no-color", "--failure-threshold", "style"]);
+        passes(hadolint.args(files), "hadolint.log")
+    });
+    run("workflows", &[ACTIONLINT, ZIZMOR], &|| workflows::check(repo));
+    run("accepted vulnerabilities", &[], &|| {
+        release::ignores::read(repo).map(|_| Counts::PASSED)
+    });
+    run("dependencies", &[CARGO_DENY], &|| check_dependencies(repo));
+    match sources(repo) {
+        Ok(sources) => {
+            for (linter, files) in languages::plan(&sources) {
+                run(linter.name, &[linter.tool], &|| {
+                    (linter.run)(repo, &files).map(|()| Counts::PASSED)
+                });
+            }
+        }
+        Err(error) => run("other languages", &[], &|| anyhow::bail!("{error:#}")),
+    }
+    run("clippy", &[], &|| {
+        cargo(
+            "clippy --locked --workspace --all-targets -- --deny warnings",
+            "clippy.log",
+        )
+    });
+    run("values of the charts", &[], &|| {
+        charts::check(repo).map(|()| Counts::PASSED)
+    });
+}
+
+fn check_dependencies(repo: &Repo) -> Result<Counts> {
+    let check = |what: &[&str]| {
+        cmd(CARGO_DENY.path(repo))
+            .args(["--workspace", "--all-features", "check"])
+            .args(what)
+            .dir(&repo.root)
+            .run(&repo.logs().join("deny.log"))
+            .map(|()| Counts::PASSED)
+    };
+    let mut counts = check(&["bans", "licenses", "sources"])?;
+    let answers = cmd("curl")
+        .args(["--fail", "--silent", "--max-time", "5", ADVISORIES])
+        .succeeds();
+    counts += if answers {
+        check(&["advisories"])?
+    } else {
+        Counts::skipped("the known vulnerabilities of crates: cannot reach RustSec's list")
+    };
+    Ok(counts)
+}
+
+/// A file of the repository.
+#[derive(Debug)]
+pub(super) struct Source {
+    pub(super) path: String,
+    /// The program in its `#!` line without a version, or empty.
+    pub(super) interpreter: String,
+}
+
+impl Source {
+    pub(super) fn new(path: &str, content: &[u8]) -> Self {
+        let first = content.split(|&byte| byte == b'\n').next().unwrap_or_default();
+        let line = String::from_utf8_lossy(first.strip_prefix(b"#!").unwrap_or_default());
+        let mut names = line.split_whitespace().filter_map(|word| word.rsplit('/').next());
+        let name = names.find(|name| *name != "env" && !name.starts_with('-'));
+        let is_version = |c: char| c.is_ascii_digit() || c == '.';
+        Self {
+            path: path.to_owned(),
+            interpreter: name.unwrap_or_default().trim_end_matches(is_version).to_owned(),
+        }
+    }
+}
+
+fn sources(repo: &Repo) -> Result<Vec<Source>> {
+    let read = |path: &String| Some(Source::new(path, &fs::read(repo.root.join(path)).ok()?));
+    Ok(git_files(repo, &[])?.iter().filter_map(read).collect())
+}
+
+/// Also those that are not added yet.
+fn git_files(repo: &Repo, patterns: &[&str]) -> Result<Vec<String>> {
+    let list = cmd("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
+    let files = list.args(patterns).dir(&repo.root).read()?;
+    Ok(files.split_terminator('\0').map(str::to_owned).collect())
+}

@@ -1,0 +1,106 @@
+//! What some tests of the crates and charts need from the machine. Such a test fails without it, so it is skipped here instead.
+
+use std::path::Path;
+
+use crate::devcluster::apt::{self, CRATES};
+use crate::nextest::Missing;
+use crate::repo::Repo;
+use crate::sh::cmd;
+use crate::tools::{HELM, HELM3, PROMTOOL};
+
+const ROOT: &str = "binary_id(onepod::it) & test(/^(ssh|prepare::mounts)::/)";
+const PID_NAMESPACES: &str =
+    "binary_id(onepod::it) & not test(/^(modules|saml|prepare::(volume|database))::/)";
+const RECORDINGS: &str =
+    "(package(one-xmlrpc) & test(/^recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
+
+/// Packages of [`CRATES`], and the tests that need them.
+const PACKAGES: [(&[&str], &str); 8] = [
+    (
+        &["mariadb-server", "mariadb-client"],
+        "(binary_id(onepod::it) & test(/^prepare::(database|lock|migrate)::/)) | (binary_id(onesim::it) & test(/^(database|migration)::/))",
+    ),
+    (
+        &["sqlite3"],
+        "binary_id(onepod::it) & test(/^prepare::migrate::/)",
+    ),
+    (
+        &["ruby", "ruby-webrick", "nodejs"],
+        "binary_id(onesim::it) & test(/^servers::/)",
+    ),
+    (&["ruby", "ruby-saml"], "binary_id(onepod::it) & test(/^saml::/)"),
+    (&["python3-venv"], "binary_id(onesim::it) & test(/^pyone::/)"),
+    (
+        &["openssh-server", "openssh-client", "rsync", "iproute2"],
+        "package(onepod) & test(/^(prepare::)?ssh::/)",
+    ),
+    (
+        &["dpkg", "apt-utils", "gnupg", "gpgv"],
+        "(binary_id(onesim::it) & test(/^packages::/)) | (package(xtask) & test(/^release::(detect|report|repository)::/))",
+    ),
+    (
+        &["chromium", "fonts-dejavu-core"],
+        "binary_id(onepod::it) & test(/^browser::/)",
+    ),
+];
+
+/// `fixtures` is the folder with the vendor's files.
+pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
+    let mut missing = Vec::new();
+    let mut need = |is_met: bool, what: &str, tests| {
+        let what = what.to_owned();
+        missing.extend((!is_met).then_some(Missing { what, tests }));
+    };
+    need(apt::is_root(), "root", ROOT);
+    let unshare = cmd("unshare").args(["--map-root-user", "--pid", "--fork", "--mount-proc", "true"]);
+    need(
+        apt::is_root() || unshare.succeeds(),
+        "user namespaces: allow them, or use root",
+        PID_NAMESPACES,
+    );
+    for (packages, tests) in PACKAGES {
+        let mut absent = apt::absent(&[CRATES]);
+        absent.retain(|package| packages.contains(package));
+        let what = format!("packages: apt-get install {}", absent.join(" "));
+        need(absent.is_empty(), &what, tests);
+    }
+    let [helm4, helm3] = [HELM, HELM3].map(|helm| helm.find(repo).is_some());
+    need(
+        helm4 || helm3,
+        "Helm: install it, micromamba or Go",
+        "package(chart-tests)",
+    );
+    need(
+        helm4,
+        "Helm 4: install it, micromamba or Go",
+        "(package(chart-tests) & test(/^notes::/)) | (package(xtask) & test(packages_are_reproducible))",
+    );
+    need(
+        PROMTOOL.find(repo).is_some(),
+        "promtool: apt-get install prometheus, or install micromamba",
+        "package(chart-tests) & test(promtool)",
+    );
+    let has_recordings = |folder: &Path| {
+        ["xmlrpc", "observed", "7.0.2"]
+            .iter()
+            .all(|name| folder.join(name).is_dir())
+    };
+    need(
+        fixtures.is_none_or(has_recordings),
+        "recordings of a real front-end in OPENNEBULA_FIXTURES",
+        RECORDINGS,
+    );
+    missing
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn root_installs_every_package_that_tests_need() {
+        for package in PACKAGES.iter().flat_map(|(packages, _)| *packages) {
+            assert!(CRATES.iter().any(|(_, name)| name == package), "{package}");
+        }
+    }
+}

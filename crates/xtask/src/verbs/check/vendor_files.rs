@@ -1,0 +1,56 @@
+//! Takes the vendor's configuration files from an image of real packages, and runs the tests that read them.
+
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, bail};
+
+use super::{FIXTURES, needs};
+use crate::devcluster::{apt, requirements};
+use crate::files;
+use crate::images::{self, Origin, Packages};
+use crate::nextest::{Ignored, Suite};
+use crate::progress::Progress;
+use crate::repo::Repo;
+
+/// The image's copy of /etc/one, and the folders below it whose files the tests read.
+const ETC: &str = "usr/share/onepod/etc";
+const FOLDERS: [&str; 4] = [".", "auth", "schedulers", "fireedge/sunstone"];
+
+pub(super) fn test(repo: &Repo, progress: &mut Progress) -> Result<()> {
+    let repo = Packages::of_environment().of(repo)?;
+    let Origin::Repository(repository) = Origin::choose(&repo) else {
+        bail!("cannot reach {}: set ONE_REPOSITORY to a mirror", images::VENDOR);
+    };
+    let repo = &repo.with_repository(Some(repository))?;
+    requirements::check_for_images(repo)?;
+    progress.step("packages of the system", || apt::install(repo, &[apt::CLUSTER]))?;
+    let image = images::unpacked(repo, progress)?;
+    let fixtures = repo.state.join("fixtures");
+    files::empty_folder(&fixtures)?;
+    copy(&image.rootfs.join(ETC), &fixtures.join(&repo.release))?;
+    progress.test("tests with the vendor's files", || {
+        let suite = Suite {
+            profile: "crates",
+            log: "vendor-files",
+            environment: &[(FIXTURES, fixtures.as_os_str())],
+            missing: &needs::missing(repo, Some(&fixtures)),
+            ignored: Ignored::Only,
+            ..Suite::default()
+        };
+        suite.run(repo)
+    });
+    Ok(())
+}
+
+fn copy(etc: &Path, to: &Path) -> Result<()> {
+    for folder in FOLDERS.map(|folder| etc.join(folder)) {
+        for entry in fs::read_dir(&folder).with_context(|| folder.display().to_string())? {
+            let entry = entry?;
+            if entry.file_type()?.is_file() {
+                files::write(&to.join(entry.file_name()), fs::read(entry.path())?)?;
+            }
+        }
+    }
+    Ok(())
+}

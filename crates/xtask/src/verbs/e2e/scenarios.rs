@@ -1,0 +1,148 @@
+//! Runs the scenarios on a cluster that has the images. Only its kubeconfig is known here, so that all clusters get the same code.
+
+use std::env;
+use std::ffi::{OsStr, OsString};
+use std::path::PathBuf;
+use std::thread;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+
+use crate::devcluster::published_chart;
+use crate::nextest::{Missing, Suite};
+use crate::progress::{Counts, Progress};
+use crate::repo::Repo;
+use crate::sh::which;
+use crate::tools::{HELM, HELM3};
+
+const LAST_RELEASE: &str = "test(=upgrade::last_release)";
+
+#[derive(Debug, Default)]
+pub(super) struct Target {
+    pub(super) kubeconfig: PathBuf,
+    /// A folder with kubectl, for machines that have none in `PATH`.
+    pub(super) programs: Option<PathBuf>,
+    /// What the cluster does not have, see `tests/e2e/tests/it/needs.rs`; everything else must work. By default the cluster is asked.
+    pub(super) missing_features: Option<&'static str>,
+    /// The folder of the test hosts, which attach only to the offline cluster.
+    pub(super) hypervisors: Option<PathBuf>,
+    /// Whether the test hosts have real packages, and a guest to boot.
+    pub(super) has_guest: bool,
+}
+
+/// Which scenarios run.
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct Selection {
+    /// The last published chart, which one scenario upgrades to this one
+    #[arg(long, value_name = "CHART")]
+    pub(super) from: Option<String>,
+    /// Part of the name of a scenario, or options of the test program such as `--list`
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    pub(super) args: Vec<OsString>,
+}
+
+pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress: &mut Progress) {
+    if let Err(error) = progress.step("Helm 3 and 4", || {
+        HELM.install(repo).and_then(|()| HELM3.install(repo))
+    }) {
+        progress.test("scenarios", || Err(error));
+        return;
+    }
+    thread::scope(|scope| {
+        let check = || published_chart::check(repo, &target.kubeconfig).map(|()| Counts::PASSED);
+        let published = selection.args.is_empty().then(|| scope.spawn(check));
+        let others = selection.from.as_ref().map(|_| format!("not {LAST_RELEASE}"));
+        progress.test("scenarios", || {
+            test(repo, target, selection, "scenarios", others.as_deref())
+        });
+        if let Some(published) = published {
+            progress.test("the chart from a registry, beside them", || {
+                published.join().map_err(|_| anyhow!("its thread panicked"))?
+            });
+        }
+    });
+    // It comes last, because its image takes the place of this one's on the nodes.
+    if selection.from.is_some() {
+        progress.test("upgrade from the last release", || {
+            let selection = Selection {
+                from: selection.from.clone(),
+                args: Vec::new(),
+            };
+            test(
+                repo,
+                target,
+                &selection,
+                "scenarios-last-release",
+                Some(LAST_RELEASE),
+            )
+        });
+    }
+}
+
+fn test(
+    repo: &Repo,
+    target: &Target,
+    selection: &Selection,
+    log: &str,
+    only: Option<&str>,
+) -> Result<Counts> {
+    ensure!(
+        target.programs.is_some() || which("kubectl").is_some(),
+        "the scenarios need kubectl in PATH: see https://kubernetes.io/docs/tasks/tools"
+    );
+    let path = env::var_os("PATH").unwrap_or_default();
+    let path = env::join_paths(env::split_paths(&path).chain(target.programs.clone())).context("PATH")?;
+    let (helm, helm3) = (HELM.path(repo), HELM3.path(repo));
+    let (cache, logs) = (repo.cache.join("e2e"), repo.logs());
+    let mut environment = vec![
+        ("PATH", path.as_os_str()),
+        ("TEST_CLUSTER", target.kubeconfig.as_os_str()),
+        ("TEST_HELM", helm.as_os_str()),
+        ("TEST_HELM3", helm3.as_os_str()),
+        ("TEST_CACHE", cache.as_os_str()),
+        ("TEST_PICTURES", logs.as_os_str()),
+    ];
+    environment.extend(
+        target
+            .missing_features
+            .map(|list| ("TEST_CLUSTER_LACKS", OsStr::new(list))),
+    );
+    let mut missing = Vec::new();
+    for (variable, value, what, tests) in [
+        (
+            "TEST_HYPERVISORS",
+            target.hypervisors.as_deref().map(AsRef::as_ref),
+            "test hosts, which only the offline cluster has",
+            "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial)",
+        ),
+        (
+            "TEST_REAL_PACKAGES",
+            target.has_guest.then_some(OsStr::new("1")),
+            "real packages on test hosts: set ONE_REPOSITORY",
+            "test(=hypervisors::tutorial::tutorial)",
+        ),
+        (
+            "TEST_LAST_RELEASE",
+            selection.from.as_deref().map(OsStr::new),
+            "a published chart: set --from",
+            LAST_RELEASE,
+        ),
+    ] {
+        match value {
+            Some(value) => environment.push((variable, value)),
+            None => missing.push(Missing {
+                what: what.to_owned(),
+                tests,
+            }),
+        }
+    }
+    let suite = Suite {
+        profile: "e2e",
+        log,
+        environment: &environment,
+        only,
+        missing: &missing,
+        args: &selection.args,
+        ..Suite::default()
+    };
+    suite.run(repo)
+}
