@@ -1,5 +1,6 @@
 //! The parts of the front-end's image that come from this workspace, and the image's name in the chart.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
@@ -54,7 +55,9 @@ pub(crate) fn program(repo: &Repo, name: &str) -> Result<PathBuf> {
 
 /// The same without what depends on the path of the checkout, so that another checkout finds the image in the cache.
 fn stripped(repo: &Repo, name: &str) -> Result<PathBuf> {
-    let (compiled, stripped) = (program(repo, name)?, repo.state.join(format!("stripped-{name}")));
+    let compiled = program(repo, name)?;
+    let stripped = repo.state.join("stripped").join(name);
+    fs::create_dir_all(repo.state.join("stripped"))?;
     cmd("strip")
         .args(["--remove-section=.note.gnu.build-id", "-o"])
         .args([&stripped, &compiled])
