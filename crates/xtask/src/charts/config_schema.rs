@@ -5,6 +5,7 @@
 use anyhow::{Context as _, Result};
 use serde_json::{Value, json};
 
+use crate::images;
 use crate::repo::Repo;
 use crate::sh::cmd;
 
@@ -24,16 +25,7 @@ const VALUES: [(&str, &str); 8] = [
 ];
 
 pub(super) fn read(repo: &Repo) -> Result<Value> {
-    let run = [
-        "run",
-        "--quiet",
-        "--locked",
-        "--package",
-        "onepod",
-        "--",
-        "schema",
-    ];
-    let text = cmd("cargo").args(run).dir(&repo.root).read()?;
+    let text = cmd(images::program(repo, "onepod")?).arg("schema").read()?;
     adapted(&serde_json::from_str(&text).context("`onepod schema` must print JSON")?)
 }
 

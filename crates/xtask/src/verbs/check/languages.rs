@@ -11,33 +11,7 @@ use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::{ESLINT, GOLANGCI_LINT, MYPY, RUBOCOP, RUFF, Tool};
 
-/// Files that are older than these lints. Do not add to the list.
-const EXEMPT: [&str; 24] = [
-    "cluster/cmd/coredns/main.go",
-    "cluster/cmd/hostpath-provisioner/grow.go",
-    "cluster/cmd/hostpath-provisioner/main.go",
-    "cluster/cmd/kube/main.go",
-    "cluster/cmd/netpol/main.go",
-    "cluster/cmd/pause/main.go",
-    "cluster/traefik/dns/dns.go",
-    "cluster/traefik/ecs/ecs.go",
-    "crates/onepod/src/prepare/migrate/preload.rb",
-    "crates/onepod/src/settings/external_auth/saml-authenticate",
-    "crates/onesim/assets/lib/bundle.sunstone.js",
-    "crates/onesim/assets/lib/cloud.rb",
-    "crates/onesim/assets/lib/fireedge.js",
-    "crates/onesim/assets/lib/oneflow-server.rb",
-    "crates/onesim/assets/lib/oneform-server.rb",
-    "crates/onesim/assets/lib/onegate-server.rb",
-    "crates/onesim/assets/lib/onehem-server.rb",
-    "crates/onesim/assets/lib/oneks-server.rb",
-    "crates/onesim/assets/remotes/ldap-authenticate",
-    "crates/onesim/tests/it/scenario.py",
-    "tests/bench/exporter/exporter.py",
-    "tests/e2e/scripts/one.py",
-    "tests/failover/checker/main.go",
-    "tests/registry/main.go",
-];
+const EXEMPT: &str = include_str!("../../../../../.config/lint-exempt.txt");
 
 /// `ESLint`'s recommended rules, from the packages that it depends on.
 const ESLINT_CONFIG: &str = "const { node, browser } = require.main.require('globals');
@@ -100,10 +74,14 @@ pub(super) fn plan(sources: &[Source]) -> Vec<(Linter, Vec<&str>)> {
     let with_files = |linter: Linter| {
         let paths = sources.iter().filter(|source| (linter.applies)(source));
         let mut paths: Vec<&str> = paths.map(|source| source.path.as_str()).collect();
-        paths.retain(|path| !EXEMPT.contains(path));
+        paths.retain(|path| exempt().all(|file| file != *path));
         (!paths.is_empty()).then_some((linter, paths))
     };
     LINTERS.into_iter().filter_map(with_files).collect()
+}
+
+fn exempt() -> impl Iterator<Item = &'static str> {
+    EXEMPT.lines().filter(|line| !line.starts_with('#'))
 }
 
 fn is_written_in(source: &Source, extensions: &[&str], interpreter: &str) -> bool {
@@ -133,7 +111,7 @@ fn lint_go(repo: &Repo, files: &[&str]) -> Result<()> {
             .args(["--output.text.print-issued-lines=false", "."])
             .dir(repo.root.join(package))
             .read()?;
-        let is_exempt = |line: &str| EXEMPT.iter().any(|file| line.contains(&format!("/{file}:")));
+        let is_exempt = |line: &str| exempt().any(|file| line.contains(&format!("/{file}:")));
         let findings: Vec<&str> = output.lines().filter(|line| !is_exempt(line)).collect();
         ensure!(findings.is_empty(), "{}", findings.join("\n"));
     }
@@ -173,7 +151,7 @@ mod tests {
     #[test]
     fn exempt_files_exist() {
         let root = Repo::find().unwrap().root;
-        for file in EXEMPT {
+        for file in exempt() {
             assert!(root.join(file).is_file(), "remove {file} from the list");
         }
     }
