@@ -13,10 +13,7 @@ pub const KUBERNETES: &str = "1.35.4";
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Helm is not installed.
-    #[error(
-        "no Helm found in {0}: set HELM to the path of one, or run `cluster/cluster build`, which compiles \
-         Helm 4 and Helm 3 (about 5 minutes, once)"
-    )]
+    #[error("no Helm found in {0}: set HELM to the path of one, or run `make check`, which installs it")]
     Missing(String),
     /// A program did not start, or a file could not be written.
     #[error("{0}: {1}")]
@@ -82,13 +79,16 @@ impl Helm {
         &self.version
     }
 
-    /// The manifests of a chart, hooks and tests included, in Helm's order.
+    /// The manifests of a chart, hooks and tests included, in Helm's order. Blank lines at the end of a document are removed, because
+    /// they depend on the release of Helm.
     pub fn template(&self, chart: &Path, release: &str, values: &Value) -> Result<String, Error> {
         let chart = chart.display().to_string();
-        self.with_values(
+        let text = self.with_values(
             &["template", release, &chart, "--kube-version", KUBERNETES],
             values,
-        )
+        )?;
+        let documents: Vec<&str> = text.split("\n---\n").map(str::trim_end).collect();
+        Ok(documents.join("\n---\n") + "\n")
     }
 
     /// The notes after the installation. Helm 3 needs a cluster for them.

@@ -354,18 +354,25 @@ fn the_dashboards_are_valid() {
     }
 }
 
-/// Runs promtool if it is installed.
+/// `make test` skips the tests with "promtool" in their names if it is not installed.
 pub(crate) fn promtool_passes(arguments: &[&str]) {
-    match promtool::installed() {
-        Some(program) => promtool::run(&program, arguments).unwrap_or_else(|error| panic!("{error}")),
-        None => println!("skipped: promtool is not installed (package prometheus)"),
-    }
+    let program = promtool::installed().expect("this test needs promtool: apt-get install prometheus");
+    promtool::run(&program, arguments).unwrap_or_else(|error| panic!("{error}"));
+}
+
+const ALERT_TESTS: [&str; 2] = [
+    "tests/chart/promtool/alerts.yaml",
+    "tests/chart/promtool/alerts-slow.yaml",
+];
+
+#[test]
+fn promtool_raises_alerts_when_they_must_be_and_not_before() {
+    promtool_passes(&["test", "rules", ALERT_TESTS[0], ALERT_TESTS[1]]);
 }
 
 #[test]
-fn alerts_are_raised_when_they_must_be_and_not_before() {
-    let files = ["alerts", "alerts-slow"].map(|name| format!("tests/chart/promtool/{name}.yaml"));
-    let cases = files.each_ref().map(yaml);
+fn every_alert_has_test_cases() {
+    let cases = ALERT_TESTS.map(yaml);
     let tests = cases
         .iter()
         .flat_map(|cases| items(&cases["tests"]))
@@ -382,5 +389,4 @@ fn alerts_are_raised_when_they_must_be_and_not_before() {
         both.collect(),
         "each alert needs a case that raises it, and one that does not"
     );
-    promtool_passes(&["test", "rules", &files[0], &files[1]]);
 }

@@ -1,13 +1,48 @@
 //! The chart without values, and names that others rely on.
 
+use std::fs;
+use std::path::Path;
+
+use chart_tests::helm;
 use chart_tests::object::Object;
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
-use crate::{manifests, names, objects, of_kind, render};
+use crate::{manifests, manifests_of, names, objects, of_kind, render, yaml};
+
+/// A copy of the chart for snapshots, which a release of the chart or of OpenNebula must not change.
+pub(crate) fn chart_with_fixed_versions() -> TempDir {
+    let copy = tempfile::tempdir().unwrap();
+    copy_folder(&helm::opennebula(), copy.path());
+    for (folder, is_front_end) in [(".", true), ("charts/mariadb", false)] {
+        let file = copy.path().join(folder).join("Chart.yaml");
+        let mut chart = yaml(&file);
+        chart["version"] = json!("1.2.3");
+        if is_front_end {
+            chart["appVersion"] = json!("7.8.9");
+            chart["dependencies"][0]["version"] = json!("1.2.3");
+        }
+        fs::write(file, chart.to_string()).unwrap();
+    }
+    copy
+}
+
+fn copy_folder(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        let target = to.join(entry.file_name());
+        if entry.path().is_dir() {
+            copy_folder(&entry.path(), &target);
+        } else {
+            fs::copy(entry.path(), target).unwrap();
+        }
+    }
+}
 
 #[test]
 fn the_default_render() {
-    insta::assert_snapshot!(manifests("opennebula", &json!({})));
+    let chart = chart_with_fixed_versions();
+    insta::assert_snapshot!(manifests_of(chart.path(), "opennebula", &json!({})));
 }
 
 #[test]

@@ -3,8 +3,8 @@
 #![expect(
     clippy::unwrap_used,
     clippy::panic,
-    clippy::print_stdout,
-    reason = "helper functions fail the test too, and report what they skip"
+    clippy::expect_used,
+    reason = "helper functions fail the test too"
 )]
 
 mod addresses;
@@ -46,8 +46,12 @@ const RELEASE: &str = "opennebula";
 
 /// The rendered chart; every Helm must give the same.
 fn manifests(release: &str, values: &Value) -> String {
+    manifests_of(&helm::opennebula(), release, values)
+}
+
+fn manifests_of(chart: &Path, release: &str, values: &Value) -> String {
     let mut texts = HELMS.iter().map(|helm| {
-        helm.template(&helm::opennebula(), release, values)
+        helm.template(chart, release, values)
             .unwrap_or_else(|error| panic!("{}, with {values}: {error}", helm.version()))
     });
     let first = texts.next().unwrap();

@@ -247,7 +247,7 @@ fn two_releases_have_different_dashboards() {
 }
 
 #[test]
-fn prometheus_accepts_the_rendered_rules() {
+fn promtool_accepts_the_rendered_rules() {
     let mut values = monitored(json!({"mariadb": {"metrics": {"enabled": true}}}));
     values["metrics"]["opennebula"] = json!({"enabled": true});
     let objects = render(&values);

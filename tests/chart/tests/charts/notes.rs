@@ -1,26 +1,28 @@
 //! The notes that Helm prints after the installation. Only Helm 4 shows them without a cluster.
 
+use std::path::Path;
+
 use chart_tests::helm;
 use serde_json::{Value, json};
 
-fn notes(values: &Value) -> Option<String> {
+use crate::defaults::chart_with_fixed_versions;
+
+fn notes(chart: &Path, values: &Value) -> String {
     let helm = crate::HELMS.iter().find(|helm| helm.version().starts_with("v4"));
-    if helm.is_none() {
-        println!("skipped: the notes are tested with Helm 4");
-    }
-    Some(helm?.notes(&helm::opennebula(), crate::RELEASE, values).unwrap())
+    let helm = helm.expect("this test needs Helm 4: `make test` installs it");
+    helm.notes(chart, crate::RELEASE, values).unwrap()
 }
 
 #[test]
 fn the_default_notes() {
-    let Some(notes) = notes(&json!({})) else { return };
+    let notes = notes(chart_with_fixed_versions().path(), &json!({}));
     insta::assert_snapshot!(notes);
 }
 
 #[test]
 fn the_notes_follow_the_values() {
     for (values, words) in crate::rows(include_str!("notes.yaml")) {
-        let Some(notes) = notes(&values) else { return };
+        let notes = notes(&helm::opennebula(), &values);
         for word in words {
             assert!(
                 notes.contains(&word),

@@ -158,10 +158,12 @@ fn pod_labels_cannot_replace_the_labels_of_the_selector() {
 /// A label with the chart's version in the pod would restart OpenNebula and its database at every release of the chart.
 #[test]
 fn a_new_version_of_the_chart_alone_restarts_no_pod() {
+    let chart = crate::yaml("charts/opennebula/Chart.yaml");
+    let version = chart["version"].as_str().unwrap();
     for set in of_kind(&render(&json!({})), "StatefulSet") {
         let template = set.at("/spec/template").to_string();
         assert!(
-            !template.contains("helm.sh/chart") && !template.contains("0.3.0"),
+            !template.contains("helm.sh/chart") && !template.contains(version),
             "{template}"
         );
     }
