@@ -1,4 +1,4 @@
-//! Integration tests with the real program as PID 1 of a PID namespace. They need root.
+//! Integration tests with the real program as PID 1 of a PID namespace. Without root they need user namespaces, and some cannot run.
 
 #![expect(
     clippy::unwrap_used,
@@ -19,6 +19,7 @@ mod orphans;
 mod pod;
 mod prepare;
 mod restart;
+mod saml;
 mod ssh;
 mod switches;
 mod tasks;
