@@ -5,6 +5,8 @@ fn main() {
     for (variable, cfg) in [
         ("TEST_IMAGE", "image"),
         ("TEST_CLUSTER", "cluster"),
+        ("TEST_HELM3", "helm3"),
+        ("TEST_LAST_RELEASE", "last_release"),
         ("TEST_HYPERVISORS", "hypervisors"),
         ("TEST_REAL_PACKAGES", "real_packages"),
     ] {

@@ -1,17 +1,17 @@
-//! Exchanges recorded on OpenNebula 7.0.2, if the crate `fixtures` finds them.
+//! Exchanges recorded on OpenNebula 7.0.2.
 
 use one_xmlrpc::{Client, Error, UserRef};
 
 use super::pools::hosts;
 use super::server::{Server, answer, http};
 
-fn recorded(name: &str) -> Option<String> {
-    fixtures::read(&format!("xmlrpc/{name}"))
+fn recorded(name: &str) -> String {
+    fixtures::require(&format!("xmlrpc/{name}"))
 }
 
 /// The decoded values of a recording (a line True or False, the value, numbers) as the answer that carried them.
-fn rebuilt(name: &str) -> Option<String> {
-    let text = recorded(name)?;
+fn rebuilt(name: &str) -> String {
+    let text = recorded(name);
     let mut lines: Vec<&str> = text.trim_end_matches('\n').split('\n').collect();
     let done = match lines.remove(0) {
         "True" => true,
@@ -29,30 +29,27 @@ fn rebuilt(name: &str) -> Option<String> {
         .map(|n| format!("<value><i4>{n}</i4></value>\r\n"))
         .collect();
     let numbers = numbers.concat();
-    Some(http(&format!(
+    http(&format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n<methodResponse>\r\n<params>\r\n<param><value><array><data>\r\n\
          <value><boolean>{}</boolean></value>\r\n<value><string>{value}</string></value>\r\n{numbers}\
          </data></array></value></param>\r\n</params>\r\n</methodResponse>\r\n",
         u8::from(done)
-    )))
+    ))
 }
 
-async fn replay(bytes: Option<impl Into<Vec<u8>>>) -> Option<(Server, Client)> {
-    let server = answer(bytes?).await;
+async fn replay(bytes: String) -> (Server, Client) {
+    let server = answer(bytes).await;
     let client = server.client();
-    Some((server, client))
+    (server, client)
 }
 
 #[tokio::test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 async fn reads_exchanges_as_they_came_over_the_wire() {
-    let Some((_server, client)) = replay(recorded("http-exchange-system.version.txt")).await else {
-        return;
-    };
+    let (_server, client) = replay(recorded("http-exchange-system.version.txt")).await;
     assert_eq!(client.system_version().await.unwrap(), "7.0.2");
 
-    let Some((_server, client)) = replay(recorded("http-exchange-unknown-method.txt")).await else {
-        return;
-    };
+    let (_server, client) = replay(recorded("http-exchange-unknown-method.txt")).await;
     assert_eq!(
         client.system_version().await.unwrap_err().to_string(),
         "one.system.version: Method 'one.nosuch' not defined (XML-RPC fault -506)"
@@ -60,15 +57,12 @@ async fn reads_exchanges_as_they_came_over_the_wire() {
 }
 
 #[tokio::test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 async fn reads_recorded_values() {
-    let Some((_server, client)) = replay(rebuilt("system.version.txt")).await else {
-        return;
-    };
+    let (_server, client) = replay(rebuilt("system.version.txt")).await;
     assert_eq!(client.system_version().await.unwrap(), "7.0.2");
 
-    let Some((_server, client)) = replay(rebuilt("user.info-0.txt")).await else {
-        return;
-    };
+    let (_server, client) = replay(rebuilt("user.info-0.txt")).await;
     let user = client.user_info(UserRef::Caller).await.unwrap();
     assert_eq!(
         (user.id, &*user.name, &*user.auth_driver, user.enabled),
@@ -79,19 +73,16 @@ async fn reads_recorded_values() {
             .is("f4dab6a51530da409034dd88ad38741dc3d6a265818dece605bf62c41cbde5cf")
     );
 
-    let Some((_server, client)) = replay(rebuilt("zone.raftstatus-solo.txt")).await else {
-        return;
-    };
+    let (_server, client) = replay(rebuilt("zone.raftstatus-solo.txt")).await;
     assert!(client.raft_state().await.unwrap().leads());
 
     // 7 kB, with square brackets inside a CDATA section.
-    let Some((_server, client)) = replay(rebuilt("hostpool.info.txt")).await else {
-        return;
-    };
+    let (_server, client) = replay(rebuilt("hostpool.info.txt")).await;
     assert_eq!(hosts(&client).await.unwrap(), ["0 dummy1 2"]);
 }
 
 #[tokio::test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 async fn recorded_refusals_keep_their_kind_and_text() {
     type Check = fn(&Error) -> bool;
     let rows: [(&str, Check, &str); 3] = [
@@ -112,9 +103,7 @@ async fn recorded_refusals_keep_their_kind_and_text() {
         ),
     ];
     for (name, expected, text) in rows {
-        let Some((_server, client)) = replay(rebuilt(name)).await else {
-            return;
-        };
+        let (_server, client) = replay(rebuilt(name)).await;
         let error = hosts(&client).await.unwrap_err();
         assert!(
             expected(&error) && error.to_string().contains(text),
@@ -124,6 +113,7 @@ async fn recorded_refusals_keep_their_kind_and_text() {
 }
 
 #[tokio::test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 async fn another_kind_of_document_is_malformed() {
     for name in [
         "clusterpool.info.txt",
@@ -131,9 +121,7 @@ async fn another_kind_of_document_is_malformed() {
         "system.config.txt",
         "zone.raftstatus-solo.txt",
     ] {
-        let Some((_server, client)) = replay(rebuilt(name)).await else {
-            return;
-        };
+        let (_server, client) = replay(rebuilt(name)).await;
         let error = hosts(&client).await.unwrap_err();
         assert!(matches!(error, Error::Malformed { .. }), "{name}: {error:?}");
     }

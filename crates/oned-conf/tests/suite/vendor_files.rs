@@ -1,4 +1,4 @@
-//! The vendor's own files, if the crate `fixtures` finds them.
+//! The vendor's own files.
 
 use std::fs;
 use std::path::PathBuf;
@@ -9,7 +9,7 @@ use crate::{assert_agrees, reference};
 
 /// `<release>/<file>` and its text, for each file of these names.
 fn shared(names: &[&str]) -> Vec<(PathBuf, String)> {
-    let releases = fixtures::releases();
+    let releases = fixtures::require_releases();
     let paths = releases
         .iter()
         .flat_map(|(_, folder)| names.iter().map(|name| folder.join(name)));
@@ -17,11 +17,12 @@ fn shared(names: &[&str]) -> Vec<(PathBuf, String)> {
         .filter(|path| path.is_file())
         .map(|path| (path.clone(), fs::read_to_string(&path).unwrap()))
         .collect();
-    assert_eq!(files.is_empty(), releases.is_empty(), "no release has {names:?}");
+    assert!(!files.is_empty(), "no release has {names:?}");
     files
 }
 
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn reads_vendor_files_as_opennebula_does() {
     for (path, text) in shared(&["oned.conf", "monitord.conf", "rank.conf"]) {
         let document = Document::parse(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
@@ -34,6 +35,7 @@ fn reads_vendor_files_as_opennebula_does() {
 
 /// OpenNebula's grammar refuses this YAML file, and so must this crate, or it would edit a file that it misreads.
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn refuses_one_drs_conf() {
     for (path, text) in shared(&["one_drs.conf"]) {
         assert!(reference(&text).is_none(), "{}", path.display());
@@ -48,6 +50,7 @@ fn refuses_one_drs_conf() {
 }
 
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn edits_one_line_of_the_vendors_oned_conf_each() {
     for (path, text) in shared(&["oned.conf"]) {
         let mut document = Document::parse(&text).unwrap();
@@ -83,6 +86,7 @@ fn edits_one_line_of_the_vendors_oned_conf_each() {
 
 /// The vendor ships the drivers for tests as comments.
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn adds_a_driver_to_vendor_files() {
     for (path, text) in shared(&["oned.conf", "monitord.conf"]) {
         let vector = if path.ends_with("oned.conf") {

@@ -1,6 +1,6 @@
 //! The front-end's SSH files with the real server, client and agent of OpenSSH.
 //!
-//! Each test has its own mounts, processes and network. That needs root; without it the tests are skipped.
+//! Each test has its own mounts, processes and network. That needs root.
 
 use std::fs::{self, Permissions};
 use std::io::Read as _;
@@ -35,12 +35,11 @@ struct Machine {
 }
 
 impl Machine {
-    /// `None` without root.
-    fn new(user: (u32, u32)) -> Option<Self> {
-        if !getuid().is_root() {
-            println!("skipped: running sshd as another user needs root");
-            return None;
-        }
+    fn new(user: (u32, u32)) -> Self {
+        assert!(
+            getuid().is_root(),
+            "running sshd as another user needs root: `make test` skips this test"
+        );
         let front = Front::new();
         let root = front.dir.path().display().to_string();
         let put = |path: PathBuf, text: &str| {
@@ -59,11 +58,11 @@ impl Machine {
             chown(path, Some(0), Some(user.1)).unwrap();
             fs::set_permissions(path, Permissions::from_mode(0o2777)).unwrap();
         });
-        Some(Self {
+        Self {
             front,
             user,
             settings: vec![("OPENNEBULA_HOSTNAME".to_owned(), NAME.to_owned())],
-        })
+        }
     }
 
     fn set(&mut self, name: &str, value: &str) {
@@ -215,7 +214,7 @@ const ACCEPT_ANY_HOST: [&str; 2] = ["StrictHostKeyChecking=no", "UserKnownHostsF
 #[test]
 fn files_are_copied_to_the_front_end_by_its_name_and_back() {
     for user in [ONEADMIN, ARBITRARY] {
-        let Some(machine) = Machine::new(user) else { return };
+        let machine = Machine::new(user);
         let pod = machine.start();
         // The host key is known from the start.
         let script = "id -u; grep -E '^(CapEff|NoNewPrivs)' /proc/self/status";
@@ -241,9 +240,7 @@ fn files_are_copied_to_the_front_end_by_its_name_and_back() {
 
 #[test]
 fn only_oneadmins_key_logs_in_and_forwarding_is_refused() {
-    let Some(machine) = Machine::new(ONEADMIN) else {
-        return;
-    };
+    let machine = Machine::new(ONEADMIN);
     let pod = machine.start();
     let own = machine
         .front
@@ -286,9 +283,7 @@ fn only_oneadmins_key_logs_in_and_forwarding_is_refused() {
 
 #[test]
 fn the_host_key_survives_a_restart_and_a_changed_one_is_rejected() {
-    let Some(mut machine) = Machine::new(ONEADMIN) else {
-        return;
-    };
+    let mut machine = Machine::new(ONEADMIN);
     let known = machine.home().join("hypervisors-known-hosts");
     let known = format!("UserKnownHostsFile={}", known.display());
     // The packages' client configuration accepts and stores the key of a new host.
@@ -326,9 +321,7 @@ fn the_host_key_survives_a_restart_and_a_changed_one_is_rejected() {
 
 #[test]
 fn the_agent_has_the_key_and_can_be_forwarded() {
-    let Some(machine) = Machine::new(ONEADMIN) else {
-        return;
-    };
+    let machine = Machine::new(ONEADMIN);
     let pod = machine.start();
     let public = fs::read_to_string(machine.front.paths.ssh_dir().join("id_ed25519.pub")).unwrap();
     let keys = until("the key in the agent", || {

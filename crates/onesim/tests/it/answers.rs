@@ -25,9 +25,7 @@ fn part<'a>(xml: &'a str, from: &str, to: &str) -> &'a str {
 
 /// Compares an answer of this method with the recorded one, from one text to another.
 fn assert_recorded(front: &FrontEnd, name: &str, parameters: &[&str], (from, to): (&str, &str)) {
-    let Some(recorded) = fixtures::read(&format!("xmlrpc/{name}.txt")) else {
-        return;
-    };
+    let recorded = fixtures::require(&format!("xmlrpc/{name}.txt"));
     let recorded = recorded.lines().nth(1).unwrap();
     let method = format!("one.{}", name.split('-').next().unwrap());
     let answer = front.call(&method, &format!("oneadmin:{PASSWORD}"), parameters);
@@ -40,6 +38,7 @@ fn assert_recorded(front: &FrontEnd, name: &str, parameters: &[&str], (from, to)
 }
 
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn pools_have_the_recorded_elements_in_the_recorded_order() {
     let front = FrontEnd::with_dummy_drivers();
     let _oned = front.up();

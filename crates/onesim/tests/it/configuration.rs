@@ -16,13 +16,10 @@ fn dump(conf: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn the_dump_is_the_observed_one() {
-    let (Some(conf), Some(observed)) = (
-        fixtures::read("7.0.2/oned.conf"),
-        fixtures::read("observed/var-lib-one-config"),
-    ) else {
-        return;
-    };
+    let conf = fixtures::require("7.0.2/oned.conf");
+    let observed = fixtures::require("observed/var-lib-one-config");
     // The observed installation had changed these in the default file.
     let conf = conf
         .replace(
@@ -34,16 +31,34 @@ fn the_dump_is_the_observed_one() {
     assert_eq!(dump(&format!("{conf}\n{DUMMY_HYPERVISOR}")), observed);
 }
 
-/// A file of the packages, and those of the vendor if the crate `fixtures` finds them.
-fn files(name: &str) -> Vec<String> {
-    let mut files = vec![fs::read_to_string(assets().join("etc").join(name)).unwrap()];
-    let releases = ["7.0.2", "7.2.0", "7.4.0"].iter();
-    files.extend(releases.filter_map(|release| fixtures::read(&format!("{release}/{name}"))));
-    files
+/// The texts of a configuration file.
+type Files = fn(&str) -> Vec<String>;
+
+fn simulated(name: &str) -> Vec<String> {
+    vec![fs::read_to_string(assets().join("etc").join(name)).unwrap()]
+}
+
+fn of_the_vendor(name: &str) -> Vec<String> {
+    let releases = fixtures::require_releases().into_iter();
+    releases
+        .map(|(_, folder)| fs::read_to_string(folder.join(name)).unwrap())
+        .collect()
 }
 
 #[test]
-fn the_products_parser_reads_the_same_values() {
+fn the_simulated_files_have_the_values_and_drivers_that_the_product_reads() {
+    assert_same_values(simulated);
+    assert_drivers(simulated);
+}
+
+#[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
+fn the_vendors_files_have_the_values_and_drivers_that_the_product_reads() {
+    assert_same_values(of_the_vendor);
+    assert_drivers(of_the_vendor);
+}
+
+fn assert_same_values(files: Files) {
     for text in files("oned.conf") {
         let dumped = dump(&text);
         let document = Document::parse(&text).unwrap();
@@ -74,8 +89,7 @@ fn the_products_parser_reads_the_same_values() {
     }
 }
 
-#[test]
-fn the_drivers_are_those_of_the_vendors_files() {
+fn assert_drivers(files: Files) {
     for (file, vector) in [("oned.conf", "VM_MAD"), ("monitord.conf", "IM_MAD")] {
         for text in files(file) {
             let document = Document::parse(&text).unwrap();

@@ -55,15 +55,12 @@ fn install_and_use() -> Result<()> {
 /// The same chart works with Helm 3.
 #[test]
 #[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
+    not(all(cluster, helm3)),
+    ignore = "needs TEST_CLUSTER and TEST_HELM3: `cargo xtask e2e` prepares them"
 )]
 fn helm3() -> Result<()> {
     scenario(helm3, |release| {
-        let Some(program) = std::env::var_os("TEST_HELM3") else {
-            println!("not possible here: Helm 3: TEST_HELM3 is not set");
-            return Ok(());
-        };
+        let program = std::env::var_os("TEST_HELM3").context("TEST_HELM3 is not set")?;
         release.helm.program = PathBuf::from(program);
         release.step("helm install without values", install_defaults)?;
         release.step("helm test", helm_test)?;

@@ -1,6 +1,6 @@
 //! What users do with the chart, on a real cluster.
 //!
-//! `cargo xtask e2e` prepares a cluster and runs all scenarios, two at a time. Each has a namespace of its own, which is deleted at the
+//! `cargo xtask e2e` prepares a cluster and runs all scenarios, several at a time. Each has a namespace of its own, which is deleted at the
 //! end. One alone, on any cluster whose nodes have the images under the chart's default names:
 //!
 //! ```text

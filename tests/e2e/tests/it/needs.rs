@@ -1,5 +1,5 @@
 //! What some steps need beyond pods, volumes that are created on demand, and an ingress controller. Where the cluster does not have it,
-//! the step is not possible, which is neither a success nor a failure.
+//! the step is skipped.
 
 use anyhow::{Result, bail};
 use k8s_openapi::api::storage::v1::StorageClass;

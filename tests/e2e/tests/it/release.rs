@@ -142,10 +142,7 @@ impl Release {
         if need.is_met(&self.cluster)? {
             return self.step(name, step);
         }
-        println!(
-            "not possible here: {}: {name}: {need:?} is missing",
-            self.cluster.namespace
-        );
+        println!("skipped: {}: {name}: {need:?} is missing", self.cluster.namespace);
         Ok(())
     }
 

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use serde_json::{Value, json};
 
@@ -111,15 +111,12 @@ fn invalid_settings(release: &mut Release) -> Result<()> {
 /// published image too, so `cargo xtask e2e --from CHART` runs this one after them.
 #[test]
 #[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
+    not(all(cluster, last_release)),
+    ignore = "needs TEST_CLUSTER and TEST_LAST_RELEASE: `cargo xtask e2e --from CHART` prepares them"
 )]
 fn last_release() -> Result<()> {
     scenario(last_release, |release| {
-        let Some(published) = std::env::var_os("TEST_LAST_RELEASE") else {
-            println!("not possible here: upgrade from the last release: TEST_LAST_RELEASE is not set");
-            return Ok(());
-        };
+        let published = std::env::var_os("TEST_LAST_RELEASE").context("TEST_LAST_RELEASE is not set")?;
         let chart = std::mem::replace(&mut release.helm.chart, PathBuf::from(published));
         // The node may have another image of that name.
         let pulled = json!({"image": {"pullPolicy": "Always"}});

@@ -491,8 +491,9 @@ AUTH_MAD = [ AUTHN = \"ssh,ldap\", ARGUMENTS = \"-t 15 -d a,b\" ]\nVM_RESTRICTED
 
     /// Reads the files of every release, without our own catalogue of keys to compare with: each value of the file fits itself.
     #[test]
+    #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
     fn the_vendors_own_values_have_their_type() {
-        for (release, folder) in fixtures::releases() {
+        for (release, folder) in fixtures::require_releases() {
             for file in vendor::FILES {
                 let Ok(text) = std::fs::read_to_string(folder.join(file.name())) else {
                     continue;
@@ -519,8 +520,9 @@ AUTH_MAD = [ AUTHN = \"ssh,ldap\", ARGUMENTS = \"-t 15 -d a,b\" ]\nVM_RESTRICTED
 
     /// Keys that no line of the file sets, as users write them.
     #[test]
+    #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
     fn keys_in_comments_of_the_vendors_files_are_known() {
-        for (release, folder) in fixtures::releases() {
+        for (release, folder) in fixtures::require_releases() {
             for (section, names) in [
                 (
                     "oned",

@@ -364,8 +364,9 @@ fn an_edit_that_cannot_be_made_names_file_setting_and_reason_and_nothing_is_writ
 }
 
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn the_vendors_files_of_every_release_are_rendered() {
-    for (_, release) in fixtures::releases() {
+    for (_, release) in fixtures::require_releases() {
         let (_root, paths) = front_end();
         for name in [
             "oned.conf",

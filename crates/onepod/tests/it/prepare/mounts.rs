@@ -1,5 +1,5 @@
 //! Scenarios of mounts below the volume and /etc/one, whose parent directories the container runtime creates as root. The program
-//! runs as the image's user without capabilities. Only root can mount and become that user, so other users skip these tests.
+//! runs as the image's user without capabilities. Only root can mount and become that user.
 
 use std::fmt::Write as _;
 use std::fs::{self, Permissions};
@@ -15,12 +15,12 @@ use super::program::{ONEADMIN, in_mount_namespace, output, start_and_stop};
 /// Source and target of a pod's mount, both below the front-end's directory.
 type Mount<'a> = (&'a str, &'a str);
 
-/// A front-end with the volumes of a pod, more files of the vendor, and files to mount; `None` without root.
-fn front() -> Option<Front> {
-    if !getuid().is_root() {
-        println!("skipped: only root can mount and become another user");
-        return None;
-    }
+/// A front-end with the volumes of a pod, more files of the vendor, and files to mount.
+fn front() -> Front {
+    assert!(
+        getuid().is_root(),
+        "only root can mount and become another user: `make test` skips this test"
+    );
     let front = Front::new();
     front.mount_points(|path| {
         chown(path, Some(0), Some(ONEADMIN)).unwrap();
@@ -41,7 +41,7 @@ fn front() -> Option<Front> {
         fs::write(path, content).unwrap();
     }
     chown(front.dir.path().join("mounted/folder"), Some(ONEADMIN), None).unwrap();
-    Some(front)
+    front
 }
 
 /// Runs the program as the image's user, after what a container runtime does for mounts: it creates the targets and their
@@ -111,7 +111,7 @@ const HOOK: Mount<'_> = ("mounted/file", "var/lib/one/remotes/hooks/ft/fence_hos
 
 #[test]
 fn mounts_work_on_a_volume_with_a_layout() {
-    let Some(front) = front() else { return };
+    let front = front();
     assert_eq!(layout(&front), "");
     // The second start is like a restart of the container in its pod.
     for _ in 0..2 {
@@ -141,7 +141,7 @@ fn mounts_work_on_a_volume_with_a_layout() {
 
 #[test]
 fn the_volume_works_again_without_the_mounts() {
-    let Some(front) = front() else { return };
+    let front = front();
     layout(&front);
     start(&front, &[DATASTORE, HOOK], |_| ());
     start(&front, &[], |root| {
@@ -155,7 +155,7 @@ fn the_volume_works_again_without_the_mounts() {
 #[test]
 fn without_a_layout_a_mounted_datastore_is_refused_and_the_volume_recovers() {
     for with_layout in [true, false] {
-        let Some(front) = front() else { return };
+        let front = front();
         let data = front.paths.data().display().to_string();
         assert_contains(
             &refused(&front, &[DATASTORE]),
@@ -180,7 +180,7 @@ fn without_a_layout_a_mounted_datastore_is_refused_and_the_volume_recovers() {
 
 #[test]
 fn without_a_layout_a_file_mounted_beside_the_vendors_is_refused() {
-    let Some(front) = front() else { return };
+    let front = front();
     let etc = front.paths.etc_one().display().to_string();
     assert_contains(
         &refused(&front, &[LDAP]),
@@ -194,7 +194,7 @@ fn without_a_layout_a_file_mounted_beside_the_vendors_is_refused() {
 
 #[test]
 fn never_moves_a_directory_of_root_that_is_not_empty() {
-    let Some(front) = front() else { return };
+    let front = front();
     let image = front.volume("datastores/1/image", "precious");
     assert_contains(&refused(&front, &[]), &["chown -R 9869:9869"]);
     assert_eq!(fs::read_to_string(image).unwrap(), "precious");
@@ -202,7 +202,7 @@ fn never_moves_a_directory_of_root_that_is_not_empty() {
 
 #[test]
 fn all_datastores_can_be_one_mount() {
-    let Some(front) = front() else { return };
+    let front = front();
     let folder = front.dir.path().join("mounted/folder");
     let script = format!(
         "cd \"$1\" && mkdir -p var/lib/one/datastores && mount --bind {} var/lib/one/datastores && \
@@ -222,7 +222,7 @@ fn put_mounted(front: &Front, name: &str, content: &str) {
 
 #[test]
 fn refuses_a_mounted_oned_conf_without_the_settings() {
-    let Some(front) = front() else { return };
+    let front = front();
     let content = "LOG = [ SYSTEM = \"file\" ]\nDB = [ BACKEND = \"mysql\" ]\n";
     put_mounted(&front, "oned.conf", content);
     for verb in ["run", "check", "check --diff"] {
@@ -240,7 +240,7 @@ fn refuses_a_mounted_oned_conf_without_the_settings() {
 
 #[test]
 fn uses_a_mounted_oned_conf_that_matches_the_settings() {
-    let Some(front) = front() else { return };
+    let front = front();
     let content = "HOSTNAME = \"one\"\nLOG = [ SYSTEM = \"file\" ]\nDB = [ BACKEND = \"sqlite\" ]\n# mine\n";
     put_mounted(&front, "oned.conf", content);
     start(&front, &[ONED], |root| {
@@ -252,7 +252,7 @@ fn uses_a_mounted_oned_conf_that_matches_the_settings() {
 
 #[test]
 fn refuses_a_mounted_server_configuration_that_it_would_have_to_change() {
-    let Some(front) = front() else { return };
+    let front = front();
     put_mounted(&front, "oneflow-server.conf", ":host: 127.0.0.1\n:port: 2474\n");
     let mount = ("mounted/oneflow-server.conf", "etc/one/oneflow-server.conf");
     let (code, text) = errors(&front, mount, "check");
@@ -262,7 +262,7 @@ fn refuses_a_mounted_server_configuration_that_it_would_have_to_change() {
 
 #[test]
 fn render_writes_the_configuration_unless_a_front_end_runs() {
-    let Some(front) = front() else { return };
+    let front = front();
     let (code, text) = output(&mut pod(&front, &[], "render").0);
     assert_eq!(code, 0, "{text}");
     let oned = fs::read_to_string(front.paths.oned_conf()).unwrap();

@@ -309,8 +309,9 @@ fn leaves(content: &Value, above: &[String], found: &mut Vec<(Vec<String>, Value
 }
 
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn every_value_of_the_vendors_files_can_be_changed_and_restored() {
-    for (release, folder) in fixtures::releases() {
+    for (release, folder) in fixtures::require_releases() {
         for file in FILES.iter().filter(|file| file.grammar != Grammar::Attributes) {
             let Ok(text) = std::fs::read_to_string(folder.join(file.name())) else {
                 continue;
@@ -345,8 +346,9 @@ fn every_value_of_the_vendors_files_can_be_changed_and_restored() {
 }
 
 #[test]
+#[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 fn a_new_key_is_below_its_sample_in_the_vendors_files() {
-    for (release, folder) in fixtures::releases() {
+    for (release, folder) in fixtures::require_releases() {
         for (file, grammar, name) in [
             ("oneflow-server.conf", Grammar::Symbols, "vn_name_template"),
             ("onegate-server.conf", Grammar::Symbols, "ssl_server"),
