@@ -5,8 +5,12 @@ begins with this. The exceptions are in files/defaults.json, which is generated 
 values.yaml, under "cleared": lists, maps and optional keys of a Secret, which null empties.
 */}}
 {{- define "mariadb.defaults" -}}
+{{- /* All templates of a chart share their context, and this takes longer than most of them. */ -}}
+{{- if not .defaultsAreFilled -}}
+{{- $_ := set . "defaultsAreFilled" true -}}
 {{- $file := .Files.Get "files/defaults.json" | fromJson -}}
 {{- include "mariadb.fill" (dict "values" .Values "defaults" $file.values "cleared" $file.cleared "path" "") -}}
+{{- end -}}
 {{- end -}}
 
 {{/* Call with a dict: values, defaults, cleared, path (of the group, with a dot at its end). */}}
