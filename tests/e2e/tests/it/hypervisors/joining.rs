@@ -75,10 +75,12 @@ fn join_add_check() -> Result<()> {
             })?;
         }
         // The simulator runs no probes.
-        if cfg!(real_packages) {
+        if std::env::var_os("TEST_REAL_PACKAGES").is_some() {
             release.step("the probes fail", |release| {
                 failing_probes(release, shell, second)
             })?;
+        } else {
+            println!("skipped: the probes of a host fail: needs real packages");
         }
         release.step("add the second host", |release| {
             add(release, shell, second)?;
