@@ -18,5 +18,8 @@ pub fn installed() -> Option<PathBuf> {
 
 /// Runs it in the root of the repository.
 pub fn run(program: &Path, arguments: &[&str]) -> Result<(), Error> {
-    helm::output(Command::new(program).args(arguments).current_dir(repository())).map(drop)
+    let mut command = Command::new(program);
+    // Collecting garbage less often saves a third of the time.
+    command.args(arguments).env("GOGC", "800");
+    helm::output(command.current_dir(repository())).map(drop)
 }
