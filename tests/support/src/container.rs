@@ -13,12 +13,11 @@ use serde_json::Value;
 
 use crate::http::{self, Answer};
 use crate::image::Image;
+use crate::namespaces;
 use crate::pod::{Pod, Timeouts};
 use crate::process::{self, Output, Running};
 use crate::wait::{GiveUp, until};
 
-/// How the names of the containers' control groups begin. They are visible to the whole machine.
-pub(crate) const CONTROL_GROUP: &str = "onepod-test-";
 /// How long a service that was killed may take until it is ready again.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -84,7 +83,7 @@ impl Container {
         let message = pod.path("termination-log");
         fs::write(&message, "")?;
         fs::set_permissions(&message, Permissions::from_mode(0o666))?;
-        let id = format!("{CONTROL_GROUP}{:016x}", rand::random::<u64>());
+        let id = namespaces::control_group();
         fs::write(
             dir.join("config.json"),
             pod.oci_config(image.root(), &id).to_string(),

@@ -15,6 +15,8 @@ use crate::wait;
 const INSIDE: &str = "TEST_INSIDE_NAMESPACES";
 /// When this is set, what a test wrote stays in its folder.
 const KEEP: &str = "TEST_KEEP_FILES";
+/// How the names of one test's control groups begin. They are visible to the whole machine, and so to the other tests.
+const CONTROL_GROUPS: &str = "TEST_CONTROL_GROUPS";
 
 /// Runs `body` in network, mount, IPC and PID namespaces of its own, with an empty folder in memory. `test` is the test function that
 /// calls this: the test binary starts itself again for this test alone, and its output is that of the test. It needs root.
@@ -67,20 +69,22 @@ pub fn run(command: &mut Command, log: &Path, timeout: Duration) -> Result<i32> 
         .stdin(Stdio::null())
         .stdout(file.try_clone()?)
         .stderr(file);
+    let groups = ControlGroups::of(command);
     let mut running = Running::start(command)?;
     let code = wait::until("the end of the test", timeout, || {
         running.exit_code()?.context("it still runs")
     });
     drop(running);
-    remove_control_groups();
+    groups.remove();
     code
 }
 
 /// Runs a command of [`command`] with this process's output, however long it takes; returns its exit code.
 pub fn run_attached(command: &mut Command) -> Result<i32> {
+    let groups = ControlGroups::of(command);
     let mut running = Running::start(command.stdin(Stdio::null()))?;
     let code = running.wait();
-    remove_control_groups();
+    groups.remove();
     code
 }
 
@@ -124,17 +128,37 @@ pub fn mount_memory(dir: &Path, options: &str) -> Result<()> {
     .map(drop)
 }
 
-/// Removes the empty control groups that stay when runc is killed with its namespace.
-fn remove_control_groups() {
-    let roots = fs::read_dir("/sys/fs/cgroup").into_iter().flatten().flatten();
-    for root in roots.map(|entry| entry.path()).chain(["/sys/fs/cgroup".into()]) {
-        for group in fs::read_dir(root).into_iter().flatten().flatten() {
-            if group
-                .file_name()
-                .to_string_lossy()
-                .starts_with(crate::container::CONTROL_GROUP)
-            {
-                let _ = fs::remove_dir(group.path()); // fails for one that is in use
+/// A new name for the control group of a container.
+pub(crate) fn control_group() -> String {
+    let prefix = std::env::var(CONTROL_GROUPS).unwrap_or_else(|_| ControlGroups::new().prefix);
+    format!("{prefix}{:08x}", rand::random::<u32>())
+}
+
+/// The control groups of the containers that one command starts.
+struct ControlGroups {
+    prefix: String,
+}
+
+impl ControlGroups {
+    fn new() -> Self {
+        let prefix = format!("onepod-test-{:08x}", rand::random::<u32>());
+        Self { prefix }
+    }
+
+    fn of(command: &mut Command) -> Self {
+        let groups = Self::new();
+        command.env(CONTROL_GROUPS, &groups.prefix);
+        groups
+    }
+
+    /// They stay when runc is killed with its namespace. Those of other tests are empty too, while their containers start.
+    fn remove(&self) {
+        let roots = fs::read_dir("/sys/fs/cgroup").into_iter().flatten().flatten();
+        for root in roots.map(|entry| entry.path()).chain(["/sys/fs/cgroup".into()]) {
+            for group in fs::read_dir(root).into_iter().flatten().flatten() {
+                if group.file_name().to_string_lossy().starts_with(&self.prefix) {
+                    let _ = fs::remove_dir(group.path());
+                }
             }
         }
     }

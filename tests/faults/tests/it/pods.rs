@@ -210,8 +210,11 @@ fn an_older_image_leaves_the_database_to_the_others() -> Result<()> {
         }
         ensure!(bed.database.schema()? == NEWER, "the schema was changed");
 
+        // Otherwise it could take over before the other one has started.
+        older.signal(Signal::STOP)?;
         bed.database.set_schema(NEWER, &version)?;
         let _first = bed.start_again()?;
+        older.signal(Signal::CONT)?;
         older.wait_unready(&["is active"])?;
         ensure!(older.get("/readyz?standbyok")?.status == 200, "it is no standby");
         Ok(())
