@@ -130,6 +130,7 @@ impl Suite<'_> {
         let run = select("run", &possible, &options);
         let status = (self.environment.iter())
             .fold(run, |run, (name, value)| run.env(name, value))
+            .env("TEST_CACHE", repo.cache.join("tests"))
             // Their errors say what happened; backtraces would hide them.
             .env("RUST_BACKTRACE", "0")
             .tee(&log)?;

@@ -11,6 +11,12 @@ use crate::process::{run, with_timeout};
 
 const INSTALL_TIMEOUT: Duration = Duration::from_mins(15);
 
+/// The folder that `TEST_CACHE` names, which checkouts can share, or else `default`.
+#[must_use]
+pub fn cache(default: &str) -> PathBuf {
+    std::env::var_os("TEST_CACHE").map_or_else(|| default.into(), PathBuf::from)
+}
+
 /// Creates a virtual environment in `folder` unless it has one with these requirements; returns the folder of its programs. Tests may
 /// call it at the same time.
 pub fn environment(folder: &Path, requirements: &Path) -> Result<PathBuf> {
@@ -30,6 +36,7 @@ pub fn environment(folder: &Path, requirements: &Path) -> Result<PathBuf> {
         "pip",
         "install",
         "--quiet",
+        "--no-compile",
         "--disable-pip-version-check",
         "--requirement",
     ];

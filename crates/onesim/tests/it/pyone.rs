@@ -8,9 +8,10 @@ use crate::front_end::{FrontEnd, PASSWORD, outcome};
 
 const VERSION: &str = "7.0.2";
 
-/// A Python with pyone, installed once below the target folder.
+/// A Python with pyone, installed once in `TEST_CACHE` or below the target folder.
 fn python() -> PathBuf {
-    let venv = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("pyone-{VERSION}"));
+    let cache = std::env::var_os("TEST_CACHE").unwrap_or_else(|| env!("CARGO_TARGET_TMPDIR").into());
+    let venv = Path::new(&cache).join(format!("pyone-{VERSION}"));
     let python = venv.join("bin/python");
     let mut import = Command::new(&python);
     if import

@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use support::container::Service;
 use support::leaks::Secrets;
+use support::python;
 
 use crate::cluster::{Cluster, until};
 use crate::helm::Helm;
@@ -104,7 +105,7 @@ impl Release {
                 .with_context(|| format!("TEST_INGRESS={address}"))?,
             Err(_) => cluster.node(INGRESS_NODE_PORT)?,
         };
-        let cache = variable("TEST_CACHE").unwrap_or_else(|| env!("CARGO_TARGET_TMPDIR").into());
+        let cache = python::cache(env!("CARGO_TARGET_TMPDIR"));
         let chart = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../charts/opennebula");
         Ok(Self {
             helm: Helm {

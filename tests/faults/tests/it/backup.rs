@@ -403,7 +403,7 @@ fn backs_up_by_sftp() -> Result<()> {
 )]
 fn restored_from_s3() -> Result<()> {
     let programs = python::environment(
-        &Path::new(env!("CARGO_TARGET_TMPDIR")).join("s3"),
+        &python::cache(env!("CARGO_TARGET_TMPDIR")).join("s3"),
         Path::new(S3_REQUIREMENTS),
     )?;
     fault(restored_from_s3, |bed| {

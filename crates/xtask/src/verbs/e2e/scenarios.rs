@@ -92,13 +92,12 @@ fn test(
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths(env::split_paths(&path).chain(target.programs.clone())).context("PATH")?;
     let (helm, helm3) = (HELM.path(repo), HELM3.path(repo));
-    let (cache, logs) = (repo.cache.join("e2e"), repo.logs());
+    let logs = repo.logs();
     let mut environment = vec![
         ("PATH", path.as_os_str()),
         ("TEST_CLUSTER", target.kubeconfig.as_os_str()),
         ("TEST_HELM", helm.as_os_str()),
         ("TEST_HELM3", helm3.as_os_str()),
-        ("TEST_CACHE", cache.as_os_str()),
         ("TEST_PICTURES", logs.as_os_str()),
     ];
     environment.extend(
