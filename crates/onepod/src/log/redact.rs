@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 mod encodings;
+mod fields;
 
 use encodings::encodings;
 
@@ -62,6 +63,10 @@ impl Redactor {
 
     /// Replaces all secrets. A text without any, which is the usual case, is not copied.
     pub(super) fn redact<'a>(&self, text: &'a [u8]) -> Cow<'a, [u8]> {
+        fields::redact(self.redact_known(text))
+    }
+
+    fn redact_known<'a>(&self, text: &'a [u8]) -> Cow<'a, [u8]> {
         if self.needles.is_empty() {
             return Cow::Borrowed(text);
         }

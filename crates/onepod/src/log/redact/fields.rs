@@ -1,0 +1,74 @@
+//! Replaces the values of fields that hold users' password hashes and tokens, which onepod does not know. FireEdge logs the start of
+//! each answer of the API as JSON, and oned as XML.
+
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use memchr::memmem::{self, Finder};
+
+use super::REPLACEMENT;
+
+/// What precedes and what follows a value. The values are digests, without escapes.
+const FIELDS: [(&str, &str); 5] = [
+    ("PASSWORD\":\"", "\""),
+    ("\"TOKEN\":\"", "\""),
+    ("<PASSWORD>", "</"),
+    ("<TOKEN_PASSWORD>", "</"),
+    ("<TOKEN>", "</"),
+];
+
+static STARTS: LazyLock<[Finder<'static>; FIELDS.len()]> =
+    LazyLock::new(|| FIELDS.map(|(start, _)| Finder::new(start)));
+
+pub(super) fn redact(mut text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
+    for (start, (_, end)) in STARTS.iter().zip(FIELDS) {
+        if start.find(&text).is_some() {
+            text = Cow::Owned(replace_values(&text, start, end));
+        }
+    }
+    text
+}
+
+fn replace_values(mut rest: &[u8], start: &Finder<'_>, end: &str) -> Vec<u8> {
+    let mut redacted = Vec::new();
+    while let Some(index) = start.find(rest) {
+        let (before, after) = rest.split_at(index + start.needle().len());
+        redacted.extend_from_slice(before);
+        // Loggers cut long lines, also within a value.
+        let line = after.split(|byte| *byte == b'\n').next().unwrap_or_default();
+        let length = memmem::find(line, end.as_bytes()).unwrap_or(line.len());
+        if length > 0 {
+            redacted.extend_from_slice(REPLACEMENT);
+        }
+        rest = after.split_at(length).1;
+    }
+    redacted.extend_from_slice(rest);
+    redacted
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::log::redact::Redactor;
+
+    #[test]
+    fn replaces_hashes_and_tokens_of_users() {
+        for (text, expected) in [
+            (
+                "worker: user.info, []: {\"USER\":{\"NAME\":\"oneadmin\",\"PASSWORD\":\"a086ccc0d1e2f3a4b5c...\nnext",
+                "worker: user.info, []: {\"USER\":{\"NAME\":\"oneadmin\",\"PASSWORD\":\"(secret)\nnext",
+            ),
+            (
+                r#"{"PASSWORD":"a0","LOGIN_TOKEN":{"TOKEN":"b1"},"TOKEN_PASSWORD":"c2"},{"PASSWORD":""}"#,
+                r#"{"PASSWORD":"(secret)","LOGIN_TOKEN":{"TOKEN":"(secret)"},"TOKEN_PASSWORD":"(secret)"},{"PASSWORD":""}"#,
+            ),
+            (
+                "<PASSWORD><![CDATA[a0]]></PASSWORD><LOGIN_TOKEN><TOKEN>b1</TOKEN></LOGIN_TOKEN><TOKEN_PASSWORD><![CDATA[c...",
+                "<PASSWORD>(secret)</PASSWORD><LOGIN_TOKEN><TOKEN>(secret)</TOKEN></LOGIN_TOKEN><TOKEN_PASSWORD>(secret)",
+            ),
+            ("DB_PASSWORD has a blank", "DB_PASSWORD has a blank"),
+        ] {
+            let redacted = Redactor::default().redact(text.as_bytes());
+            assert_eq!(String::from_utf8_lossy(&redacted), expected);
+        }
+    }
+}
