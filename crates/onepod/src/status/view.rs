@@ -374,7 +374,7 @@ impl LeaseView {
         let former = &takeover.former;
         let reason = match takeover.reason {
             TakeoverReason::New => "the database had none".to_owned(),
-            TakeoverReason::Restart => "its container was restarted".to_owned(),
+            TakeoverReason::Restart => "its pod or container was restarted".to_owned(),
             TakeoverReason::Released => format!("{former} had stopped"),
             TakeoverReason::Expired => format!("{former} had not renewed it"),
         };
