@@ -43,17 +43,23 @@ fn tutorial() -> Result<()> {
         })?;
         let booted = boot_id(&hosts.first)?;
         release.step("its console in a browser", |release| {
-            console::open(release, &shell, &commands("## 3. Open its console")?)
+            console::open(release, &shell, &commands("## 3. Open its console")?)?;
+            expect_no_hash_in_the_log(release)
         })?;
         release.step("live migration", |release| {
-            shell.play(PAGE, "## 4. Migrate it live")?;
+            let output = shell.run(&commands("## 4. Migrate it live")?)?;
+            let last = output.lines().last().unwrap_or_default();
+            ensure!(last.contains(&hosts.second.address), "{output}");
             wait_for_guest(release, "first")?;
             for (host, expected) in [(&hosts.first, ""), (&hosts.second, "one-0")] {
                 let running = host.run("virsh list --name")?;
                 ensure!(running.trim() == expected, "{} runs {running:?}", host.address);
             }
             ensure!(boot_id(&hosts.first)? == booted, "the guest rebooted");
-            shell.play(PAGE, "## If a step fails")
+            Ok(())
+        })?;
+        release.step("the page leads to the cause of a failed migration", |release| {
+            blocked_migration(release, &hosts, &shell)
         })?;
         release.step("the pod is deleted during PROLOG", |release| {
             restart::during_prolog(release, &hosts)
@@ -71,6 +77,44 @@ fn three_commands_lead_to_a_monitored_host() {
         commands.lines().count() <= 3 && !commands.contains([';', '&']),
         "{commands}"
     );
+}
+
+/// Sunstone logs the start of the user's record after a login.
+fn expect_no_hash_in_the_log(release: &Release) -> Result<()> {
+    let logs: String = release
+        .cluster
+        .logs(&release.front_end()?)
+        .into_values()
+        .collect();
+    for value in logs.split("\"PASSWORD\":\"").skip(1) {
+        ensure!(value.starts_with("(secret)"), "the log has a password hash");
+    }
+    Ok(())
+}
+
+fn blocked_migration(release: &Release, hosts: &Hosts, shell: &Shell) -> Result<()> {
+    hosts.first.run(
+        "nft 'add table ip fault; add chain ip fault block { type filter hook input priority 0; }
+         add rule ip fault block tcp dport 49152-49215 reject with tcp reset'",
+    )?;
+    release.exec(&["onevm", "migrate", "--live", "first", &hosts.first.address])?;
+    until_every(
+        Duration::from_secs(1),
+        "the end of the migration",
+        GUEST_TIMEOUT,
+        || {
+            let vm = show(release, "vm", "first")?;
+            ensure!(
+                vm["LCM_STATE"] == "3" && vm["USER_TEMPLATE"]["ERROR"].is_string(),
+                "{vm}"
+            );
+            Ok(())
+        },
+    )?;
+    hosts.first.run("nft delete table ip fault")?;
+    let output = shell.run(&commands("## If a step fails")?)?;
+    ensure!(output.contains("Connection refused"), "{output}");
+    Ok(())
 }
 
 /// Waits until a guest runs and has reported to OneGate; returns it.
