@@ -1,5 +1,5 @@
 # Tests every pull request and every push to main. Each job runs a command that works locally, too; those that need chroots and
-# namespaces run as root. The offline cluster for machines without Docker is only tested by `make test`.
+# namespaces run as root.
 name: ci
 
 on:
@@ -180,6 +180,8 @@ jobs:
           name: hypervisors
       - name: Run the scenarios with hypervisors
         run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask e2e --packages vendor hypervisors
+      - name: Run the tests that read the vendor's files
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask check vendor-files
       - uses: ./.github/actions/save-cache
         if: ${{ !cancelled() && steps.cache.outputs.hit != 'true' }}
         with:

@@ -1,4 +1,4 @@
-# Tests every line on the newest four releases of Kubernetes, and the upgrade from the last published chart.
+# Runs `make test-all`, and tests every line on the newest four releases of Kubernetes, with the upgrade from the last published chart.
 name: nightly
 
 on:
@@ -13,6 +13,37 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  all:
+    name: make test-all
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/restore-cache
+        id: cache
+        with:
+          name: all
+      - name: Run every check
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask test --scope all
+      - uses: ./.github/actions/save-cache
+        if: ${{ !cancelled() && steps.cache.outputs.hit != 'true' }}
+        with:
+          key: ${{ steps.cache.outputs.key }}
+      - name: Upload logs
+        if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: logs-all
+          path: |
+            .state/log
+            .state/failover
+          include-hidden-files: true
+          retention-days: 7
+
   lines:
     name: release lines
     runs-on: ubuntu-24.04
@@ -82,7 +113,7 @@ jobs:
   report-failure:
     name: report a failure
     if: failure()
-    needs: [lines, e2e]
+    needs: [all, lines, e2e]
     permissions:
       issues: write # opens an issue
     uses: ./.github/workflows/open-issue.yml
