@@ -84,7 +84,8 @@ impl Tool {
             .arg(&folder)
             .arg(format!("{package}{}", self.requirement()))
             .logged(&self.log(repo))?;
-        if status.success() && self.is_suitable(&self.cached(repo)) {
+        // conda chose the release. Its Trivy prints "dev" instead of a number.
+        if status.success() && cmd(self.cached(repo)).arg(self.version_argument).succeeds() {
             return Ok(true);
         }
         progress::aside(&format!(
