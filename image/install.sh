@@ -26,9 +26,10 @@ install -m 0644 /mnt/key/opennebula.asc /etc/apt/opennebula.asc
 [[ ${ONE_REPOSITORY_FINGERPRINT:-} =~ ^([0-9A-F]{40})?$ ]] ||
   die "ONE_REPOSITORY_FINGERPRINT is \"$ONE_REPOSITORY_FINGERPRINT\", must be 40 hexadecimal digits in upper case, or empty"
 signed_by=/etc/apt/opennebula.asc${ONE_REPOSITORY_FINGERPRINT:+,$ONE_REPOSITORY_FINGERPRINT}
-# Exclude documentation except for licences.
+# Exclude headers, and documentation except for licences.
 printf '%s\n' 'path-exclude=/usr/share/doc/*' 'path-include=/usr/share/doc/*/copyright' 'path-exclude=/usr/share/man/*' \
-  'path-exclude=/usr/share/info/*' 'path-exclude=/usr/share/locale/*' >/etc/dpkg/dpkg.cfg.d/opennebula-image
+  'path-exclude=/usr/share/info/*' 'path-exclude=/usr/share/locale/*' 'path-exclude=/usr/include/*' \
+  >/etc/dpkg/dpkg.cfg.d/opennebula-image
 # A build that crashes is discarded, so dpkg need not sync each file.
 echo force-unsafe-io >>/etc/dpkg/dpkg.cfg.d/opennebula-image
 # stand_in PATH CODE: creates a temporary program that exits with CODE, for the scripts of the packages.
@@ -40,6 +41,20 @@ stand_in() {
 }
 stand_in /usr/sbin/policy-rc.d 101    # start no services
 stand_in /usr/bin/systemd-tmpfiles 0  # onepod creates the directories at each start
+
+# The vendor's packages depend on libzmq3-dev for its link libzmq.so, and so on the headers of the C library and the kernel. Scanners
+# report every vulnerability of the kernel for those. An empty package satisfies the dependency, so apt still works in a derived image.
+install -d -m 0755 /tmp/no-headers/DEBIAN
+cat >/tmp/no-headers/DEBIAN/control <<CONTROL
+Package: onepod-no-headers
+Version: 1
+Architecture: all
+Maintainer: opennebula-kubernetes
+Provides: libc-dev, libc6-dev, linux-libc-dev
+Description: replaces the headers of the C library and the kernel
+CONTROL
+dpkg-deb --build /tmp/no-headers /tmp/no-headers.deb
+dpkg --install /tmp/no-headers.deb
 
 # By default, apt only warns when it cannot connect to a repository.
 apt-get update -q --error-on=any || die "cannot read the repositories of the base image: check the network, or set a proxy in the secret apt"
@@ -87,6 +102,8 @@ for package in "${versioned[@]}"; do
   version=$(dpkg-query --show --showformat '${Version}' "$package")
   [[ $(upstream "$version") == "$ONE_VERSION" ]] || die "$package $version was installed, but ONE_VERSION asks for $ONE_VERSION"
 done
+[[ $(dpkg-query --show --showformat '${db:Status-Status}' linux-libc-dev 2>/dev/null) != installed ]] ||
+  die "linux-libc-dev was installed: a package needs a certain version of it, which onepod-no-headers must provide"
 [[ $(id -u oneadmin):$(id -g oneadmin) == 9869:9869 ]] || die "a package changed the uid or the group of oneadmin"
 
 # In a pod there are volumes on /var/lib/one and /etc/one. onepod copies the packages' files to them at each start.

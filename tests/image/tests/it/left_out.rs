@@ -24,7 +24,7 @@ const APT: [&str; 2] = ["/etc/apt/", "/usr/share/keyrings/"];
 /// No private key is larger.
 const MAX_KEY_SIZE: u64 = 64 << 10;
 
-/// No package lists, caches, logs, documentation except copyrights, credentials, or the vendor's repository.
+/// No package lists, caches, logs, headers, documentation except copyrights, credentials, or the vendor's repository.
 #[test]
 #[cfg_attr(
     not(image),
@@ -71,6 +71,8 @@ fn by_path(entry: &Entry) -> Option<&'static str> {
             "documentation",
         ),
         (is_file && below("/usr/share/man/"), "documentation"),
+        (is_file && below("/usr/include/"), "headers"),
+        (below("/var/lib/dpkg/info/linux-libc-dev"), "headers"),
         (
             is_file && is_below(entry, &APT) && entry.path.contains("opennebula"),
             "the vendor's repository",
@@ -102,6 +104,8 @@ fn files_are_judged_by_their_path() {
         ("/usr/share/doc/ruby/changelog.gz", Some("documentation")),
         ("/usr/share/doc/ruby/copyright", None),
         ("/usr/share/man/man1/ruby.1.gz", Some("documentation")),
+        ("/usr/include/zmq.h", Some("headers")),
+        ("/var/lib/dpkg/info/linux-libc-dev:amd64.list", Some("headers")),
         ("/etc/ssh/ssh_host_rsa_key", Some("host keys")),
         ("/etc/ssh/ssh_config", None),
         ("/root/.profile", None),
