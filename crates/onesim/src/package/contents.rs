@@ -23,7 +23,8 @@ macro_rules! asset {
 const PACKAGES: [(&str, &str, &str); 13] = [
     ("7.0", "opennebula-common", "passwd, openssh-client"),
     ("7.0", "opennebula-rubygems", "ruby, ruby-net-ldap"),
-    ("7.0", "opennebula-libs", "ruby, opennebula-rubygems"),
+    // The vendor's libzmq3-dev brings the headers of the C library and the kernel through this small package, among others.
+    ("7.0", "opennebula-libs", "ruby, opennebula-rubygems, comerr-dev"),
     (
         "7.0",
         "opennebula",
