@@ -20,6 +20,8 @@ dependencies:
     version: 0.3.0
     condition: mariadb.enabled
 annotations:
+  # The architectures of each line's image, from versions.json. The node selector follows them.
+  opennebula-kubernetes/architectures: '{"7.0":["amd64"],"7.2":["amd64"],"7.4":["amd64"]}'
   # A package also has its images, its changes from CHANGELOG.md, and whether it is a prerelease.
   artifacthub.io/license: Apache-2.0
   artifacthub.io/links: |

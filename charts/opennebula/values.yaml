@@ -705,11 +705,12 @@ affinity: {}
 # Empty: several front-ends prefer different zones.
 # @schema objects
 topologySpreadConstraints: []
-# For all pods. The vendor's packages exist for amd64 only. Your labels are added; null removes one.
+# For all pods. Your labels are added; null removes one. The architecture `auto` is that of the published image of the release line,
+# and selects nothing if that has several. Set it for an image of your own.
 # @schema labels
 nodeSelector:
   kubernetes.io/os: linux
-  kubernetes.io/arch: amd64
+  kubernetes.io/arch: auto
 # For all pods. With several front-ends, Kubernetes gives up a pod on a lost node after 30 s instead of 5 min, unless you set a toleration for
 # node.kubernetes.io/unreachable or node.kubernetes.io/not-ready.
 # @schema objects

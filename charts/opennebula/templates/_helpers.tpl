@@ -151,6 +151,19 @@ OpenNebula {{ .Values.image.tag | default .Chart.AppVersion }}
 {{- with $resources }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
+{{/* nodeSelector, with the image's architecture in place of "auto". A tag that names no known line counts as the chart's line. */}}
+{{- define "opennebula.nodeSelector" -}}
+{{- $selector := deepCopy .Values.nodeSelector -}}
+{{- if eq (get $selector "kubernetes.io/arch") "auto" -}}
+{{- $lines := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJson -}}
+{{- $line := "^[0-9]+\\.[0-9]+" -}}
+{{- $architectures := get $lines (regexFind $line (toString .Values.image.tag)) | default (get $lines (regexFind $line .Chart.AppVersion)) -}}
+{{- $_ := unset $selector "kubernetes.io/arch" -}}
+{{- if eq (len $architectures) 1 }}{{ $_ = set $selector "kubernetes.io/arch" (first $architectures) }}{{ end -}}
+{{- end -}}
+{{- toYaml $selector -}}
+{{- end -}}
+
 {{/* Security context, scheduling and pull secrets of all pods. */}}
 {{- define "opennebula.podBasics" -}}
 enableServiceLinks: false
@@ -160,7 +173,7 @@ imagePullSecrets:
   - name: {{ ternary . (get (ternary dict . (kindIs "string" .)) "name") (kindIs "string" .) | quote }}
   {{- end }}
 {{- end }}
-{{- with .Values.nodeSelector }}
+{{- with include "opennebula.nodeSelector" . | fromYaml }}
 nodeSelector:
   {{- toYaml . | nindent 2 }}
 {{- end }}

@@ -141,11 +141,12 @@ podDisruptionBudget:
   # 1: a node drain may evict the database. 0: drains wait until you delete the pod.
   # @schema intOrPercent
   maxUnavailable: 1
-# The image also exists for other architectures, but mirrors often have amd64 only. null removes a label.
+# Your labels are added; null removes one. The architecture `auto` selects nothing, because the image exists for amd64 and arm64. Set it
+# if your mirror has only one.
 # @schema labels
 nodeSelector:
   kubernetes.io/os: linux
-  kubernetes.io/arch: amd64
+  kubernetes.io/arch: auto
 # @schema objects
 tolerations: []
 # @schema object

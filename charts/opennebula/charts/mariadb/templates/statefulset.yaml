@@ -34,7 +34,8 @@ spec:
       {{- with include "mariadb.imagePullSecrets" . }}
       {{- trim . | nindent 6 }}
       {{- end }}
-      {{- with .Values.nodeSelector }}
+      {{- $isAuto := eq (get .Values.nodeSelector "kubernetes.io/arch") "auto" }}
+      {{- with omit .Values.nodeSelector (ternary "kubernetes.io/arch" "" $isAuto) }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
