@@ -20,6 +20,8 @@ pub(crate) fn chart_with_fixed_versions() -> TempDir {
         chart["version"] = json!("1.2.3");
         if is_front_end {
             chart["appVersion"] = json!("7.8.9");
+            let architectures = json!({"7.0": ["arm64"], "7.2": ["amd64", "arm64"], "7.8": ["amd64"]});
+            chart["annotations"]["opennebula-kubernetes/architectures"] = json!(architectures.to_string());
             chart["dependencies"][0]["version"] = json!("1.2.3");
         }
         fs::write(file, chart.to_string()).unwrap();

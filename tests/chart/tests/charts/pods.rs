@@ -56,19 +56,45 @@ fn every_root_file_system_is_read_only_and_only_the_job_has_a_token() {
     }
 }
 
-/// The vendor's packages are for amd64 only: on another node the image would not start.
+/// The image of the chart's own line is for amd64, that of 7.0 for arm64, and that of 7.2 for both.
 #[test]
 fn every_pod_requires_a_node_that_can_run_its_image() {
     for object in &*PODS {
         let selector = &object.pod().unwrap()["nodeSelector"];
         assert_eq!(selector["kubernetes.io/os"], "linux", "{}", object.name());
-        assert_eq!(selector["kubernetes.io/arch"], "amd64", "{}", object.name());
+        assert_ne!(selector["kubernetes.io/arch"], "auto", "{}", object.name());
     }
-    let objects = render(&json!({"nodeSelector": {"kubernetes.io/arch": null}}));
-    assert_eq!(
-        pod(&objects, "opennebula")["nodeSelector"],
-        json!({"kubernetes.io/os": "linux"})
-    );
+    let chart = crate::defaults::chart_with_fixed_versions();
+    let select = |architecture: Value| json!({"nodeSelector": {"kubernetes.io/arch": architecture}});
+    for (values, front_end, database) in [
+        (json!({}), Some("amd64"), None),
+        (json!({"image": {"tag": "latest"}}), Some("amd64"), None),
+        (json!({"image": {"tag": "7.0.0-r1"}}), Some("arm64"), None),
+        (json!({"image": {"tag": "7.2.0"}}), None, None),
+        (select(json!("arm64")), Some("arm64"), None),
+        (select(Value::Null), None, None),
+        (
+            json!({"mariadb": select(json!("arm64"))}),
+            Some("amd64"),
+            Some("arm64"),
+        ),
+        (json!({"mariadb": select(Value::Null)}), Some("amd64"), None),
+    ] {
+        let objects = crate::objects(&crate::manifests_of(chart.path(), "opennebula", &values));
+        for object in objects.iter().filter(|object| object.pod().is_some()) {
+            let (name, selector) = (object.name(), &object.pod().unwrap()["nodeSelector"]);
+            let expected = if name.ends_with("-mariadb") {
+                database
+            } else {
+                front_end
+            };
+            assert_eq!(
+                selector["kubernetes.io/arch"].as_str(),
+                expected,
+                "{name} with {values}"
+            );
+        }
+    }
 }
 
 #[test]
@@ -87,8 +113,8 @@ fn registry_and_pull_secrets_apply_to_every_pod_and_placement_to_all_but_the_dat
             assert!(image.starts_with("registry.example.org/"), "{image}");
         }
         if !name.ends_with("-mariadb") {
-            let selector = json!({"kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64", "zone": "a"});
-            assert_eq!(pod["nodeSelector"], selector, "{name}");
+            assert_eq!(pod["nodeSelector"]["kubernetes.io/os"], "linux", "{name}");
+            assert_eq!(pod["nodeSelector"]["zone"], "a", "{name}");
             assert_eq!(pod["tolerations"][0]["key"], "dedicated", "{name}");
         }
     }
