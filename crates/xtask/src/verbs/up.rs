@@ -42,6 +42,8 @@ fn install(repo: &Repo, cluster: &Access) -> Result<()> {
         .helm(["upgrade", "--install", RELEASE])
         .arg(repo.root.join("charts/opennebula"))
         .args(["--set", "ingress.enabled=true", "--set", &hostname])
+        // The image was built for this machine, whatever the published one has.
+        .args(["--set", r"nodeSelector.kubernetes\.io/arch=null"])
         .args(["--wait", "--timeout", "10m"])
         .logged(&log)?;
     if status.success() {
