@@ -7,6 +7,11 @@ on:
 
 permissions: {}
 
+# docs/maintainers/releasing.md describes these variables.
+env:
+  IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
+  CHART_REGISTRY: ${{ vars.CHART_REGISTRY }}
+
 concurrency:
   group: chart-image
   cancel-in-progress: false

@@ -1,4 +1,4 @@
-# Publishes the chart when its version or its first image lands on main: as a signed OCI artifact, then in the index on gh-pages.
+# Publishes the chart when its version or its image lands on main: as a signed OCI artifact, then in the index on gh-pages.
 # The chart contains its image by digest and is not published before that image. A published version never changes.
 name: chart
 
@@ -13,6 +13,11 @@ on:
 
 permissions: {}
 
+# docs/maintainers/releasing.md describes these variables.
+env:
+  IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
+  CHART_REGISTRY: ${{ vars.CHART_REGISTRY }}
+
 concurrency:
   group: chart
   cancel-in-progress: false
@@ -20,6 +25,7 @@ concurrency:
 jobs:
   image:
     name: published image
+    if: github.ref == 'refs/heads/main'
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -39,7 +45,7 @@ jobs:
   release:
     name: release
     needs: image
-    # Before the first image is published, there is nothing to install.
+    # Until the image of the chart's release is published, there is nothing to install.
     if: needs.image.outputs.published == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -48,19 +54,29 @@ jobs:
       contents: write # creates the release and updates gh-pages
       packages: write # pushes the OCI artifact
       id-token: write # signs
-    env:
-      TARGET: oci://ghcr.io/${{ github.repository_owner }}/charts
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
           # chart-releaser needs the branch gh-pages and the tags.
           fetch-depth: 0
-      - uses: docker/login-action@dbcb813823bdd20940b903addbd779551569679f # v4.6.0
+      - name: Read the destination
+        id: destination
+        run: cargo xtask release destination >> "$GITHUB_OUTPUT"
+      - name: Log in to ghcr.io
+        if: steps.destination.outputs.chart-host == 'ghcr.io'
+        uses: docker/login-action@dbcb813823bdd20940b903addbd779551569679f # v4.6.0
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
+      - name: Log in to the image's registry
+        if: steps.destination.outputs.chart-host != 'ghcr.io'
+        uses: docker/login-action@dbcb813823bdd20940b903addbd779551569679f # v4.6.0
+        with:
+          registry: ${{ steps.destination.outputs.chart-host }}
+          username: ${{ vars.REGISTRY_USERNAME || vars.DOCKERHUB_USERNAME }}
+          password: ${{ secrets.REGISTRY_TOKEN || secrets.DOCKERHUB_TOKEN }}
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
         with:
           cosign-release: v2.6.5
@@ -70,6 +86,8 @@ jobs:
         run: cargo xtask release chart package --released --out .cr-release-packages
       - name: Push to the OCI registry
         id: oci
+        env:
+          TARGET: oci://${{ steps.destination.outputs.charts }}
         run: |
           chart=$(cargo xtask release chart push --packages .cr-release-packages --to "$TARGET")
           echo "chart=$chart" >> "$GITHUB_OUTPUT"

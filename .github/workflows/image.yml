@@ -30,6 +30,11 @@ on:
 
 permissions: {}
 
+# docs/maintainers/releasing.md describes these variables.
+env:
+  IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
+  CHART_REGISTRY: ${{ vars.CHART_REGISTRY }}
+
 concurrency:
   # Two runs must not change the same tags.
   group: image
@@ -46,18 +51,18 @@ jobs:
       contents: read
     outputs:
       plan: ${{ steps.plan.outputs.plan }}
-      image: ${{ steps.image.outputs.image }}
+      image: ${{ steps.destination.outputs.image }}
+      registry: ${{ steps.destination.outputs.image-host }}
+      repository: ${{ steps.destination.outputs.image-path }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - name: Check the accepted vulnerabilities
         run: cargo xtask release ignores
-      - name: Read the image's name
-        id: image
-        run: |
-          image=$(cargo xtask image name)
-          echo "image=$image" >> "$GITHUB_OUTPUT"
+      - name: Read the destination
+        id: destination
+        run: cargo xtask release destination >> "$GITHUB_OUTPUT"
       - name: List the releases to build
         id: plan
         env:
@@ -82,6 +87,7 @@ jobs:
     uses: ./.github/workflows/image-line.yml
     with:
       image: ${{ needs.plan.outputs.image }}
+      registry: ${{ needs.plan.outputs.registry }}
       line: ${{ matrix.line }}
       release: ${{ matrix.release }}
       candidate: ${{ matrix.candidate }}
@@ -104,7 +110,7 @@ jobs:
   description:
     name: Docker Hub's description
     needs: [plan, line]
-    if: github.event_name == 'push'
+    if: github.event_name == 'push' && needs.plan.outputs.registry == 'docker.io'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: description
@@ -116,9 +122,9 @@ jobs:
           persist-credentials: false
       - uses: peter-evans/dockerhub-description@1b9a80c056b620d92cedb9d9b5a223409c68ddfa # v5.0.0
         with:
-          username: ${{ vars.DOCKERHUB_USERNAME }}
+          username: ${{ vars.REGISTRY_USERNAME || vars.DOCKERHUB_USERNAME }}
           password: ${{ secrets.DOCKERHUB_DESCRIPTION_TOKEN }}
-          repository: pablodelarco/opennebula
+          repository: ${{ needs.plan.outputs.repository }}
           readme-filepath: docs/image.md
           enable-url-completion: true
 

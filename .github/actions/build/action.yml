@@ -1,5 +1,5 @@
 name: Build one architecture
-description: Builds the image of a release for the runner's architecture and pushes it by digest, without a tag
+description: Builds the image of a release for the runner's architecture and pushes it by digest, without a tag. Needs a login
 
 inputs:
   image:
@@ -11,12 +11,6 @@ inputs:
   architecture:
     description: amd64 or arm64, as the runner
     required: true
-  username:
-    description: User of Docker Hub
-    required: true
-  token:
-    description: Token with write access
-    required: true
 
 outputs:
   digest:
@@ -26,10 +20,6 @@ outputs:
 runs:
   using: composite
   steps:
-    - uses: docker/login-action@dbcb813823bdd20940b903addbd779551569679f # v4.6.0
-      with:
-        username: ${{ inputs.username }}
-        password: ${{ inputs.token }}
     - uses: docker/setup-buildx-action@bb05f3f5519dd87d3ba754cc423b652a5edd6d2c # v4.2.0
       with:
         cache-binary: false

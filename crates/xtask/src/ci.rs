@@ -2,4 +2,5 @@
 
 pub(crate) mod bump;
 pub(crate) mod matrix;
+pub(crate) mod runner;
 pub(crate) mod workflows;

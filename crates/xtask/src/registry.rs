@@ -3,6 +3,7 @@
 //! Nothing is deleted. Which tags may be set is decided in `release::tags`.
 
 mod local;
+mod name;
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
@@ -17,6 +18,7 @@ use crate::sh::{Cmd, cmd};
 use crate::tools::CRANE;
 
 pub(crate) use local::LocalRegistry;
+pub(crate) use name::Name;
 
 /// How crane reports what does not exist: error codes of the OCI distribution specification, or the status of a HEAD request.
 const NOT_FOUND: [&str; 3] = ["MANIFEST_UNKNOWN", "NAME_UNKNOWN", "404 Not Found"];
@@ -55,17 +57,19 @@ impl Repository {
     pub(crate) fn images(&self, digest: &Digest) -> Result<Vec<Image>> {
         let manifest = self.json("manifest", digest)?;
         let Some(children) = manifest["manifests"].as_array() else {
-            return Ok(vec![Image(self.json("config", digest)?)]);
+            return Ok(vec![self.image(digest.clone())?]);
         };
         children
             .iter()
             // Attestations of BuildKit are listed as images for the platform unknown/unknown.
             .filter(|child| child["platform"]["os"] != "unknown")
-            .map(|child| {
-                let digest = child["digest"].as_str().unwrap_or_default();
-                Ok(Image(self.json("config", &digest.parse()?)?))
-            })
+            .map(|child| self.image(child["digest"].as_str().unwrap_or_default().parse()?))
             .collect()
+    }
+
+    fn image(&self, digest: Digest) -> Result<Image> {
+        let config = self.json("config", &digest)?;
+        Ok(Image { digest, config })
     }
 
     /// Pushes an index of images under a tag.
@@ -116,20 +120,23 @@ fn if_found(output: Result<String>) -> Result<Option<String>> {
     }
 }
 
-/// The configuration of the image of one platform.
+/// The image of one platform.
 #[derive(Debug)]
-pub(crate) struct Image(Value);
+pub(crate) struct Image {
+    pub(crate) digest: Digest,
+    config: Value,
+}
 
 impl Image {
     /// Such as `linux/amd64`.
     pub(crate) fn platform(&self) -> String {
-        let text = |key: &str| self.0[key].as_str().unwrap_or_default();
+        let text = |key: &str| self.config[key].as_str().unwrap_or_default();
         format!("{}/{}", text("os"), text("architecture"))
     }
 
     /// The value of a label, empty if the image does not have it.
     pub(crate) fn label(&self, name: &str) -> &str {
-        self.0["config"]["Labels"][name].as_str().unwrap_or_default()
+        self.config["config"]["Labels"][name].as_str().unwrap_or_default()
     }
 }
 

@@ -5,15 +5,15 @@
 
 pub(crate) mod changed;
 pub(crate) mod chart;
+pub(crate) mod destination;
 pub(crate) mod detect;
 pub(crate) mod gate;
 pub(crate) mod ignores;
+pub(crate) mod local_vendor;
 pub(crate) mod plan;
 pub(crate) mod promote;
 pub(crate) mod report;
 pub(crate) mod repository;
 pub(crate) mod tags;
-#[cfg(test)]
-mod test_vendor;
 
 pub(crate) use repository::VENDOR_FINGERPRINT;

@@ -13,23 +13,22 @@ use crate::repo::Repo;
 use crate::verbs::release::chart::follow;
 use crate::versions::{Version, Versions};
 
-/// Updates `versions.json`, and the chart if the default line has a new release. Writes the body of the pull request, and prints
+/// Updates `versions.json`, and the chart if it has another release or other architectures. Writes the body of the pull request, and prints
 /// the outputs of the step: `title`, empty if nothing changed, and `new-lines`.
 ///
 /// Fails at the end if a line could not be checked.
-pub(crate) fn bump(repo: &Repo, body: &Path) -> Result<()> {
-    let vendor = Vendor::default();
+pub(crate) fn bump(repo: &Repo, vendor: &Vendor, body: &Path) -> Result<()> {
     let before = Versions::read(&repo.versions())?;
-    let detected = detect(&vendor, &before)?;
+    let detected = detect(vendor, &before)?;
     let after = detected.versions;
     progress::aside(&detected.report);
     after.write(&repo.versions())?;
-    let release = after.default_release()?;
-    if release != before.default_release()? {
-        follow(&repo.root, &format!("OpenNebula {release}"))?;
+    let changes = chart_changes(&before, &after)?;
+    if !changes.is_empty() {
+        follow(&repo.root, &changes)?;
     }
     let mut text = format!("The vendor's signed package indexes:\n\n{}\n", detected.report);
-    let repositories = Repositories::open(&vendor)?;
+    let repositories = Repositories::open(vendor)?;
     for releases in new_releases(&before, &after) {
         let distribution = &after.line(releases[1].line())?.distribution;
         let report = report(&repositories, distribution, releases);
@@ -48,6 +47,24 @@ pub(crate) fn bump(repo: &Repo, body: &Path) -> Result<()> {
         list(&detected.failed)
     );
     Ok(())
+}
+
+/// What changes for users of the chart, as entries of the changelog.
+fn chart_changes(before: &Versions, after: &Versions) -> Result<Vec<String>> {
+    let release = after.default_release()?;
+    let mut changes = Vec::new();
+    if release != before.default_release()? {
+        changes.push(format!("OpenNebula {release}"));
+    }
+    for ((line, old), (_, new)) in before.lines().zip(after.lines()) {
+        if old.architectures != new.architectures {
+            changes.push(format!(
+                "The images of OpenNebula {line} are built for {}",
+                list(&new.architectures)
+            ));
+        }
+    }
+    Ok(changes)
 }
 
 /// The old and the new release of each line that has one.
@@ -73,10 +90,10 @@ fn title(before: &Versions, after: &Versions) -> String {
     }
 }
 
-fn list<T: ToString>(items: &[T]) -> String {
+fn list(items: impl IntoIterator<Item = impl ToString>) -> String {
     items
-        .iter()
-        .map(ToString::to_string)
+        .into_iter()
+        .map(|item| item.to_string())
         .collect::<Vec<String>>()
         .join(", ")
 }
@@ -85,6 +102,27 @@ fn list<T: ToString>(items: &[T]) -> String {
 mod tests {
     use super::*;
     use crate::versions::tests::versions;
+    use crate::versions::{Architecture, Entry};
+
+    #[test]
+    fn the_chart_changes_with_its_release_and_with_the_architectures_of_every_line() {
+        let before = versions(&[("7.0", "7.0.0"), ("7.2", "7.2.0")]);
+        let changes = |after: &Versions| chart_changes(&before, after).unwrap();
+        assert!(changes(&versions(&[("7.0", "7.0.0"), ("7.2", "7.2.1")])).is_empty());
+        assert_eq!(
+            changes(&versions(&[("7.0", "7.0.1"), ("7.2", "7.2.0")])),
+            ["OpenNebula 7.0.1"]
+        );
+        let line = "7.2".parse().unwrap();
+        let entry = Entry {
+            architectures: [Architecture::Amd64, Architecture::Arm64].into(),
+            ..before.line(line).unwrap().clone()
+        };
+        assert_eq!(
+            changes(&before.clone().with(line, entry)),
+            ["The images of OpenNebula 7.2 are built for amd64, arm64"]
+        );
+    }
 
     #[test]
     fn the_title_has_the_new_releases() {

@@ -2,7 +2,9 @@
 //!
 //! Files are edited line by line, which keeps comments. They are consistent if setting the current version changes nothing.
 
+mod changelog;
 mod changes;
+pub(crate) mod fork;
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
@@ -14,12 +16,14 @@ use serde_json::{Value, json};
 
 use super::tags::Build;
 use crate::registry::Digest;
-use crate::versions::Version;
+use crate::versions::Versions;
 
 pub(crate) use semver::Version as ChartVersion;
 
 /// The annotation of the image that a published chart installs, `X.Y.Z-rN@sha256:…`. The chart's helpers read it.
 const IMAGE: &str = "opennebula-kubernetes/image";
+/// How the annotation with the architectures of each line begins. The chart's node selector follows it.
+const ARCHITECTURES: &str = "opennebula-kubernetes/architectures: ";
 /// The image that the next published chart installs, written by `release chart image`.
 pub(crate) const RELEASED_IMAGE: &str = "charts/released-image.txt";
 
@@ -66,9 +70,15 @@ impl Texts {
         paths.filter(|path| self.get(path) != before.get(path)).collect()
     }
 
-    /// Sets the chart's version, and the `OpenNebula` release with its base image. Fails if the version is older than the current one or
-    /// has no section in CHANGELOG.md.
-    pub(crate) fn with_version(&self, version: &ChartVersion, release: Version, base: &str) -> Result<Self> {
+    /// Sets the chart's version, and what it takes from versions.json. Fails if the version is older than the current one or has no
+    /// section in CHANGELOG.md.
+    pub(crate) fn with_version(&self, version: &ChartVersion, versions: &Versions) -> Result<Self> {
+        let release = versions.default_release()?;
+        let base = &versions.line(release.line())?.base;
+        let architectures: BTreeMap<_, _> = versions
+            .lines()
+            .map(|(line, entry)| (line, &entry.architectures))
+            .collect();
         let present = self.version()?;
         ensure!(
             *version >= present,
@@ -80,6 +90,7 @@ impl Texts {
         for (path, start, new) in [
             (CHART, "version: ", version.to_string()),
             (CHART, "appVersion: ", format!("\"{release}\"")),
+            (CHART, ARCHITECTURES, format!("'{}'", json!(architectures))),
             (DATABASE, "version: ", version.to_string()),
             (DOCKERFILE, "ARG ONE_VERSION=", release.to_string()),
             (DOCKERFILE, "ARG BASE_IMAGE=", base.to_owned()),
@@ -92,17 +103,13 @@ impl Texts {
         Ok(texts)
     }
 
-    /// Adds a section for a version to the changelog, above the last release.
-    pub(crate) fn with_section(&self, version: &ChartVersion, why: &str) -> Self {
-        let log = self.get(CHANGELOG);
-        let sections = log.match_indices("\n## [").map(|(at, _)| at + 1);
-        // The section of unreleased changes stays at the top.
-        let mut released = sections.filter(|at| !log[*at..].starts_with("## [Unreleased]"));
-        let (before, after) = log.split_at(released.next().unwrap_or(log.len()));
-        let log = format!("{before}## [{version}]\n\n### Changed\n\n- {why}.\n\n{after}");
+    /// Adds entries to the changelog's section of a version, which is the current one or the one after it.
+    pub(crate) fn with_entries(&self, version: &ChartVersion, entries: &[String]) -> Result<Self> {
+        let log =
+            changelog::add(self.get(CHANGELOG), &self.version()?, version, entries).context(CHANGELOG)?;
         let mut texts = self.clone();
         texts.0.insert(CHANGELOG, log);
-        texts
+        Ok(texts)
     }
 
     /// The files that differ between package and repository, by name: they contain the annotations of Artifact Hub and the published

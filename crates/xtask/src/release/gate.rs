@@ -1,7 +1,8 @@
 //! Proves that the vulnerability gate, Trivy configured by `image/trivy.yaml`, finds libraries in the vendor's packages. It plants
-//! vulnerable ones in a simulated package, which has the vendor's maintainer and a list of its files.
+//! vulnerable ones in a simulated package, which has the vendor's maintainer and a list of its files, and a package of Ubuntu
+//! without a fix.
 
-mod database;
+pub(crate) mod database;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,7 +18,8 @@ use crate::tools::{CRANE, TRIVY};
 
 /// Trivy's exit status for a vulnerable image, set in `image/trivy.yaml`. Errors exit with 1.
 const VULNERABLE: i32 = 3;
-const OFFLINE: [&str; 5] = [
+/// The options with which Trivy uses no network.
+pub(crate) const OFFLINE: [&str; 5] = [
     "--skip-db-update",
     "--skip-java-db-update",
     "--offline-scan",
@@ -35,6 +37,8 @@ const PLANTS: [(&str, &str); 2] = [
         "{\"name\": \"planted\", \"version\": \"1.0.0\"}\n",
     ),
 ];
+const PLANTED_PACKAGE: &str =
+    "Package: planted\nStatus: install ok installed\nVersion: 1:1.0-1\nArchitecture: amd64\n";
 
 /// Fails unless Trivy refuses an image with planted libraries, and accepts it with their entries in the ignore file.
 pub(crate) fn prove(repo: &Repo, today: Date) -> Result<Vec<String>> {
@@ -43,7 +47,7 @@ pub(crate) fn prove(repo: &Repo, today: Date) -> Result<Vec<String>> {
     fs::create_dir_all(&repo.state).context(".state")?;
     let dir = tempfile::tempdir_in(&repo.state).context(".state")?;
     let dir = dir.path();
-    database::write(&dir.join("cache/db"))?;
+    database::write(&dir.join("cache"), "planted")?;
     let image = planted(repo, dir)?;
     let mut seen = Vec::new();
     let mut expect = |what: &str, more: &[&str], expected: i32| -> Result<()> {
@@ -65,19 +69,19 @@ pub(crate) fn prove(repo: &Repo, today: Date) -> Result<Vec<String>> {
     };
     let [report, accepted] = ["trivy.json", "accepted.yaml"].map(|name| dir.join(name).display().to_string());
     let json = ["--format", "json", "--output", &report];
-    expect("a planted gem and node module", &json, VULNERABLE)?;
+    expect("a planted gem, node module and package", &json, VULNERABLE)?;
     // If this fails, Trivy recognises the vendor's packages, and image/trivy.yaml needs no `skip-files`.
-    let blind = ["--skip-files", "none"];
-    expect("the same, with the package's list of files", &blind, 0)?;
+    let blind = ["--skip-files", "none", "--pkg-types", "library"];
+    expect("the libraries, with the package's list of files", &blind, 0)?;
 
-    let (entries, _) = propose(&fs::read_to_string(&report)?, today)?;
-    for (path, _) in PLANTS {
-        ensure!(entries.contains(path), "Trivy did not find {path}");
+    let entries = propose(&fs::read_to_string(&report)?, today)?.entries;
+    for planted in [PLANTS[0].0, PLANTS[1].0, "pkg:deb/ubuntu/planted"] {
+        ensure!(entries.contains(planted), "Trivy did not find {planted}");
     }
     let entries = entries.replace("\"\"", "The planted library is never loaded by anything");
     Ignores::parse(&entries, today)?;
     fs::write(&accepted, &entries)?;
-    expect("the same, accepted", &["--ignorefile", &accepted], 0)?;
+    expect("all three, accepted", &["--ignorefile", &accepted], 0)?;
     Ok(seen)
 }
 
@@ -96,7 +100,7 @@ fn planted(repo: &Repo, dir: &Path) -> Result<PathBuf> {
     run(cmd("dpkg-deb"), &["--raw-extract", &deb, "root"])?;
     let root = dir.join("root");
     let control = fs::read_to_string(root.join("DEBIAN/control"))?;
-    let status = format!("Status: install ok installed\n{control}");
+    let status = format!("{PLANTED_PACKAGE}\nStatus: install ok installed\n{control}");
     let mut files = fs::read_to_string(root.join("DEBIAN/md5sums"))?;
     files.extend(PLANTS.map(|(path, _)| format!("d41d8cd98f00b204e9800998ecf8427e  {path}\n")));
     let others = [

@@ -4,21 +4,39 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
 
+use super::destination::Destination;
 use super::tags::{Action, Build, Change, LATEST, Published, Replaceable, Target, changes};
 use crate::registry::{Digest, Image, Repository};
+use crate::repo::Repo;
 use crate::versions::{Architecture, Version, Versions};
 
-/// Labels that image/Dockerfile sets (OCI image specification). An image with another source is foreign.
-const SOURCE_LABEL: &str = "org.opencontainers.image.source";
-const VERSION_LABEL: &str = "org.opencontainers.image.version";
-pub(crate) const SOURCE: &str = "https://github.com/pablodelarco/opennebula-kubernetes";
+/// Labels of the OCI image specification.
+pub(crate) const SOURCE_LABEL: &str = "org.opencontainers.image.source";
+pub(crate) const VERSION_LABEL: &str = "org.opencontainers.image.version";
+
+/// The repository of our images.
+#[derive(Debug)]
+pub(crate) struct OurImages {
+    pub(crate) repository: Repository,
+    /// An image with another value of [`SOURCE_LABEL`] is foreign.
+    pub(crate) source: String,
+}
+
+impl OurImages {
+    pub(crate) fn open(repo: &Repo, destination: &Destination) -> Result<Self> {
+        Ok(Self {
+            repository: Repository::open(repo, &destination.image.to_string())?,
+            source: destination.source(),
+        })
+    }
+}
 
 /// The newest build of a release and its digest. Fails if a foreign image has its tag.
-pub(crate) fn newest_build(repository: &Repository, release: Version) -> Result<Option<(Build, Digest)>> {
-    let Some((number, digest)) = builds(repository, release)?.pop_last() else {
+pub(crate) fn newest_build(ours: &OurImages, release: Version) -> Result<Option<(Build, Digest)>> {
+    let Some((number, digest)) = builds(&ours.repository, release)?.pop_last() else {
         return Ok(None);
     };
-    check_release(repository, &digest, release)?;
+    check_release(ours, &digest, release)?;
     Ok(Some((Build { release, number }, digest)))
 }
 
@@ -36,18 +54,16 @@ fn builds(repository: &Repository, release: Version) -> Result<BTreeMap<u32, Dig
 }
 
 /// Fails unless all images of a digest are ours and of the release. Returns their platforms.
-pub(crate) fn check_release(
-    repository: &Repository,
-    digest: &Digest,
-    release: Version,
-) -> Result<Vec<String>> {
+pub(crate) fn check_release(ours: &OurImages, digest: &Digest, release: Version) -> Result<Vec<String>> {
+    let repository = &ours.repository;
     let images = repository.images(digest)?;
     for image in &images {
         let name = format!("{} ({})", repository.by_digest(digest), image.platform());
         let [source, version] = [SOURCE_LABEL, VERSION_LABEL].map(|label| image.label(label));
         ensure!(
-            source == SOURCE,
-            "{name} is a foreign image: its label {SOURCE_LABEL} must be {SOURCE}, not \"{source}\""
+            source == ours.source,
+            "{name} is a foreign image: its label {SOURCE_LABEL} must be {}, not \"{source}\"",
+            ours.source
         );
         ensure!(
             version == release.to_string(),
@@ -59,14 +75,15 @@ pub(crate) fn check_release(
 
 /// Pushes an index of the images of all architectures under the candidate tag.
 pub(crate) fn push_candidate(
-    repository: &Repository,
+    ours: &OurImages,
     images: &[(Architecture, Digest)],
     release: Version,
     versions: &Versions,
 ) -> Result<Digest> {
+    let repository = &ours.repository;
     let mut platforms = Vec::new();
     for (architecture, digest) in images {
-        let found = check_release(repository, digest, release)?;
+        let found = check_release(ours, digest, release)?;
         ensure!(
             found == [format!("linux/{architecture}")],
             "{} must be an image for {architecture}, not for {}",
@@ -97,18 +114,19 @@ fn check_platforms(platforms: &[String], release: Version, versions: &Versions) 
 
 /// The changes that give an image its tags. Running them again completes an interrupted promotion.
 pub(crate) fn plan(
-    repository: &Repository,
+    ours: &OurImages,
     image: &Digest,
     release: Version,
     versions: &Versions,
     replaceable: &Replaceable,
 ) -> Result<Vec<Change>> {
-    let platforms = check_release(repository, image, release)?;
+    let repository = &ours.repository;
+    let platforms = check_release(ours, image, release)?;
     let target = |tag: &str| -> Result<Option<Target>> {
         let Some(digest) = repository.digest(tag)? else {
             return Ok(None);
         };
-        let release = release_of(repository, &digest)?;
+        let release = release_of(ours, &digest)?;
         Ok(Some(Target { digest, release }))
     };
     let published = Published {
@@ -130,10 +148,12 @@ pub(crate) fn plan(
 }
 
 /// The release of an image, none for a foreign image.
-fn release_of(repository: &Repository, digest: &Digest) -> Result<Option<Version>> {
-    let images = repository.images(digest)?;
-    let ours = images.first().filter(|image| image.label(SOURCE_LABEL) == SOURCE);
-    Ok(ours.and_then(|image| image.label(VERSION_LABEL).parse().ok()))
+fn release_of(ours: &OurImages, digest: &Digest) -> Result<Option<Version>> {
+    let images = ours.repository.images(digest)?;
+    let image = images
+        .first()
+        .filter(|image| image.label(SOURCE_LABEL) == ours.source);
+    Ok(image.and_then(|image| image.label(VERSION_LABEL).parse().ok()))
 }
 
 /// Sets the tags, each only if it still points to what it pointed to when the changes were planned.

@@ -28,20 +28,11 @@ pub(crate) const VENDOR_FINGERPRINT: &str = "0B2D385C7C9304B11A0367B905A05927906
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Vendor {
     /// Address of the vendor's apt repositories and of their key, repo2.key
-    #[arg(long, value_name = "URL", default_value = VENDOR)]
+    #[arg(long, env = "VENDOR_REPOSITORY", value_name = "URL", default_value = VENDOR)]
     pub(crate) repository: String,
     /// Fingerprint of the key: signatures of other keys are refused
-    #[arg(long, value_name = "HEX", default_value = VENDOR_FINGERPRINT)]
+    #[arg(long, env = "VENDOR_FINGERPRINT", value_name = "HEX", default_value = VENDOR_FINGERPRINT)]
     pub(crate) fingerprint: String,
-}
-
-impl Default for Vendor {
-    fn default() -> Self {
-        Self {
-            repository: VENDOR.to_owned(),
-            fingerprint: VENDOR_FINGERPRINT.to_owned(),
-        }
-    }
 }
 
 /// All repositories of the vendor: one for each release and one for each line.

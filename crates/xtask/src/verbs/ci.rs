@@ -8,6 +8,7 @@ use clap::Subcommand;
 use crate::ci::bump::bump;
 use crate::ci::matrix::{Kubernetes, matrix};
 use crate::progress;
+use crate::release::repository::Vendor;
 use crate::repo::Repo;
 use crate::versions::Versions;
 
@@ -23,6 +24,8 @@ pub(crate) enum Ci {
         /// Where the body of the pull request is written
         #[arg(long, value_name = "FILE")]
         body: PathBuf,
+        #[command(flatten)]
+        vendor: Vendor,
     },
 }
 
@@ -34,7 +37,7 @@ impl Ci {
                 progress::say(&matrix(&versions, kubernetes).to_string());
                 Ok(())
             }
-            Self::Bump { body } => bump(repo, &body),
+            Self::Bump { body, vendor } => bump(repo, &vendor, &body),
         }
     }
 }

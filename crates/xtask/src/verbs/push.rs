@@ -15,7 +15,7 @@ use crate::progress::{self, Progress};
 use crate::registry::Digest;
 use crate::repo::Repo;
 use crate::sh::{cmd, which};
-use crate::versions::Version;
+use crate::versions::{Architecture, Version};
 use crate::{files, serve};
 use destination::Destination;
 
@@ -27,6 +27,9 @@ pub(crate) struct Push {
     /// Another release than the default one of versions.json
     #[arg(long, env = "ONE_VERSION", value_name = "X.Y.Z")]
     release: Option<Version>,
+    /// The architecture of the cluster's nodes, amd64 or arm64
+    #[arg(long, env = "ONE_ARCHITECTURE", default_value = "amd64")]
+    architecture: Architecture,
     /// By default Docker if its engine answers, otherwise buildah
     #[arg(long, value_enum)]
     builder: Option<Builder>,
@@ -78,7 +81,9 @@ impl Push {
             .with_context(|| {
                 format!("cannot push {image}: check REGISTRY, and `docker login` or `buildah login`")
             })?;
-        Ok(self.registry.helm_install(&repo.release, &digest))
+        Ok(self
+            .registry
+            .helm_install(&repo.release, &digest, self.architecture))
     }
 
     fn build(&self, repo: &Repo, builder: Builder, source: &Source, image: &str) -> Result<()> {
@@ -96,8 +101,9 @@ impl Push {
         let arguments = source.arguments(serve::serve)?;
         command
             .args(["--file", "image/Dockerfile", "--tag", image])
-            // The vendor has no other architecture. A repository in a folder is served on 127.0.0.1.
-            .args(["--platform", "linux/amd64", "--network", "host"])
+            .args(["--platform", &format!("linux/{}", self.architecture)])
+            // A repository in a folder is served on 127.0.0.1.
+            .args(["--network", "host"])
             .args(["--build-arg", &format!("ONE_VERSION={}", repo.release)])
             .args(arguments.iter().flat_map(|argument| ["--build-arg", argument]))
             .args(&self.options)

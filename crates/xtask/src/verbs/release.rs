@@ -11,6 +11,7 @@ use anyhow::{Result, ensure};
 use clap::Subcommand;
 
 use crate::progress;
+use crate::release::destination::RawDestination;
 use crate::release::detect::detect;
 use crate::release::gate::prove;
 use crate::release::report::report;
@@ -35,6 +36,8 @@ pub(crate) enum Release {
         #[command(flatten)]
         vendor: Vendor,
     },
+    /// Prints where image and chart are published, as outputs of a step of a workflow
+    Destination(RawDestination),
     /// Checks the accepted vulnerabilities, proposes entries for new ones, or writes them as an `OpenVEX` document
     Ignores(ignores::Ignores),
     /// Proves that Trivy, configured by image/trivy.yaml, finds vulnerable libraries in the vendor's packages
@@ -44,7 +47,7 @@ pub(crate) enum Release {
     Chart(chart::Chart),
     #[command(flatten)]
     Images(images::Images),
-    /// Rehearses a release on this machine, with a local registry, simulated packages and everything that can go wrong
+    /// Runs the release workflows on this machine, with a local registry, simulated packages and everything that can go wrong
     Rehearse,
 }
 
@@ -71,6 +74,7 @@ impl Release {
                 let repositories = Repositories::open(&vendor)?;
                 progress::say(&report(&repositories, distribution, [old, new])?);
             }
+            Self::Destination(destination) => progress::say(&destination.resolve()?.outputs()),
             Self::Ignores(ignores) => ignores.run(repo)?,
             Self::Gate => progress::say(&prove(repo, ignores::today())?.join("\n")),
             Self::Chart(chart) => chart.run(repo)?,

@@ -11,8 +11,6 @@ use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
 use crate::tools::{ACTIONLINT, ZIZMOR};
 
-const TABLE: &str = "docs/maintainers/workflows.md";
-
 pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
     let mut progress = Progress::start();
     for tool in [ACTIONLINT, ZIZMOR] {
@@ -35,12 +33,12 @@ pub(crate) fn check(repo: &Repo) -> Result<Counts> {
 
 fn check_files(repo: &Repo) -> Result<()> {
     let read = |path: &str| fs::read_to_string(repo.root.join(path)).with_context(|| path.to_owned());
-    let patterns = [".github/workflows/*.yml", ".github/actions/*.yml"];
+    let patterns = [".github/workflows/*.yml"];
     let list = cmd("git").args(["ls-files", "--cached", "--others", "--exclude-standard", "--"]);
     let listed = list.args(patterns).dir(&repo.root).read()?;
     let existing = listed.lines().filter(|path| repo.root.join(path).exists());
     let files: Result<Vec<_>> = existing.map(|path| Ok((path.to_owned(), read(path)?))).collect();
-    let problems = problems(&files?, &read(TABLE)?);
+    let problems = problems(&files?);
     ensure!(
         problems.is_empty(),
         "{} problems:\n  {}",

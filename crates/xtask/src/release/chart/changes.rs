@@ -5,6 +5,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::ChartVersion;
+use super::changelog::is_heading_of;
 
 /// The kinds of changes in Artifact Hub. Headings begin with one of them.
 const KINDS: [&str; 6] = ["added", "changed", "deprecated", "removed", "fixed", "security"];
@@ -12,13 +13,7 @@ const KINDS: [&str; 6] = ["added", "changed", "deprecated", "removed", "fixed", 
 /// Fails if the section is missing or empty, or has a heading of another kind.
 pub(super) fn of(changelog: &str, version: &ChartVersion) -> Result<Vec<Value>> {
     let number = version.to_string();
-    let is_of = |line: &str| {
-        line.starts_with("## ")
-            && line
-                .split(['[', ']', ' ', '–', '(', ')'])
-                .any(|word| word == number)
-    };
-    let mut lines = changelog.lines().skip_while(|line| !is_of(line));
+    let mut lines = changelog.lines().skip_while(|line| !is_heading_of(line, version));
     lines
         .next()
         .with_context(|| format!("has no section \"## [{number}]\": describe what changed for users"))?;

@@ -1,10 +1,11 @@
 use super::*;
+use crate::versions::tests::versions;
 
 const DIGEST: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 
 fn repository() -> Texts {
     Texts(BTreeMap::from([
-        (CHART, "# Ours.\napiVersion: v2\nversion: 0.3.0\nappVersion: \"7.0.0\"\ndependencies:\n  - name: mariadb\n    version: 0.3.0\nannotations:\n  artifacthub.io/license: Apache-2.0\n".to_owned()),
+        (CHART, "# Ours.\napiVersion: v2\nversion: 0.3.0\nappVersion: \"7.0.0\"\ndependencies:\n  - name: mariadb\n    version: 0.3.0\nannotations:\n  artifacthub.io/license: Apache-2.0\n  opennebula-kubernetes/architectures: '{}'\n".to_owned()),
         (DATABASE, "name: mariadb\nversion: 0.3.0\nappVersion: \"11.8\"\n".to_owned()),
         (IMAGES, "docker.io/library/mariadb:11.8\ndocker.io/x/opennebula:7.0.0\n".to_owned()),
         (DOCKERFILE, "# x\nARG BASE_IMAGE=old\nARG ONE_VERSION=7.0.0\nFROM x\nARG ONE_VERSION\n".to_owned()),
@@ -13,7 +14,7 @@ fn repository() -> Texts {
 }
 
 fn with(texts: &Texts, version: &str) -> Result<Texts> {
-    texts.with_version(&version.parse().unwrap(), "7.0.1".parse().unwrap(), "new")
+    texts.with_version(&version.parse().unwrap(), &versions(&[("7.0", "7.0.1")]))
 }
 
 #[test]
@@ -23,7 +24,11 @@ fn sets_the_version_in_all_files_and_keeps_comments() {
         let expected = text
             .replace("version: 0.3.0", "version: 0.3.1-rc.1")
             .replace("7.0.0", "7.0.1")
-            .replace("=old", "=new");
+            .replace("'{}'", r#"'{"7.0":["amd64"]}'"#)
+            .replace(
+                "=old",
+                &format!("=docker.io/library/ubuntu:24.04@sha256:{DIGEST}"),
+            );
         assert_eq!(texts.get(path), expected);
     }
     assert_eq!(
@@ -90,15 +95,7 @@ fn packages_have_the_image_by_digest_and_the_changes() {
 }
 
 #[test]
-fn adds_a_section_above_the_last_release() {
+fn the_next_patch_of_a_prerelease_is_its_release() {
     let next = |version: &str| next_patch(&version.parse().unwrap()).to_string();
     assert_eq!([next("0.3.9"), next("0.4.0-rc.1")], ["0.3.10", "0.4.0"]);
-    let texts = repository().with_section(&"0.3.2".parse().unwrap(), "The image is 7.0.1-r3");
-    assert_eq!(
-        texts.get(CHANGELOG),
-        repository().get(CHANGELOG).replace(
-            "## [0.3.1",
-            "## [0.3.2]\n\n### Changed\n\n- The image is 7.0.1-r3.\n\n## [0.3.1"
-        )
-    );
 }

@@ -1,8 +1,9 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use super::super::test_vendor::{TestVendor, in_days, write};
+use super::super::local_vendor::{LocalVendor, in_days};
 use super::*;
+use crate::files::write;
 use crate::versions::tests::versions;
 
 const LINE: Line = Line::new(7, 0);
@@ -23,7 +24,7 @@ fn list(line: &str, versions: &[&str]) -> String {
 
 #[test]
 fn updates_lines_one_by_one_and_reports_new_ones() {
-    let vendor = TestVendor::new();
+    let vendor = LocalVendor::new().unwrap();
     let before = versions(&[
         ("7.0", "7.0.0"),
         ("7.2", "7.2.0"),
@@ -34,16 +35,26 @@ fn updates_lines_one_by_one_and_reports_new_ones() {
         "7.0",
         &["7.0.9-1", "7.0.10-1", "7.0.11~rc1-1", "7.0.80-1", "7.2.0-1"],
     );
-    vendor.publish("7.0", &[("amd64", &newer), ("arm64", &newer), ("armhf", &newer)]);
+    vendor
+        .publish("7.0", &[("amd64", &newer), ("arm64", &newer), ("armhf", &newer)])
+        .unwrap();
     // This line has no repository of its own, and packages for all architectures in a separate list.
     let release = list("7.2", &["7.2.0-1"]);
     let (core, others) = release.split_once("\n\n").unwrap();
-    vendor.publish("7.2.0", &[("amd64", &format!("{core}\n\n")), ("all", others)]);
-    vendor.publish("7.4", &[("amd64", "<html>junk</html>\n")]);
+    vendor
+        .publish("7.2.0", &[("amd64", &format!("{core}\n\n")), ("all", others)])
+        .unwrap();
+    vendor
+        .publish("7.4", &[("amd64", "<html>junk</html>\n")])
+        .unwrap();
     let without_ks = list("7.6", &["7.6.0.1-1"]).replace("Package: opennebula-ks\n", "Package: other\n");
-    vendor.publish("7.6", &[("amd64", &without_ks)]);
-    vendor.publish("7.7", &[("amd64", &list("7.7", &["7.7.80-1"]))]);
-    vendor.publish("8.0", &[("amd64", &list("8.0", &["8.0.0-1"]))]);
+    vendor.publish("7.6", &[("amd64", &without_ks)]).unwrap();
+    vendor
+        .publish("7.7", &[("amd64", &list("7.7", &["7.7.80-1"]))])
+        .unwrap();
+    vendor
+        .publish("8.0", &[("amd64", &list("8.0", &["8.0.0-1"]))])
+        .unwrap();
 
     let detected = detect(&vendor.options, &before).unwrap();
     let report: Vec<&str> = detected
@@ -84,13 +95,13 @@ fn updates_lines_one_by_one_and_reports_new_ones() {
 
 #[test]
 fn refuses_indexes_that_are_not_authentic_and_current() {
-    let mut vendor = TestVendor::new();
+    let mut vendor = LocalVendor::new().unwrap();
     let before = versions(&[("7.0", "7.0.0")]);
     let packages = list("7.0", &["7.0.0-1"]);
     let suite = vendor.repository("7.0").join("dists/stable");
     let [index, packages_file] =
         ["InRelease", "opennebula/binary-amd64/Packages"].map(|file| suite.join(file));
-    let refused = |vendor: &TestVendor, before: &Versions, words: &str| {
+    let refused = |vendor: &LocalVendor, before: &Versions, words: &str| {
         let detected = detect(&vendor.options, before).unwrap();
         assert!(detected.report.contains(words), "{words}: {}", detected.report);
         assert_eq!(
@@ -104,14 +115,14 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
         (packages.replace("7.0.0-1", "7.0.9-1"), "Hash Sum mismatch"),
         (packages[..packages.len() / 2].to_owned(), "unexpected size"),
     ] {
-        vendor.publish("7.0", &[("amd64", &packages)]);
-        write(&packages_file, &replaced);
+        vendor.publish("7.0", &[("amd64", &packages)]).unwrap();
+        write(&packages_file, &replaced).unwrap();
         refused(&vendor, &before, words);
     }
     fs::remove_file(&packages_file).unwrap();
     refused(&vendor, &before, "404");
 
-    vendor.publish("7.0", &[("amd64", &packages)]);
+    vendor.publish("7.0", &[("amd64", &packages)]).unwrap();
     let signed = fs::read_to_string(&index).unwrap();
     for (replaced, words) in [
         (signed.replace("Suite: stable", "Suite: stabler"), "BADSIG"),
@@ -121,7 +132,7 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
         ),
         (format!("SHA256:\n\n{signed}"), "Clearsigned file isn't valid"),
     ] {
-        write(&index, &replaced);
+        write(&index, &replaced).unwrap();
         refused(&vendor, &before, words);
     }
 
@@ -133,23 +144,27 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
         (format!("Date: {}", in_days(2)), "is not valid yet"),
         ("Label: x".to_owned(), "the signed index has no Date"),
     ] {
-        vendor.publish_with("7.0", &[("amd64", &packages)], &fields);
+        vendor
+            .publish_with("7.0", &[("amd64", &packages)], &fields)
+            .unwrap();
         refused(&vendor, &before, words);
     }
 
-    vendor.publish("7.0", &[("amd64", &packages)]);
+    vendor.publish("7.0", &[("amd64", &packages)]).unwrap();
     let accepted = detect(&vendor.options, &before).unwrap().versions;
     assert_ne!(accepted, before);
-    vendor.publish_with("7.0", &[("amd64", &packages)], &format!("Date: {}", in_days(-1)));
+    vendor
+        .publish_with("7.0", &[("amd64", &packages)], &format!("Date: {}", in_days(-1)))
+        .unwrap();
     refused(&vendor, &accepted, "somebody replays an old index");
 
     // The pinned key signed it, and the key that the server offers now is another one.
-    write(&index, &signed);
-    let other = TestVendor::new();
+    write(&index, &signed).unwrap();
+    let other = LocalVendor::new().unwrap();
     let good = fs::read_to_string(vendor.key()).unwrap();
     fs::copy(other.key(), vendor.key()).unwrap();
     refused(&vendor, &before, "NO_PUBKEY");
-    write(&vendor.key(), &good);
+    write(&vendor.key(), &good).unwrap();
     vendor.options.fingerprint = super::super::VENDOR_FINGERPRINT.to_owned();
     refused(&vendor, &before, "GOODSIG");
     fs::remove_file(vendor.key()).unwrap();

@@ -1,4 +1,4 @@
-//! A vulnerability database for Trivy with only the planted libraries, in bbolt's file format (`internal/common` of
+//! A vulnerability database for Trivy with only planted vulnerabilities, in bbolt's file format (`internal/common` of
 //! go.etcd.io/bbolt). Trivy's own database has to be downloaded.
 
 use std::fs;
@@ -13,15 +13,24 @@ const HEADER: usize = 16;
 const LEAF: u16 = 2;
 const META: u16 = 4;
 
-/// Writes `trivy.db` and `metadata.json`: every version of `planted` has a CRITICAL vulnerability, as gem and as node module.
-pub(super) fn write(dir: &Path) -> Result<()> {
+/// Writes the database into a cache of Trivy. Every version of the gem and the node module `planted` has a CRITICAL vulnerability,
+/// and every version of the distribution's `package` a HIGH one without a fix.
+pub(crate) fn write(cache: &Path, package: &str) -> Result<()> {
+    let dir = &cache.join("db");
+    let unfixed = json!({package: {"CVE-2026-0002": "{}"}});
     let advisory = json!({"planted": {"CVE-2026-0001": "{\"VulnerableVersions\": [\">= 0\"]}"}});
     let source = "{\"ID\": \"ghsa\", \"Name\": \"planted\", \"URL\": \"https://example.org\"}";
     let buckets = json!({
         "data-source": {"npm::planted": source, "rubygems::planted": source},
+        "debian 12": unfixed,
+        "debian 13": unfixed,
         "npm::planted": advisory,
         "rubygems::planted": advisory,
-        "vulnerability": {"CVE-2026-0001": "{\"Title\": \"planted\", \"Severity\": \"CRITICAL\"}"},
+        "ubuntu 24.04": unfixed,
+        "vulnerability": {
+            "CVE-2026-0001": "{\"Title\": \"planted\", \"Severity\": \"CRITICAL\"}",
+            "CVE-2026-0002": "{\"Title\": \"planted\", \"Severity\": \"HIGH\"}",
+        },
     });
     // Page 1 would be an older copy of page 0.
     let mut file = meta();

@@ -1,38 +1,23 @@
-use std::fmt::Write as _;
-
-use super::super::test_vendor::{TestVendor, write};
+use super::super::local_vendor::LocalVendor;
 use super::*;
-use crate::digest::sha256;
 
-/// Publishes one package of a release with some files.
-fn publish(vendor: &TestVendor, name: &str, release: &str, libc: &str, files: &[(&str, &str)]) {
-    let stage = tempfile::tempdir().unwrap();
-    let control = format!(
-        "Package: opennebula\nVersion: {release}-1\nArchitecture: amd64\nMaintainer: x <x@example.org>\n\
-         Depends: opennebula-common (= {release}-1), libc6 (>= {libc})\nDescription: x\n"
-    );
-    write(&stage.path().join("DEBIAN/control"), &control);
-    for (path, text) in files {
-        write(&stage.path().join(path), text);
-    }
-    let deb = vendor.repository(name).join("opennebula.deb");
-    fs::create_dir_all(deb.parent().unwrap()).unwrap();
-    let build = cmd("dpkg-deb").args(["--root-owner-group", "--build"]);
-    build.arg(stage.path()).arg(&deb).read().unwrap();
-    let bytes = fs::read(&deb).unwrap();
-    let mut list = control;
-    let _ = write!(
-        list,
-        "Filename: opennebula.deb\nSize: {}\nSHA256: {}\n\n",
-        bytes.len(),
-        sha256(&bytes)
-    );
-    vendor.publish(name, &[("amd64", &list)]);
+/// Publishes one package of a release with some files, and returns the name of its file.
+fn publish(vendor: &LocalVendor, name: &str, release: &str, libc: &str, files: &[(&str, &str)]) -> String {
+    let version = format!("{release}-1");
+    let fields = format!("Architecture: amd64\nDepends: opennebula-common (= {version}), libc6 (>= {libc})");
+    let list = vendor
+        .package(name, ["opennebula", &version], &fields, files)
+        .unwrap();
+    vendor.publish(name, &[("amd64", &list)]).unwrap();
+    list.lines()
+        .find_map(|line| line.strip_prefix("Filename: "))
+        .unwrap()
+        .to_owned()
 }
 
 #[test]
 fn reports_changed_files_without_comments() {
-    let vendor = TestVendor::new();
+    let vendor = LocalVendor::new().unwrap();
     let old = [
         ("etc/one/oned.conf", "# one\nPORT = 2633\n\nDB = x\n"),
         ("etc/one/same.conf", "# one\nA = 1\n"),
@@ -52,7 +37,7 @@ fn reports_changed_files_without_comments() {
     ];
     publish(&vendor, "7.0.1", "7.0.1", "2.35", &old);
     // The newer one is only in the repository of its line.
-    publish(&vendor, "7.0", "7.0.1.1", "2.39", &new);
+    let deb = publish(&vendor, "7.0", "7.0.1.1", "2.39", &new);
     let report = |old: &str, new: &str| {
         let repositories = Repositories::open(&vendor.options)?;
         report(&repositories, "Ubuntu/24.04", [old.parse()?, new.parse()?])
@@ -77,7 +62,7 @@ fn reports_changed_files_without_comments() {
     let error = report("7.0.1", "7.0.1").unwrap_err().to_string();
     assert_eq!(error, "7.0.1 must be older than 7.0.1");
     // A package that is not the one in the signed index.
-    fs::write(vendor.repository("7.0").join("opennebula.deb"), "x").unwrap();
+    fs::write(vendor.repository("7.0").join(deb), "x").unwrap();
     let error = report("7.0.1", "7.0.1.1").unwrap_err().to_string();
     assert!(error.contains("apt-get download"), "{error}");
 }

@@ -5,8 +5,9 @@ use anyhow::{Result, bail};
 use clap::Args;
 use serde_json::{Map, Value, json};
 
-use crate::images;
 use crate::progress;
+use crate::release::destination::RawDestination;
+use crate::release::promote::SOURCE_LABEL;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::versions::{Architecture, Entry, Version, Versions};
@@ -22,13 +23,17 @@ pub(crate) struct Bake {
     /// With --release: push it under this name by its digest, without a tag
     #[arg(long, value_name = "NAME", requires = "release")]
     push: Option<String>,
+    #[command(flatten)]
+    destination: RawDestination,
 }
 
 impl Bake {
     pub(super) fn print(&self, repo: &Repo) -> Result<()> {
         let versions = Versions::read(&repo.versions())?;
         let git = |what: &[&str]| cmd("git").args(what).dir(&repo.root).read();
+        let destination = self.destination.resolve()?;
         let commit = Commit {
+            source: destination.source(),
             hash: git(&["rev-parse", "HEAD"])?.trim().to_owned(),
             time: git(&["log", "-1", "--format=%ct"])?.trim().parse()?,
         };
@@ -36,7 +41,7 @@ impl Bake {
             (Some(release), Some(architecture), Some(push)) => {
                 one(&versions, release, architecture, push, &commit)?
             }
-            _ => file(&versions, &images::repository(&repo.root)?, &commit),
+            _ => file(&versions, &destination.image.to_string(), &commit),
         };
         progress::say(&serde_json::to_string_pretty(&file)?);
         Ok(())
@@ -44,6 +49,8 @@ impl Bake {
 }
 
 struct Commit {
+    /// The address of its repository.
+    source: String,
     hash: String,
     /// Seconds since 1970.
     time: i64,
@@ -112,7 +119,7 @@ fn target(entry: &Entry, image: &str, commit: &Commit) -> Value {
             "ONE_VERSION": release,
             "SOURCE_DATE_EPOCH": file_time(entry.version, commit).to_string(),
         },
-        "labels": {"org.opencontainers.image.revision": commit.hash},
+        "labels": {"org.opencontainers.image.revision": commit.hash, SOURCE_LABEL: commit.source},
         // Registries show annotations without the image.
         "annotations": [
             "index,manifest:org.opencontainers.image.title=OpenNebula front-end".to_owned(),
@@ -137,12 +144,8 @@ mod tests {
 
     #[test]
     fn has_a_target_for_each_line() {
-        let commit = Commit {
-            hash: "abc".to_owned(),
-            time: 1_751_328_000,
-        };
         let versions = versions(&[("7.0", "7.0.0"), ("7.2", "7.2.0")]);
-        let file = file(&versions, "docker.io/a/b", &commit);
+        let file = file(&versions, "docker.io/a/b", &commit());
         assert_eq!(file["group"]["default"]["targets"], json!(["7-0", "7-2"]));
         let target = &file["target"]["7-2"];
         assert_eq!(target["tags"], json!(["docker.io/a/b:7.2.0"]));
@@ -163,6 +166,7 @@ mod tests {
 
     fn commit() -> Commit {
         Commit {
+            source: "https://github.com/a/b".to_owned(),
             hash: "abc".to_owned(),
             time: 1_751_328_000,
         }
@@ -185,6 +189,7 @@ mod tests {
         let target = &file["target"]["image"];
         assert_eq!(target["platforms"], json!(["linux/amd64"]));
         assert_eq!(target["tags"], json!([]));
+        assert_eq!(target["labels"][SOURCE_LABEL], "https://github.com/a/b");
         assert_eq!(
             target["output"],
             json!([

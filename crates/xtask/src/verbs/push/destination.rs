@@ -2,64 +2,46 @@
 
 use std::str::FromStr;
 
-use anyhow::{Error, Result, ensure};
+use anyhow::{Error, Result, anyhow};
 
-use crate::registry::Digest;
+use crate::registry::{Digest, Name};
+use crate::versions::Architecture;
 
 #[derive(Debug, Clone)]
-pub(super) struct Destination {
-    /// `HOST` or `HOST:PORT`.
-    registry: String,
-    repository: String,
-}
+pub(super) struct Destination(Name);
 
 impl FromStr for Destination {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        let name = format!("{}/opennebula", text.trim_end_matches('/'));
-        let (registry, repository) = name.split_once('/').unwrap_or_default();
-        let (host, port) = registry.split_once(':').unwrap_or((registry, "443"));
-        // Docker would take any other first part as a user of Docker Hub, and push there.
-        let has_host = registry.contains(['.', ':']) || registry == "localhost";
-        ensure!(
-            has_host && is_name(host) && port.parse::<u16>().is_ok() && repository.split('/').all(is_name),
-            "must be HOST[:PORT][/PATH] in lower case, without a scheme or a tag, such as registry.example.org/me or docker.io/me"
-        );
-        Ok(Self {
-            registry: registry.to_owned(),
-            repository: repository.to_owned(),
+        let name = format!("{}/opennebula", text.trim_end_matches('/')).parse();
+        name.map(Self).map_err(|_| {
+            anyhow!(
+                "must be HOST[:PORT][/PATH] in lower case, without a scheme or a tag, such as registry.example.org/me or docker.io/me"
+            )
         })
     }
 }
 
 impl Destination {
     pub(super) fn image(&self, tag: &str) -> String {
-        format!("{}/{}:{tag}", self.registry, self.repository)
+        format!("{}:{tag}", self.0)
     }
 
     pub(super) fn is_loopback(&self) -> bool {
-        matches!(self.registry.split(':').next(), Some("localhost" | "127.0.0.1"))
+        matches!(self.0.host.split(':').next(), Some("localhost" | "127.0.0.1"))
     }
 
     /// The digest makes nodes pull a new build of the same tag. The tag tells the chart the release.
-    pub(super) fn helm_install(&self, tag: &str, digest: &Digest) -> String {
-        let Self { registry, repository } = self;
+    pub(super) fn helm_install(&self, tag: &str, digest: &Digest, architecture: Architecture) -> String {
+        let Name { host, path } = &self.0;
         format!(
             "helm install opennebula charts/opennebula --namespace opennebula --create-namespace --wait --timeout 10m \\\n  \
-             --set image.registry={registry} --set image.repository={repository} --set image.tag={tag} \\\n  \
-             --set image.digest={digest}"
+             --set image.registry={host} --set image.repository={path} --set image.tag={tag} \\\n  \
+             --set image.digest={digest} \\\n  \
+             --set 'nodeSelector.kubernetes\\.io/arch={architecture}'"
         )
     }
-}
-
-fn is_name(part: &str) -> bool {
-    let is_plain = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit();
-    part.starts_with(is_plain)
-        && part.ends_with(is_plain)
-        && part
-            .chars()
-            .all(|letter| is_plain(letter) || "._-".contains(letter))
 }
 
 #[cfg(test)]

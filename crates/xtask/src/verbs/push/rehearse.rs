@@ -9,6 +9,7 @@ use crate::registry::{LocalRegistry, Repository};
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::verbs::check::any_helm;
+use crate::versions::Architecture;
 
 const DOCKERFILE: &str = "FROM scratch\nARG ONE_VERSION\nCOPY key /\nLABEL release=$ONE_VERSION\n";
 
@@ -30,6 +31,7 @@ pub(crate) fn run(repo: &Repo, registry: &LocalRegistry) -> Result<()> {
     let push = Push {
         registry: format!("{}/me", registry.address).parse()?,
         release: None,
+        architecture: Architecture::Arm64,
         builder: Some(Builder::Buildah),
         packages: Packages::default(),
         options: Vec::new(),
@@ -52,19 +54,29 @@ pub(crate) fn run(repo: &Repo, registry: &LocalRegistry) -> Result<()> {
         pushed
             .images(&digest)?
             .iter()
-            .any(|image| image.label("release") == repo.release),
-        "the build did not get the release"
+            .any(|image| image.label("release") == repo.release && image.platform() == "linux/arm64"),
+        "the build did not get the release and the architecture"
     );
 
     let objects = cmd(any_helm(repo)?)
         .arg("template")
-        .args(command.split_whitespace().skip(2).filter(|word| *word != "\\"))
+        .args(
+            command
+                .split_whitespace()
+                .skip(2)
+                .filter(|word| *word != "\\")
+                .map(|word| word.trim_matches('\'')),
+        )
         .args(["--kube-version", "1.35.0"])
         .dir(&repo.root)
         .read()?;
     ensure!(
         objects.contains(&pushed.by_digest(&digest)) && !objects.contains(&images::name(&repo.root)?),
         "this does not install the pushed image: {command}"
+    );
+    ensure!(
+        objects.contains("kubernetes.io/arch: arm64") && !objects.contains("kubernetes.io/arch: amd64"),
+        "this does not select nodes that can run the image: {command}"
     );
     Ok(())
 }

@@ -7,16 +7,17 @@ use anyhow::{Context as _, Result, ensure};
 use clap::Subcommand;
 
 use crate::digest::sha256;
-use crate::files::replace;
+use crate::files::{self, replace};
 use crate::images;
 use crate::progress;
 use crate::registry::Repository;
-use crate::release::chart::{self, ChartVersion, Image, RELEASED_IMAGE, Texts};
-use crate::release::promote::{check_release, newest_build};
+use crate::release::chart::{self, ChartVersion, Image, RELEASED_IMAGE, Texts, fork};
+use crate::release::destination::{Destination, RawDestination};
+use crate::release::promote::{OurImages, check_release, newest_build};
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::HELM;
-use crate::versions::{Version, Versions};
+use crate::versions::Versions;
 
 const FOLDER: &str = "charts/opennebula";
 const WORKSPACE: &str = "Cargo.toml";
@@ -34,9 +35,11 @@ pub(crate) enum Chart {
     Check,
     /// Sets the newest published image of the default line, as a patch release of the chart
     Image {
-        /// Checks the current image instead; prints true, or false if no image was published yet
+        /// Checks the current image instead; prints true, or false if the chart still waits for its image
         #[arg(long)]
         check: bool,
+        #[command(flatten)]
+        destination: RawDestination,
     },
     /// Packages the chart
     Package {
@@ -45,6 +48,8 @@ pub(crate) enum Chart {
         /// With the image in charts/released-image.txt, as it is published
         #[arg(long)]
         released: bool,
+        #[command(flatten)]
+        destination: RawDestination,
     },
     /// Pushes the package to an OCI registry, unless the version exists there; prints NAME@DIGEST
     Push {
@@ -63,13 +68,29 @@ impl Chart {
         let lines = match self {
             Self::Version { version } => set(repo, &version)?,
             Self::Check => vec![check(root)?],
-            Self::Image { check: true } => vec![check_image(repo)?.to_string()],
-            Self::Image { check: false } => set_image(repo)?,
-            Self::Package { out, released } => {
+            Self::Image {
+                check: true,
+                destination,
+            } => vec![check_image(repo, &destination.resolve()?)?.to_string()],
+            Self::Image {
+                check: false,
+                destination,
+            } => set_image(repo, &destination.resolve()?)?,
+            Self::Package {
+                out,
+                released,
+                destination,
+            } => {
                 HELM.install(repo)?;
                 let image = released_image(root)?.filter(|_| released);
                 ensure!(image.is_some() || !released, "{RELEASED_IMAGE} does not exist");
-                let archive = package(root, &HELM.path(repo), &out, image.as_ref())?;
+                let archive = package_for(
+                    &destination.resolve()?,
+                    root,
+                    &HELM.path(repo),
+                    &out,
+                    image.as_ref(),
+                )?;
                 let digest = sha256(&fs::read(&archive)?);
                 vec![format!("{} sha256:{digest}", archive.display())]
             }
@@ -88,6 +109,16 @@ impl Chart {
 /// Packages the chart with Helm 4 and returns the archive. Helm 4 keeps the times of files: with a fixed time the archive is
 /// reproducible.
 pub(crate) fn package(root: &Path, helm: &Path, out: &Path, image: Option<&Image>) -> Result<PathBuf> {
+    package_for(&RawDestination::default().resolve()?, root, helm, out, image)
+}
+
+fn package_for(
+    destination: &Destination,
+    root: &Path,
+    helm: &Path,
+    out: &Path,
+    image: Option<&Image>,
+) -> Result<PathBuf> {
     let dir = tempfile::tempdir()?;
     let texts = texts(root)?;
     let chart = dir.path().join("opennebula");
@@ -98,6 +129,11 @@ pub(crate) fn package(root: &Path, helm: &Path, out: &Path, image: Option<&Image
         .read()?;
     for (name, text) in texts.packaged(image)? {
         fs::write(chart.join(name), text).context(name)?;
+    }
+    let ours = images::repository(root)?.parse()?;
+    let listed = cmd("find").arg(&chart).args(["-type", "f"]).read()?;
+    for file in listed.lines().map(Path::new) {
+        files::write(file, fork::rename(&files::read(file)?, &ours, destination))?;
     }
     let touch = ["-exec", "touch", &format!("--date=@{EPOCH}"), "{}", "+"];
     cmd("find").arg(&chart).args(touch).read()?;
@@ -133,17 +169,27 @@ pub(crate) fn push(repo: &Repo, helm: &Path, dir: &Path, target: &str) -> Result
     Ok(repository.by_digest(&digest.with_context(|| format!("{target} has no {version} after the push"))?))
 }
 
-/// Whether the chart has a published image. Fails if the registry does not have it, or if the image is foreign.
-fn check_image(repo: &Repo) -> Result<bool> {
-    let (release, _) = default_line(&repo.root)?;
-    let Some(image) = released_image(&repo.root)? else {
+/// Whether the chart has a published image of its release, for all its architectures. Fails if the registry does not have the image,
+/// or if it is foreign.
+fn check_image(repo: &Repo, destination: &Destination) -> Result<bool> {
+    let versions = versions(&repo.root)?;
+    let release = versions.default_release()?;
+    let waits_for = |what: &str| {
         progress::aside(&format!(
-            "{RELEASED_IMAGE} does not exist yet: `cargo xtask release chart image` writes it after the first build of {release}"
+            "{RELEASED_IMAGE} has no image {what} yet: `cargo xtask release chart image` writes it after the next build"
         ));
-        return Ok(false);
+        Ok(false)
     };
-    let images = Repository::open(repo, &images::repository(&repo.root)?)?;
-    check_release(&images, &image.digest, release).with_context(|| format!("{image} in {RELEASED_IMAGE}"))?;
+    let Some(image) = released_image(&repo.root)?.filter(|image| image.build.release == release) else {
+        return waits_for(&format!("of {release}"));
+    };
+    let platforms = check_release(&OurImages::open(repo, destination)?, &image.digest, release)
+        .with_context(|| format!("{image} in {RELEASED_IMAGE}"))?;
+    for architecture in versions.architectures_of(release)? {
+        if !platforms.contains(&format!("linux/{architecture}")) {
+            return waits_for(&format!("for {architecture}"));
+        }
+    }
     Ok(true)
 }
 
@@ -157,11 +203,11 @@ fn released_image(root: &Path) -> Result<Option<Image>> {
 }
 
 /// Sets the newest build of the default line's release. Returns a line for each changed file.
-fn set_image(repo: &Repo) -> Result<Vec<String>> {
-    let images = Repository::open(repo, &images::repository(&repo.root)?)?;
-    let (release, _) = default_line(&repo.root)?;
+fn set_image(repo: &Repo, destination: &Destination) -> Result<Vec<String>> {
+    let images = OurImages::open(repo, destination)?;
+    let release = versions(&repo.root)?.default_release()?;
     let Some((build, digest)) = newest_build(&images, release)? else {
-        progress::aside(&format!("{} has no build of {release} yet", images.name));
+        progress::aside(&format!("{} has no build of {release} yet", destination.image));
         return Ok(Vec::new());
     };
     let image = Image { build, digest };
@@ -169,26 +215,24 @@ fn set_image(repo: &Repo) -> Result<Vec<String>> {
         return Ok(Vec::new());
     }
     let why = format!("The image is {build}, the newest build of OpenNebula {release}");
-    let mut lines = follow(&repo.root, &why)?;
+    let mut lines = follow(&repo.root, &[why])?;
     replace(&repo.root.join(RELEASED_IMAGE), &format!("{image}\n"))?;
     lines.push(format!("changed {RELEASED_IMAGE}"));
     Ok(lines)
 }
 
-/// Sets the default line's release in the chart. If the chart's version was published, it becomes a patch release, with `why` in
-/// CHANGELOG.md. Returns a line for each changed file.
+/// Updates the chart to versions.json, with entries in CHANGELOG.md. If the chart's version was published, it becomes a patch
+/// release. Returns a line for each changed file.
 ///
 /// The programs keep their version: otherwise each new chart would change the image, and each new image the chart.
-pub(crate) fn follow(root: &Path, why: &str) -> Result<Vec<String>> {
+pub(crate) fn follow(root: &Path, entries: &[String]) -> Result<Vec<String>> {
     let before = texts(root)?;
-    let mut after = before.clone();
     let mut version = before.version()?;
     if published(root, &version)?.is_some() {
         version = chart::next_patch(&version);
-        after = after.with_section(&version, why);
     }
-    let (release, base) = default_line(root)?;
-    write(root, &before, &after.with_version(&version, release, &base)?)
+    let after = before.with_entries(&version, entries)?;
+    write(root, &before, &after.with_version(&version, &versions(root)?)?)
 }
 
 /// The git tag that chart-releaser made when it published a version.
@@ -202,8 +246,7 @@ fn published(root: &Path, version: &ChartVersion) -> Result<Option<String>> {
 fn set(repo: &Repo, version: &ChartVersion) -> Result<Vec<String>> {
     let root = &repo.root;
     let before = texts(root)?;
-    let (release, base) = default_line(root)?;
-    let lines = write(root, &before, &before.with_version(version, release, &base)?)?;
+    let lines = write(root, &before, &before.with_version(version, &versions(root)?)?)?;
     let workspace = fs::read_to_string(root.join(WORKSPACE)).context(WORKSPACE)?;
     let workspace = chart::set(&workspace, "version = ", &format!("\"{version}\"")).context(WORKSPACE)?;
     replace(&root.join(WORKSPACE), &workspace)?;
@@ -221,12 +264,12 @@ fn write(root: &Path, before: &Texts, after: &Texts) -> Result<Vec<String>> {
 }
 
 fn check(root: &Path) -> Result<String> {
-    let (texts, (release, base)) = (texts(root)?, default_line(root)?);
-    let version = texts.version()?;
-    let behind = texts.with_version(&version, release, &base)?.changed(&texts);
+    let (texts, versions) = (texts(root)?, versions(root)?);
+    let (version, release) = (texts.version()?, versions.default_release()?);
+    let behind = texts.with_version(&version, &versions)?.changed(&texts);
     ensure!(
         behind.is_empty(),
-        "{}: not consistent with chart {version} and OpenNebula {release}: run `cargo xtask release chart version {version}` and \
+        "{}: not consistent with chart {version} and versions.json: run `cargo xtask release chart version {version}` and \
          commit the changes",
         behind.join(", ")
     );
@@ -244,11 +287,8 @@ fn texts(root: &Path) -> Result<Texts> {
     Texts::read(|path| fs::read_to_string(root.join(path)).with_context(|| path.to_owned()))
 }
 
-/// The release of the default line and its base image.
-fn default_line(root: &Path) -> Result<(Version, String)> {
-    let versions = Versions::read(&root.join("versions.json"))?;
-    let release = versions.default_release()?;
-    Ok((release, versions.line(release.line())?.base.clone()))
+fn versions(root: &Path) -> Result<Versions> {
+    Versions::read(&root.join("versions.json"))
 }
 
 #[cfg(test)]

@@ -9,31 +9,36 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, civil::Date};
 
 use crate::progress;
+use crate::release::destination::RawDestination;
 use crate::release::ignores::{self, Ignores as Entries};
 use crate::repo::Repo;
 
-const FILE: &str = "image/.trivyignore.yaml";
+pub(super) const FILE: &str = "image/.trivyignore.yaml";
 
 #[derive(Debug, Args)]
 pub(crate) struct Ignores {
-    /// Prints entries without a statement for what a report has in the vendor's files
+    /// Prints entries without a statement for the findings of a report that we cannot fix
     #[arg(long, value_name = "TRIVY.JSON", conflicts_with = "vex")]
     propose: Option<PathBuf>,
     /// Writes the accepted vulnerabilities as an `OpenVEX` document
     #[arg(long, value_name = "FILE")]
     vex: Option<PathBuf>,
+    #[command(flatten)]
+    destination: RawDestination,
 }
 
 impl Ignores {
     pub(crate) fn run(self, repo: &Repo) -> Result<()> {
         if let Some(report) = self.propose {
             let text = fs::read_to_string(&report).with_context(|| report.display().to_string())?;
-            let (entries, ours) =
-                ignores::propose(&text, today()).with_context(|| report.display().to_string())?;
-            for finding in ours {
-                progress::aside(&format!("cannot be accepted, update the package: {finding}"));
+            let proposal = ignores::propose(&text, today()).with_context(|| report.display().to_string())?;
+            for finding in proposal.fixable {
+                progress::aside(&format!("has a fix, update the package: {finding}"));
             }
-            progress::say(entries.trim_end());
+            progress::aside(&format!(
+                "Review these entries, write their statements, and add them to {FILE}:"
+            ));
+            progress::say(proposal.entries.trim_end());
             return Ok(());
         }
         let entries = read(repo)?;
@@ -42,7 +47,7 @@ impl Ignores {
             entries.vulnerabilities.len()
         ));
         if let Some(vex) = self.vex {
-            let document = entries.vex(Timestamp::now());
+            let document = entries.vex(&self.destination.resolve()?, Timestamp::now());
             fs::write(&vex, format!("{document:#}\n")).with_context(|| vex.display().to_string())?;
         }
         Ok(())

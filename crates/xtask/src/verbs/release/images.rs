@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, Subcommand};
 
-use crate::images;
 use crate::progress;
-use crate::registry::{Digest, Repository};
+use crate::registry::Digest;
 use crate::release::changed::{Report, differences};
+use crate::release::destination::RawDestination;
 use crate::release::plan::plan;
-use crate::release::promote;
+use crate::release::promote::{self, OurImages};
 use crate::release::tags::Action;
 use crate::repo::Repo;
 use crate::versions::{Architecture, Line, Version, Versions};
@@ -38,7 +38,13 @@ pub(crate) enum Images {
     /// Gives a tested image the tags of its release
     Promote(Promote),
     /// Prints the newest published build of a release as NAME@DIGEST, or nothing
-    Published(Image),
+    Published {
+        #[command(flatten)]
+        image: Image,
+        /// Its image for this architecture instead, or nothing
+        #[arg(long)]
+        architecture: Option<Architecture>,
+    },
     /// Prints whether a candidate differs from the published build, in its packages or in the gate's verdict
     Changed {
         /// Trivy's report of the published build
@@ -53,20 +59,31 @@ pub(crate) enum Images {
 /// Which image of which release.
 #[derive(Debug, Args)]
 pub(crate) struct Image {
-    /// The image's name without a tag; the chart's image by default
-    #[arg(long, value_name = "NAME")]
-    image: Option<String>,
+    #[command(flatten)]
+    destination: RawDestination,
     /// The release of the image
     #[arg(long, value_name = "X.Y.Z")]
     release: Version,
 }
 
 impl Image {
-    fn repository(&self, repo: &Repo) -> Result<Repository> {
-        match &self.image {
-            Some(name) => Repository::open(repo, name),
-            None => Repository::open(repo, &images::repository(&repo.root)?),
-        }
+    fn open(&self, repo: &Repo) -> Result<OurImages> {
+        OurImages::open(repo, &self.destination.resolve()?)
+    }
+
+    fn published(&self, repo: &Repo, architecture: Option<Architecture>) -> Result<Option<String>> {
+        let ours = self.open(repo)?;
+        let Some((_, index)) = promote::newest_build(&ours, self.release)? else {
+            return Ok(None);
+        };
+        let Some(architecture) = architecture else {
+            return Ok(Some(ours.repository.by_digest(&index)));
+        };
+        let images = ours.repository.images(&index)?;
+        let image = images
+            .iter()
+            .find(|image| image.platform() == format!("linux/{architecture}"));
+        Ok(image.map(|image| ours.repository.by_digest(&image.digest)))
     }
 }
 
@@ -92,15 +109,13 @@ impl Images {
             Self::Plan { line, release } => progress::say(&plan(&versions, line, release)?.to_string()),
             Self::Candidate { image, mut digests } => {
                 digests.sort();
-                let repository = image.repository(repo)?;
-                let digest = promote::push_candidate(&repository, &digests, image.release, &versions)?;
+                let digest = promote::push_candidate(&image.open(repo)?, &digests, image.release, &versions)?;
                 progress::say(&digest.to_string());
             }
             Self::Promote(promote) => promote.run(repo, &versions)?,
-            Self::Published(image) => {
-                let repository = image.repository(repo)?;
-                if let Some((_, digest)) = promote::newest_build(&repository, image.release)? {
-                    progress::say(&repository.by_digest(&digest));
+            Self::Published { image, architecture } => {
+                if let Some(name) = image.published(repo, architecture)? {
+                    progress::say(&name);
                 }
             }
             Self::Changed { published, candidate } => {
@@ -117,12 +132,13 @@ impl Images {
 
 impl Promote {
     fn run(self, repo: &Repo, versions: &Versions) -> Result<()> {
-        let repository = self.image.repository(repo)?;
+        let destination = self.image.destination.resolve()?;
+        let ours = OurImages::open(repo, &destination)?;
         let release = self.image.release;
         let replaceable = self.replace_foreign.into_iter().collect();
-        let changes = promote::plan(&repository, &self.digest, release, versions, &replaceable)?;
+        let changes = promote::plan(&ours, &self.digest, release, versions, &replaceable)?;
         if !self.dry_run {
-            promote::apply(&repository, &changes, &self.digest)?;
+            promote::apply(&ours.repository, &changes, &self.digest)?;
         }
         let mut replace = Vec::new();
         for change in changes {
@@ -134,8 +150,9 @@ impl Promote {
         if !replace.is_empty() {
             bail!(
                 "some tags point to images of another project. docs/maintainers/launch.md says how to decide; to replace them, run\n  \
-                 cargo xtask release promote --image {} --release {release} --digest {} {}",
-                repository.name,
+                 cargo xtask release promote --github-repository {} --image {} --release {release} --digest {} {}",
+                destination.github_repository,
+                destination.image,
                 self.digest,
                 replace.join(" ")
             );

@@ -20,15 +20,19 @@ fn a_published_version_becomes_a_patch_release() {
     }
     let git = |words: &str| cmd("git").args(words.split(' ')).dir(root).read().unwrap();
     git("init --quiet");
-    assert!(follow(root, "x").unwrap().is_empty());
+    assert_eq!(follow(root, &["x".to_owned()]).unwrap(), ["changed CHANGELOG.md"]);
 
     git("-c user.name=x -c user.email=x -c commit.gpgsign=false commit --quiet --allow-empty --message x");
     let version = texts(root).unwrap().version().unwrap();
     git(&format!("tag opennebula-{version}"));
-    assert_eq!(follow(root, "The image is newer").unwrap().len(), 3);
+    assert_eq!(follow(root, &["The image is newer".to_owned()]).unwrap().len(), 3);
     let after = texts(root).unwrap();
     assert_eq!(after.version().unwrap(), chart::next_patch(&version));
-    assert!(after.get(chart::CHANGELOG).contains("- The image is newer.\n"));
+    let (above, _) = after
+        .get(chart::CHANGELOG)
+        .split_once(&format!("\n## [{version}]"))
+        .unwrap();
+    assert!(above.contains("- The image is newer.\n"), "{above}");
     check(root).unwrap();
 
     // A published version must not change.
@@ -48,7 +52,7 @@ fn packages_are_reproducible() {
     let helm = HELM.find(&repo);
     let helm = helm.expect("this test needs Helm 4: `make test` installs it");
     let dir = TempDir::new().unwrap();
-    let (release, _) = default_line(&repo.root).unwrap();
+    let release = &repo.release;
     let image: Image = format!("{release}-r1@sha256:{}", "0".repeat(64)).parse().unwrap();
     let pack = |out: &str| package(&repo.root, &helm, &dir.path().join(out), Some(&image)).unwrap();
     let archive = pack("one");

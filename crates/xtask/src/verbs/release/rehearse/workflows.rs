@@ -1,0 +1,485 @@
+//! The life of a repository, told by its workflow files: first push, nights, a vulnerability, a new release of the vendor, a fork.
+//! Each scene continues the one before.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, ensure};
+
+use super::super::ignores::FILE as IGNORES;
+use super::actions::Machine;
+use super::github::{CredentialNames, GitHub, Run};
+use super::{BOTH, newer_than, with_architectures};
+use crate::files;
+use crate::progress::{Counts, Progress};
+use crate::registry::{Digest, Image, LocalRegistry, Repository};
+use crate::release::chart::{self, RELEASED_IMAGE};
+use crate::release::destination::UPSTREAM;
+use crate::release::detect::detect;
+use crate::release::gate::database;
+use crate::release::local_vendor::LocalVendor;
+use crate::release::promote::SOURCE_LABEL;
+use crate::repo::Repo;
+use crate::sh::cmd;
+use crate::tools::{HELM, PROMTOOL};
+use crate::verbs::Verb;
+use crate::versions::{Architecture, Version, Versions, packages_of};
+
+const BUMP: &str = "bump/opennebula";
+const CHART_IMAGE: &str = "chart/image";
+/// The tests of `make test` that read a file which a bot changes.
+const TESTS: [&str; 5] = [
+    "test",
+    "--locked",
+    "--no-fail-fast",
+    "--package=xtask",
+    "--package=chart-tests",
+];
+
+type Scene<'a> = fn(&mut Stage<'a>) -> Result<()>;
+
+struct Stage<'a> {
+    repo: &'a Repo,
+    dir: &'a Path,
+    /// The real image, as NAME@DIGEST.
+    image: &'a str,
+    vendor: LocalVendor,
+    github: GitHub,
+}
+
+pub(super) fn rehearse<'a>(
+    repo: &'a Repo,
+    dir: &'a Path,
+    registry: &LocalRegistry,
+    image: &'a str,
+    progress: &mut Progress,
+) -> Result<()> {
+    let mut stage = progress.step("a repository and a vendor", || {
+        Stage::prepare(repo, dir, registry, image)
+    })?;
+    let scenes: [(&str, Scene<'a>); 9] = [
+        ("the first push publishes images and the chart", Stage::first_push),
+        ("an unchanged night publishes nothing", Stage::unchanged_night),
+        (
+            "a night with a new package publishes, if the scenarios pass",
+            Stage::changed_night,
+        ),
+        (
+            "a HIGH finding publishes nothing until it is accepted",
+            Stage::vulnerability,
+        ),
+        (
+            "a new release with arm64 gives a pull request",
+            Stage::new_release,
+        ),
+        (
+            "the pull request passes the tests of xtask and the chart",
+            Stage::check_bump,
+        ),
+        (
+            "merging it publishes both architectures, and then the chart",
+            Stage::merge_bump,
+        ),
+        (
+            "an unchanged night with two architectures publishes nothing",
+            Stage::unchanged_night,
+        ),
+        ("a fork publishes where its variables say", Stage::fork),
+    ];
+    let mut passed = true;
+    for (name, scene) in scenes {
+        if passed {
+            passed = progress.test(name, || scene(&mut stage).map(|()| Counts::PASSED));
+        } else {
+            progress.not_tried(name, "an earlier scene failed");
+        }
+    }
+    Ok(())
+}
+
+impl<'a> Stage<'a> {
+    fn prepare(repo: &'a Repo, dir: &'a Path, registry: &LocalRegistry, image: &'a str) -> Result<Self> {
+        let vendor = LocalVendor::new()?;
+        let machine = Machine::new(repo, &dir.join("upstream"), &vendor.options, image);
+        database::write(&machine.trivy_cache(), "not-installed")?;
+        let credentials = CredentialNames {
+            username: "DOCKERHUB_USERNAME",
+            token: "DOCKERHUB_TOKEN",
+        };
+        let github = GitHub::create(repo, UPSTREAM, (registry, "upstream"), &credentials, machine)?;
+        github.copy_from(&repo.root)?;
+        // Whatever this checkout has seen: nothing is published, and the vendor has only amd64.
+        let versions = with_architectures(&Versions::read(&repo.versions())?, Architecture::Amd64);
+        for (_, entry) in versions.lines() {
+            publish(&vendor, entry.version, &[Architecture::Amd64])?;
+        }
+        detect(&vendor.options, &versions)?
+            .versions
+            .write(&github.origin.join("versions.json"))?;
+        super::super::chart::follow(&github.origin, &["A rehearsal".to_owned()])?;
+        if github.origin.join(RELEASED_IMAGE).exists() {
+            fs::remove_file(github.origin.join(RELEASED_IMAGE))?;
+        }
+        Ok(Self {
+            repo,
+            dir,
+            image,
+            vendor,
+            github,
+        })
+    }
+
+    fn first_push(&mut self) -> Result<()> {
+        self.expect_build(1, |github| succeed(&github.push()?, &["chart", "image"]))?;
+        ensure!(
+            self.github.charts.tags()?.is_empty(),
+            "the chart was published before it had an image"
+        );
+        self.publish_chart(Some(Architecture::Amd64))
+    }
+
+    fn unchanged_night(&mut self) -> Result<()> {
+        self.expect_no_tag(|github| {
+            github.schedule("watch")?.expect_failures(&[])?;
+            github.schedule("image")?.expect_failures(&[])
+        })?;
+        let open = self.github.pull_requests()?;
+        ensure!(open.is_empty(), "there are pull requests: {open:?}");
+        Ok(())
+    }
+
+    fn changed_night(&mut self) -> Result<()> {
+        let package = "usr/lib/one/node_modules/updated/package.json";
+        files::write(
+            &self.dir.join(package),
+            r#"{"name": "updated", "version": "2.0.0"}"#,
+        )?;
+        cmd("tar")
+            .args(["--create", "--file=update.tar", package])
+            .dir(self.dir)
+            .read()?;
+        self.github.machine.layers.push(self.dir.join("update.tar"));
+
+        let (failing, before) = (
+            self.github.machine.record("failing-scenarios"),
+            self.release_tags()?,
+        );
+        files::write(&failing, "all")?;
+        self.github.schedule("image")?.expect_failures(&["line/e2e"])?;
+        ensure!(
+            self.release_tags()? == before,
+            "an image was published after its scenarios failed"
+        );
+        files::write(&failing, "")?;
+
+        self.expect_build(2, |github| github.schedule("image")?.expect_failures(&[]))?;
+        self.publish_chart(Some(Architecture::Amd64))
+    }
+
+    fn vulnerability(&mut self) -> Result<()> {
+        database::write(&self.github.machine.trivy_cache(), "bash")?;
+        let issues = self.github.machine.record("issues");
+        files::write(&issues, "")?;
+        let run = self.expect_no_tag(|github| github.schedule("image"))?;
+        run.expect_failures(&["line/scan"])?;
+        ensure!(
+            files::read(&issues)? == "image failed\n",
+            "the failure was not reported in an issue"
+        );
+
+        let (_, printed) = run
+            .report
+            .log
+            .split_once("\nvulnerabilities:\n")
+            .context("the log has no entries")?;
+        let entries: String = printed
+            .split_inclusive('\n')
+            .take_while(|line| line.starts_with(' '))
+            .collect();
+        let entries = entries.replace("\"\"", "There is no fix, and no service runs it");
+        files::write(
+            &self.github.origin.join(IGNORES),
+            format!("vulnerabilities:\n{entries}"),
+        )?;
+        self.expect_build(3, |github| succeed(&github.push()?, &["image"]))?;
+        self.publish_chart(Some(Architecture::Amd64))
+    }
+
+    fn new_release(&mut self) -> Result<()> {
+        publish(
+            &self.vendor,
+            newer_than(self.versions()?.default_release()?)?,
+            &BOTH,
+        )?;
+        self.github.schedule("watch")?.expect_failures(&[])?;
+        let open = self.github.pull_requests()?;
+        ensure!(open == [BUMP], "the pull requests must be {BUMP}, not {open:?}");
+        Ok(())
+    }
+
+    fn check_bump(&mut self) -> Result<()> {
+        let machine = &self.github.machine;
+        machine.check_out(BUMP, &["--tags"])?;
+        PROMTOOL.install(self.repo)?;
+        cmd("cargo")
+            .args(TESTS)
+            .env("CARGO_TARGET_DIR", machine.target())
+            .env("HELM", HELM.path(self.repo))
+            .env("PROMTOOL", PROMTOOL.path(self.repo))
+            .dir(machine.workspace())
+            .run(&self.repo.logs().join("rehearsal-tests.log"))
+    }
+
+    fn merge_bump(&mut self) -> Result<()> {
+        let (newer, charts) = (
+            newer_than(self.versions()?.default_release()?)?,
+            self.github.charts.tags()?,
+        );
+        succeed(&self.github.merge(BUMP)?, &["chart", "image"])?;
+        ensure!(
+            self.github.charts.tags()? == charts,
+            "the chart was published before its image"
+        );
+        let latest = self.expect_published(newer, 1)?;
+        ensure!(
+            self.release_tags()?.get("latest") == Some(&latest),
+            "latest must be {newer}"
+        );
+        let platforms: Vec<String> = self
+            .github
+            .images
+            .images(&latest)?
+            .iter()
+            .map(Image::platform)
+            .collect();
+        ensure!(
+            platforms == ["linux/amd64", "linux/arm64"],
+            "{newer} has the platforms {platforms:?}"
+        );
+        let changelog = files::read(&self.github.origin.join(chart::CHANGELOG))?;
+        let section = changelog
+            .split("\n## ")
+            .find(|section| section.contains(&format!("- OpenNebula {newer}.\n")));
+        let version = self.chart_version()?;
+        ensure!(
+            section.is_some_and(|section| section
+                .lines()
+                .next()
+                .is_some_and(|heading| heading.contains(&version))),
+            "the changelog's section {version} must name {newer}"
+        );
+        self.publish_chart(None)
+    }
+
+    /// The fork has another owner, another registry and the general names for the credentials.
+    fn fork(&mut self) -> Result<()> {
+        let registry = LocalRegistry::start(self.repo, &self.dir.join("other-registry"))?;
+        let machine = Machine::new(
+            self.repo,
+            &self.dir.join("fork"),
+            &self.vendor.options,
+            self.image,
+        );
+        database::write(&machine.trivy_cache(), "not-installed")?;
+        let credentials = CredentialNames {
+            username: "REGISTRY_USERNAME",
+            token: "REGISTRY_TOKEN",
+        };
+        let fork = GitHub::create(
+            self.repo,
+            "Some-One/cloud",
+            (&registry, "fork"),
+            &credentials,
+            machine,
+        )?;
+        fork.copy_from(&self.github.origin)?;
+        let upstream = std::mem::replace(&mut self.github, fork);
+        let before = (tags(&upstream.images)?, tags(&upstream.charts)?);
+        self.expect_build(1, |github| succeed(&github.push()?, &["chart", "image"]))?;
+        self.publish_chart(None)?;
+        ensure!(
+            (tags(&upstream.images)?, tags(&upstream.charts)?) == before,
+            "the fork changed tags of the original"
+        );
+        Ok(())
+    }
+
+    /// Fails unless each line gets a build of this number, the tags of releases move to it, and no other tag changes.
+    fn expect_build(&mut self, number: u32, act: impl FnOnce(&mut GitHub) -> Result<()>) -> Result<()> {
+        let mut expected = self.release_tags()?;
+        act(&mut self.github)?;
+        let versions = self.versions()?;
+        for (_, entry) in versions.lines() {
+            let (release, digest) = (entry.version, self.expect_published(entry.version, number)?);
+            let latest = (release == versions.default_release()?).then(|| "latest".to_owned());
+            let moved = [format!("{release}-r{number}"), release.to_string()]
+                .into_iter()
+                .chain(latest);
+            expected.extend(moved.map(|tag| (tag, digest.clone())));
+        }
+        let tags = self.release_tags()?;
+        ensure!(
+            tags == expected,
+            "the tags must be {expected:#?}, and are {tags:#?}"
+        );
+        Ok(())
+    }
+
+    /// Fails unless a build exists, is of this repository, and was tested, signed and attested. Returns its digest.
+    fn expect_published(&self, release: Version, number: u32) -> Result<Digest> {
+        let GitHub {
+            name,
+            images,
+            machine,
+            ..
+        } = &self.github;
+        let tag = format!("{release}-r{number}");
+        let digest = images
+            .digest(&tag)?
+            .with_context(|| format!("{tag} was not published"))?;
+        for image in images.images(&digest)? {
+            let source = image.label(SOURCE_LABEL);
+            ensure!(
+                source == format!("https://github.com/{name}"),
+                "{tag} has the source {source}"
+            );
+        }
+        let image = images.by_digest(&digest);
+        let scenarios = files::read(&machine.record("scenarios"))?;
+        let arguments = scenarios.lines().find(|line| line.contains(&image));
+        Verb::check(
+            &arguments
+                .with_context(|| format!("{tag} was not tested"))?
+                .split(' ')
+                .collect::<Vec<&str>>(),
+        )?;
+        let signatures = files::read(&machine.record("signatures"))?;
+        let kinds = signatures
+            .lines()
+            .filter(|line| line.contains(&image))
+            .filter_map(|line| line.split(' ').next());
+        let kinds: BTreeSet<&str> = kinds.collect();
+        ensure!(
+            kinds.len() == 4,
+            "{tag} must have a signature and three attestations, not {kinds:?}"
+        );
+        Ok(digest)
+    }
+
+    /// Fails if any tag changes, even that of a candidate.
+    fn expect_no_tag<T>(&mut self, act: impl FnOnce(&mut GitHub) -> Result<T>) -> Result<T> {
+        let before = tags(&self.github.images)?;
+        let result = act(&mut self.github)?;
+        let after = tags(&self.github.images)?;
+        ensure!(
+            after == before,
+            "the tags must stay {before:#?}, and are {after:#?}"
+        );
+        Ok(result)
+    }
+
+    /// Merges the pull request with the newest image. Fails unless a new chart then installs that image, on nodes of this architecture.
+    fn publish_chart(&mut self, architecture: Option<Architecture>) -> Result<()> {
+        let before = self.github.charts.tags()?;
+        succeed(&self.github.merge(CHART_IMAGE)?, &["chart"])?;
+        let version = self.chart_version()?;
+        ensure!(
+            !before.contains(&version),
+            "the chart {version} was published before"
+        );
+        let objects = cmd(HELM.path(self.repo))
+            .args([
+                "template",
+                &format!("oci://{}", self.github.charts.name),
+                "--version",
+                &version,
+            ])
+            .args(["--plain-http", "--kube-version", "1.35.0"])
+            .env("HELM_CONFIG_HOME", self.dir.join("helm"))
+            .env("HELM_CACHE_HOME", self.dir.join("helm"))
+            .read()?;
+        let values = |key: &str| -> BTreeSet<&str> {
+            let values = objects.lines().filter_map(|line| line.trim().strip_prefix(key));
+            values.map(|value| value.trim_matches('"')).collect()
+        };
+        let latest = self
+            .github
+            .images
+            .digest("latest")?
+            .context("there is no latest")?;
+        let is_latest = |image: &str| {
+            image.starts_with(&self.github.images.name) && image.ends_with(&format!("@{latest}"))
+        };
+        let mut images = values("image: ");
+        images.retain(|image| !image.contains("/mariadb:"));
+        ensure!(
+            !images.is_empty() && images.iter().all(|image| is_latest(image)),
+            "the chart must install {}, not {images:?}",
+            self.github.images.by_digest(&latest)
+        );
+        let selected = values("kubernetes.io/arch: ");
+        ensure!(
+            selected
+                .iter()
+                .copied()
+                .eq(architecture.map(|architecture| architecture.to_string())),
+            "the chart must select the architecture {architecture:?}, not {selected:?}"
+        );
+        Ok(())
+    }
+
+    fn release_tags(&self) -> Result<BTreeMap<String, Digest>> {
+        let mut tags = tags(&self.github.images)?;
+        tags.retain(|tag, _| !tag.starts_with("candidate-"));
+        Ok(tags)
+    }
+
+    fn versions(&self) -> Result<Versions> {
+        Versions::read(&self.github.origin.join("versions.json"))
+    }
+
+    fn chart_version(&self) -> Result<String> {
+        let chart = files::read(&self.github.origin.join("charts/opennebula/Chart.yaml"))?;
+        Ok(chart::version_of(&chart)?.to_string())
+    }
+}
+
+/// Fails unless exactly these workflows ran, and no job failed.
+fn succeed(runs: &[Run], workflows: &[&str]) -> Result<()> {
+    let started: Vec<&str> = runs.iter().map(|run| run.workflow).collect();
+    ensure!(
+        started == workflows,
+        "the push must start {workflows:?}, not {started:?}"
+    );
+    runs.iter().try_for_each(|run| run.expect_failures(&[]))
+}
+
+fn tags(repository: &Repository) -> Result<BTreeMap<String, Digest>> {
+    let tags = repository.tags()?.into_iter().map(|tag| {
+        let digest = repository
+            .digest(&tag)?
+            .with_context(|| format!("{tag} is gone"))?;
+        Ok((tag, digest))
+    });
+    tags.collect()
+}
+
+/// Publishes empty packages of a release, in its own repository and in that of its line.
+fn publish(vendor: &LocalVendor, release: Version, architectures: &[Architecture]) -> Result<()> {
+    for repository in [release.to_string(), release.line().to_string()] {
+        let mut lists = Vec::new();
+        for architecture in architectures {
+            let (version, fields) = (format!("{release}-1"), format!("Architecture: {architecture}"));
+            let packages = packages_of(release.line()).into_iter();
+            let list = packages.map(|(name, _)| vendor.package(&repository, [name, &version], &fields, &[]));
+            lists.push((architecture.to_string(), list.collect::<Result<String>>()?));
+        }
+        let lists: Vec<(&str, &str)> = lists
+            .iter()
+            .map(|(name, list)| (name.as_str(), list.as_str()))
+            .collect();
+        vendor.publish(&repository, &lists)?;
+    }
+    Ok(())
+}
