@@ -97,7 +97,7 @@ pub(crate) enum Verb {
     E2e(e2e::E2e),
     /// Validates the rendered chart against the schemas of several releases of Kubernetes
     Manifests(manifests::Manifests),
-    /// The check of the workflows alone, which `check` runs too: verbs, pins, time limits, the table; actionlint, zizmor
+    /// The check of the workflows alone, which `check` runs too: time limits, schedules, actionlint, zizmor
     Workflows,
     /// What only the workflows call
     #[command(subcommand)]
