@@ -35,8 +35,36 @@ fn replace(text: &str, names: &[(String, String)]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
+
     use super::*;
     use crate::release::destination::tests::destination;
+    use crate::repo::Repo;
+    use crate::{files, images};
+
+    #[test]
+    fn every_default_of_the_image_follows() {
+        let root = Repo::find().unwrap().root;
+        let image = images::repository(&root).unwrap().parse().unwrap();
+        let fork = destination("Me/cloud", "a.test/me/one", "").unwrap();
+        let renamed = |file: &str| {
+            let text = files::read(&root.join("charts/opennebula").join(file)).unwrap();
+            rename(&text, &image, &fork)
+        };
+        for (file, pointer) in [
+            ("values.yaml", "/image"),
+            ("files/defaults.json", "/values/image"),
+        ] {
+            let values: Value = serde_saphyr::from_str(&renamed(file)).unwrap();
+            let image = values.pointer(pointer).unwrap();
+            assert_eq!(
+                [&image["registry"], &image["repository"]],
+                ["a.test", "me/one"],
+                "{file}"
+            );
+        }
+        assert!(renamed("README.md").contains("| `image.registry` | text | `a.test` |"));
+    }
 
     #[test]
     fn a_new_name_may_contain_the_old_one() {

@@ -169,8 +169,7 @@ pub(crate) fn push(repo: &Repo, helm: &Path, dir: &Path, target: &str) -> Result
     Ok(repository.by_digest(&digest.with_context(|| format!("{target} has no {version} after the push"))?))
 }
 
-/// Whether the chart has a published image of its release, for all its architectures. Fails if the registry does not have the image,
-/// or if it is foreign.
+/// Whether the chart has a published image of its release, for all its architectures. Fails if the image is foreign.
 fn check_image(repo: &Repo, destination: &Destination) -> Result<bool> {
     let versions = versions(&repo.root)?;
     let release = versions.default_release()?;
@@ -183,7 +182,12 @@ fn check_image(repo: &Repo, destination: &Destination) -> Result<bool> {
     let Some(image) = released_image(&repo.root)?.filter(|image| image.build.release == release) else {
         return waits_for(&format!("of {release}"));
     };
-    let platforms = check_release(&OurImages::open(repo, destination)?, &image.digest, release)
+    let ours = OurImages::open(repo, destination)?;
+    // A fork inherits the file with an image of the original.
+    if ours.repository.digest(&image.build.to_string())?.as_ref() != Some(&image.digest) {
+        return waits_for(&format!("in {}", destination.image));
+    }
+    let platforms = check_release(&ours, &image.digest, release)
         .with_context(|| format!("{image} in {RELEASED_IMAGE}"))?;
     for architecture in versions.architectures_of(release)? {
         if !platforms.contains(&format!("linux/{architecture}")) {

@@ -1,4 +1,4 @@
-//! The life of a repository, told by its workflow files: first push, nights, a vulnerability, a new release of the vendor, a fork.
+//! Runs the release workflows through the life of a repository: first push, nights, a vulnerability, a new release of the vendor, a fork.
 //! Each scene continues the one before.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +7,6 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::super::ignores::FILE as IGNORES;
 use super::actions::Machine;
 use super::github::{CredentialNames, GitHub, Run};
 use super::{BOTH, newer_than, with_architectures};
@@ -24,6 +23,8 @@ use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::{HELM, PROMTOOL};
 use crate::verbs::Verb;
+use crate::verbs::release::chart::follow;
+use crate::verbs::release::ignores::FILE as IGNORES;
 use crate::versions::{Architecture, Version, Versions, packages_of};
 
 const BUMP: &str = "bump/opennebula";
@@ -117,7 +118,7 @@ impl<'a> Stage<'a> {
         detect(&vendor.options, &versions)?
             .versions
             .write(&github.origin.join("versions.json"))?;
-        super::super::chart::follow(&github.origin, &["A rehearsal".to_owned()])?;
+        follow(&github.origin, &["A rehearsal".to_owned()])?;
         if github.origin.join(RELEASED_IMAGE).exists() {
             fs::remove_file(github.origin.join(RELEASED_IMAGE))?;
         }
