@@ -5,9 +5,9 @@ use std::process::ExitCode;
 use anyhow::{Result, bail};
 
 use crate::devcluster::{apt, requirements};
-use crate::images::{self, Packages, Unpacked};
+use crate::images::{self, Packages, Profile, Unpacked};
 use crate::lock::Lock;
-use crate::nextest::Suite;
+use crate::nextest::{Missing, Suite};
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
 use crate::verbs::suite;
@@ -58,12 +58,12 @@ pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
         Image::Contract(packages) => {
             let repo = &packages.of(repo)?;
             set_up(&mut progress)?;
-            contract(repo, &mut progress);
+            contract(&repo.optimized(), &mut progress);
         }
         Image::Reproduce(packages) => {
             let repo = &packages.of(repo)?;
             set_up(&mut progress)?;
-            reproduce(repo, &mut progress);
+            reproduce(&repo.optimized(), &mut progress);
         }
     }
     Ok(progress.finish())
@@ -108,7 +108,12 @@ fn check(repo: &Repo, image: &Unpacked) -> Result<Counts> {
         ("TEST_IMAGE", image.rootfs.as_os_str()),
         ("TEST_REPORT", report.as_os_str()),
     ];
+    let missing = (repo.profile != Profile::Published).then(|| Missing {
+        what: "the optimized onepod: `cargo xtask image contract` builds it".to_owned(),
+        tests: "test(scanners_see_the_crates_of_onepod)",
+    });
     let suite = Suite {
+        missing: missing.as_slice(),
         profile: "image",
         log: &name,
         environment: &environment,

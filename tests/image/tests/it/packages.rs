@@ -68,7 +68,7 @@ struct Package<'a> {
     maintainer: &'a str,
 }
 
-/// OpenNebula's packages of exactly this release, no superfluous package or program, and scanners see onepod's crates.
+/// OpenNebula's packages of exactly this release, and no superfluous package or program.
 #[test]
 #[cfg_attr(
     not(image),
@@ -78,9 +78,6 @@ fn packages_are_of_this_release() -> Result<()> {
     let image = Unpacked::from_environment()?;
     let status = fs::read_to_string(image.rootfs.join(STATUS)).context(STATUS)?;
     let mut findings = check(&installed(&status), &image.release)?;
-    let onepod = fs::read(image.rootfs.join(ONEPOD)).context(ONEPOD)?;
-    let auditable = onepod.windows(7).any(|bytes| bytes == b".dep-v0");
-    findings.add_unless(auditable, "not built by cargo-auditable", ONEPOD);
     for path in PROGRAM_FOLDERS
         .iter()
         .flat_map(|folder| PROGRAMS.map(|program| format!("{folder}/{program}")))
@@ -89,6 +86,20 @@ fn packages_are_of_this_release() -> Result<()> {
         findings.add_unless(!found, "superfluous programs", path);
     }
     findings.expect_none()
+}
+
+/// Only the optimized onepod has the list.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
+)]
+fn scanners_see_the_crates_of_onepod() -> Result<()> {
+    let image = Unpacked::from_environment()?;
+    let onepod = fs::read(image.rootfs.join(ONEPOD)).context(ONEPOD)?;
+    let is_auditable = onepod.windows(7).any(|bytes| bytes == b".dep-v0");
+    anyhow::ensure!(is_auditable, "{ONEPOD} was not built by cargo-auditable");
+    Ok(())
 }
 
 /// Paragraphs of `Field: value`, see `deb822(5)`.
