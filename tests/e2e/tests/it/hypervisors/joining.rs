@@ -157,8 +157,9 @@ fn late_address(release: &mut Release, shell: &Shell, host: &Host) -> Result<()>
 /// Leaves the host repaired, and registered without monitoring data.
 fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
     const REASON: &str = "ruby is broken";
+    // Packages may name the interpreter by its path.
     host.run(&format!(
-        "printf '#!/bin/sh\\necho {REASON} >&2; exit 1' | install /dev/stdin /usr/local/bin/ruby"
+        "mv /usr/bin/ruby /usr/bin/ruby.good && printf '#!/bin/sh\\necho {REASON} >&2; exit 1' | install /dev/stdin /usr/bin/ruby"
     ))?;
     let output = onepod_host(
         shell,
@@ -177,7 +178,7 @@ fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
     })?;
     let output = onepod_host(shell, "check")?;
     ensure!(output.code == 1 && output.stdout.contains(REASON), "{output:?}");
-    host.run("rm /usr/local/bin/ruby").map(drop)
+    host.run("mv /usr/bin/ruby.good /usr/bin/ruby").map(drop)
 }
 
 fn unknown_distribution(host: &Host, script: &str) -> Result<()> {

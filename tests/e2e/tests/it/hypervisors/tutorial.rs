@@ -86,9 +86,10 @@ fn expect_no_hash_in_the_log(release: &Release) -> Result<()> {
         .logs(&release.front_end()?)
         .into_values()
         .collect();
-    for value in logs.split("\"PASSWORD\":\"").skip(1) {
-        ensure!(value.starts_with("(secret)"), "the log has a password hash");
-    }
+    let values: Vec<_> = logs.split("\"PASSWORD\":\"").skip(1).collect();
+    ensure!(!values.is_empty(), "Sunstone has not logged the user");
+    let is_hidden = values.iter().all(|value| value.starts_with("(secret)"));
+    ensure!(is_hidden, "the log has a password hash");
     Ok(())
 }
 
