@@ -1,10 +1,6 @@
 //! What a verb prints: its steps with their durations, and a table at the end. Only results go to standard output, because workflows
 //! capture it.
-#![expect(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    reason = "a command's terminal is its user interface"
-)]
+#![expect(clippy::print_stderr, reason = "a command's terminal is its user interface")]
 
 mod summary;
 
@@ -123,12 +119,16 @@ impl Progress {
     /// Prints the table of the steps and the sum of the tests. True when none failed.
     pub(crate) fn report(&self) -> bool {
         let (text, total) = table(&self.rows, self.since.elapsed());
-        println!("\n{text}");
+        say(&format!("\n{text}"));
         total.failed == 0
     }
 }
 
 /// Prints a result.
+#[expect(
+    clippy::print_stdout,
+    reason = "the only place, so that no progress ends up in a result"
+)]
 pub(crate) fn say(text: &str) {
     println!("{text}");
 }
