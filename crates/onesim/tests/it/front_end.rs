@@ -8,10 +8,11 @@
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
+use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::fs::symlink;
+use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 /// The limit of every wait in these tests.
@@ -34,14 +35,15 @@ pub(crate) fn assets() -> PathBuf {
 
 /// A free port that no other test gets: below the range that the kernel gives to connections.
 pub(crate) fn free_port() -> u16 {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    loop {
-        let step = NEXT.fetch_add(1, Ordering::Relaxed) + std::process::id() * 64;
-        let port = 12000 + u16::try_from(step % 20000).unwrap();
-        if TcpListener::bind(("0.0.0.0", port)).is_ok() {
-            return port;
-        }
-    }
+    let is_free = |port: &u16| {
+        // Tests are processes of their own. A socket with this name reserves the port until this one ends.
+        let name = SocketAddr::from_abstract_name(format!("onesim-test-port-{port}")).unwrap();
+        let is_reserved = UnixListener::bind_addr(&name).map(std::mem::forget).is_ok();
+        is_reserved && TcpListener::bind(("0.0.0.0", *port)).is_ok()
+    };
+    // A port that another test has just released may still have connections.
+    let first = 12000 + u16::try_from(std::process::id() * 64 % 19000).unwrap();
+    (first..32000).find(is_free).unwrap()
 }
 
 /// Polls until `holds`; fails after [`TIMEOUT`].

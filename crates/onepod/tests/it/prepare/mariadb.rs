@@ -41,8 +41,8 @@ impl Server {
                 "--no-defaults",
                 "--auth-root-authentication-method=normal",
                 "--skip-test-db",
-                "--user=root",
             ])
+            .args(user())
             .arg(format!("--datadir={}", dir.path().join("data").display()))
             .arg(format!("--tmpdir={}", dir.path().join("tmp").display()))
             .stdout(Stdio::null())
@@ -97,12 +97,12 @@ impl Server {
         command
             .args([
                 "--no-defaults",
-                "--user=root",
                 "--bind-address=127.0.0.1",
                 "--innodb-buffer-pool-size=8M",
                 // Its own default is latin1 before 11.6.
                 "--character-set-server=utf8mb4",
             ])
+            .args(user())
             .arg(format!("--port={}", self.port))
             .arg(format!("--datadir={}", path("data")))
             .arg(format!("--tmpdir={}", path("tmp")))
@@ -148,6 +148,11 @@ impl Server {
         connection.disconnect().await.unwrap();
         rows
     }
+}
+
+/// MariaDB runs as root only when it is told to.
+fn user() -> Option<&'static str> {
+    rustix::process::getuid().is_root().then_some("--user=root")
 }
 
 /// Waits for a condition without blocking the event loop; fails with `what` after a time limit.

@@ -138,9 +138,8 @@ fn refuses_a_volume_of_another_user() {
     let data = front.paths.data();
     front.mount_points(|path| {
         let owner = if path == data { 0 } else { ONEADMIN };
-        if getuid().is_root() {
-            chown(path, Some(owner), Some(owner)).unwrap();
-        }
+        chown(path, Some(owner), Some(owner))
+            .expect("only root can give files away: `make test` skips this test");
     });
     fs::set_permissions(&data, Permissions::from_mode(0o555)).unwrap();
     let (code, text) = output(&mut run_as_oneadmin(&front).0);

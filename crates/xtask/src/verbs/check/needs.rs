@@ -8,7 +8,8 @@ use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::{HELM, HELM3, PROMTOOL};
 
-const ROOT: &str = "binary_id(onepod::it) & test(/^(ssh|prepare::mounts)::/)";
+const ROOT: &str =
+    "binary_id(onepod::it) & test(/^(ssh|prepare::mounts)::|refuses_a_volume_of_another_user/)";
 const PID_NAMESPACES: &str =
     "binary_id(onepod::it) & not test(/^(modules|saml|prepare::(volume|database))::/)";
 const RECORDINGS: &str =
