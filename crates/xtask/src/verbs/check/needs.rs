@@ -13,7 +13,7 @@ const ROOT: &str =
 const PID_NAMESPACES: &str =
     "binary_id(onepod::it) & not test(/^(modules|saml|prepare::(volume|database))::/)";
 const RECORDINGS: &str =
-    "(package(one-xmlrpc) & test(/^recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
+    "(package(one-xmlrpc) & test(/::recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
 
 /// Packages of [`CRATES`], and the tests that need them.
 const PACKAGES: [(&[&str], &str); 8] = [
