@@ -69,14 +69,26 @@ fn nextest(repo: &Repo, command: &str) -> Cmd {
     cmd(NEXTEST.path(repo)).args(["nextest", command]).dir(&repo.root)
 }
 
+/// The options of `nextest run`, and the arguments that select tests, which `nextest list` takes too.
+fn split_arguments(args: &[OsString]) -> (Vec<&OsStr>, Vec<&OsStr>) {
+    let (mut of_run, mut of_tests) = (Vec::new(), Vec::new());
+    let mut args = args.iter().map(OsString::as_os_str);
+    while let Some(arg) = args.next() {
+        match arg.to_string_lossy().as_ref() {
+            "--list" => {}
+            "--test-threads" => of_run.extend([arg].into_iter().chain(args.next())),
+            "--nocapture" | "--no-capture" => of_run.push(arg),
+            option if option.starts_with("--test-threads=") => of_run.push(arg),
+            _ => of_tests.push(arg),
+        }
+    }
+    (of_run, of_tests)
+}
+
 impl Suite<'_> {
     pub(crate) fn run(&self, repo: &Repo) -> Result<Counts> {
         let programs = compile(repo)?;
-        let (own, of_tests): (Vec<_>, Vec<_>) = self
-            .args
-            .iter()
-            .filter(|arg| *arg != "--list")
-            .partition(|arg| arg.to_string_lossy().starts_with("--test-threads="));
+        let (of_run, of_tests) = split_arguments(self.args);
         // With the list of programs, nextest does not call cargo, which would compile for another environment.
         let select = |command: &str, filter: &str, options: &[&OsStr]| {
             let part = self.only.unwrap_or("all()");
@@ -126,7 +138,7 @@ impl Suite<'_> {
         let no_tests = if counts.skipped > 0 { "pass" } else { "fail" };
         let no_tests = OsString::from(format!("--no-tests={no_tests}"));
         let mut options = vec![ignored, &no_tests];
-        options.extend(own.iter().map(|arg| arg.as_os_str()));
+        options.extend(of_run);
         let run = select("run", &possible, &options);
         let status = (self.environment.iter())
             .fold(run, |run, (name, value)| run.env(name, value))
@@ -144,5 +156,19 @@ impl Suite<'_> {
             );
         }
         Ok(counts)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_selection_follows_the_options_of_nextest() {
+        let args = "--nocapture rollback --test-threads 1 --exact --list --test-threads=2 --skip helm3";
+        let args: Vec<OsString> = args.split(' ').map(OsString::from).collect();
+        let (of_run, of_tests) = split_arguments(&args);
+        assert_eq!(of_run, ["--nocapture", "--test-threads", "1", "--test-threads=2"]);
+        assert_eq!(of_tests, ["rollback", "--exact", "--skip", "helm3"]);
     }
 }
