@@ -17,6 +17,7 @@ mod error;
 pub(crate) mod mounts;
 pub(crate) mod regular;
 pub(crate) mod secrets;
+pub(crate) mod versioned;
 
 pub use error::FileError;
 pub(crate) use error::failed;

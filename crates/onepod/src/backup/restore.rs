@@ -14,6 +14,7 @@ use super::manifest::{self, Manifest};
 use super::{BackupError, Restic, cloud_id, configured, dump, own_key, place};
 use crate::database::schema::Schema;
 use crate::database::{migration, objects, restored};
+use crate::files::versioned::{self, Versioned};
 use crate::files::{self, FileError, failed};
 use crate::paths::Paths;
 use crate::process::tool::Tools;
@@ -30,6 +31,11 @@ pub(crate) struct Record {
     pub(crate) complete: bool,
 }
 
+impl Versioned for Record {
+    const NAME: &'static str = "the record of the last restore";
+    const VERSION: u32 = 1;
+}
+
 impl Record {
     /// The token of imports.
     pub(crate) const IMPORT: &str = "import";
@@ -40,18 +46,12 @@ impl Record {
     }
 
     pub(crate) fn load(paths: &Paths) -> Result<Option<Self>, BackupError> {
-        let path = paths.restore_record();
-        let text = files::read(&path)?;
-        let parse = |text: Vec<u8>| {
-            serde_json::from_slice(&text).map_err(|error| failed("parse", &path)(error.into()))
-        };
-        Ok(text.map(parse).transpose()?)
+        Ok(versioned::load(&paths.restore_record())?)
     }
 
     pub(crate) fn save(&self, paths: &Paths) -> Result<(), BackupError> {
-        let text = serde_json::to_vec_pretty(self)?;
         files::directory(&paths.own_data(), 0o700)?;
-        Ok(files::write(&paths.restore_record(), &text, 0o600)?)
+        Ok(versioned::save(&paths.restore_record(), self, 0o600)?)
     }
 
     /// Records that the database has its new content. A restore that the settings ask for counts as done too: the next start must not
