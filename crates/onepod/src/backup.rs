@@ -2,7 +2,8 @@
 //!
 //! A backup consists of two snapshots. The first one is a dump of the database, which is streamed into the repository. The
 //! second one has the files of the volume with a manifest, and names the first one in a tag: without it, a backup is not
-//! complete. Encryption, deduplication, retention and transport are restic's.
+//! complete. Encryption, deduplication and transport are restic's. What is restored and what is removed is decided by pure functions:
+//! `decision.rs`, `select.rs` and `retention.rs`.
 
 use std::fmt;
 
@@ -14,15 +15,26 @@ use crate::paths::Paths;
 use crate::settings::{Backup, Secret, Settings};
 
 pub(crate) mod create;
+pub(crate) mod decision;
 mod dump;
+pub(crate) mod installation;
+#[cfg(test)]
+mod journeys;
 pub(crate) mod list;
 mod manifest;
+pub(crate) mod memory;
 pub(crate) mod place;
+pub(crate) mod preflight;
+pub(crate) mod record;
 pub(crate) mod report;
+pub(crate) mod requests;
 mod restic;
 pub(crate) mod restore;
 pub(crate) mod results;
+mod retention;
 pub(crate) mod secrets;
+pub(crate) mod select;
+mod volume;
 
 pub(crate) use restic::Restic;
 

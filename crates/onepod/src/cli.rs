@@ -150,6 +150,7 @@ Examples:
   onepod backup now
   onepod backup list
   onepod backup forget 3192be2d
+  onepod backup adopt 5c1e07b4
   kubectl exec opennebula-0 -- onepod backup now")]
     Backup {
         #[command(subcommand)]
@@ -207,6 +208,7 @@ Exit codes:
 
 Examples:
   onepod restore latest
+  onepod restore 3192be2d --clone
   onepod restore \"2026-12-24 18:00\" --overwrite opennebula")]
     Restore(restore::Args),
     /// Dump the database while OpenNebula uses it
@@ -286,12 +288,14 @@ Examples:
     Verify(verify::Args),
     /// Create missing Secrets and keys (the chart's Job)
     #[command(after_help = "\
-Requires a service account that may read and write Secrets. Existing keys are never changed.
+Requires a service account that may read and write Secrets. With ONEPOD_RESTORE_SNAPSHOT it checks that request first. Existing
+keys change only where the backup of another cloud is to overwrite this one, and their values stay under other names.
 
 Exit codes:
    0  all keys exist
    1  a key could not be created
   64  contradictory arguments
+  65  the backup cannot be restored
 
 Examples:
   onepod secrets --key opennebula/password=password --key opennebula/one_key=hex64")]

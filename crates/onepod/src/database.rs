@@ -3,10 +3,15 @@
 //!
 //! The stage `prepare::database` decides when to ask, and what follows from an answer.
 
+use crate::paths::Paths;
+use crate::settings::{Database, Settings};
+
 pub(crate) mod bootstrap;
+pub(crate) mod clone;
 pub(crate) mod contents;
 pub(crate) mod dump;
 pub(crate) mod encryption;
+pub(crate) mod installation;
 pub(crate) mod lock;
 pub(crate) mod migration;
 pub(crate) mod mysql;
@@ -19,3 +24,11 @@ pub(crate) mod schema;
 pub(crate) mod sqlite;
 pub(crate) mod state;
 mod tls;
+
+/// The database as messages name it.
+pub(crate) fn describe(settings: &Settings, paths: &Paths) -> String {
+    match settings.database() {
+        Database::Sqlite => paths.sqlite().display().to_string(),
+        Database::MySql(server) => mysql::describe(server),
+    }
+}

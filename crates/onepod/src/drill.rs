@@ -1,7 +1,7 @@
 //! A drill restores the last backup into an empty database, and finds out whether OpenNebula could work with it.
 //!
 //! It runs in a pod of its own with everything that a start needs, and without anything that it could break: the database is
-//! lost afterwards, there is no ssh key, and before oned starts, all hosts are offline and hooks are removed.
+//! lost afterwards, there is no ssh key, and the restore is that of a clone.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,15 +11,15 @@ use one_xmlrpc::{Client, Endpoint, UserRef};
 use tokio::time;
 
 use crate::auth;
-use crate::backup::restore::Record;
-use crate::backup::{BackupError, Restic, cloud_id, configured, own_key, results};
-use crate::database::{encryption, objects};
+use crate::backup::select::{self, Reader, SelectError};
+use crate::backup::{BackupError, Restic, cloud_id, configured, list, own_key, results};
+use crate::database::{clone, encryption};
 use crate::files::regular;
 use crate::import::{self, Request};
 use crate::paths::Paths;
 use crate::prepare;
 use crate::process::tool::{self, Tool, Tools};
-use crate::settings::Settings;
+use crate::settings::{Restore, Settings};
 use crate::status::{DrillView, StatusBoard};
 
 /// oned reads all objects at its start.
@@ -38,12 +38,18 @@ pub(crate) async fn run(settings: &Settings, paths: &Paths, tools: &Tools) -> Re
     let started = Timestamp::now();
     let backup = configured(settings)?;
     let board = StatusBoard::new();
-    let outcome = Box::pin(try_backup(settings, paths, tools, &board)).await;
+    let chosen = choose(settings, paths, tools).await;
+    let chosen = chosen.and_then(|chosen| {
+        chosen.ok_or_else(|| BackupError::new("the repository has no backup of this cloud"))
+    });
+    let id = chosen.as_ref().cloned().unwrap_or_default();
+    let outcome = match chosen {
+        Ok(id) => Box::pin(try_backup(Some(&id), settings, paths, tools, &board)).await,
+        Err(error) => Err(error),
+    };
     let one_key = own_key(settings, paths)?;
     let mut result = DrillView {
-        backup: Record::load(paths)?
-            .map(|record| record.backup)
-            .unwrap_or_default(),
+        backup: id,
         time: started,
         seconds: Timestamp::now().duration_since(started).as_secs().unsigned_abs(),
         inconsistencies: outcome.as_ref().ok().copied(),
@@ -59,7 +65,13 @@ pub(crate) async fn run(settings: &Settings, paths: &Paths, tools: &Tools) -> Re
         )));
     };
     let restic = Restic::new(backup, paths, tools)?;
-    results::add(&restic, &cloud_id(one_key.expose()), &result).await?;
+    results::add(
+        &restic,
+        &cloud_id(one_key.expose()),
+        settings.installation_name(),
+        &result,
+    )
+    .await?;
     Ok(result)
 }
 
@@ -86,34 +98,68 @@ pub(crate) async fn try_copy(
         is_own: true,
     };
     Box::pin(import::run(&request, settings, paths, board, tools)).await?;
-    try_backup(settings, paths, tools, board).await
+    try_backup(None, settings, paths, tools, board).await
 }
 
-/// Restores the backup that the settings ask for, and uses it as a front-end would. `board` has the duration and the warnings of
-/// each step. Returns the number of errors that `onedb fsck` has found.
+/// The id of the backup to try; `None` if the repository has none of this cloud.
+pub(crate) async fn choose(
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+) -> Result<Option<String>, BackupError> {
+    let restic = Restic::new(configured(settings)?, paths, tools)?;
+    let cloud = own_key(settings, paths)?.map(|key| cloud_id(key.expose()));
+    let reader = Reader {
+        cloud: cloud.as_deref(),
+        name: settings.installation_name(),
+        installation: None,
+    };
+    match select::for_drill(&list::all(&restic).await?, reader) {
+        Ok(backup) => Ok(Some(backup.id.clone())),
+        Err(SelectError::NotFound(_)) => Ok(None),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Restores a backup as a clone, and uses it as a front-end would; without one, what the database has. `board` has the duration and the
+/// warnings of each step. Returns the number of errors that `onedb fsck` has found.
 pub(crate) async fn try_backup(
+    backup: Option<&str>,
     settings: &Settings,
     paths: &Paths,
     tools: &Tools,
     board: &StatusBoard,
 ) -> Result<u32, BackupError> {
-    let prepared = Box::pin(prepare::prepare(settings, paths, board, tools)).await?;
+    let request = backup.map(|id| Restore::new(id, Some(&format!("drill, {}", Timestamp::now()))));
+    let request = request.transpose().map_err(BackupError::new)?;
+    let settings = settings.clone().with_restore(request.map(|request| Restore {
+        is_clone: true,
+        ..request
+    }));
+    let prepared = Box::pin(prepare::prepare(&settings, paths, board, tools)).await?;
     let settings = &prepared.settings;
-    let stages = board.stages().into_iter();
-    let warnings: Vec<String> = stages
-        .filter(|stage| stage.name == "restore")
-        .flat_map(|stage| stage.notes)
-        .collect();
-    if !warnings.is_empty() {
-        return Err(BackupError::new(warnings.join("; ")));
+    if !prepared.unrestored.is_empty() {
+        return Err(BackupError::new(prepared.unrestored.join("; ")));
     }
-    try_key(settings, paths).await?;
-    objects::deactivate(settings, paths)
-        .await
-        .map_err(BackupError::new)?;
-    let stage = board.stage("fsck");
-    let inconsistencies = prepare::inconsistencies(settings, paths, tools).await?;
-    stage.done();
+    let is_restored = board
+        .status()
+        .installation
+        .is_some_and(|own| own.restored_from.as_deref() == backup);
+    if backup.is_some() && !is_restored {
+        return Err(BackupError::new(
+            "nothing was restored: a drill needs an empty database",
+        ));
+    }
+    let mut inconsistencies = 0;
+    if !prepared.bootstrapping {
+        try_key(settings, paths).await?;
+        clone::disconnect(settings, paths)
+            .await
+            .map_err(BackupError::new)?;
+        let stage = board.stage("fsck");
+        inconsistencies = prepare::inconsistencies(settings, paths, tools).await?;
+        stage.done();
+    }
     let stage = board.stage("oned");
     ask_oned(paths, tools).await?;
     stage.done();

@@ -10,8 +10,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use crate::auth;
-use crate::backup::restore::Record;
-use crate::backup::{BackupError, place};
+use crate::backup::record::{Record, Replacement};
+use crate::backup::{BackupError, memory, place};
 use crate::database::dump::ClientPrograms;
 use crate::database::objects::{self, Objects};
 use crate::database::state::DatabaseState;
@@ -107,7 +107,12 @@ struct Import<'a> {
 impl Import<'_> {
     async fn run(&self, database: &mut OpenDatabase) -> Result<Imported, BackupError> {
         let name = database::describe(self.settings, self.paths);
-        let is_in_use = database.is_in_use() && !Record::is_unfinished(self.paths, &name)?;
+        let memory = memory::recall(self.settings, self.paths).await?;
+        let is_in_use = database.is_in_use()
+            && memory
+                .unfinished
+                .as_ref()
+                .is_none_or(|record| record.database != name);
         let short_name = self.settings.database().name().to_owned();
         if is_in_use && self.request.overwrite != Some(&short_name) {
             return Err(BackupError::new(format!(
@@ -132,13 +137,8 @@ impl Import<'_> {
             let programs = ClientPrograms::new(server, self.paths, self.tools)?;
             programs.dump_to(&old).await.map_err(BackupError::new)?;
         }
-        let record = Record {
-            token: Record::IMPORT.to_owned(),
-            backup: source.description.clone(),
-            database: name.clone(),
-            complete: false,
-        };
-        record.save(self.paths)?;
+        let what = (Record::IMPORT, source.description.as_str());
+        let replacement = Replacement::begin(what, memory.installation, self.settings, self.paths).await?;
         let had_file = self.paths.sqlite().exists();
         let load = source
             .dump
@@ -162,7 +162,7 @@ impl Import<'_> {
                         "{error}. {name} could not be restored and has a part of the import: {failed}"
                     )));
                 }
-                Record::remove(self.paths)?;
+                replacement.undo().await?;
                 return Err(unchanged(error));
             }
         };
@@ -177,7 +177,7 @@ impl Import<'_> {
             self.stage
                 .note(&format!("the database that was replaced is in {}", old.display()));
         }
-        record.finish(self.settings, self.paths).await?;
+        replacement.finish(None, false).await?;
         Ok(imported)
     }
 

@@ -105,6 +105,8 @@ paths! {
     backup_report = "var/lib/one/.onepod/backup.json"
     /// The restore that runs or ran last.
     restore_record = "var/lib/one/.onepod/restore.json"
+    /// Which installation this is.
+    installation = "var/lib/one/.onepod/installation.json"
 
     /// The files that onepod itself keeps on the volume.
     own_data = "var/lib/one/.onepod"

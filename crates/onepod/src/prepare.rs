@@ -7,14 +7,15 @@ use std::time::Duration;
 
 use tokio::time::{self, Instant};
 
-use crate::backup::BackupError;
+use crate::backup::installation::Installation;
+use crate::backup::{BackupError, memory};
 use crate::database::lock::{self, volume::VolumeLock};
 use crate::database::proxy::{FailStop, TlsProxy};
 use crate::hosts::onegate_proxy;
 use crate::paths::Paths;
 use crate::process::tool::Tools;
 use crate::settings::{Database, Restore, Settings};
-use crate::status::{Stage, StatusBoard};
+use crate::status::{DatabaseLock, Stage, StatusBoard};
 
 pub(crate) mod credentials;
 pub(crate) mod database;
@@ -85,6 +86,8 @@ pub struct Prepared {
     pub settings: Settings,
     /// Keeps other front-ends away from the database until it is dropped.
     pub database: Guard,
+    /// What the backup had that a restore has not brought back.
+    pub(crate) unrestored: Vec<String>,
     /// Through it, the services and the commands of a shell reach a database with an encrypted connection.
     _proxy: Option<TlsProxy>,
     /// oned's first start on this database was not yet seen to be complete.
@@ -99,52 +102,71 @@ pub async fn prepare(
     tools: &Tools,
 ) -> Result<Prepared, PrepareError> {
     // A restore replaces what is on the volume, and may replace a database that this front-end cannot use.
-    let yields = settings.has_standby() && matches!(restore::requested(settings, paths), Ok(None));
+    let yields = settings.has_standby() && !Box::pin(restore::is_pending(settings, paths)).await;
     let is_early = yields && settings.has_own_volume();
     if is_early {
         lock_volume(settings, paths, board, tools).await?;
         update_remotes(settings, paths, board).await?;
     }
     // Nothing on a volume that others have changes before this front-end is the active one.
-    let taken_over = if settings.has_standby() {
-        board.expect_others();
-        let stage = board.stage("takeover");
-        let is_checked = credentials::check_key(settings, paths).await?;
-        let database = database::open(settings.clone(), paths, board, &stage, None, yields).await;
-        // The first value may have been encrypted while this front-end waited.
-        if !is_checked && let Err(error) = credentials::check_key(&database.settings, paths).await {
-            database.guard.release().await;
-            return Err(error.into());
-        }
-        stage.done();
-        Some(database)
+    let (taken_over, checked) = if settings.has_standby() {
+        let (database, checked) = Box::pin(take_over(settings, paths, board, yields)).await?;
+        (Some(database), checked)
     } else {
-        None
+        (None, None)
     };
     let volume = if is_early {
         None
     } else {
         lock_volume(settings, paths, board, tools).await?
     };
-    let restore = restore::requested(settings, paths).map_err(PrepareError::Restore)?;
     let mut opened = taken_over.ok_or(volume);
-    if let Some(request) = restore {
-        // A large future that most starts do not need.
-        let restoring = open_and_restore(&request, settings, paths, board, tools, opened);
-        opened = Ok(Box::pin(restoring).await?.0);
+    let mut ready = None;
+    if settings.restore().is_some() {
+        let stage = board.stage("restore");
+        let database = open_once(opened, settings, paths, board, &stage).await;
+        let (database, decided) = Box::pin(decide(database, paths, board, tools, &stage)).await?;
+        (opened, ready) = (Ok(database), Some(decided));
+        stage.done();
     }
 
-    if !is_early {
+    if !is_early || ready.as_ref().is_some_and(|ready| ready.restored.is_some()) {
         update_remotes(settings, paths, board).await?;
     }
 
     let stage = board.stage("database");
-    let mut database = open_once(opened, settings, paths, board, &stage).await;
-    match bring_up(&mut database, settings, paths, board, tools, stage).await {
+    let database = open_once(opened, settings, paths, board, &stage).await;
+    let (mut database, ready) = match ready {
+        Some(ready) => (database, ready),
+        None => Box::pin(decide(database, paths, board, tools, &stage)).await?,
+    };
+    // While this front-end waited, the first value may have been encrypted, or another cloud restored.
+    if settings.has_standby()
+        && checked.as_ref() != Some(&ready.installation.id)
+        && let Err(error) = credentials::check_key(&database.settings, paths).await
+    {
+        database.guard.release().await;
+        return Err(error.into());
+    }
+    match Box::pin(bring_up(
+        &mut database,
+        &ready.installation,
+        settings,
+        paths,
+        board,
+        tools,
+        stage,
+    ))
+    .await
+    {
         Ok(proxy) => Ok(Prepared {
             bootstrapping: database.is_bootstrapping(),
             settings: database.settings,
             database: database.guard,
+            unrestored: ready
+                .restored
+                .map(|findings| findings.problems)
+                .unwrap_or_default(),
             _proxy: proxy,
         }),
         Err(error) => {
@@ -153,6 +175,60 @@ pub async fn prepare(
             Err(error)
         }
     }
+}
+
+/// Stage takeover: waits for the lease. Also returns the installation that `one_key` was seen to fit. One that does not yield has a restore to
+/// make, which can bring the database of its key.
+async fn take_over(
+    settings: &Settings,
+    paths: &Paths,
+    board: &StatusBoard,
+    yields: bool,
+) -> Result<(OpenDatabase, Option<String>), PrepareError> {
+    board.expect_others();
+    let stage = board.stage("takeover");
+    let mut checked = None;
+    if yields && credentials::check_key(settings, paths).await? {
+        checked = memory::in_database(settings)
+            .await
+            .ok()
+            .flatten()
+            .map(|found| found.id);
+    }
+    let open = database::open(settings.clone(), paths, board, &stage, None, yields);
+    let database = tokio::select! {
+        database = open => database,
+        never = restore::remember_installation(settings, paths), if settings.has_own_volume() => match never {},
+    };
+    stage.done();
+    Ok((database, checked))
+}
+
+/// Keeps, restores or bootstraps the database. If it was lost, this waits without the lease, so that Kubernetes shows the reason.
+async fn decide(
+    mut database: OpenDatabase,
+    paths: &Paths,
+    board: &StatusBoard,
+    tools: &Tools,
+    stage: &Stage,
+) -> Result<(OpenDatabase, Box<restore::Ready>), PrepareError> {
+    let settings = database.settings.clone();
+    let outcome = match restore::run(settings.restore(), &mut database, paths, board, tools, stage).await {
+        Ok(restore::Outcome::Ready(ready)) => return Ok((database, ready)),
+        Ok(restore::Outcome::Lost(reason)) => Ok(reason),
+        Err(error) => Err(PrepareError::Restore(error)),
+    };
+    database.guard.release().await;
+    let reason = outcome?;
+    board.set_database_lock(DatabaseLock::Unknown);
+    if settings.has_standby() {
+        board.expect_others();
+    }
+    stage.cannot_take_over(&reason);
+    restore::wait_for_content(&settings, paths).await;
+    Err(PrepareError::Restore(BackupError::new(
+        "the database is no longer empty: the next start uses it",
+    )))
 }
 
 async fn update_remotes(settings: &Settings, paths: &Paths, board: &StatusBoard) -> Result<(), PrepareError> {
@@ -168,6 +244,7 @@ async fn update_remotes(settings: &Settings, paths: &Paths, board: &StatusBoard)
 /// The stages with a database that this front-end may change, of which the first has begun.
 async fn bring_up(
     database: &mut OpenDatabase,
+    installation: &Installation,
     settings: &Settings,
     paths: &Paths,
     board: &StatusBoard,
@@ -185,6 +262,10 @@ async fn bring_up(
     if interrupted.is_none() {
         database.begin_bootstrap(paths, &stage).await?;
     }
+    memory::store(installation, &database.settings, paths)
+        .await
+        .map_err(PrepareError::Restore)?;
+    board.set_installation(installation.view());
     let fail_stop = database.guard.proof().map(|proof| FailStop {
         proof,
         board: board.clone(),
@@ -263,24 +344,6 @@ async fn open_once(
     }
 }
 
-/// Stage restore. `opened` is as for [`open_once`]. Returns the database, and whether it was restored.
-async fn open_and_restore(
-    request: &Restore,
-    settings: &Settings,
-    paths: &Paths,
-    board: &StatusBoard,
-    tools: &Tools,
-    opened: Result<OpenDatabase, Option<VolumeLock>>,
-) -> Result<(OpenDatabase, bool), PrepareError> {
-    let stage = board.stage("restore");
-    let mut database = open_once(opened, settings, paths, board, &stage).await;
-    let restored = restore::run(request, &mut database, paths, board, tools, &stage)
-        .await
-        .map_err(PrepareError::Restore)?;
-    stage.done();
-    Ok((database, restored))
-}
-
 /// Restores a backup and prepares nothing else, for maintenance. Returns whether it was restored.
 pub(crate) async fn only_restore(
     request: &Restore,
@@ -290,11 +353,23 @@ pub(crate) async fn only_restore(
     tools: &Tools,
 ) -> Result<bool, PrepareError> {
     let volume = lock_volume(settings, paths, board, tools).await?;
-    let (database, restored) = open_and_restore(request, settings, paths, board, tools, Err(volume)).await?;
+    let stage = board.stage("restore");
+    let mut database = database::open(settings.clone(), paths, board, &stage, volume, false).await;
+    let outcome = Box::pin(restore::run(
+        Some(request),
+        &mut database,
+        paths,
+        board,
+        tools,
+        &stage,
+    ))
+    .await;
+    database.guard.release().await;
+    let outcome = outcome.map_err(PrepareError::Restore)?;
+    stage.done();
     // The vendor's tools need it for maintenance.
     render::render(&database.settings, paths)?;
-    database.guard.release().await;
-    Ok(restored)
+    Ok(matches!(outcome, restore::Outcome::Ready(ready) if ready.restored.is_some()))
 }
 
 /// Locks the volume and the database, and prepares nothing else, for maintenance.

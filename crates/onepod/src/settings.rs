@@ -9,6 +9,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use jiff::Timestamp;
+
 use crate::log::Format;
 
 pub(crate) mod advertised;
@@ -17,6 +19,7 @@ mod cron;
 pub(crate) mod error;
 pub(crate) mod external_auth;
 pub(crate) mod extra_files;
+pub(crate) mod identity;
 mod load;
 mod metrics;
 pub(crate) mod overrides;
@@ -75,6 +78,8 @@ pub struct Settings {
     /// Boxed, because settings are part of large futures.
     backup: Option<Box<Backup>>,
     restore: Option<Restore>,
+    installation_name: Option<String>,
+    start_empty: Option<String>,
     object_metrics: Option<ObjectMetrics>,
     stop_timeout: Option<Duration>,
     disabled: BTreeSet<String>,
@@ -213,6 +218,24 @@ impl Settings {
 
     pub(crate) fn restore(&self) -> Option<&Restore> {
         self.restore.as_ref()
+    }
+
+    pub(crate) fn installation_name(&self) -> Option<&str> {
+        self.installation_name.as_deref()
+    }
+
+    /// The word that permits one empty cloud after a loss.
+    pub(crate) fn start_empty(&self) -> Option<&str> {
+        self.start_empty.as_deref()
+    }
+
+    /// For a drill, which chooses by itself what its empty database gets.
+    pub(crate) fn with_restore(self, restore: Option<Restore>) -> Self {
+        Self {
+            restore,
+            start_empty: Some(Timestamp::now().to_string()),
+            ..self
+        }
     }
 
     /// Whether this front-end is one of several.

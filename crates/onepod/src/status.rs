@@ -14,9 +14,10 @@ mod timeline;
 pub mod view;
 
 pub use crate::status::view::{
-    BackupView, Bar, BarKind, DatabaseLock, DatabaseView, DrillView, ErrorView, FileView, InterruptedView,
-    LeaseView, ObjectKind, OperationView, Phase, PlanView, RemoteDifference, RemoteKind, RemotesReport, Role,
-    ServiceState, ServiceView, StageState, StageView, TakeoverReason, TakeoverView, TimerView,
+    BackupView, Bar, BarKind, DatabaseLock, DatabaseView, DrillView, ErrorView, FileView, InstallationView,
+    InterruptedView, LeaseView, ObjectKind, OperationView, Phase, PlanView, RemoteDifference, RemoteKind,
+    RemotesReport, Role, ServiceState, ServiceView, StageState, StageView, TakeoverReason, TakeoverView,
+    TimerView,
 };
 
 use crate::services::Kind;
@@ -52,6 +53,8 @@ struct Shared {
     failure: Option<String>,
     timeline: Timeline,
     probes: Vec<ProbeStats>,
+    /// Units that somebody waits for.
+    requested: Vec<String>,
 }
 
 impl Default for Shared {
@@ -66,6 +69,7 @@ impl Default for Shared {
             failure: None,
             timeline: Timeline::default(),
             probes: Vec::new(),
+            requested: Vec::new(),
         }
     }
 }
@@ -317,6 +321,23 @@ impl StatusBoard {
         self.lock().status.database.clone()
     }
 
+    pub(crate) fn set_installation(&self, installation: InstallationView) {
+        self.lock().status.installation = Some(installation);
+    }
+
+    /// Records that somebody has asked for a run of this unit, until the result is dropped.
+    pub(crate) fn request(&self, unit: &str) -> Requested {
+        self.lock().requested.push(unit.to_owned());
+        Requested {
+            board: self.clone(),
+            unit: unit.to_owned(),
+        }
+    }
+
+    pub(crate) fn is_requested(&self, unit: &str) -> bool {
+        self.lock().requested.iter().any(|requested| requested == unit)
+    }
+
     pub(crate) fn backup(&self) -> Option<BackupView> {
         self.lock().status.backup.clone()
     }
@@ -404,6 +425,21 @@ impl StatusBoard {
 fn truncated(text: &str) -> String {
     let end = text.floor_char_boundary(MAX_ERROR_LENGTH);
     text.get(..end).unwrap_or(text).to_owned()
+}
+
+/// See [`StatusBoard::request`].
+pub(crate) struct Requested {
+    board: StatusBoard,
+    unit: String,
+}
+
+impl Drop for Requested {
+    fn drop(&mut self) {
+        let requested = &mut self.board.lock().requested;
+        if let Some(index) = requested.iter().position(|unit| *unit == self.unit) {
+            requested.remove(index);
+        }
+    }
 }
 
 /// A stage that runs. If it is dropped before [`Stage::done`], it has failed or was cancelled.

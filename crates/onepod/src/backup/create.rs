@@ -1,17 +1,19 @@
 //! Makes a backup, and keeps the repository in order.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use jiff::Timestamp;
+use jiff::tz::TimeZone;
 
+use super::installation::Installation;
+use super::list::{self, DUMP_TAG, Entry, MANUAL_TAG, TAG};
 use super::manifest::{self, Manifest};
-use super::restic::Restic;
-use super::{BackupError, cloud_id, configured, dump, report, results};
+use super::restic::{Restic, Snapshot};
+use super::{BackupError, cloud_id, configured, dump, memory, report, results, retention, volume};
 use crate::auth;
 use crate::database::objects;
 use crate::database::schema::Schema;
-use crate::files;
+use crate::files::{self, versioned};
 use crate::format::bytes;
 use crate::paths::Paths;
 use crate::process::tool::Tools;
@@ -19,11 +21,8 @@ use crate::settings::backup::OPTIONAL_DIRECTORIES;
 use crate::settings::{Backup, Settings};
 use crate::status::StatusBoard;
 
-/// The tag of complete backups.
-pub(super) const TAG: &str = "opennebula";
-
-/// The tag of the database's dumps.
-const DUMP_TAG: &str = "opennebula-dump";
+/// The timer that makes backups.
+const TIMER: &str = "backup";
 
 /// The part of the data that the weekly check reads. All of it is read in about half a year.
 const CHECKED_PART: &str = "5%";
@@ -49,7 +48,7 @@ impl Backups {
             let settings = self.settings.reload()?;
             let backup = configured(&settings)?;
             let restic = Restic::new(backup, &self.paths, &self.tools)?;
-            restic.unlock().await?;
+            self.open(&restic, backup).await?;
             restic.prune().await?;
             restic.check(CHECKED_PART).await?;
             report::update(backup, &self.paths, &self.board, |view| {
@@ -62,25 +61,22 @@ impl Backups {
 
     async fn try_to_create(&self) -> Result<(), BackupError> {
         let started = Timestamp::now();
+        let is_manual = self.board.is_requested(TIMER);
         // Keys of the repository can have changed.
         let settings = self.settings.reload()?;
         let backup = configured(&settings)?;
         let restic = Restic::new(backup, &self.paths, &self.tools)?;
         let running = Running(&self.board);
         running.step("waiting for the repository");
-        // Later a missing repository is an error: somebody has deleted it, or the address has changed.
-        let is_first = self.board.backup().is_none_or(|view| view.last_success.is_none());
-        if is_first && restic.create_if_missing().await? {
-            tracing::info!("backup: created the repository {}", backup.repository.location());
-        }
-        restic.unlock().await?;
+        self.open(&restic, backup).await?;
+        let installation = memory::current(&settings, &self.paths).await?;
         let one_key = auth::one_key(&self.paths.one_key())?
             .ok_or_else(|| BackupError::new(format!("{} does not exist", self.paths.one_key().display())))?;
         let cloud = cloud_id(one_key.expose());
 
         running.step("saving the database");
         let before = self.count(&settings).await?;
-        let dump_tags = format!("{DUMP_TAG},cloud={cloud}");
+        let dump_tags = format!("{DUMP_TAG},cloud={cloud},installation={}", installation.id);
         let dump = dump::save(
             &restic,
             &settings,
@@ -113,10 +109,13 @@ impl Backups {
         };
         running.step("saving the files");
         self.write_notes(&settings, &manifest)?;
-        let tags = format!(
+        let mut tags = vec![format!(
             "{TAG},cloud={},dump={},release={}",
             manifest.cloud, manifest.dump, manifest.release
-        );
+        )];
+        tags.extend(list::tags_of(&installation));
+        tags.extend(is_manual.then(|| MANUAL_TAG.to_owned()));
+        let tags = tags.join(",");
         let excluded = self.excluded(backup);
         let data = self.paths.data();
         let progress = running.progress();
@@ -143,16 +142,70 @@ impl Backups {
             view.added_bytes = added;
             view.total_bytes = dump.total_bytes_processed + files.total_bytes_processed;
         })?;
-        match results::last(&restic, &manifest.cloud).await {
-            Ok(drill) => report::update(backup, &self.paths, &self.board, |view| view.last_drill = drill)?,
-            Err(error) => tracing::warn!("backup: cannot read the result of the last drill: {error}"),
-        }
         running.step("removing old backups");
         // The backup is complete, whatever happens to them.
-        if let Err(error) = remove_old(&restic, backup, &manifest.cloud).await {
+        if let Err(error) = self.tidy(&restic, backup, &manifest.cloud, &installation).await {
             tracing::warn!("backup: cannot remove old backups, the next one tries again: {error}");
         }
         Ok(())
+    }
+
+    /// Creates the repository at its first use, and waits until it can be written. Later a missing one is an error: somebody has deleted it.
+    async fn open(&self, restic: &Restic<'_>, backup: &Backup) -> Result<(), BackupError> {
+        // The address can be in a Secret that has changed.
+        if self
+            .board
+            .backup()
+            .is_none_or(|view| view.repository != backup.repository.location())
+        {
+            report::publish(backup, &self.paths, &self.board);
+        }
+        if self.board.backup().is_none_or(|view| view.last_success.is_none()) {
+            restic.create_if_missing().await?;
+        }
+        restic.unlock().await
+    }
+
+    /// Reads the result of the last drill, and removes expired backups and the dumps of interrupted ones.
+    async fn tidy(
+        &self,
+        restic: &Restic<'_>,
+        backup: &Backup,
+        cloud: &str,
+        installation: &Installation,
+    ) -> Result<(), BackupError> {
+        let snapshots = restic.snapshots(&[&format!("cloud={cloud}")]).await?;
+        match results::last(restic, &snapshots, installation.name.as_deref()).await {
+            Ok(drill) => report::update(backup, &self.paths, &self.board, |view| view.last_drill = drill)?,
+            Err(error) => tracing::warn!("backup: cannot read the result of the last drill: {error}"),
+        }
+        let backups: Vec<Entry> = snapshots.iter().filter_map(Snapshot::entry).collect();
+        let now = Timestamp::now().to_zoned_datetime(TimeZone::system());
+        let expired = retention::expired(&backups, installation, &backup.keep, &now);
+        let kept = backups.iter().filter(|entry| !expired.contains(entry));
+        let needed: Vec<&str> = kept.map(|entry| entry.dump.as_str()).collect();
+        let is_unused = |dump: &&Snapshot| {
+            let written = Entry {
+                installation: dump.installation().to_owned(),
+                time: dump.time,
+                ..Entry::default()
+            };
+            dump.has_tag(DUMP_TAG)
+                && installation.owns(&written)
+                && !needed.iter().any(|needed| dump.id.starts_with(needed))
+        };
+        // The backups first: one without its dump could not be restored.
+        let ids: Vec<String> = expired.iter().map(|entry| entry.id.clone()).collect();
+        restic.forget(&ids).await?;
+        for entry in &expired {
+            tracing::info!("backup: removed {}", entry.describe());
+        }
+        let dumps: Vec<String> = snapshots
+            .iter()
+            .filter(is_unused)
+            .map(|dump| dump.id.clone())
+            .collect();
+        restic.forget(&dumps).await
     }
 
     async fn count(&self, settings: &Settings) -> Result<objects::Objects, BackupError> {
@@ -164,8 +217,7 @@ impl Backups {
     /// Writes the manifest and the overrides in force where the snapshot includes them.
     fn write_notes(&self, settings: &Settings, manifest: &Manifest) -> Result<(), BackupError> {
         files::private_directory(&self.paths.backup_notes())?;
-        let text = serde_json::to_vec_pretty(manifest)?;
-        files::write(&self.paths.data().join(manifest::PATH), &text, 0o600)?;
+        versioned::save(&self.paths.data().join(manifest::PATH), manifest, 0o600)?;
         if let Some(overrides) = settings.config().map(files::read).transpose()?.flatten() {
             files::write(
                 &self.paths.backup_notes().join("overrides.yaml"),
@@ -183,6 +235,10 @@ impl Backups {
             paths.backups(),
             paths.own_data().join("cache"),
             paths.restore_record(),
+            paths.installation(),
+            paths.timers(),
+            // At any depth.
+            volume::STAGING.into(),
             paths.backup_report(),
             paths.backup_known_hosts(),
             paths.migration_marker(),
@@ -217,19 +273,4 @@ impl Drop for Running<'_> {
     fn drop(&mut self) {
         self.0.set_backup_step(None);
     }
-}
-
-/// Applies the retention to complete backups, and removes dumps that belong to none: those of removed and of interrupted backups.
-async fn remove_old(restic: &Restic<'_>, backup: &Backup, cloud: &str) -> Result<(), BackupError> {
-    let tags = format!("{TAG},cloud={cloud}");
-    restic.apply_retention(&tags, &backup.keep).await?;
-    let kept = restic.snapshots(&tags).await?;
-    let needed: BTreeSet<&str> = kept.iter().filter_map(|snapshot| snapshot.tag("dump")).collect();
-    let dumps = restic.snapshots(&format!("{DUMP_TAG},cloud={cloud}")).await?;
-    let unused: Vec<String> = dumps
-        .into_iter()
-        .map(|dump| dump.id)
-        .filter(|id| !needed.iter().any(|needed| id.starts_with(needed)))
-        .collect();
-    restic.forget(&unused).await
 }

@@ -1,7 +1,7 @@
 //! The database in a backup: streams a consistent dump into the repository, and back.
 
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
@@ -37,7 +37,9 @@ pub(super) async fn keep_old(
     let nowhere = File::options().write(true).open("/dev/null")?;
     restic.read_into(snapshot, &name, nowhere.into()).await?;
     let Database::MySql(server) = settings.database() else {
-        return Ok(paths.sqlite().with_added_extension(OLD_SUFFIX));
+        return Ok(paths
+            .sqlite()
+            .with_added_extension(format!("{OLD_SUFFIX}-{}", files::stamp())));
     };
     let path = paths.dumps().join(format!("{OLD_SUFFIX}-{}.sql", files::stamp()));
     let programs = ClientPrograms::new(server, paths, tools)?;
@@ -83,13 +85,14 @@ pub(super) async fn save(
     Ok(summary)
 }
 
-/// Replaces the content of the database by a dump.
+/// Replaces the content of the database by a dump. `old` is what [`keep_old`] has returned.
 pub(super) async fn restore(
     restic: &Restic<'_>,
     settings: &Settings,
     paths: &Paths,
     tools: &Tools,
     snapshot: &str,
+    old: Option<&Path>,
 ) -> Result<(), BackupError> {
     let name = format!("/{}", file_name(settings.database()));
     let server = match settings.database() {
@@ -98,7 +101,10 @@ pub(super) async fn restore(
             let file = temporary_file(paths)?;
             restic.read_into(snapshot, &name, file.reopen()?.into()).await?;
             file.as_file().sync_all()?;
-            sqlite::set_aside(&paths.sqlite(), OLD_SUFFIX).map_err(BackupError::new)?;
+            let suffix = old.and_then(Path::extension).and_then(|suffix| suffix.to_str());
+            // An interrupted restore can have left the database that was in use.
+            let suffix = suffix.map_or_else(|| format!("{OLD_SUFFIX}-{}", files::stamp()), str::to_owned);
+            sqlite::set_aside(&paths.sqlite(), &suffix).map_err(BackupError::new)?;
             file.persist(paths.sqlite())?;
             return Ok(());
         }

@@ -1,14 +1,27 @@
-//! The complete backups in a repository, and which one a selection means.
+//! The complete backups in a repository, and the tags that describe them.
+
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
 use super::BackupError;
-use super::create::TAG;
+use super::installation::{EARLIER, Installation};
+use super::requests::Requests;
 use super::restic::{Restic, Snapshot};
-use crate::settings::Selection;
+
+/// The tag of complete backups.
+pub(super) const TAG: &str = "opennebula";
+
+/// The tag of the database's dumps.
+pub(super) const DUMP_TAG: &str = "opennebula-dump";
+
+/// The tag of backups that somebody has asked for.
+pub(super) const MANUAL_TAG: &str = "manual";
+
+const CLONE_TAG: &str = "clone";
 
 /// A complete backup.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) id: String,
     pub(crate) time: Timestamp,
@@ -16,127 +29,103 @@ pub(crate) struct Entry {
     pub(crate) cloud: String,
     pub(crate) release: String,
     pub(super) dump: String,
+    pub(crate) is_manual: bool,
+    /// The id of the [`Installation`] that wrote it. The fields below are those that it had then.
+    pub(crate) installation: String,
+    pub(crate) name: Option<String>,
+    pub(crate) is_clone: bool,
+    pub(super) adopted: BTreeMap<String, i64>,
+    pub(super) requests: Requests,
+}
+
+impl Entry {
+    /// Whether it is among the adopted backups of an installation.
+    pub(super) fn is_in(&self, adopted: &BTreeMap<String, i64>) -> bool {
+        let until = adopted.get(&self.installation);
+        until.is_some_and(|until| self.time.as_second() <= *until)
+    }
+
+    /// For people: which one it is, and whose.
+    pub(crate) fn describe(&self) -> String {
+        let name = self.name.as_ref().map(|name| format!(", {name}"));
+        format!(
+            "{} of {:.0} ({} {}{})",
+            self.id,
+            self.time,
+            if self.is_clone { "clone" } else { "installation" },
+            self.installation,
+            name.unwrap_or_default()
+        )
+    }
+}
+
+/// The tags that say who has written a backup.
+pub(super) fn tags_of(installation: &Installation) -> Vec<String> {
+    let mut tags = vec![format!("installation={}", installation.id)];
+    tags.extend(installation.name.iter().map(|name| format!("name={name}")));
+    tags.extend(installation.is_clone.then(|| CLONE_TAG.to_owned()));
+    let adopted = installation.adopted.iter();
+    tags.extend(adopted.map(|(id, until)| format!("adopted={id}:{until}")));
+    tags.extend(
+        installation
+            .requests
+            .digests()
+            .map(|digest| format!("request={digest}")),
+    );
+    tags
 }
 
 impl Snapshot {
-    /// The value of a tag `NAME=VALUE`.
-    pub(super) fn tag(&self, name: &str) -> Option<&str> {
-        let mut tags = self.tags.iter();
-        tags.find_map(|tag| tag.strip_prefix(name)?.strip_prefix('='))
+    pub(super) fn has_tag(&self, name: &str) -> bool {
+        self.tags.iter().any(|tag| tag == name)
     }
 
-    fn entry(&self) -> Option<Entry> {
-        Some(Entry {
+    /// The value of a tag `NAME=VALUE`.
+    pub(super) fn tag<'a>(&'a self, name: &'a str) -> Option<&'a str> {
+        self.values(name).next()
+    }
+
+    fn values<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        let tags = self.tags.iter();
+        tags.filter_map(move |tag| tag.strip_prefix(name)?.strip_prefix('='))
+    }
+
+    pub(super) fn installation(&self) -> &str {
+        self.tag("installation").unwrap_or(EARLIER)
+    }
+
+    /// `None` unless it is a complete backup.
+    pub(super) fn entry(&self) -> Option<Entry> {
+        let adopted = self.values("adopted").filter_map(|value| {
+            let (id, until) = value.split_once(':')?;
+            Some((id.to_owned(), until.parse().ok()?))
+        });
+        let mut requests = Requests::default();
+        self.values("request")
+            .for_each(|digest| requests.add_digest(digest));
+        self.has_tag(TAG).then_some(Entry {
             id: self.id.get(..8)?.to_owned(),
             time: self.time,
             cloud: self.tag("cloud")?.to_owned(),
             release: self.tag("release")?.to_owned(),
             dump: self.tag("dump")?.to_owned(),
+            is_manual: self.has_tag(MANUAL_TAG),
+            installation: self.installation().to_owned(),
+            name: self.tag("name").map(str::to_owned),
+            is_clone: self.has_tag(CLONE_TAG),
+            adopted: adopted.collect(),
+            requests,
         })
     }
 }
 
 /// All complete backups, oldest first.
 pub(crate) async fn all(restic: &Restic<'_>) -> Result<Vec<Entry>, BackupError> {
-    let snapshots = restic.snapshots(TAG).await?;
+    let snapshots = restic.snapshots(&[TAG]).await?;
     Ok(snapshots.iter().filter_map(Snapshot::entry).collect())
 }
 
 /// Forgets a backup with its dump.
 pub(crate) async fn forget(restic: &Restic<'_>, entry: &Entry) -> Result<(), BackupError> {
     restic.forget(&[entry.id.clone(), entry.dump.clone()]).await
-}
-
-/// The backup that is meant. `cloud` is that of the front-end, if it has a `one_key`.
-pub(crate) fn select(
-    entries: &[Entry],
-    selection: &Selection,
-    cloud: Option<&str>,
-) -> Result<Entry, BackupError> {
-    let error = |text: String| Err(BackupError::new(text));
-    if let Selection::Id(id) = selection {
-        let mut found = entries
-            .iter()
-            .filter(|entry| id.starts_with(&entry.id) || entry.id.starts_with(id));
-        return match (found.next(), found.next()) {
-            (Some(entry), None) => Ok(entry.clone()),
-            (None, _) => error(format!("the repository has no backup {id}")),
-            (Some(_), Some(_)) => error(format!("several backups begin with {id}: give more of its id")),
-        };
-    }
-    let is_in_time = |entry: &&Entry| match selection {
-        Selection::At(time) => entry.time <= *time,
-        _ => true,
-    };
-    let mut clouds: Vec<&str> = entries.iter().map(|entry| entry.cloud.as_str()).collect();
-    clouds.sort_unstable();
-    clouds.dedup();
-    let cloud = match (cloud, clouds.as_slice()) {
-        (Some(own), _) => own,
-        (None, [only]) => only,
-        (None, []) => return error("the repository has no backup".to_owned()),
-        (None, _) => {
-            return error(format!(
-                "the repository has backups of several clouds ({}): give the id of a backup, or set ONE_KEY",
-                clouds.join(", ")
-            ));
-        }
-    };
-    let mut own = entries.iter().filter(|entry| entry.cloud == cloud);
-    own.rfind(is_in_time).cloned().ok_or_else(|| {
-        BackupError::new(match selection {
-            Selection::At(time) => format!("the repository has no backup of this cloud from before {time}"),
-            _ => format!(
-                "the repository has no backup of this cloud, {cloud}, but of {}: set ONE_KEY to the key of the cloud that you \
-                 want to restore, or give the id of a backup",
-                clouds.join(", ")
-            ),
-        })
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn entry(id: &str, time: &str, cloud: &str) -> Entry {
-        Entry {
-            id: id.to_owned(),
-            time: time.parse().unwrap(),
-            cloud: cloud.to_owned(),
-            release: "7.4.0".to_owned(),
-            dump: String::new(),
-        }
-    }
-
-    #[test]
-    fn selects_the_newest_backup_of_the_cloud() {
-        let entries = [
-            entry("aaaaaaaa", "2026-12-01T02:00:00Z", "one"),
-            entry("aaaabbbb", "2026-12-02T02:00:00Z", "one"),
-            entry("cccccccc", "2026-12-03T02:00:00Z", "two"),
-        ];
-        let select = |selection, cloud| select(&entries, &selection, cloud).map(|entry| entry.id);
-        let at = |time: &str| Selection::At(time.parse().unwrap());
-        let id = |id: &str| Selection::Id(id.to_owned());
-        for (selection, cloud, expected) in [
-            (Selection::Latest, Some("one"), "aaaabbbb"),
-            (Selection::Latest, Some("two"), "cccccccc"),
-            (at("2026-12-01T12:00:00Z"), Some("one"), "aaaaaaaa"),
-            (id("cccc"), Some("one"), "cccccccc"),
-            (id("aaaabbbbccccdddd"), None, "aaaabbbb"),
-        ] {
-            assert_eq!(select(selection, cloud).unwrap(), expected);
-        }
-        for (selection, cloud, reason) in [
-            (Selection::Latest, None, "several clouds (one, two)"),
-            (Selection::Latest, Some("three"), "no backup of this cloud, three"),
-            (at("2026-11-30T00:00:00Z"), Some("one"), "from before 2026-11-30"),
-            (id("aaaa"), None, "several backups begin with aaaa"),
-            (id("ffff"), None, "no backup ffff"),
-        ] {
-            let error = select(selection, cloud).unwrap_err().to_string();
-            assert!(error.contains(reason), "{error}");
-        }
-    }
 }

@@ -6,12 +6,13 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::database::objects::Objects;
+use crate::files::versioned::Versioned;
 
 /// Its path in the snapshot, and below the volume.
 pub(super) const PATH: &str = ".onepod/backup/manifest.json";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Manifest {
+pub(crate) struct Manifest {
     /// The release of OpenNebula.
     pub(super) release: String,
     /// Version of the database's schema.
@@ -25,6 +26,11 @@ pub(super) struct Manifest {
     pub(super) started: Timestamp,
     /// Objects of each pool: the smaller and the larger number of those before and after the dump.
     pub(super) objects: BTreeMap<String, (i64, i64)>,
+}
+
+impl Versioned for Manifest {
+    const NAME: &'static str = "the manifest of the backup";
+    const VERSION: u32 = 1;
 }
 
 /// Numbers from before and after the dump. The dump has one in between.

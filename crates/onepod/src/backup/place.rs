@@ -3,7 +3,8 @@
 //! They are moved, not copied, from a directory on the same volume. What a user could miss is moved aside, and mounts stay as they
 //! are.
 
-use std::fs;
+use std::fs::{self, File};
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use crate::auth;
@@ -82,8 +83,61 @@ impl Placer<'_> {
     }
 }
 
+/// Moves files into a directory that stays. Files that differ are moved to `aside`; without it they stay, and their number is returned.
+pub(super) fn merge_files(from: &Path, to: &Path, aside: Option<&Path>) -> Result<usize, FileError> {
+    let is_directory = |path: &Path| path.symlink_metadata().is_ok_and(|found| found.is_dir());
+    fs::create_dir_all(to).map_err(failed("create", to))?;
+    let mut kept = 0;
+    for entry in fs::read_dir(from).map_err(failed("list", from))? {
+        let name = entry.map_err(failed("list", from))?.file_name();
+        let (source, target) = (from.join(&name), to.join(&name));
+        if is_directory(&source) && is_directory(&target) {
+            kept += merge_files(&source, &target, aside.map(|aside| aside.join(&name)).as_deref())?;
+            continue;
+        }
+        if target.symlink_metadata().is_ok() {
+            match aside {
+                _ if is_same(&source, &target) => continue,
+                Some(aside) if !mounts::is_mount_point(&target) => {
+                    fs::create_dir_all(aside).map_err(failed("create", aside))?;
+                    fs::rename(&target, aside.join(&name)).map_err(failed("move aside", &target))?;
+                }
+                _ => {
+                    kept += 1;
+                    continue;
+                }
+            }
+        }
+        fs::rename(&source, &target).map_err(failed("move", &source))?;
+    }
+    Ok(kept)
+}
+
+/// Whether two files have the same content, or two links the same target. A virtual machine can have the file open, so it should stay.
+fn is_same(one: &Path, other: &Path) -> bool {
+    const BLOCK: u64 = 1 << 20;
+    let compare = || -> io::Result<bool> {
+        let (first, second) = (one.symlink_metadata()?, other.symlink_metadata()?);
+        if !first.is_file() || !second.is_file() || first.len() != second.len() {
+            return Ok(fs::read_link(one)? == fs::read_link(other)?);
+        }
+        let mut files = [(File::open(one)?, Vec::new()), (File::open(other)?, Vec::new())];
+        loop {
+            for (file, block) in &mut files {
+                block.clear();
+                file.take(BLOCK).read_to_end(block)?;
+            }
+            let [(_, first), (_, second)] = &files;
+            if first != second || first.is_empty() {
+                return Ok(first == second);
+            }
+        }
+    };
+    compare().unwrap_or(false)
+}
+
 /// Whether there is a file that `original` does not have.
-fn has_other_files(path: &Path, original: &Path) -> bool {
+pub(super) fn has_other_files(path: &Path, original: &Path) -> bool {
     if !path.is_dir() || path.is_symlink() {
         return original.symlink_metadata().is_err();
     }
@@ -141,6 +195,39 @@ mod tests {
             "release"
         );
         assert_eq!(fs::read_to_string(root.paths.one_key()).unwrap(), "key");
+    }
+
+    #[test]
+    fn merging_adds_missing_files_and_loses_none() {
+        for replaces in [false, true] {
+            let root = Scratch::new();
+            let [from, to, aside] = ["from", "to", "aside"].map(|name| root.paths.data().join(name));
+            for (name, saved, present) in [
+                ("same", "a", "a"),
+                ("changed", "a", "b"),
+                ("lost", "a", ""),
+                ("new", "", "b"),
+            ] {
+                for (directory, text) in [(&from, saved), (&to, present)]
+                    .iter()
+                    .filter(|(_, text)| !text.is_empty())
+                {
+                    put(&directory.join("1").join(name), text);
+                }
+            }
+            let kept = merge_files(&from, &to, replaces.then_some(&aside)).unwrap();
+            let read = |path: PathBuf| fs::read_to_string(path).unwrap_or_default();
+            let found = ["same", "changed", "lost", "new"]
+                .map(|name| read(to.join("1").join(name)))
+                .concat();
+            let expected = if replaces {
+                (0, "aaab", "b")
+            } else {
+                (1, "abab", "")
+            };
+            assert_eq!((kept, &*found, &*read(aside.join("1/changed"))), expected);
+            assert!(!aside.join("1/same").exists());
+        }
     }
 
     #[test]

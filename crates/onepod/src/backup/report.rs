@@ -3,24 +3,45 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use crate::files::{self, FileError};
+use crate::files::FileError;
+use crate::files::versioned::{self, Versioned};
 use crate::paths::Paths;
 use crate::settings::Backup;
 use crate::status::{BackupView, StatusBoard};
 
-/// Shows what earlier pods have recorded. Without a record, backups are configured for the first time.
+impl Versioned for BackupView {
+    const NAME: &'static str = "the report of the last backup";
+    const VERSION: u32 = 1;
+}
+
+/// Shows what earlier pods have recorded of this repository. Without a record, it is configured for the first time.
 pub(crate) fn publish(backup: &Backup, paths: &Paths, board: &StatusBoard) {
-    let kept = files::read(&paths.backup_report()).ok().flatten();
-    let kept: Option<BackupView> = kept.and_then(|text| serde_json::from_slice(&text).ok());
-    let mut view = kept.unwrap_or_else(|| BackupView {
-        configured: Timestamp::now(),
-        ..BackupView::default()
+    let repository = backup.repository.location();
+    let kept = versioned::load::<BackupView>(&paths.backup_report()).unwrap_or_else(|error| {
+        tracing::warn!("backup: {error}; the report begins again");
+        None
     });
-    view.repository = backup.repository.location();
+    let mut view = kept
+        .filter(|kept| kept.repository == repository)
+        .unwrap_or_else(|| BackupView {
+            repository,
+            configured: Timestamp::now(),
+            ..BackupView::default()
+        });
+    // A pod that was killed has left it.
+    view.running = None;
     set_due(&mut view, backup);
     if let Err(error) = save(view, paths, board) {
         tracing::warn!("backup: {error}");
     }
+}
+
+/// Whether a front-end with this volume has made a backup.
+pub(super) fn has_success(paths: &Paths) -> bool {
+    let kept = versioned::load::<BackupView>(&paths.backup_report())
+        .ok()
+        .flatten();
+    kept.is_some_and(|kept| kept.last_success.is_some())
 }
 
 /// Changes the record, for `/status` and on the volume.
@@ -43,8 +64,7 @@ fn set_due(view: &mut BackupView, backup: &Backup) {
 }
 
 fn save(view: BackupView, paths: &Paths, board: &StatusBoard) -> Result<(), FileError> {
-    let text = serde_json::to_vec_pretty(&view)
-        .map_err(|error| files::failed("write", &paths.backup_report())(error.into()))?;
+    let saved = versioned::save(&paths.backup_report(), &view, 0o640);
     board.set_backup(view);
-    files::write(&paths.backup_report(), &text, 0o640)
+    saved
 }

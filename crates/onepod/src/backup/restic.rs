@@ -49,7 +49,10 @@ const LIMITS: [(&str, &str); 3] = [
 /// Parts of restic's messages, and what to do about them.
 const ADVICE: [(&str, &str); 8] = [
     ("wrong password", "Check ONEPOD_BACKUP_PASSWORD"),
-    ("Is there a repository", "Check ONEPOD_BACKUP_REPOSITORY"),
+    (
+        "Is there a repository",
+        "Check ONEPOD_BACKUP_REPOSITORY. If it was deleted, `onepod backup init` creates a new one",
+    ),
     (
         "already locked",
         "Another process uses the repository: try again when it has finished. The lock of a killed one is removed after 15 minutes",
@@ -149,6 +152,10 @@ impl<'a> Restic<'a> {
             environment: LIMITS.map(|(name, value)| (name, value.into())).to_vec(),
             options: Vec::new(),
         };
+        let identity = backup.identity.iter();
+        restic
+            .environment
+            .extend(identity.map(|(name, value)| (*name, value.into())));
         let repository = backup.repository.expose();
         let file = restic.files.write("repository", repository)?;
         restic.set("RESTIC_REPOSITORY_FILE", file);
@@ -187,6 +194,11 @@ impl<'a> Restic<'a> {
         tool
     }
 
+    /// A command that only reads. A lock would need a repository that can be written, and would wait for that of a killed process.
+    fn reader(&self, arguments: &[&str]) -> Tool {
+        self.tool(&[&["--no-lock"], arguments].concat())
+    }
+
     /// Runs a command and returns its standard output.
     async fn run(&self, mut tool: Tool) -> Result<String, BackupError> {
         let mut output = tempfile::tempfile_in(self.files.path())?;
@@ -215,7 +227,7 @@ impl<'a> Restic<'a> {
     }
 
     /// Creates the repository, and for S3 its bucket, if it does not exist. Returns whether it was created.
-    pub(super) async fn create_if_missing(&self) -> Result<bool, BackupError> {
+    pub(crate) async fn create_if_missing(&self) -> Result<bool, BackupError> {
         let mut output = tempfile::tempfile_in(self.files.path())?;
         let mut tool = self.tool(&["init"]);
         // Not into the log, because it is an error if the repository exists. To ask first would take 15 minutes if the bucket does
@@ -223,6 +235,7 @@ impl<'a> Restic<'a> {
         tool.stdout = Some(output.try_clone()?.into());
         tool.stderr = Some(output.try_clone()?.into());
         if tool::run(self.tools, tool).await?.exit == Exit::Code(0) {
+            tracing::info!("backup: created the repository");
             return Ok(true);
         }
         output.rewind()?;
@@ -245,11 +258,11 @@ impl<'a> Restic<'a> {
     pub(crate) async fn unlock(&self) -> Result<(), BackupError> {
         let deadline = Instant::now() + LOCK_TIMEOUT;
         loop {
-            let ids = self.run(self.tool(&["list", "locks"])).await?;
+            let ids = self.run(self.reader(&["list", "locks"])).await?;
             let mut locks = Vec::new();
             for id in ids.lines() {
                 // It is missing if the process has ended in the meantime.
-                if let Ok(text) = self.run(self.tool(&["cat", "--no-lock", "lock", id])).await {
+                if let Ok(text) = self.run(self.reader(&["cat", "lock", id])).await {
                     locks.push(serde_json::from_str::<Lock>(&text)?);
                 }
             }
@@ -274,11 +287,12 @@ impl<'a> Restic<'a> {
         }
     }
 
-    /// The snapshots with this tag, oldest first.
-    pub(super) async fn snapshots(&self, tag: &str) -> Result<Vec<Snapshot>, BackupError> {
-        let text = self
-            .run(self.tool(&["snapshots", "--json", "--tag", tag]))
-            .await?;
+    /// The snapshots that have one of these tags, oldest first.
+    pub(super) async fn snapshots(&self, tags: &[&str]) -> Result<Vec<Snapshot>, BackupError> {
+        let mut tool = self.reader(&["snapshots", "--json"]);
+        tool.arguments
+            .extend(tags.iter().map(|tag| format!("--tag={tag}").into()));
+        let text = self.run(tool).await?;
         let mut snapshots: Vec<Snapshot> = serde_json::from_str(&text)?;
         snapshots.sort_by_key(|snapshot| snapshot.time);
         Ok(snapshots)
@@ -324,7 +338,7 @@ impl<'a> Restic<'a> {
 
     /// The content of a small file of a snapshot.
     pub(super) async fn read(&self, snapshot: &str, path: &str) -> Result<String, BackupError> {
-        self.run(self.tool(&["dump", snapshot, path])).await
+        self.run(self.reader(&["dump", snapshot, path])).await
     }
 
     /// Writes a file of a snapshot into `output`.
@@ -334,30 +348,54 @@ impl<'a> Restic<'a> {
         path: &str,
         output: OwnedFd,
     ) -> Result<(), BackupError> {
-        let mut tool = self.tool(&["dump", snapshot, path]);
+        let mut tool = self.reader(&["dump", snapshot, path]);
         tool.stdout = Some(output);
         execute(self.tools, tool).await
     }
 
-    /// Writes the files of a snapshot into a directory. Other files there stay. Without `included`, all are written.
+    /// Which of these paths a snapshot has.
+    pub(super) async fn existing(
+        &self,
+        snapshot: &str,
+        paths: &[String],
+    ) -> Result<Vec<String>, BackupError> {
+        #[derive(Deserialize)]
+        struct Node {
+            path: String,
+        }
+        if paths.is_empty() {
+            return Ok(Vec::new());
+        }
+        // restic lists the content of a directory that it is given, which can be much.
+        let mut tool = self.reader(&["ls", "--json", snapshot]);
+        tool.arguments.extend(
+            paths
+                .iter()
+                .filter_map(|path| Some(Path::new(path).parent()?.into())),
+        );
+        let text = self.run(tool).await?;
+        let nodes = text
+            .lines()
+            .filter_map(|line| serde_json::from_str::<Node>(line).ok());
+        Ok(nodes
+            .map(|node| node.path)
+            .filter(|path| paths.contains(path))
+            .collect())
+    }
+
+    /// Writes files of a snapshot, or of `SNAPSHOT:DIRECTORY`, into a directory. `filter` is `--include` or `--exclude`.
     pub(super) async fn restore(
         &self,
         snapshot: &str,
         directory: &Path,
-        included: &[&str],
+        filter: &str,
+        paths: &[String],
     ) -> Result<(), BackupError> {
-        let mut tool = self.tool(&["restore", snapshot]);
-        for path in included {
-            tool.arguments.extend(["--include".into(), path.into()]);
+        let mut tool = self.reader(&["restore", snapshot]);
+        for path in paths {
+            tool.arguments.extend([filter.into(), path.into()]);
         }
         tool.arguments.extend(["--target".into(), directory.into()]);
-        self.run(tool).await.map(drop)
-    }
-
-    /// Forgets the snapshots of a tag that no option keeps.
-    pub(super) async fn apply_retention(&self, tags: &str, keep: &[String]) -> Result<(), BackupError> {
-        let mut tool = self.tool(&["forget", "--tag", tags, "--group-by", ""]);
-        tool.arguments.extend(keep.iter().map(OsString::from));
         self.run(tool).await.map(drop)
     }
 
@@ -373,10 +411,7 @@ impl<'a> Restic<'a> {
 
     /// Reads all data and compares it with its checksums.
     pub(crate) async fn verify(&self) -> Result<(), BackupError> {
-        // A lock would have to wait until that of a killed process is abandoned.
-        self.run(self.tool(&["check", "--read-data", "--no-lock"]))
-            .await
-            .map(drop)
+        self.run(self.reader(&["check", "--read-data"])).await.map(drop)
     }
 
     pub(super) async fn prune(&self) -> Result<(), BackupError> {

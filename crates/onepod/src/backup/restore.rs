@@ -1,194 +1,209 @@
-//! Restores a backup: judges it first, then writes the database and the files of the volume.
+//! Restores a backup: judges it and fetches its files first, then writes the volume and the database.
 //!
-//! A record on the volume makes it repeatable: a restore that was interrupted begins again, one that is complete does not. The
-//! stage `prepare::restore` decides whether the database may be replaced.
+//! `decision.rs` says whether that may happen.
 
-use std::fs;
-use std::io::ErrorKind;
-use std::path::Path;
+use std::path::PathBuf;
 
-use serde::{Deserialize, Serialize};
-
-use super::list::{self, Entry};
+use super::decision::{Content, Facts, Plan};
+use super::installation::Installation;
+use super::list::Entry;
 use super::manifest::{self, Manifest};
-use super::{BackupError, Restic, cloud_id, configured, dump, own_key, place};
+use super::record::Replacement;
+use super::volume::{Existing, Staged};
+use super::{BackupError, Restic, cloud_id, dump};
 use crate::database::schema::Schema;
-use crate::database::{migration, objects, restored};
-use crate::files::versioned::{self, Versioned};
-use crate::files::{self, FileError, failed};
+use crate::database::{clone, objects};
+use crate::files::versioned;
+use crate::format;
 use crate::paths::Paths;
 use crate::process::tool::Tools;
 use crate::settings::{Restore, Settings};
 
-/// The restore or import that runs or ran last.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Record {
-    pub(crate) token: String,
-    /// The id of the backup, or the name of what was imported.
-    pub(crate) backup: String,
-    /// The database as messages name it.
-    pub(crate) database: String,
-    pub(crate) complete: bool,
-}
-
-impl Versioned for Record {
-    const NAME: &'static str = "the record of the last restore";
-    const VERSION: u32 = 1;
-}
-
-impl Record {
-    /// The token of imports.
-    pub(crate) const IMPORT: &str = "import";
-
-    /// Whether an interrupted restore or import has left a database that nobody can use.
-    pub(crate) fn is_unfinished(paths: &Paths, database: &str) -> Result<bool, BackupError> {
-        Ok(Self::load(paths)?.is_some_and(|record| !record.complete && record.database == database))
-    }
-
-    pub(crate) fn load(paths: &Paths) -> Result<Option<Self>, BackupError> {
-        Ok(versioned::load(&paths.restore_record())?)
-    }
-
-    pub(crate) fn save(&self, paths: &Paths) -> Result<(), BackupError> {
-        files::directory(&paths.own_data(), 0o700)?;
-        Ok(versioned::save(&paths.restore_record(), self, 0o600)?)
-    }
-
-    /// Records that the database has its new content. A restore that the settings ask for counts as done too: the next start must not
-    /// replace what somebody has restored or imported by hand.
-    pub(crate) async fn finish(mut self, settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
-        // They belong to the database that was here before.
-        migration::end(settings).await.map_err(BackupError::new)?;
-        files::remove(&paths.migration_marker())?;
-        if let Some(request) = settings.restore() {
-            self.token.clone_from(&request.token);
-            restored::record(&self.token, settings, paths)
-                .await
-                .map_err(BackupError::new)?;
-        }
-        self.complete = true;
-        self.save(paths)
-    }
-
-    pub(crate) fn remove(paths: &Paths) -> Result<(), BackupError> {
-        Ok(files::remove(&paths.restore_record())?)
-    }
-}
-
-/// A backup that fits to this front-end. Nothing was changed yet.
+/// A backup that can be restored here. Nothing that the front-end uses was changed yet.
 pub(crate) struct Candidate<'a> {
-    restic: Restic<'a>,
-    entry: Entry,
+    restic: &'a Restic<'a>,
+    plan: &'a Plan,
+    request: &'a Restore,
     manifest: Manifest,
+    files: Staged,
+    /// Where the database of now is kept, if it is in use.
+    old: Option<PathBuf>,
 }
 
-/// Finds the backup, and refuses one that this image or these settings cannot use.
-pub(crate) async fn find<'a>(
-    request: &Restore,
-    settings: &Settings,
+/// What a restore has to say.
+#[derive(Debug, Default)]
+pub(crate) struct Findings {
+    /// What was backed up and has not come back.
+    pub(crate) problems: Vec<String>,
+    pub(crate) warnings: Vec<String>,
+}
+
+/// Reads the manifest, and refuses a backup that this image cannot use.
+pub(crate) async fn manifest(
+    restic: &Restic<'_>,
+    backup: &Entry,
     paths: &Paths,
-    tools: &'a Tools,
-) -> Result<Candidate<'a>, BackupError> {
-    let restic = Restic::new(configured(settings)?, paths, tools)?;
-    let cloud = own_key(settings, paths)?
-        .as_ref()
-        .map(|key| cloud_id(key.expose()));
-    let entry = list::select(&list::all(&restic).await?, &request.snapshot, cloud.as_deref())?;
-    let manifest: Manifest =
-        serde_json::from_str(&restic.read(&entry.id, &format!("/{}", manifest::PATH)).await?)?;
-    let refuse = |reason: String| Err(BackupError::new(format!("backup {} {reason}", entry.id)));
-    if settings.one_key().is_some() && cloud.as_ref() != Some(&manifest.cloud) {
-        return refuse(format!(
-            "was encrypted with another one_key than {}, so passwords in the database could not be read. Set ONE_KEY to the key \
-             of that cloud",
-            settings.origin("ONE_KEY")
-        ));
-    }
-    let backend = settings.database().backend();
-    if manifest.backend != backend {
-        return refuse(format!(
-            "has a database of {}, and the settings name one of {backend}: set DB_BACKEND={}",
-            manifest.backend, manifest.backend
-        ));
-    }
+) -> Result<Manifest, BackupError> {
+    let text = restic.read(&backup.id, &format!("/{}", manifest::PATH)).await?;
+    let manifest: Manifest = versioned::parse(text.as_bytes())?;
     let needed = Schema::installed(paths).map_err(BackupError::new)?;
     if Schema::parse(&manifest.schema, &manifest.schema).local > needed.local {
-        return refuse(format!(
-            "is of OpenNebula {}, whose schema {} is newer than {needed} of this image. Use an image of that release or a newer one",
-            manifest.release, manifest.schema
-        ));
+        return Err(BackupError::new(format!(
+            "backup {} is of OpenNebula {}, whose schema {} is newer than {needed} of this image. Use an image of that release or a \
+             newer one",
+            backup.id, manifest.release, manifest.schema
+        )));
     }
-    Ok(Candidate {
-        restic,
-        entry,
-        manifest,
-    })
+    Ok(manifest)
 }
 
-impl Candidate<'_> {
-    /// For people: the id, the time and the release.
-    pub(crate) fn describe(&self) -> String {
-        format!(
-            "backup {} of {:.0} (OpenNebula {})",
-            self.entry.id, self.entry.time, self.manifest.release
-        )
-    }
-
-    /// Replaces the database, and the files on the volume. Files that are in the way are moved aside, and a database in use is kept
-    /// in a file. Returns warnings.
-    pub(crate) async fn restore(
-        &self,
-        token: &str,
-        (database, is_in_use): (String, bool),
+impl<'a> Candidate<'a> {
+    /// Refuses a backup that these settings cannot use, or that cannot be read to its end.
+    pub(crate) async fn fetch(
+        (restic, plan, request): (&'a Restic<'a>, &'a Plan, &'a Restore),
+        facts: &Facts<'_>,
         settings: &Settings,
         paths: &Paths,
         tools: &Tools,
-    ) -> Result<Vec<String>, BackupError> {
-        let mut warnings = Vec::new();
-        let record = Record {
-            token: token.to_owned(),
-            backup: self.entry.id.clone(),
-            database,
-            complete: false,
-        };
-        if is_in_use {
-            let old = dump::keep_old(&self.restic, settings, paths, tools, &self.manifest.dump).await?;
-            warnings.push(format!("the database that was replaced is in {}", old.display()));
+    ) -> Result<Self, BackupError> {
+        let id = &plan.backup.id;
+        let manifest = manifest(restic, &plan.backup, paths).await?;
+        let refuse = |reason: String| Err(BackupError::new(format!("backup {id} {reason}")));
+        if settings
+            .one_key()
+            .is_some_and(|key| cloud_id(key.expose()) != manifest.cloud)
+        {
+            return refuse(format!(
+                "was encrypted with another one_key than {}, so passwords in the database could not be read. Set ONE_KEY to the key \
+                 of that cloud, which `onepod backup secret {id} one-key` prints, also in maintenance mode",
+                settings.origin("ONE_KEY")
+            ));
         }
-        record.save(paths)?;
-        let files = paths.own_data().join("restored");
-        remove_directory(&files)?;
-        self.restic.restore(&self.entry.id, &files, &[]).await?;
-        let placed = place::place(&files, paths)?;
-        remove_directory(&files)?;
-        warnings.extend(
-            placed
-                .aside
-                .map(|aside| format!("files that were on the volume are in {}", aside.display())),
-        );
-        warnings.extend(
-            placed
-                .mounted
-                .iter()
-                .map(|path| format!("{} is mounted and was not restored", path.display())),
-        );
-        dump::restore(&self.restic, settings, paths, tools, &self.manifest.dump).await?;
+        let backend = settings.database().backend();
+        if request.is_volume_only {
+            if facts.reader.cloud.is_some_and(|cloud| cloud != manifest.cloud) {
+                return refuse("is of another cloud than the database, so its keys would not fit".to_owned());
+            }
+        } else if manifest.backend != backend {
+            return refuse(format!(
+                "has a database of {0}, and the settings name one of {backend}: set DB_BACKEND={0}",
+                manifest.backend
+            ));
+        }
+        let existing = match (plan.is_clone, request.is_volume_only) {
+            (true, _) => Existing::OfOriginal,
+            (false, true) => Existing::Newer,
+            (false, false) => Existing::Replaced,
+        };
+        let files = Staged::fetch(restic, id, existing, paths).await?;
+        let old = if facts.content == Content::Cloud && !request.is_volume_only {
+            Some(dump::keep_old(restic, settings, paths, tools, &manifest.dump).await?)
+        } else {
+            None
+        };
+        Ok(Self {
+            restic,
+            plan,
+            request,
+            manifest,
+            files,
+            old,
+        })
+    }
+
+    /// For people: which backup it is, and what it is restored as.
+    pub(crate) fn describe(&self) -> String {
+        let role = match (self.request.is_volume_only, self.plan.is_clone) {
+            (true, _) => "only the files of the volume",
+            (false, true) => {
+                "as a clone, which leaves hosts, hooks, scheduled actions and remote datastores of the original alone"
+            }
+            (false, false) => {
+                "as the replacement of the original, which manages its hosts and datastores. Beside an original that still runs, \
+                 restore with ONEPOD_RESTORE_CLONE=yes instead"
+            }
+        };
+        format!(
+            "backup {}, OpenNebula {}, {role}",
+            self.plan.backup.describe(),
+            self.manifest.release
+        )
+    }
+
+    /// Replaces the files on the volume, and unless only they are wanted, the database. Returns the installation afterwards.
+    pub(crate) async fn restore(
+        self,
+        installation: Option<Installation>,
+        settings: &Settings,
+        paths: &Paths,
+        tools: &Tools,
+    ) -> Result<(Option<Installation>, Findings), BackupError> {
+        let Plan {
+            backup,
+            is_clone,
+            newer,
+        } = self.plan;
+        if self.request.is_volume_only {
+            let mut findings = self.files.place(paths)?;
+            findings.warnings.extend(absent_images(settings, paths).await?);
+            return Ok((installation, findings));
+        }
+        let replacement =
+            Replacement::begin((&self.request.token, &backup.id), installation, settings, paths).await?;
+        let mut findings = self.files.place(paths)?;
+        let old = self.old.as_deref();
+        findings
+            .warnings
+            .extend(old.map(|old| format!("the database that was replaced is in {}", old.display())));
+        dump::restore(self.restic, settings, paths, tools, &self.manifest.dump, old).await?;
         let found = objects::count(settings, paths).await.map_err(BackupError::new)?;
         let differences = self.manifest.differences(&found);
         if !differences.is_empty() {
-            warnings.push(format!(
+            findings.problems.push(format!(
                 "the restored database has other numbers of objects than the original: {}",
                 differences.join(", ")
             ));
         }
-        record.finish(settings, paths).await?;
-        Ok(warnings)
+        findings.warnings.extend(absent_images(settings, paths).await?);
+        findings.warnings.extend(newer.clone());
+        if *is_clone {
+            clone::disconnect(settings, paths)
+                .await
+                .map_err(BackupError::new)?;
+        } else if let (Some(there), Some(here)) = (&backup.name, settings.installation_name())
+            && there != here
+        {
+            findings.warnings.push(format!(
+                "{here} now manages the hosts of {there}. If that front-end still runs, stop this one, and restore as a clone"
+            ));
+        }
+        let installation = replacement.finish(Some(backup), *is_clone).await?;
+        Ok((Some(installation), findings))
     }
 }
 
-fn remove_directory(path: &Path) -> Result<(), FileError> {
-    match fs::remove_dir_all(path) {
-        Err(error) if error.kind() != ErrorKind::NotFound => Err(failed("remove", path)(error)),
-        _ => Ok(()),
+/// OpenNebula shows an image as ready whether or not its file is there. The log has all, and the warning the first ones.
+async fn absent_images(settings: &Settings, paths: &Paths) -> Result<Option<String>, BackupError> {
+    let images = objects::local_images(settings, paths)
+        .await
+        .map_err(BackupError::new)?;
+    let is_absent = |source: &str| !paths.root().join(source.trim_start_matches('/')).exists();
+    let mut absent = Vec::new();
+    for image in images.iter().filter(|image| is_absent(&image.source)) {
+        tracing::warn!(
+            "restore: image {} ({}) has no file {}",
+            image.id,
+            image.name,
+            image.source
+        );
+        absent.push(format!("{} ({})", image.id, image.name));
     }
+    Ok((!absent.is_empty()).then(|| {
+        format!(
+            "the files of {} are absent: {}. Copy them to the paths in the log, or delete the images. Backups have them only with \
+             datastores in ONEPOD_BACKUP_INCLUDE",
+            format::count(absent.len(), "image", "images"),
+            format::list(&absent)
+        )
+    }))
 }

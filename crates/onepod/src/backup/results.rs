@@ -3,35 +3,60 @@
 use std::io::Write as _;
 
 use super::BackupError;
-use super::restic::Restic;
+use super::restic::{Restic, Snapshot};
+use crate::files::versioned::{self, Versioned};
 use crate::process::tool::pipe;
 use crate::status::DrillView;
 
 /// The tag of results.
-const TAG: &str = "opennebula-drill";
+pub(super) const TAG: &str = "opennebula-drill";
 
 const FILE: &str = "drill.json";
 
 /// How many results are kept.
-const KEPT: &str = "--keep-last=20";
+const KEPT: usize = 20;
 
-/// Adds the result of a drill.
-pub(crate) async fn add(restic: &Restic<'_>, cloud: &str, result: &DrillView) -> Result<(), BackupError> {
-    let (output, input) = pipe()?;
-    // A pipe takes 64 KiB without a reader, and the texts in a result are limited.
-    std::fs::File::from(input).write_all(&serde_json::to_vec(result)?)?;
-    restic.unlock().await?;
-    let tags = format!("{TAG},cloud={cloud}");
-    restic.save_stream(FILE, &tags, output, &|_| {}).await?;
-    restic.apply_retention(&tags, &[KEPT.to_owned()]).await
+impl Versioned for DrillView {
+    const NAME: &'static str = "the result of the drill";
+    const VERSION: u32 = 1;
 }
 
-/// The last result, if there was a drill.
-pub(super) async fn last(restic: &Restic<'_>, cloud: &str) -> Result<Option<DrillView>, BackupError> {
-    let snapshots = restic.snapshots(&format!("{TAG},cloud={cloud}")).await?;
-    let Some(newest) = snapshots.last() else {
+/// Adds the result of a drill of the installation with this name.
+pub(crate) async fn add(
+    restic: &Restic<'_>,
+    cloud: &str,
+    name: Option<&str>,
+    result: &DrillView,
+) -> Result<(), BackupError> {
+    let (output, input) = pipe()?;
+    // A pipe takes 64 KiB without a reader, and the texts in a result are limited.
+    std::fs::File::from(input).write_all(versioned::to_json(result)?.as_bytes())?;
+    restic.unlock().await?;
+    let named = name.map(|name| format!(",name={name}"));
+    let tags = format!("{TAG},cloud={cloud}{}", named.unwrap_or_default());
+    restic.save_stream(FILE, &tags, output, &|_| {}).await?;
+    let results = restic.snapshots(&[&tags]).await?;
+    let old = of(&results, name).rev().skip(KEPT);
+    restic
+        .forget(&old.map(|result| result.id.clone()).collect::<Vec<_>>())
+        .await
+}
+
+/// The last result among the snapshots of a cloud, if there was a drill.
+pub(super) async fn last(
+    restic: &Restic<'_>,
+    snapshots: &[Snapshot],
+    name: Option<&str>,
+) -> Result<Option<DrillView>, BackupError> {
+    let Some(newest) = of(snapshots, name).next_back() else {
         return Ok(None);
     };
     let text = restic.read(&newest.id, &format!("/{FILE}")).await?;
-    Ok(Some(serde_json::from_str(&text)?))
+    Ok(Some(versioned::parse(text.as_bytes())?))
+}
+
+/// The results with this name or with none.
+fn of<'a>(snapshots: &'a [Snapshot], name: Option<&'a str>) -> impl DoubleEndedIterator<Item = &'a Snapshot> {
+    let results = snapshots.iter().filter(|snapshot| snapshot.has_tag(TAG));
+    results.filter(move |result| result.tag("name").is_none_or(|found| Some(found) == name))
 }

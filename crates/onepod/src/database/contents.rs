@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use super::bootstrap::{self, Mark};
 use super::lock::{LEASE_TABLE, drift};
-use super::{migration, restored};
+use super::{installation, migration, restored};
 
 /// Rows that are read from one table: enough to see that there are more than those of the bootstrap.
 const MAX_ROWS: usize = 64;
@@ -117,6 +117,7 @@ fn is_own_table(name: &str) -> bool {
         bootstrap::TABLE,
         LEASE_TABLE,
         drift::TABLE,
+        installation::TABLE,
         migration::TABLE,
         restored::TABLE,
     ]

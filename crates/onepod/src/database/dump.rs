@@ -8,8 +8,7 @@ use std::time::Duration;
 
 use super::lock::{LEASE_TABLE, Proof, drift};
 use super::proxy::TlsProxy;
-use super::restored;
-use super::{bootstrap, mysql};
+use super::{bootstrap, installation, mysql, restored};
 use crate::files::secrets::SecretFiles;
 use crate::files::{FileError, failed};
 use crate::paths::Paths;
@@ -68,6 +67,7 @@ impl<'a> ClientPrograms<'a> {
                 &format!("--ignore-table={name}.{LEASE_TABLE}"),
                 &format!("--ignore-table={name}.{}", drift::TABLE),
                 &format!("--ignore-table={name}.{}", restored::TABLE),
+                &format!("--ignore-table={name}.{}", installation::TABLE),
                 name,
             ]
             .map(Into::into),
@@ -88,7 +88,7 @@ impl<'a> ClientPrograms<'a> {
         self.dump(file.into()).await
     }
 
-    /// Replaces the tables of the database by those of a dump. The lease stays, and so does the row of a migration.
+    /// Replaces the tables of the database by those of a dump. The lease stays, and so do the rows of the installation and of a migration.
     pub(crate) async fn load(&self, dump: OwnedFd) -> Result<(), String> {
         let server = self.server;
         self.empty().await?;

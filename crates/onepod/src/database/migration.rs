@@ -4,8 +4,6 @@
 //! may not have, so the row says where it is. It exists from before the first change until the new schema was seen, or the dump was
 //! restored.
 
-use mysql_async::prelude::Queryable as _;
-
 use super::mysql::{self, MySqlError};
 use crate::settings::{Database, MySql, Settings};
 
@@ -14,15 +12,7 @@ pub(crate) const TABLE: &str = "onepod_migration";
 
 /// Writes the row. `state` is only read by [`Contents::migration`](super::contents::Contents::migration).
 pub(crate) async fn begin(server: &MySql, state: &str) -> Result<(), MySqlError> {
-    let table = format!("`{}`.{TABLE}", server.name());
-    mysql::with_connection(server, async |connection| {
-        let create =
-            format!("CREATE TABLE IF NOT EXISTS {table} (id INTEGER PRIMARY KEY, state TEXT) ENGINE=InnoDB");
-        mysql::execute(connection, &[create]).await?;
-        let write = connection.exec_drop(format!("REPLACE INTO {table} VALUES (1, ?)"), (state,));
-        mysql::within(mysql::REQUEST_TIMEOUT, async { Ok(write.await?) }).await
-    })
-    .await
+    mysql::write_state(server, TABLE, state).await
 }
 
 /// Removes the row: the database is whole, or has other contents.

@@ -336,6 +336,19 @@ pub(super) async fn execute(connection: &mut Conn, statements: &[impl AsRef<str>
     .await
 }
 
+/// Writes the only row of one of onepod's tables.
+pub(super) async fn write_state(server: &MySql, table: &str, state: &str) -> Result<(), MySqlError> {
+    let table = format!("`{}`.{table}", server.name());
+    with_connection(server, async |connection| {
+        let create =
+            format!("CREATE TABLE IF NOT EXISTS {table} (id INTEGER PRIMARY KEY, state TEXT) ENGINE=InnoDB");
+        execute(connection, &[create]).await?;
+        let write = connection.exec_drop(format!("REPLACE INTO {table} VALUES (1, ?)"), (state,));
+        within(REQUEST_TIMEOUT, async { Ok(write.await?) }).await
+    })
+    .await
+}
+
 /// Records how far the bootstrap has come.
 pub(crate) async fn set_mark(connection: &mut Conn, server: &MySql, mark: Mark) -> Result<(), MySqlError> {
     execute(connection, &mark.statements(&format!("`{}`.", server.name()))).await

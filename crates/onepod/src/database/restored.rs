@@ -1,5 +1,5 @@
-//! Which restore has made the content of a database on a server. The record on the volume does not tell that to a front-end with another
-//! volume, which would restore the same backup again when it takes over.
+//! Which restore has made the content of a database on a server, for releases that know no installations: before an upgrade, and after
+//! a rollback.
 
 use jiff::Timestamp;
 use sha2::{Digest as _, Sha256};
@@ -30,17 +30,13 @@ pub(crate) async fn record(token: &str, settings: &Settings, paths: &Paths) -> R
     query::execute(&statements.each_ref().map(String::as_str), settings, paths).await
 }
 
-/// Whether that restore has made the content.
-pub(crate) async fn is_from(token: &str, settings: &Settings, paths: &Paths) -> Result<bool, String> {
-    if !query::tables(settings, paths)
-        .await?
-        .iter()
-        .any(|table| table == TABLE)
-    {
-        return Ok(false);
+/// The SHA-256 of the token of the restore that has made the content, if one has.
+pub(crate) async fn digests(settings: &Settings, paths: &Paths) -> Result<Vec<String>, String> {
+    if matches!(settings.database(), Database::Sqlite) {
+        return Ok(Vec::new());
     }
     let rows = query::pairs(&format!("SELECT token, time FROM {TABLE}"), settings, paths).await?;
-    Ok(rows.iter().any(|(found, _)| *found == digest(token)))
+    Ok(rows.into_iter().map(|(digest, _)| digest).collect())
 }
 
 /// A token can be any text.

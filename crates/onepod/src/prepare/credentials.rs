@@ -188,6 +188,19 @@ pub(crate) async fn check_key(settings: &Settings, paths: &Paths) -> Result<bool
     if trial.key_fits() {
         return Ok(trial.readable > 0);
     }
+    // Another front-end has restored another cloud since this volume was in use.
+    if let Some(given) = settings.one_key().filter(|given| **given != key)
+        && encryption::try_key(given, settings, paths)
+            .await
+            .is_ok_and(encryption::Trial::key_fits)
+    {
+        let aside = files::set_aside(&paths.auth_dir(), &["one_key".to_owned()])?;
+        tracing::warn!(
+            "credentials: ONE_KEY fits the database, and {origin} does not: moved to {}",
+            aside.display()
+        );
+        return Ok(true);
+    }
     Err(CredentialsError::WrongKey(format!(
         "{origin} decrypts only {} of {} passwords and other values in the database: it is not the key of the other front-ends, \
          and this one does not take over with it. If that key is lost, start a single front-end with the new one, and enter \

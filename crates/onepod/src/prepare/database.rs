@@ -12,6 +12,7 @@ use mysql_async::Conn;
 use tokio::time;
 
 use super::migrate::{self, Marker, MigrateError};
+use crate::backup::decision::Content;
 use crate::database::bootstrap::{self, Mark};
 use crate::database::contents::{Charsets, Contents};
 use crate::database::lock::acquire::LeaseRequest;
@@ -32,6 +33,7 @@ use crate::status::{DatabaseLock, DatabaseView, Stage, StatusBoard};
 
 mod admit;
 
+pub(crate) use crate::database::describe;
 pub use admit::DatabaseError;
 pub(crate) use admit::{admit, admit_connections};
 
@@ -190,6 +192,34 @@ impl OpenDatabase {
         )
     }
 
+    pub(crate) fn content(&self, paths: &Paths) -> Content {
+        // The dump of an interrupted migration brings the cloud back.
+        if self.is_in_use() || matches!(self.interrupted_migration(paths), Ok(Some(_))) {
+            Content::Cloud
+        } else if self.contents.mark() == Some(Mark::Begun) {
+            Content::Bootstrap
+        } else {
+            Content::Nothing
+        }
+    }
+
+    /// Where else the server has a cloud, for a message: `DB_NAME` can have changed.
+    pub(crate) async fn hint(&self) -> String {
+        let Database::MySql(server) = self.settings.database() else {
+            return String::new();
+        };
+        let others = mysql::with_connection(server, async |connection| {
+            Ok(mysql::other_databases(connection, server).await)
+        });
+        match others.await.unwrap_or_default().as_slice() {
+            [] => String::new(),
+            others => format!(
+                ". The same server has OpenNebula's tables in {}",
+                others.join(", ")
+            ),
+        }
+    }
+
     pub(crate) fn charsets(&self) -> &Charsets {
         &self.contents.charsets
     }
@@ -316,14 +346,6 @@ pub(crate) async fn check_login(settings: &Settings) -> Result<(), String> {
     }
 }
 
-/// The database as messages name it.
-pub(crate) fn describe(settings: &Settings, paths: &Paths) -> String {
-    match settings.database() {
-        Database::Sqlite => paths.sqlite().display().to_string(),
-        Database::MySql(server) => mysql::describe(server),
-    }
-}
-
 /// How many dumps there are on the volume.
 fn dumps(paths: &Paths) -> usize {
     files::names(&paths.dumps()).unwrap_or_default().len()
@@ -422,19 +444,14 @@ impl Client<'_> {
             Box::pin(Guard::new(Some(keeper), None).release()).await;
             return Err(ConnectError::Refused(reason));
         }
-        if contents.tables.is_empty() {
-            if has_service_files(self.paths) {
-                warn_of_empty_database(&mut connection, server, self.stage).await;
-            }
-            if contents.charsets.are_invalid() {
-                self.stage.note(&format!(
-                    "{} is empty, and its default character set was {}; it is utf8mb4 now",
-                    mysql::describe(server),
-                    contents.charsets.default.as_deref().unwrap_or_default()
-                ));
-                mysql::set_charset(&mut connection, server, "utf8mb4").await?;
-                contents.charsets = Charsets::default();
-            }
+        if contents.tables.is_empty() && contents.charsets.are_invalid() {
+            self.stage.note(&format!(
+                "{} is empty, and its default character set was {}; it is utf8mb4 now",
+                mysql::describe(server),
+                contents.charsets.default.as_deref().unwrap_or_default()
+            ));
+            mysql::set_charset(&mut connection, server, "utf8mb4").await?;
+            contents.charsets = Charsets::default();
         }
         Ok(Connected {
             version: mysql::version(&mut connection).await,
@@ -457,32 +474,6 @@ impl Client<'_> {
             Err(error) => Err(error.to_string()),
         }
     }
-}
-
-/// Whether oned has bootstrapped on this volume before.
-fn has_service_files(paths: &Paths) -> bool {
-    let names = files::names(&paths.auth_dir()).unwrap_or_default();
-    names
-        .iter()
-        .any(|name| name.ends_with("_auth") && name != "one_auth")
-}
-
-/// The volume was in use and the database is empty: it was lost, or `DB_NAME` has changed.
-async fn warn_of_empty_database(connection: &mut Conn, server: &MySql, stage: &Stage) {
-    let others = mysql::other_databases(connection, server).await;
-    let hint = if others.is_empty() {
-        String::new()
-    } else {
-        format!(
-            "; the same server has OpenNebula's tables in {}",
-            others.join(", ")
-        )
-    };
-    stage.note(&format!(
-        "{} is empty, although this volume was in use before{hint}. If the database was not lost, check DB_NAME and DB_HOST \
-         now: OpenNebula starts from scratch with an empty one",
-        mysql::describe(server)
-    ));
 }
 
 #[cfg(test)]

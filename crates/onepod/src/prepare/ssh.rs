@@ -7,6 +7,7 @@
 
 use std::path::Path;
 
+use crate::backup::memory;
 use crate::files::{self, FileError};
 use crate::paths::Paths;
 use crate::settings::ssh_key::{self, SshKeyError};
@@ -33,9 +34,20 @@ pub(crate) type Note<'a> = &'a dyn Fn(&str);
 /// Prepares the SSH files. Returns whether a private key was written, which a running agent does not have yet.
 pub(crate) fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<bool, SshError> {
     let directory = paths.ssh_dir();
+    let mut given = settings.ssh_key();
+    // With the original's key, a clone could stop its virtual machines: oned does that on hosts that are offline too.
+    if memory::is_clone(paths)?
+        && let Some(original) = given.take()
+    {
+        tracing::info!("ssh: a clone does not use SSH_PRIVATE_KEY, which may be the key of its original");
+        let kept = kept_keys(&directory, &|_| {})?.0;
+        if kept.iter().any(|kept| kept.identity() == original.identity()) {
+            files::set_aside(&directory, &[original.file_name().to_owned()])?;
+        }
+    }
     let (mut keys, has_files) = kept_keys(&directory, note)?;
     let mut written = false;
-    if let Some(given) = settings.ssh_key() {
+    if let Some(given) = given {
         written = install(given, &directory, &keys, note)?;
         keys.retain(|kept| kept.file_name() != given.file_name() || kept.identity() == given.identity());
         keys.push(given.clone());
@@ -52,7 +64,7 @@ pub(crate) fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Res
     authorize(&keys, &directory)?;
     client::update_configuration(settings, paths, note)?;
     client::configure_own_host(settings, paths)?;
-    let host_key = server::prepare(settings.ssh_key(), paths, note)?;
+    let host_key = server::prepare(given, paths, note)?;
     client::update_known_hosts(settings, paths, host_key.as_deref(), note)?;
     Ok(written)
 }

@@ -97,7 +97,7 @@ impl Inherited {
     }
 }
 
-fn is_passed(name: &str) -> bool {
+pub(crate) fn is_passed(name: &str) -> bool {
     let upper = name.to_ascii_uppercase();
     let is_lower = name == name.to_ascii_lowercase();
     PASSED.contains(&name)

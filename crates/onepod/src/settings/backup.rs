@@ -1,6 +1,7 @@
 //! Settings of backups and of a restore: their types, and the rule of each.
 
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::path::Path;
 
 use jiff::Timestamp;
@@ -22,10 +23,23 @@ pub(crate) struct Backup {
     /// For SFTP, which requires it.
     pub(crate) ssh_key: Option<SshKey>,
     pub(crate) schedule: CronSchedule,
-    /// restic's options such as `--keep-daily=7`.
-    pub(crate) keep: Vec<String>,
+    /// Of how many periods the last backup stays.
+    pub(crate) keep: Vec<(Period, u16)>,
     /// Directories of the volume that are left out by default, such as `datastores`.
     pub(crate) include: BTreeSet<String>,
+    /// See [`super::identity`].
+    pub(crate) identity: Vec<(&'static str, OsString)>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Period {
+    /// Each backup is one.
+    Last,
+    Hourly,
+    Daily,
+    Weekly,
+    Monthly,
+    Yearly,
 }
 
 /// The address of a restic repository. It can have a password.
@@ -36,10 +50,30 @@ pub(crate) struct Repository(Secret);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Restore {
     pub(crate) snapshot: Selection,
+    /// The same as it was written.
+    pub(crate) selected: String,
     /// A restore is made once for each token.
     pub(crate) token: String,
     /// The name of a database that may be replaced.
     pub(crate) overwrite: Option<String>,
+    /// The original still runs.
+    pub(crate) is_clone: bool,
+    /// The database stays.
+    pub(crate) is_volume_only: bool,
+}
+
+impl Restore {
+    /// A restore into an empty database. Without a token, the selection is one.
+    pub(crate) fn new(selected: &str, token: Option<&str>) -> Result<Self, String> {
+        Ok(Self {
+            snapshot: selected.parse()?,
+            selected: selected.to_owned(),
+            token: token.unwrap_or(selected).to_owned(),
+            overwrite: None,
+            is_clone: false,
+            is_volume_only: false,
+        })
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,8 +116,7 @@ impl Repository {
 }
 
 pub(super) fn repository(text: &str) -> Result<Repository, InvalidValue> {
-    let advice =
-        "Give a path such as /backup, s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH or rest:https://HOST/.";
+    let advice = "Give a path such as /backup, s3:https://HOST/BUCKET, gs:BUCKET:/, azure:CONTAINER:/, sftp:USER@HOST:/PATH or rest:https://HOST/.";
     let is_remote = |scheme: &str| text.strip_prefix(scheme).is_some_and(|rest| !rest.is_empty());
     if text.chars().any(|c| c.is_control() || c == ' ') {
         return invalid("the address has a blank or a control character", advice);
@@ -95,9 +128,13 @@ pub(super) fn repository(text: &str) -> Result<Repository, InvalidValue> {
         );
     }
     let is_directory = text.starts_with('/') && text.len() > 1;
-    if !is_directory && !["s3:", "sftp:", "rest:"].into_iter().any(is_remote) {
+    if !is_directory
+        && !["s3:", "gs:", "azure:", "sftp:", "rest:"]
+            .into_iter()
+            .any(is_remote)
+    {
         return invalid(
-            "the address is not a path, and does not begin with s3:, sftp: or rest:",
+            "the address is not a path, and does not begin with s3:, gs:, azure:, sftp: or rest:",
             advice,
         );
     }
@@ -135,12 +172,19 @@ pub(super) fn schedule(text: &str) -> Result<CronSchedule, InvalidValue> {
     })
 }
 
-pub(super) fn keep(text: &str) -> Result<Vec<String>, InvalidValue> {
+pub(super) fn keep(text: &str) -> Result<Vec<(Period, u16)>, InvalidValue> {
     let option = |part: &str| {
         let (period, number) = part.trim().split_once('=')?;
-        let known = ["last", "hourly", "daily", "weekly", "monthly", "yearly"].contains(&period);
-        let number: u16 = number.parse().ok()?;
-        (known && number > 0).then(|| format!("--keep-{period}={number}"))
+        let period = match period {
+            "last" => Period::Last,
+            "hourly" => Period::Hourly,
+            "daily" => Period::Daily,
+            "weekly" => Period::Weekly,
+            "monthly" => Period::Monthly,
+            "yearly" => Period::Yearly,
+            _ => return None,
+        };
+        Some((period, number.parse().ok().filter(|number| *number > 0)?))
     };
     text.split(',').map(option).collect::<Option<_>>().map_or_else(
         || {
@@ -151,6 +195,17 @@ pub(super) fn keep(text: &str) -> Result<Vec<String>, InvalidValue> {
         },
         Ok,
     )
+}
+
+/// It becomes a tag of restic.
+pub(super) fn installation_name(text: &str) -> Result<String, InvalidValue> {
+    if text.len() > 200 || !text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b',') {
+        return invalid(
+            "the name has a blank, a comma or a character outside of ASCII, or is longer than 200 characters",
+            "Give a name such as madrid/production.",
+        );
+    }
+    Ok(text.to_owned())
 }
 
 pub(super) fn include(text: &str) -> Result<BTreeSet<String>, InvalidValue> {
@@ -206,7 +261,7 @@ mod tests {
             "backup",
             "/",
             "s3:",
-            "azure:x:/",
+            "rclone:x:/",
             "/var/lib/one/backups/restic",
             "/a\nb",
         ] {
@@ -218,7 +273,7 @@ mod tests {
     fn parses_retention_and_selection() {
         assert_eq!(
             keep("daily=7, weekly=5").unwrap(),
-            ["--keep-daily=7", "--keep-weekly=5"]
+            [(Period::Daily, 7), (Period::Weekly, 5)]
         );
         for text in ["daily", "daily=0", "daily=7 weekly=5", "sometimes=1", ""] {
             assert!(keep(text).is_err(), "{text}");

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use rustix::net::{AddressFamily, SocketType, socket, sockopt};
 
 use super::resolve::resolve;
-use super::{ConfigErrors, MySql, Secret, Settings, raw, table, values};
+use super::{ConfigErrors, MySql, Secret, Settings, identity, raw, table, values};
 
 /// What the settings were made of, to load them again.
 pub(super) struct Source {
@@ -27,6 +27,12 @@ impl Source {
             .iter()
             .map(|(name, value)| (text(name), text(value)));
         all.filter(|(name, _)| name.starts_with(prefix)).collect()
+    }
+
+    pub(super) fn identity(&self) -> Vec<(&'static str, OsString)> {
+        let all = self.environment.iter();
+        all.filter_map(|(name, value)| Some((identity::find(name)?, value.clone())))
+            .collect()
     }
 }
 

@@ -49,10 +49,10 @@ impl Raw {
     }
 }
 
-/// Whether a variable is a setting, or looks like a misspelt one.
+/// Whether a variable is read with the settings, or looks like a misspelt one.
 pub(crate) fn is_setting(variable: &OsStr) -> bool {
     let name = variable.to_string_lossy();
-    name.starts_with("ONEPOD_") || is_known(&name)
+    name.starts_with("ONEPOD_") || is_known(&name) || super::identity::find(variable).is_some()
 }
 
 fn is_known(variable: &str) -> bool {

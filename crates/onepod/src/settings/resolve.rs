@@ -140,9 +140,10 @@ impl Resolver<'_> {
             let problem = format!("ONEPOD_DISABLE names \"{name}\" too");
             self.refuse("ONEPOD_ENABLE", problem, "Remove it from one of the two.");
         }
-        let backup = self.backup();
-        let restore = self.restore();
+        let backup = self.backup(source);
         let (config, overrides, external_auth) = self.config_file();
+        let restore = self.restore(&overrides);
+        let installation_name = self.value("OPENNEBULA_INSTALLATION_NAME", backup::installation_name);
         let extra_cas = self.extra_cas();
         let service_environment = service_environment::read(source).unwrap_or_else(|errors| {
             self.errors.extend(errors);
@@ -180,6 +181,8 @@ impl Resolver<'_> {
             converts_charset: converts_charset?,
             backup: backup.map(Box::new),
             restore,
+            installation_name,
+            start_empty: self.start_empty(),
             object_metrics: metrics_interval.map(|interval| ObjectMetrics {
                 interval,
                 port: metrics_port,
@@ -354,7 +357,7 @@ impl Resolver<'_> {
         })
     }
 
-    fn backup(&mut self) -> Option<Backup> {
+    fn backup(&mut self, source: &Source) -> Option<Backup> {
         let repository = self.value("ONEPOD_BACKUP_REPOSITORY", backup::repository);
         let password = self.secret("ONEPOD_BACKUP_PASSWORD", backup::password);
         let access_key = self.value("ONEPOD_BACKUP_ACCESS_KEY_ID", backup::access_key);
@@ -403,16 +406,41 @@ impl Resolver<'_> {
             schedule: schedule?,
             keep: keep?,
             include: include.unwrap_or_default(),
+            identity: source.identity(),
         })
     }
 
-    fn restore(&mut self) -> Option<Restore> {
+    fn start_empty(&self) -> Option<String> {
+        let word = &self.raw.get("ONEPOD_START_EMPTY")?.text;
+        let is_off = ["no", "false", "off", "0"].contains(&word.to_lowercase().as_str());
+        (!is_off).then(|| word.clone())
+    }
+
+    fn restore(&mut self, overrides: &Overrides) -> Option<Restore> {
+        let is_clone = self.value_or_default("ONEPOD_RESTORE_CLONE", values::yes_or_no);
+        let is_volume_only = self.value_or_default("ONEPOD_RESTORE_VOLUME_ONLY", values::yes_or_no);
+        let is_federated = |(place, value): &(String, String)| {
+            place.ends_with("FEDERATION.MODE") && !value.to_uppercase().contains("STANDALONE")
+        };
+        if is_clone == Some(true) && overrides.rows().iter().any(is_federated) {
+            let problem =
+                "a clone with FEDERATION.MODE would take the place of its original in the federation";
+            self.refuse(
+                "ONEPOD_RESTORE_CLONE",
+                problem,
+                "Remove FEDERATION from the clone's configuration.",
+            );
+        }
         let snapshot = self.value("ONEPOD_RESTORE_SNAPSHOT", backup::selection)?;
         let text = |name: &str| self.raw.get(name).map(|given| given.text.clone());
+        let selected = text("ONEPOD_RESTORE_SNAPSHOT")?;
         Some(Restore {
             snapshot,
-            token: text("ONEPOD_RESTORE_TOKEN").or_else(|| text("ONEPOD_RESTORE_SNAPSHOT"))?,
+            token: text("ONEPOD_RESTORE_TOKEN").unwrap_or_else(|| selected.clone()),
+            selected,
             overwrite: text("ONEPOD_RESTORE_OVERWRITE"),
+            is_clone: is_clone?,
+            is_volume_only: is_volume_only?,
         })
     }
 

@@ -209,7 +209,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEPOD_BACKUP_REPOSITORY",
         default: "none: no backups",
-        description: "Repository of restic for backups: a directory of another volume, s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH or rest:https://HOST/.",
+        description: "Repository of restic for backups: a directory of another volume, s3:https://HOST/BUCKET, gs:BUCKET:/, azure:CONTAINER:/, sftp:USER@HOST:/PATH or rest:https://HOST/.",
         form: Form::Url,
     },
     Setting {
@@ -245,7 +245,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEPOD_BACKUP_KEEP",
         default: "daily=7,weekly=5,monthly=12",
-        description: "How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly.",
+        description: "How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly. All stay for 3 days, manual ones for 90.",
         form: Form::Plain,
     },
     Setting {
@@ -263,13 +263,37 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEPOD_RESTORE_TOKEN",
         default: "the value of ONEPOD_RESTORE_SNAPSHOT",
-        description: "Any word. Each token restores once; change it to restore again.",
+        description: "Any word. Each token restores once; set a new one to restore again.",
         form: Form::Plain,
     },
     Setting {
         name: "ONEPOD_RESTORE_OVERWRITE",
         default: "none",
         description: "Name of a database that the restore may replace although it is not empty. sqlite: one.db.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_RESTORE_CLONE",
+        default: "no",
+        description: "yes: restore beside an original that still runs. Hosts are offline, and there are no hooks, scheduled actions, remote datastores, or ssh key of the original.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_RESTORE_VOLUME_ONLY",
+        default: "no",
+        description: "yes: restore the files of the volume, and keep the database.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_START_EMPTY",
+        default: "none",
+        description: "Any word, such as yes: an empty database gets a new cloud although volume or repository show that there was one. Each word counts once.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "OPENNEBULA_INSTALLATION_NAME",
+        default: "none",
+        description: "Names this installation in its backups, which tells it from copies and from other clouds in the repository. The chart gives NAMESPACE/RELEASE.",
         form: Form::Plain,
     },
     Setting {

@@ -178,6 +178,9 @@ pub struct Status {
     /// `None` if no repository is configured.
     #[serde(default)]
     pub(crate) backup: Option<BackupView>,
+    /// `None` until the database is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) installation: Option<InstallationView>,
     /// What the oned before this one left unfinished; `None` before oned is ready.
     #[serde(default)]
     pub(crate) interrupted: Option<InterruptedView>,
@@ -411,6 +414,30 @@ pub struct BackupView {
     /// How much data that step has read.
     #[serde(default)]
     pub(crate) read_bytes: u64,
+}
+
+/// The history of the database since its bootstrap, import or restore.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstallationView {
+    /// As in `onepod backup list`.
+    pub(crate) id: String,
+    #[serde(rename = "clone")]
+    pub(crate) is_clone: bool,
+    /// The id of a backup.
+    pub(crate) restored_from: Option<String>,
+}
+
+impl InstallationView {
+    pub(crate) fn describe(&self) -> String {
+        let id = &self.id;
+        match (&self.restored_from, self.is_clone) {
+            (Some(backup), true) => format!("installation {id}, a clone from backup {backup}"),
+            (Some(backup), false) => {
+                format!("installation {id}, restored from backup {backup} as the replacement of the original")
+            }
+            (None, _) => format!("installation {id}"),
+        }
+    }
 }
 
 /// The result of a drill, which restores a backup on trial.

@@ -2,6 +2,7 @@
 //!
 //! The running pod makes backups, as it does on schedule. The other commands use the repository themselves.
 
+use std::env;
 use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -12,12 +13,14 @@ use jiff::Timestamp;
 use super::table::{Table, cell};
 use super::terminal::View;
 use super::tools::CommandTools;
-use super::{VerbResult, body, print, usage};
-use crate::backup::{Restic, list};
+use super::{Failure, VerbResult, body, print, usage};
+use crate::backup::secrets::{KeptSecret, KeptSecrets};
+use crate::backup::select::{self, Reader};
+use crate::backup::{Restic, cloud_id, list, memory, own_key};
 use crate::format::{bytes, span};
 use crate::http;
 use crate::paths::Paths;
-use crate::settings::Selection;
+use crate::settings::{Restore, Selection, Settings};
 use crate::status::BackupView;
 use crate::status::view::Status;
 
@@ -46,31 +49,87 @@ pub(crate) enum Command {
         /// Id as in `onepod backup list`
         id: String,
     },
+    /// Take over the backups of an installation that this one has replaced: they count for `latest`, and expire
+    Adopt {
+        /// Installation as in `onepod backup list`
+        installation: String,
+    },
+    /// Print a secret of a backup, for a Secret of your own
+    Secret {
+        /// Id as in `onepod backup list`
+        id: String,
+        name: KeptSecret,
+    },
+    /// Create the repository again after it was deleted
+    Init,
 }
 
 pub(crate) async fn run(command: Command, paths: &Paths) -> VerbResult {
     if matches!(command, Command::Now) {
         return now(paths).await;
     }
-    let tools = CommandTools::new(paths)?;
+    let tools = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
     let backup = tools.settings.backup();
     let backup = backup.ok_or_else(|| usage("there are no backups: ONEPOD_BACKUP_REPOSITORY is not set"))?;
     let restic = Restic::new(backup, paths, &tools.tools)?;
     match command {
         Command::Now | Command::List => print(&table(&list::all(&restic).await?, Timestamp::now())),
         Command::Verify => {
-            restic.unlock().await?;
             restic.verify().await?;
             print("all data of the repository is intact\n");
         }
         Command::Forget { id } => {
-            let entry = list::select(&list::all(&restic).await?, &Selection::Id(id), None)?;
+            let backups = list::all(&restic).await?;
+            let entry = select::select(&backups, &Selection::Id(id), Reader::default())?;
             restic.unlock().await?;
-            list::forget(&restic, &entry).await?;
+            list::forget(&restic, entry).await?;
             print(&format!("removed backup {} of {:.0}\n", entry.id, entry.time));
         }
+        Command::Adopt { installation } => {
+            adopt(&installation, &list::all(&restic).await?, &tools.settings, paths).await?;
+        }
+        Command::Secret { id, name } => {
+            let request = Restore::new(&id, None).map_err(usage)?;
+            let secrets = KeptSecrets::new(request, tools.settings.clone(), paths, tools.tools.clone());
+            print(&format!("{}\n", secrets.read(name).await?.expose().trim_end()));
+        }
+        Command::Init if restic.create_if_missing().await? => print("created the repository\n"),
+        Command::Init => print("the repository exists\n"),
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn adopt(
+    other: &str,
+    backups: &[list::Entry],
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), Failure> {
+    let mut own = memory::current(settings, paths).await?;
+    let cloud = own_key(settings, paths)?.map(|key| cloud_id(key.expose()));
+    let of_cloud = || {
+        backups
+            .iter()
+            .filter(|entry| Some(&entry.cloud) == cloud.as_ref() && entry.installation != own.id)
+    };
+    let Some(last) = of_cloud().rfind(|entry| entry.installation == other) else {
+        let others = select::choices(of_cloud());
+        return Err(usage(format!(
+            "no other installation {other} has backups of this cloud. The last backups of others: {}",
+            if others.is_empty() { "none" } else { &others }
+        )));
+    };
+    if own.is_clone {
+        return Err("this is a clone, which never removes the backups of its original".into());
+    }
+    own.adopt_until(last);
+    memory::store(&own, settings, paths).await?;
+    print(&format!(
+        "installation {} has adopted the backups up to {}. The repository shows it after the next backup\n",
+        own.id,
+        last.describe()
+    ));
+    Ok(())
 }
 
 async fn now(paths: &Paths) -> VerbResult {
@@ -127,7 +186,19 @@ fn summary(backup: &BackupView) -> String {
 
 /// The newest backup first.
 fn table(entries: &[list::Entry], now: Timestamp) -> String {
-    let mut table = Table::new(["BACKUP", "TIME", "AGE", "CLOUD", "OPENNEBULA"], &[3]);
+    let mut table = Table::new(
+        [
+            "BACKUP",
+            "TIME",
+            "AGE",
+            "CLOUD",
+            "OPENNEBULA",
+            "INSTALLATION",
+            "NAME",
+            "KIND",
+        ],
+        &[3],
+    );
     for entry in entries.iter().rev() {
         table.push([
             cell(&entry.id),
@@ -135,6 +206,13 @@ fn table(entries: &[list::Entry], now: Timestamp) -> String {
             cell(span(now.duration_since(entry.time))),
             cell(&entry.cloud),
             cell(&entry.release),
+            cell(&entry.installation),
+            cell(entry.name.as_deref().unwrap_or("-")),
+            cell(match (entry.is_clone, entry.is_manual) {
+                (true, _) => "clone",
+                (false, true) => "manual",
+                (false, false) => "scheduled",
+            }),
         ]);
     }
     if entries.is_empty() {

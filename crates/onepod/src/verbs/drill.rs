@@ -1,17 +1,15 @@
 //! `onepod drill`: proves that the last backup can be restored, or that an upgrade would work. The chart's `CronJob` and its hook before
 //! an upgrade run it.
 
-use std::env;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-
-use jiff::Timestamp;
 
 use super::status::tables;
 use super::table::{Table, cell};
 use super::terminal::View;
 use super::tools::CommandTools;
 use super::{VerbResult, print};
+use crate::backup::{Restic, configured};
 use crate::database::objects;
 use crate::drill;
 use crate::files::{self, FileError};
@@ -32,17 +30,9 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(args: &Args, paths: &Paths) -> VerbResult {
-    if let Some(from) = &args.from {
-        return rehearse(&CommandTools::new(paths)?, Some(from), paths).await;
-    }
-    let request = [
-        ("ONEPOD_RESTORE_SNAPSHOT", "latest".to_owned()),
-        ("ONEPOD_RESTORE_TOKEN", format!("drill, {:.0}", Timestamp::now())),
-    ];
-    let request = request.map(|(name, value)| (name.into(), value.into()));
-    let command = CommandTools::with_environment(env::vars_os().chain(request), paths)?;
+    let command = CommandTools::new(paths)?;
     if args.rehearsal {
-        return rehearse(&command, None, paths).await;
+        return rehearse(&command, args.from.as_deref(), paths).await;
     }
     let result = drill::run(&command.settings, paths, &command.tools).await?;
     match result.problem {
@@ -60,13 +50,39 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> VerbResult {
 async fn rehearse(command: &CommandTools, from: Option<&Path>, paths: &Paths) -> VerbResult {
     let board = StatusBoard::new();
     let (settings, tools) = (&command.settings, &command.tools);
+    // The upgrade can name a new repository, and to list a bucket that does not exist would take 15 minutes. Other faults show when it is listed.
+    let is_new = async || {
+        let restic = Restic::new(configured(settings)?, paths, tools)?;
+        restic.create_if_missing().await
+    };
+    let backup = if from.is_some() || is_new().await.unwrap_or(false) {
+        None
+    } else {
+        drill::choose(settings, paths, tools).await?
+    };
     let result = match from {
         Some(from) => Box::pin(drill::try_copy(from, settings, paths, tools, &board)).await,
-        None => Box::pin(drill::try_backup(settings, paths, tools, &board)).await,
+        None => {
+            Box::pin(drill::try_backup(
+                backup.as_deref(),
+                settings,
+                paths,
+                tools,
+                &board,
+            ))
+            .await
+        }
     };
     print(&report(&board.status()));
     if let Some(problem) = drill::problem(result) {
         return Err(format!("the upgrade would fail, and nothing was changed: {problem}").into());
+    }
+    if from.is_none() && backup.is_none() {
+        print(
+            "WARNING: the repository has no backup of this cloud yet, so your data was not tried. The image and the values work with an \
+             empty database\n",
+        );
+        return Ok(ExitCode::SUCCESS);
     }
     let copy = objects::count(settings, paths).await?;
     print(&format!(

@@ -1,5 +1,6 @@
 //! Settings, log and processes for verbs that run the vendor's programs themselves.
 
+use std::collections::BTreeMap;
 use std::env;
 use std::ffi::OsString;
 use std::io;
@@ -13,7 +14,7 @@ use crate::process::identity::Identity;
 use crate::process::reaper::Reaper;
 use crate::process::tool::Tools;
 use crate::redaction;
-use crate::services::environment::Inherited;
+use crate::services::environment::{self, Inherited};
 use crate::settings::{self, Secret, Settings};
 use crate::trust;
 
@@ -42,14 +43,7 @@ pub(super) struct CommandTools {
 impl CommandTools {
     /// With the settings of the container.
     pub(super) fn new(paths: &Paths) -> Result<Self, Failure> {
-        Self::with_environment(env::vars_os(), paths)
-    }
-
-    pub(super) fn with_environment(
-        environment: impl IntoIterator<Item = (OsString, OsString)>,
-        paths: &Paths,
-    ) -> Result<Self, Failure> {
-        Self::with_log(environment, paths, io::stdout())
+        Self::with_log(env::vars_os(), paths, io::stdout())
     }
 
     /// With the log on another output.
@@ -58,7 +52,8 @@ impl CommandTools {
         paths: &Paths,
         output: impl AsFd,
     ) -> Result<Self, Failure> {
-        let settings = settings::load(environment).map_err(usage)?;
+        let environment = with_front_ends(environment);
+        let settings = settings::load(environment.clone()).map_err(usage)?;
         let log = Log::start(settings.log_format(), output.as_fd().try_clone_to_owned()?)?;
         log.hide(
             redaction::of_settings(&settings)
@@ -66,7 +61,7 @@ impl CommandTools {
                 .chain(redaction::of_volume(paths)),
         );
         own::install(&log);
-        let mut inherited = Inherited::of(env::vars_os());
+        let mut inherited = Inherited::of(environment);
         if let Some(file) = trust::write(&settings, paths)? {
             inherited.trust(&file);
         }
@@ -82,6 +77,25 @@ impl CommandTools {
     }
 }
 
+/// The chart gives its Jobs the front-end's variables with a prefix. Those for the repository count; one such as `DB_HOST` would make a
+/// drill use the real database.
+fn with_front_ends(
+    environment: impl IntoIterator<Item = (OsString, OsString)>,
+) -> BTreeMap<OsString, OsString> {
+    let mut all: BTreeMap<OsString, OsString> = environment.into_iter().collect();
+    for (name, value) in all.clone() {
+        if let Some(name) = name.to_str().and_then(|name| name.strip_prefix("FRONT_END_"))
+            && (name.starts_with("ONEPOD_BACKUP_")
+                || name == "OPENNEBULA_INSTALLATION_NAME"
+                || environment::is_passed(name)
+                || settings::identity::find(name.as_ref()).is_some())
+        {
+            all.insert(name.into(), value);
+        }
+    }
+    all
+}
+
 impl Drop for CommandTools {
     fn drop(&mut self) {
         self.tools.log.finish(LOG_FLUSH_TIMEOUT);
@@ -91,6 +105,22 @@ impl Drop for CommandTools {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_job_takes_only_the_front_ends_variables_for_the_repository() {
+        let names = [
+            "AWS_ROLE_ARN",
+            "HTTPS_PROXY",
+            "ONEPOD_BACKUP_ACCESS_KEY_ID",
+            "DB_HOST",
+            "SSH_PRIVATE_KEY",
+        ];
+        let all = with_front_ends(names.map(|name| (format!("FRONT_END_{name}").into(), "x".into())));
+        assert_eq!(
+            names.map(|name| all.contains_key(&OsString::from(name))),
+            [true, true, true, false, false]
+        );
+    }
 
     #[test]
     fn oneadmins_password_may_be_missing_but_not_empty() {

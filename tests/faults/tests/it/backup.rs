@@ -6,6 +6,7 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
@@ -30,7 +31,7 @@ const S3_REQUIREMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/s3-requireme
 const SECRET_ACCESS_KEY: &str = "TheSecretOfTheAccessKey5";
 
 /// Replaces `mysql`: creates a file when it is called, and waits. It never restores anything.
-const STUCK_MYSQL: &str = "#!/bin/bash\ntouch /tmp/half-way\nsleep 1000\n";
+pub(crate) const STUCK_MYSQL: &str = "#!/bin/bash\ntouch /tmp/half-way\nsleep 1000\n";
 
 /// Replaces `onedb`: a migrator does not expect what is in a row.
 const BROKEN_ONEDB: &str = "#!/bin/bash\nif [ \"$1\" = upgrade ]; then\n  echo \"undefined method 'text' for nil\" >&2\n  exit 255\nfi\n\
@@ -255,6 +256,7 @@ fn drill_notices_a_damaged_backup() -> Result<()> {
         fs::write(pack, content)?;
 
         lose_everything(bed)?;
+        bed.pod.set("ONEPOD_START_EMPTY", "yes");
         let mut front_end = bed.start()?;
         front_end.wait_started()?;
         back_up(&front_end)?;
@@ -332,7 +334,7 @@ fn rehearsal_with_a_copy() -> Result<()> {
 }
 
 /// Runs a command of onepod in a pod with an empty database and volume; returns its output.
-fn drill(bed: &mut TestBed, command: &[&str], expected: i32) -> Result<String> {
+pub(crate) fn drill(bed: &mut TestBed, command: &[&str], expected: i32) -> Result<String> {
     lose_everything(bed)?;
     let command = ["/usr/local/bin/onepod"].iter().chain(command);
     let run = std::mem::replace(
@@ -411,7 +413,7 @@ fn restored_from_s3() -> Result<()> {
         server.args(["-H", "127.0.0.1", "-p", "9000"]);
         let log = File::create(bed.pod.path("s3.log"))?;
         let _server = Running::start(server.stdout(log.try_clone()?).stderr(log))?;
-        until("the S3 server", Duration::from_secs(30), || {
+        until("the S3 server", Duration::from_mins(1), || {
             Ok(TcpStream::connect(("127.0.0.1", 9000)).map(drop)?)
         })?;
         configure(bed)?;
@@ -425,8 +427,41 @@ fn restored_from_s3() -> Result<()> {
         front_end.stop()?;
         lose_everything(bed)?;
         bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        bed.start_again()?.stop()
+        // The restore has no access key, but the identity of the pod.
+        let asked = serve_identity(9002)?;
+        bed.pod.environment.retain(|name, _| !name.contains("ACCESS_KEY"));
+        bed.pod.set(
+            "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+            "http://127.0.0.1:9002/credentials",
+        );
+        bed.start_again()?.stop()?;
+        ensure!(
+            asked.try_recv().is_ok(),
+            "restic has not asked for the pod's identity"
+        );
+        Ok(())
     })
+}
+
+/// Answers as the agent of EKS Pod Identity does, and reports each request.
+fn serve_identity(port: u16) -> Result<mpsc::Receiver<()>> {
+    let server = TcpListener::bind(("127.0.0.1", port))?;
+    let (report, asked) = mpsc::channel();
+    let body = format!(
+        r#"{{"AccessKeyId": "AKIDOFTHEPOD", "SecretAccessKey": "{SECRET_ACCESS_KEY}", "Token": "", "Expiration": "2100-01-01T00:00:00Z"}}"#
+    );
+    thread::spawn(move || {
+        for mut client in server.incoming().flatten() {
+            let _ = client.read(&mut [0; 4096]);
+            let _ = write!(
+                client,
+                "HTTP/1.1 200 OK\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}",
+                body.len()
+            );
+            let _ = report.send(());
+        }
+    });
+    Ok(asked)
 }
 
 /// Forwards a port of this machine to another one, at most 6 MB/s, and with 10 ms more for each answer.
@@ -473,10 +508,20 @@ pub(crate) fn set_secret(bed: &mut TestBed, setting: &str, value: &str) -> Resul
     Ok(())
 }
 
-pub(crate) fn back_up(front_end: &Container) -> Result<()> {
+/// Returns the id of the backup.
+pub(crate) fn back_up(front_end: &Container) -> Result<String> {
     let output = front_end.exec(&[], &["onepod", "backup", "now"])?.success()?;
-    ensure!(output.contains("is complete after"), "{output}");
-    Ok(())
+    let summary = output.lines().find(|line| line.contains("is complete after"));
+    let id = summary.and_then(|line| line.strip_prefix("backup ")?.get(..8));
+    Ok(id.with_context(|| output.clone())?.to_owned())
+}
+
+/// Replaces the pod by one with the settings of now, which must have all data.
+pub(crate) fn restart(bed: &mut TestBed, mut front_end: Container) -> Result<Container> {
+    front_end.stop()?;
+    drop(front_end);
+    bed.pod.replace_empty_dirs()?;
+    bed.start_again()
 }
 
 /// Volume, database and pod as in a new namespace. The repository remains.
@@ -487,7 +532,7 @@ pub(crate) fn lose_everything(bed: &mut TestBed) -> Result<()> {
 }
 
 /// The notes of the stage restore.
-fn notes(front_end: &Container) -> Result<String> {
+pub(crate) fn notes(front_end: &Container) -> Result<String> {
     let status = front_end.status()?;
     let stages = status["stages"].as_array().into_iter().flatten();
     let restore = stages.filter(|stage| stage["name"] == "restore");

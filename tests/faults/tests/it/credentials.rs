@@ -12,6 +12,7 @@ use support::testbed::TestBed;
 use support::wait::{pause, until};
 
 use crate::fault;
+use crate::restore::expect_wait;
 
 /// From the change of a mounted Secret until it is in use.
 pub(crate) const ROTATION_TIMEOUT: Duration = Duration::from_secs(30);
@@ -232,7 +233,7 @@ fn lost_volume() -> Result<()> {
     })
 }
 
-/// The database is lost and the volume is the old one: a new database, stale credentials are moved aside and named, and the files
+/// The database is lost and the volume is the old one: the front-end waits. On request there is a new database, once; stale credentials are moved aside and named, and the files
 /// of the user stay.
 #[test]
 #[cfg_attr(
@@ -245,6 +246,15 @@ fn lost_database() -> Result<()> {
         bed.learn_secrets();
         bed.database.clear()?;
         bed.pod.replace_empty_dirs()?;
+        expect_wait(
+            bed,
+            &[
+                "this volume was in use before",
+                "ONEPOD_RESTORE_SNAPSHOT",
+                "ONEPOD_START_EMPTY=yes",
+            ],
+        )?;
+        bed.pod.set("ONEPOD_START_EMPTY", "yes");
         let mut front_end = bed.start()?;
         front_end.wait_started()?;
         bed.check_writable()?;
@@ -267,6 +277,9 @@ fn lost_database() -> Result<()> {
                 "the log does not name {name}"
             );
         }
-        Ok(())
+        front_end.stop()?;
+        drop(front_end);
+        bed.database.clear()?;
+        expect_wait(bed, &["to a new word"])
     })
 }

@@ -64,6 +64,7 @@ fn interrupted_bootstrap_is_repeated() -> Result<()> {
                 );
                 front_end.stop()?;
                 bed.database.clear()?;
+                bed.pod.set("ONEPOD_START_EMPTY", &format!("round-{round}"));
             }
             Ok(())
         },

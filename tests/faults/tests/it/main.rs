@@ -14,6 +14,7 @@
 //! kubelet's part (mounts, Secrets that change, containers that are restarted) is played by `support::pod`; there are no seccomp
 //! profiles and no limits of memory.
 
+mod archive;
 mod backup;
 mod clock;
 mod credentials;
@@ -38,6 +39,7 @@ mod pods;
 mod quiesce;
 mod recover;
 mod repository;
+mod restore;
 mod services;
 mod stops;
 mod upgrade;

@@ -55,6 +55,9 @@ fn killed_backup_harms_no_other() -> Result<()> {
             .enumerate()
         {
             fs::write(bed.pod.path("tmp/stop-at"), step)?;
+            if *step == "forget" {
+                leave_a_dump(bed, &front_end)?;
+            }
             thread::scope(|scope| {
                 let backup = scope.spawn(|| front_end.exec(&[], &["onepod", "backup", "now"]));
                 kill_half_way(&bed.pod, &front_end)?;
@@ -79,6 +82,16 @@ fn killed_backup_harms_no_other() -> Result<()> {
     })
 }
 
+/// Lets a backup fail after its dump, so that the next one has something to remove.
+fn leave_a_dump(bed: &TestBed, front_end: &Container) -> Result<()> {
+    let notes = bed.pod.volume().join(".onepod/backup");
+    fs::remove_dir_all(&notes)?;
+    fs::write(&notes, "")?;
+    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
+    ensure!(failed.code == 1, "{}", failed.text());
+    Ok(fs::remove_file(notes)?)
+}
+
 /// Kills a pod when the program that a script replaces has created `/tmp/half-way`.
 pub(crate) fn kill_half_way(pod: &Pod, front_end: &Container) -> Result<()> {
     until("the step", Duration::from_secs(30), || {
@@ -97,7 +110,8 @@ pub(crate) fn kill_half_way(pod: &Pod, front_end: &Container) -> Result<()> {
 fn two_clouds_share_a_repository() -> Result<()> {
     fault(two_clouds_share_a_repository, |bed| {
         configure(bed)?;
-        create_old_repository(bed)?;
+        // The format of restic before 0.14.
+        restic(bed, &["init", "--repository-version", "1"])?;
         bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
         let mut front_end = bed.start_with_data()?;
         back_up(&front_end)?;
@@ -113,7 +127,10 @@ fn two_clouds_share_a_repository() -> Result<()> {
             back_up(&front_end)?;
         }
         let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
-        ensure!(list.lines().count() == 3, "a backup of each cloud in:\n{list}");
+        ensure!(
+            list.lines().count() == 4,
+            "the backups of both clouds in:\n{list}"
+        );
         front_end.stop()?;
         drop(front_end);
 
@@ -131,13 +148,14 @@ fn two_clouds_share_a_repository() -> Result<()> {
     })
 }
 
-/// Creates the repository in the format of restic before 0.14.
-fn create_old_repository(bed: &TestBed) -> Result<()> {
+/// Runs restic on the repository, from outside of the pod.
+pub(crate) fn restic(bed: &TestBed, arguments: &[&str]) -> Result<()> {
     let folder = bed.pod.path("-backup");
     process::run(
         Command::new(bed.image.root().join(RESTIC))
-            .args(["init", "--repository-version", "1", "--repo"])
+            .args(["--no-cache", "--repo"])
             .arg(&folder)
+            .args(arguments)
             .env(
                 "RESTIC_PASSWORD_FILE",
                 bed.pod.path("secret-opennebula/ONEPOD_BACKUP_PASSWORD"),

@@ -16,6 +16,8 @@ use serde_json::json;
 
 use super::kind::{self, Kind, Source};
 use crate::backup::secrets::KeptSecrets;
+use crate::files;
+use crate::settings::Secret;
 use crate::verbs::kubernetes::{self, REQUEST_TIMEOUT, RequestError, Target, is_outage, refusal};
 
 const MAX_CONFLICTS: u32 = 10;
@@ -34,6 +36,8 @@ pub(super) struct Reconciler {
     labels: BTreeMap<String, String>,
     /// The backup that will be restored. A generated key could not read its database.
     pub(super) backup: Option<KeptSecrets>,
+    /// The backup is of another cloud, and its keys take the place of those that exist.
+    pub(super) replaces: bool,
     /// First pause after an outage.
     pub(super) pause: Duration,
     /// Limit for one request with its response.
@@ -65,6 +69,7 @@ impl Reconciler {
             namespace,
             labels,
             backup: None,
+            replaces: false,
             pause: Duration::from_millis(250),
             timeout: REQUEST_TIMEOUT,
         })
@@ -76,6 +81,29 @@ impl Reconciler {
         name: &str,
         keys: &BTreeMap<String, Source>,
     ) -> Result<String, String> {
+        self.retry(name, async |target| self.attempt(target, keys).await)
+            .await
+    }
+
+    /// The value of a key, if it exists.
+    pub(super) async fn read(&self, name: &str, key: &str) -> Result<Option<Secret>, String> {
+        self.retry(name, async |target| {
+            let request = self.requests.get(name, &GetParams::default());
+            let data = match self.send("get", target, request).await {
+                Err(AttemptError::NotFound) => None,
+                object => object?.data,
+            };
+            let value = data.and_then(|mut data| data.remove(key));
+            Ok(value.map(|value| Secret::new(String::from_utf8_lossy(&value.0))))
+        })
+        .await
+    }
+
+    async fn retry<T>(
+        &self,
+        name: &str,
+        attempt: impl AsyncFn(&Target) -> Result<T, AttemptError>,
+    ) -> Result<T, String> {
         let target = Target {
             kind: "Secret",
             resource: "secrets",
@@ -86,7 +114,7 @@ impl Reconciler {
         let mut outages = 0;
         let mut pause = self.pause;
         loop {
-            match self.attempt(&target, keys).await {
+            match attempt(&target).await {
                 Ok(change) => return Ok(change),
                 Err(AttemptError::Final(error)) => return Err(error),
                 // Not found means: deleted right after another client created it.
@@ -144,8 +172,11 @@ impl Reconciler {
         object: &Object,
     ) -> Result<String, AttemptError> {
         let mut missing = keys.clone();
+        let mut data = BTreeMap::new();
         for (key, value) in object.data.iter().flatten() {
-            if missing.remove(key).is_some() && value.0.is_empty() {
+            if self.replaces && keys.get(key).is_some_and(|source| source.kept.is_some()) {
+                data.insert(format!("{key}.before-restore-{}", files::stamp()), value.clone());
+            } else if missing.remove(key).is_some() && value.0.is_empty() {
                 return Err(AttemptError::Final(format!(
                     "key {key} of {target} is empty. Existing keys are never changed: set a value, or delete the key to have one \
                      generated"
@@ -170,14 +201,23 @@ impl Reconciler {
                 "{target} is immutable and lacks {names}: replace it by a Secret that has every key"
             )));
         }
+        let change = if data.is_empty() {
+            format!("added {names}")
+        } else {
+            format!(
+                "took {names} from the backup; the earlier values are in {}",
+                self::names(data.keys())
+            )
+        };
+        data.extend(self.values(target, &missing, tls_key).await?);
         // With `resourceVersion` the API server refuses the patch (409) if another client wrote in between.
         let patch = Patch::Merge(json!({
             "metadata": {"resourceVersion": object.metadata.resource_version},
-            "data": self.values(target, &missing, tls_key).await?,
+            "data": data,
         }));
         let request = self.requests.patch(&target.name, &PatchParams::default(), &patch);
         self.send("patch", target, request).await?;
-        Ok(format!("added {names}"))
+        Ok(change)
     }
 
     /// The values of missing keys. `tls_key` is the Secret's key of the kind `tls-key`, if it has one.

@@ -249,10 +249,15 @@ fn backup(status: &Status, now: Timestamp, view: View) -> String {
     };
     let is_overdue = backup.running.is_none() && backup.due.is_some_and(|due| due < now);
     let colour = if is_overdue { Colour::Bad } else { Colour::Plain };
+    let installation = status
+        .installation
+        .as_ref()
+        .map(|own| indented(&sanitize(&own.describe()), Colour::Plain, view));
     format!(
-        "{}\n  {}\n{}",
+        "{}\n  {}\n{}{}",
         paint("BACKUP", Colour::Head, view),
         sanitize(&backup.repository),
+        installation.unwrap_or_default(),
         indented(&sanitize(&backup.describe(now)), colour, view)
     )
 }

@@ -1,0 +1,345 @@
+//! Second backups, restores and copies share a repository: each installation removes only what it wrote, and a clone leaves its
+//! original alone.
+
+use std::fs;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use support::container::Container;
+use support::image::is_simulated;
+use support::opennebula::{Value, allocate_vm};
+use support::process;
+use support::testbed::TestBed;
+use support::wait::until;
+
+use crate::backup::{back_up, configure, lose_everything, restart, set_secret};
+use crate::fault_within;
+use crate::repository::restic;
+
+const TIMEOUT: Duration = Duration::from_mins(5);
+
+/// Replaces `ssh`: notes whom it was to reach.
+const RECORDING_SSH: &str = "#!/bin/bash\necho \"$*\" >>/tmp/ssh-calls\nexit 255\n";
+
+/// `keep` says one backup. Those of today stay nevertheless, also after an older one was restored, and so do those of others.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn only_own_expired_backups_are_removed() -> Result<()> {
+    fault_within(TIMEOUT, only_own_expired_backups_are_removed, |bed| {
+        configure(bed)?;
+        bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
+        let front_end = bed.start_with_data()?;
+        // With this in the backup, a restored front-end would make up for the runs since then.
+        fs::write(
+            bed.pod.volume().join(".onepod/timers/backup"),
+            "2020-01-01T00:00:00Z run\n",
+        )?;
+        let first = back_up(&front_end)?;
+        fs::remove_file(bed.pod.volume().join(".onepod/timers/backup"))?;
+        let own = installation(&front_end)?;
+        let expired = plant(bed, &front_end, &own, "2020-01-01")?;
+        let foreign = [
+            plant(bed, &front_end, "0123abcd", "2020-01-02")?,
+            plant(bed, &front_end, "0123abcd", "2020-01-03")?,
+        ];
+        let second = back_up(&front_end)?;
+
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &first);
+        bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+        let mut front_end = restart(bed, front_end)?;
+        front_end.wait_output(&format!("1 newer backup than {first}; the last is {second}"))?;
+        let status = front_end.status()?;
+        let mut timers = status["timers"].as_array().into_iter().flatten();
+        let timer = timers
+            .find(|timer| timer["name"] == "backup")
+            .context("no timer")?;
+        ensure!(timer["runs"] == 0, "a backup was made up for: {timer}");
+        let third = back_up(&front_end)?;
+        let list = list(&front_end)?;
+        for id in [&first, &second, &third].into_iter().chain(&foreign) {
+            ensure!(list.contains(id), "{id} was removed:\n{list}");
+        }
+        ensure!(
+            !list.contains(&expired) && list.matches("manual").count() == 3,
+            "{list}"
+        );
+        front_end.stop()
+    })
+}
+
+/// A second installation is restored with the values of the first. `latest` is ambiguous until it has adopted the backups of the first.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_successor_adopts_backups() -> Result<()> {
+    fault_within(TIMEOUT, a_successor_adopts_backups, |bed| {
+        configure(bed)?;
+        let mut front_end = bed.start_with_data()?;
+        let (original, first) = (installation(&front_end)?, back_up(&front_end)?);
+        front_end.stop()?;
+        drop(front_end);
+
+        lose_everything(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        let mut front_end = bed.start_again()?;
+        front_end.wait_output("as the replacement of the original")?;
+        let second = back_up(&front_end)?;
+        front_end.stop()?;
+        drop(front_end);
+
+        lose_everything(bed)?;
+        bed.expect_refusal(1, &["several installations", &first, &second])?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &second);
+        let mut front_end = bed.start_again()?;
+        let backups = list(&front_end)?;
+        let row = backups
+            .lines()
+            .find(|row| row.starts_with(&second))
+            .context("no row")?;
+        let between = row.split_whitespace().rev().nth(2).context("no installation")?;
+        let unknown = front_end.exec(&[], &["onepod", "backup", "adopt", "nobody"])?;
+        ensure!(
+            unknown.code == 64 && unknown.stderr.contains(&original),
+            "{}",
+            unknown.text()
+        );
+        for other in [original.as_str(), between] {
+            front_end
+                .exec(&[], &["onepod", "backup", "adopt", other])?
+                .success()?;
+        }
+        let third = back_up(&front_end)?;
+        front_end.stop()?;
+        drop(front_end);
+
+        lose_everything(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        let mut front_end = bed.start_again()?;
+        ensure!(
+            front_end.status()?["installation"]["restored_from"] == third,
+            "another backup"
+        );
+        front_end.stop()
+    })
+}
+
+/// A clone with the original's values and ssh key reaches no host, runs nothing by itself, and its backups are nobody's `latest`.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_clone_leaves_its_original_alone() -> Result<()> {
+    fault_within(TIMEOUT, a_clone_leaves_its_original_alone, |bed| {
+        configure(bed)?;
+        let key = bed.pod.path("key");
+        process::run(
+            Command::new("ssh-keygen")
+                .args(["-q", "-t", "ed25519", "-N", "", "-f"])
+                .arg(&key),
+        )?;
+        set_secret(bed, "SSH_PRIVATE_KEY", &fs::read_to_string(&key)?)?;
+        bed.image.replace_program("usr/bin/ssh", RECORDING_SSH)?;
+        let mut front_end = bed.start_with_data()?;
+        let remote = "NAME = remote\nDS_MAD = fs\nTM_MAD = shared\nBRIDGE_LIST = storage.invalid";
+        let remote = bed.call("one.datastore.allocate", &[Value::Text(remote), Value::Int(-1)])?;
+        let is_real = !is_simulated(bed.image.root());
+        let vm = add_hook_and_action(bed, is_real)?;
+        let public = fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))?;
+        let original = back_up(&front_end)?;
+        let calls = bed.pod.path("tmp/ssh-calls");
+        until("the original to call ssh", Duration::from_mins(1), || {
+            Ok(fs::metadata(&calls)?)
+        })?;
+        front_end.stop()?;
+        drop(front_end);
+
+        lose_everything(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
+        let front_end = bed.start_again()?;
+        // It stays a clone without the setting.
+        bed.pod.environment.remove("ONEPOD_RESTORE_CLONE");
+        ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
+        let mut front_end = restart(bed, front_end)?;
+        let status = front_end.exec(&[], &["onepod", "status"])?.success()?;
+        ensure!(
+            status.contains(&format!("a clone from backup {original}")),
+            "{status}"
+        );
+        let left = bed.database.query(
+            "USE opennebula; SELECT (SELECT COUNT(*) FROM host_pool WHERE state <> 8) + (SELECT COUNT(*) FROM hook_pool) + \
+             (SELECT COUNT(*) FROM schedaction_pool WHERE time > done)",
+        )?;
+        ensure!(left.trim() == "0", "{left} hosts, hooks and actions are left");
+        for (id, driver) in [(remote.parse()?, "clone-of-fs"), (1, "fs")] {
+            let datastore = bed.call("one.datastore.info", &[Value::Int(id)])?;
+            ensure!(
+                datastore.contains(&format!("<DS_MAD><![CDATA[{driver}]]>")),
+                "{datastore}"
+            );
+        }
+        ensure!(
+            fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))? != public,
+            "it has the original's key"
+        );
+        back_up(&front_end)?;
+        if is_real {
+            // oned has come to the datastore, and an action that is added now has run while the original's has not.
+            front_end.wait_output("Datastore driver 'clone-of-fs' not available")?;
+            let witness = allocate_vm(&bed.session(), "NAME = witness")?;
+            schedule_release(bed, witness)?;
+            until("the scheduler of actions", Duration::from_mins(1), || {
+                ensure!(!is_on_hold(bed, witness)?, "it has not run");
+                Ok(())
+            })?;
+            ensure!(is_on_hold(bed, vm)?, "the action of the original has run");
+        }
+        ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
+        front_end.stop()?;
+        drop(front_end);
+
+        lose_everything(bed)?;
+        let mut front_end = bed.start_again()?;
+        let installation = &front_end.status()?["installation"];
+        ensure!(
+            installation["restored_from"] == original && installation["clone"] == false,
+            "{installation}"
+        );
+        front_end.stop()
+    })
+}
+
+/// Adds a hook, and an action that is due in the restored database. Returns its virtual machine. The simulator has no calls for them.
+fn add_hook_and_action(bed: &TestBed, is_real: bool) -> Result<i64> {
+    let vm = allocate_vm(&bed.session(), "NAME = scheduled")?;
+    if is_real {
+        let hook = "NAME = hook\nTYPE = api\nCALL = \"one.vm.allocate\"\nCOMMAND = \"/usr/bin/ssh\"\nARGUMENTS = hook.invalid";
+        bed.call("one.hook.allocate", &[Value::Text(hook)])?;
+        let action = "SCHED_ACTION = [ACTION = release, TIME = 2000000000]";
+        bed.call("one.vm.schedadd", &[Value::Int(vm), Value::Text(action)])?;
+        // The dump of the backup makes it due, so that the original does not run it.
+        let dump = "#!/bin/bash\nset -o pipefail\n\"$0.image\" \"$@\" | sed s/2000000000/1000000000/g\n";
+        bed.image.replace_program("usr/bin/mysqldump", dump)?;
+    } else {
+        bed.database.query(
+            "USE opennebula; INSERT INTO hook_pool (oid, name) VALUES (0, 'hook'); \
+             CREATE TABLE IF NOT EXISTS schedaction_pool (oid INTEGER PRIMARY KEY, time INTEGER, done INTEGER); \
+             INSERT INTO schedaction_pool (oid, time, done) VALUES (0, 1000000000, -1)",
+        )?;
+    }
+    Ok(vm)
+}
+
+fn schedule_release(bed: &TestBed, vm: i64) -> Result<()> {
+    let action = "SCHED_ACTION = [ACTION = release, TIME = 1000000000]";
+    bed.call("one.vm.schedadd", &[Value::Int(vm), Value::Text(action)])
+        .map(drop)
+}
+
+fn is_on_hold(bed: &TestBed, vm: i64) -> Result<bool> {
+    Ok(bed
+        .call("one.vm.info", &[Value::Int(vm), Value::Bool(false)])?
+        .contains("<STATE>2</STATE>"))
+}
+
+/// A backup whose tags name no installation is restored, and after an upgrade it counts among those of the installation. With
+/// `TEST_EARLIER_ONEPOD`, that program makes it.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_backup_of_an_earlier_release_is_restored() -> Result<()> {
+    const ONEPOD: &str = "usr/local/bin/onepod";
+    fault_within(TIMEOUT, a_backup_of_an_earlier_release_is_restored, |bed| {
+        configure(bed)?;
+        let (earlier, current) = (std::env::var_os("TEST_EARLIER_ONEPOD"), bed.pod.path("onepod"));
+        if let Some(earlier) = &earlier {
+            fs::copy(bed.image.root().join(ONEPOD), &current)?;
+            bed.image.replace(ONEPOD, earlier.as_ref())?;
+        }
+        let mut front_end = bed.start_with_data()?;
+        back_up(&front_end)?;
+        if earlier.is_none() {
+            let own = format!("installation={},manual", installation(&front_end)?);
+            restic(bed, &["tag", "--tag", "opennebula", "--remove", &own])?;
+            fs::remove_file(bed.pod.volume().join(".onepod/installation.json"))?;
+            bed.database.query("DROP TABLE opennebula.onepod_installation")?;
+        }
+        front_end.stop()?;
+        drop(front_end);
+        if earlier.is_some() {
+            bed.image.replace(ONEPOD, &current)?;
+        }
+        let mut front_end = bed.start_again()?;
+        let upgraded = back_up(&front_end)?;
+        let backups = list(&front_end)?;
+        let row = backups
+            .lines()
+            .find(|row| row.contains("earlier"))
+            .context("it is gone")?;
+        let old = row.split_whitespace().next().context("no id")?;
+        front_end.stop()?;
+        drop(front_end);
+        for (selection, expected) in [(old, old), ("latest", &upgraded)] {
+            lose_everything(bed)?;
+            bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", selection);
+            let mut front_end = bed.start_again()?;
+            ensure!(
+                front_end.status()?["installation"]["restored_from"] == expected,
+                "{selection}"
+            );
+            front_end.stop()?;
+        }
+        Ok(())
+    })
+}
+
+fn installation(front_end: &Container) -> Result<String> {
+    let status = front_end.status()?;
+    Ok(status["installation"]["id"]
+        .as_str()
+        .context("no installation")?
+        .to_owned())
+}
+
+fn list(front_end: &Container) -> Result<String> {
+    front_end.exec(&[], &["onepod", "backup", "list"])?.success()
+}
+
+/// Adds what looks like a scheduled backup of this cloud from that day. Returns its id.
+fn plant(bed: &TestBed, front_end: &Container, installation: &str, day: &str) -> Result<String> {
+    let manifest = fs::read_to_string(bed.pod.volume().join(".onepod/backup/manifest.json"))?;
+    let manifest: serde_json::Value = serde_json::from_str(&manifest)?;
+    let text = |name: &str| manifest[name].as_str().unwrap_or_default();
+    let tags = format!(
+        "opennebula,cloud={},release={},dump=none,installation={installation}",
+        text("cloud"),
+        text("release")
+    );
+    let file = bed.pod.path("hosts").display().to_string();
+    restic(
+        bed,
+        &[
+            "backup",
+            "--time",
+            &format!("{day} 12:00:00"),
+            "--tag",
+            &tags,
+            &file,
+        ],
+    )?;
+    let backups = list(front_end)?;
+    let row = backups
+        .lines()
+        .find(|row| row.contains(day))
+        .context("it is not listed")?;
+    Ok(row.split_whitespace().next().unwrap_or_default().to_owned())
+}
