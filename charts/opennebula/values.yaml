@@ -426,8 +426,8 @@ uploads:
 
 # Scheduled backups of the database, the credentials and the configuration with restic. docs/backups.md explains how to restore one.
 backup:
-  # s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, rest:https://HOST/, or /backup with the volume below. Empty: no backups.
-  # @schema {"pattern": "^(/backup(/.*)?|s3:.+|sftp:.+|rest:.+)?$"}
+  # s3:https://HOST/BUCKET, gs:BUCKET:/, azure:CONTAINER:/, sftp:USER@HOST:/PATH, rest:https://HOST/, or /backup with the volume below. Empty: no backups.
+  # @schema {"pattern": "^(/backup(/.*)?|s3:.+|gs:.+|azure:.+|sftp:.+|rest:.+)?$"}
   repository: ""
   # Volume for a repository at /backup, in pod syntax: {persistentVolumeClaim: {claimName: …}} or {nfs: {server: …, path: …}}.
   # @schema object
@@ -454,7 +454,7 @@ backup:
   # MINUTE HOUR DAY MONTH WEEKDAY, as for cron. CRON_TZ=Europe/Madrid in front selects a time zone.
   # @schema {"pattern": "^(CRON_TZ=[^ ]+ )?(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[^ ]+( [^ ]+){4})$"}
   schedule: "0 2 * * *"
-  # How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly.
+  # How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly. All stay for 3 days, manual ones for 90.
   # @schema {"pattern": "^(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*(,(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*)*$"}
   keep: daily=7,weekly=5,monthly=12
   # Also back up datastores (images) or vms (logs and files of virtual machines).
@@ -474,14 +474,21 @@ backup:
         cpu: 100m
         memory: 512Mi
 
-# Restores a backup into a new installation. Requires backup.existingSecret.
+# Restores a backup. Requires backup.existingSecret. Each request counts once, so these values can stay.
 restore:
   # latest, an id of `onepod backup list`, or a time such as "2026-12-24 18:00". Empty: no restore.
   snapshot: ""
-  # Each token restores once: change it to restore again.
+  # Set a new word to restore again.
   token: ""
   # Name of a database that may be replaced although it is not empty.
   overwrite: ""
+  # The original still runs: hosts are offline, and there are no hooks, scheduled actions, remote datastores, or ssh key of the original.
+  clone: false
+  # Restore the files of the front-end's volume, and keep the database.
+  volumeOnly: false
+  # Give an empty database a new cloud although volume or repository show that there was one: true, and after another loss a new word.
+  # @schema {"type": ["boolean", "string", "integer"]}
+  startEmpty: false
 
 upgrade:
   # Before each `helm upgrade`, migrate a copy of the database with the new image and values, and start oned on it. If that fails, nothing

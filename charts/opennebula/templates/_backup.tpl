@@ -30,17 +30,20 @@
 - name: ONEPOD_BACKUP_{{ .path | upper | replace "-" "_" }}_FILE
   value: /run/secrets/backup/{{ .path }}
 {{- end }}
+- name: OPENNEBULA_INSTALLATION_NAME
+  value: {{ printf "%s/%s" .Release.Namespace .Release.Name | quote }}
+{{- end -}}
+
+{{/* The request to restore, as YAML: list of variables. */}}
+{{- define "opennebula.restore.env" -}}
 {{- with .Values.restore }}
 {{- if .snapshot }}
-- name: ONEPOD_RESTORE_SNAPSHOT
-  value: {{ .snapshot | quote }}
-{{- with .token }}
-- name: ONEPOD_RESTORE_TOKEN
-  value: {{ . | quote }}
+{{- $values := dict "SNAPSHOT" .snapshot "TOKEN" .token "OVERWRITE" .overwrite "CLONE" (and .clone "yes") "VOLUME_ONLY" (and .volumeOnly "yes") }}
+{{- range $name, $value := $values }}
+{{- if $value }}
+- name: ONEPOD_RESTORE_{{ $name }}
+  value: {{ $value | quote }}
 {{- end }}
-{{- with .overwrite }}
-- name: ONEPOD_RESTORE_OVERWRITE
-  value: {{ . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -32,13 +32,9 @@ spec:
     {{- include "opennebula.egress.dns" . | nindent 4 }}
     {{- if not (include "opennebula.backup.enabled" .) }}
     {{- include "opennebula.egress.database" . | nindent 4 }}
-    {{- else if and .Values.networkPolicy.web (not (hasPrefix "/" .Values.backup.repository)) }}
-    - to:
-        {{- include "opennebula.peersWithoutMetadata" .Values.networkPolicy.web | trim | nindent 8 }}
-      ports:
-        - port: {{ include "opennebula.backup.port" . | default 443 }}
-          protocol: TCP
-    {{- include "opennebula.egress.proxy" . | nindent 4 }}
+    {{- else }}
+    {{- /* 443 is that of the services that give a pod its identity. */}}
+    {{- include "opennebula.repository.egress" (dict "root" . "ports" (ternary (list 443) list (ne (include "opennebula.repository.usesIdentity" .) ""))) | trim | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- end }}
@@ -52,16 +48,27 @@ name of the ConfigMap or Secret with overrides, if they matter. A rehearsal also
 {{- $arguments := .arguments -}}
 {{- $config := .config -}}
 {{- $files := and .rehearsal .root.Values.files -}}
+{{- $isHook := .rehearsal -}}
 {{- with .root -}}
 {{- $oneKey := .Values.opennebula.existingSecretKeys.oneKey -}}
 {{- $image := .Values.backup.drill.databaseImage -}}
 {{- $hasBackups := include "opennebula.backup.enabled" . -}}
 {{- $volume := and (not $hasBackups) .Values.persistence.enabled -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
+{{- $access := and $hasBackups (include "opennebula.repository.access" . | fromYaml) -}}
+{{- $shared := ternary (splitList " " (include "opennebula.sharedFolders" .)) list .Values.persistence.shared.enabled -}}
 {{- with (.Values.global | default dict).imageRegistry }}{{ $image = printf "%s/%s" . (regexReplaceAll "^[^/]*[.:][^/]*/" $image "") }}{{ end -}}
 automountServiceAccountToken: false
 restartPolicy: Never
+{{- /* The account of an upgrade that renames it does not exist yet. */}}
+{{- if and $hasBackups (or (not $isHook) (include "opennebula.repository.usesIdentity" .)) }}
+serviceAccountName: {{ include "opennebula.serviceAccountName" . | quote }}
+{{- end }}
 {{- include "opennebula.podBasics" . | nindent 0 }}
+{{- with .Values.hostAliases }}
+hostAliases:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
 {{- if or .Values.backup.volume $volume }}
 # Most volumes can only be mounted on one node at a time.
 affinity:
@@ -142,6 +149,10 @@ containers:
     imagePullPolicy: {{ .Values.image.pullPolicy }}
     args: {{ $arguments | toJson }}
     terminationMessagePolicy: FallbackToLogsOnError
+    {{- with and $access $access.envFrom }}
+    envFrom:
+      {{- toYaml . | nindent 6 }}
+    {{- end }}
     env:
       - name: DB_BACKEND
         value: mysql
@@ -156,10 +167,7 @@ containers:
         value: /run/secrets/opennebula/one-key
       {{- end }}
       {{- if $hasBackups }}
-      {{- include "opennebula.backup.env" . | nindent 6 }}
-      {{- with include "opennebula.site.env" . }}
-      {{- . | trim | nindent 6 }}
-      {{- end }}
+      {{- toYaml $access.env | nindent 6 }}
       {{- end }}
       {{- if $config }}
       - name: ONEPOD_CONFIG
@@ -175,10 +183,7 @@ containers:
       {{- include "opennebula.containerSecurityContext" . | nindent 6 }}
     volumeMounts:
       {{- if $hasBackups }}
-      {{- include "opennebula.backup.mounts" . | nindent 6 }}
-      {{- with include "opennebula.site.mounts" . }}
-      {{- . | trim | nindent 6 }}
-      {{- end }}
+      {{- toYaml $access.volumeMounts | nindent 6 }}
       {{- else }}
       - name: import
         mountPath: /import
@@ -205,12 +210,15 @@ containers:
       - name: {{ $name }}
         mountPath: {{ $path }}
       {{- end }}
+      {{- /* Mounts as in the front-end, so that the restore goes the same way. */}}
+      {{- range $shared }}
+      - name: shared-data
+        mountPath: /var/lib/one/{{ . }}
+        subPath: {{ . }}
+      {{- end }}
 volumes:
   {{- if $hasBackups }}
-  {{- include "opennebula.backup.volumes" . | nindent 2 }}
-  {{- with include "opennebula.site.volumes" . }}
-  {{- . | trim | nindent 2 }}
-  {{- end }}
+  {{- toYaml $access.volumes | nindent 2 }}
   {{- else }}
   - name: import
     emptyDir: {}
@@ -238,6 +246,10 @@ volumes:
   {{- end }}
   {{- range list "data" "database" "database-run" "etc" "log" "run" "tmp" "var-tmp" }}
   - name: {{ . }}
+    emptyDir: {}
+  {{- end }}
+  {{- if $shared }}
+  - name: shared-data
     emptyDir: {}
   {{- end }}
 {{- end -}}

@@ -54,6 +54,9 @@ ONEPOD_BACKUP_INCLUDE: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with .Values.restore.startEmpty }}
+ONEPOD_START_EMPTY: {{ . | quote }}
+{{- end }}
 {{- with .Values.hypervisors.address }}
 OPENNEBULA_ADVERTISED_ADDRESS: {{ . | quote }}
 {{- end }}

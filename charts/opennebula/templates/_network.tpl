@@ -120,6 +120,42 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 {{- end }}
 {{- end -}}
 
+{{- define "opennebula.egress.hypervisors" -}}
+{{- with .Values.networkPolicy.hypervisors }}
+# Hypervisors, and VMs that the web interface shows: ssh, RDP, VNC and SPICE.
+- to:
+    {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
+  ports:
+    - port: 22
+      protocol: TCP
+    {{- if $.Values.fireedge.enabled }}
+    - port: 3389
+      protocol: TCP
+    - port: 5900
+      endPort: 65535
+      protocol: TCP
+    {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "opennebula.egress.web" -}}
+{{- with .Values.networkPolicy.web }}
+# Marketplaces, S3, the repository for backups, and other web addresses
+- to:
+    {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
+  ports:
+    - port: 80
+      protocol: TCP
+    - port: 443
+      protocol: TCP
+    {{- $port := include "opennebula.backup.port" $ }}
+    {{- if and $port (not (has $port (list "80" "443"))) }}
+    - port: {{ $port }}
+      protocol: TCP
+    {{- end }}
+{{- end }}
+{{- end -}}
+
 {{/* The rule for the proxy; empty without one. */}}
 {{- define "opennebula.egress.proxy" -}}
 {{- with .Values.proxy.url -}}

@@ -51,6 +51,21 @@ What the Job makes, as YAML: Secret: {key: kind}. Empty when every Secret comes 
 {{- with $made }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
+{{/* Not empty if the Job has keys to make, or a request to restore to check before the front-end is touched. */}}
+{{- define "opennebula.hasSecretsJob" -}}
+{{- if or (include "opennebula.made" .) (and .Values.restore.snapshot .Values.secretsJob.hook) }}yes{{ end -}}
+{{- end -}}
+
+{{/* The Job's account. An account of the user has the identity for the repository, and exists before the hook; the chart's own does not. */}}
+{{- define "opennebula.secretsAccount" -}}
+{{- $isOfUser := and (not .Values.serviceAccount.create) .Values.serviceAccount.name -}}
+{{- if and $isOfUser .Values.restore.snapshot .Values.secretsJob.hook (include "opennebula.repository.usesIdentity" .) -}}
+{{- .Values.serviceAccount.name -}}
+{{- else -}}
+{{- include "opennebula.fullname" . }}-secrets
+{{- end -}}
+{{- end -}}
+
 {{/* The files of the front-end below /run/secrets/opennebula, as YAML: list of {secret, key, path}. */}}
 {{- define "opennebula.secretFiles" -}}
 {{- $secret := include "opennebula.secretName" . -}}
@@ -114,6 +129,13 @@ hides in its log (sounds_secret in vendor.rs), and more. Call with a dict: name,
 {{- define "opennebula.secretsJobSpec" -}}
 {{- with .root -}}
 backoffLimit: 3
+{{- if .Values.restore.snapshot }}
+# A request that is refused would be refused again.
+podFailurePolicy:
+  rules:
+    - action: FailJob
+      onExitCodes: {operator: In, values: [65]}
+{{- end }}
 # Also where its image cannot be pulled or its pod is refused: a hook that never ends would stay for ever.
 activeDeadlineSeconds: {{ int .Values.secretsJob.activeDeadlineSeconds }}
 {{- if .Values.secretsJob.hook }}
@@ -122,10 +144,14 @@ ttlSecondsAfterFinished: 86400
 {{- end }}
 template:
   metadata:
+    {{- if .Values.restore.snapshot }}
+    {{- include "opennebula.repository.podMetadata" (dict "root" . "component" "secrets") | nindent 4 }}
+    {{- else }}
     labels:
       {{- include "opennebula.podLabels" (dict "root" . "component" "secrets") | nindent 6 }}
+    {{- end }}
   spec:
-    serviceAccountName: {{ include "opennebula.fullname" . }}-secrets
+    serviceAccountName: {{ include "opennebula.secretsAccount" . }}
     # The one pod that changes something in Kubernetes.
     automountServiceAccountToken: true
     restartPolicy: Never
@@ -134,6 +160,10 @@ template:
       - name: secrets
         image: {{ include "opennebula.image" . | quote }}
         imagePullPolicy: {{ .Values.image.pullPolicy }}
+        {{- if not (include "opennebula.made" .) }}
+        # It only checks the request to restore. An image that cannot do that rejects the arguments (64).
+        command: [/bin/sh, -c, '/usr/local/bin/onepod "$@" || test $? = 64', onepod]
+        {{- end }}
         args:
           {{- toYaml $.arguments | nindent 10 }}
         # Why it failed is then in `kubectl describe pod`.
@@ -146,26 +176,38 @@ template:
         securityContext:
           {{- include "opennebula.containerSecurityContext" . | nindent 10 }}
         {{- if .Values.restore.snapshot }}
+        {{- $access := include "opennebula.repository.access" . | fromYaml }}
+        {{- with $access.envFrom }}
+        envFrom:
+          {{- toYaml . | nindent 10 }}
+        {{- end }}
         # Missing keys come from the backup, because generated ones could not read its database.
         env:
-          {{- include "opennebula.backup.env" . | nindent 10 }}
-          {{- with include "opennebula.site.env" . }}
-          {{- . | trim | nindent 10 }}
-          {{- end }}
+          {{- concat $access.env (include "opennebula.restore.env" . | fromYamlArray) | toYaml | nindent 10 }}
         volumeMounts:
-          {{- include "opennebula.backup.mounts" . | nindent 10 }}
-          {{- with include "opennebula.site.mounts" . }}
-          {{- . | trim | nindent 10 }}
-          {{- end }}
+          {{- toYaml $access.volumeMounts | nindent 10 }}
           - name: run
             mountPath: /run/onepod
           - name: tmp
             mountPath: /tmp
+    {{- with .Values.hostAliases }}
+    hostAliases:
+      {{- toYaml . | nindent 6 }}
+    {{- end }}
+    {{- if .Values.backup.volume }}
+    # Most volumes can only be mounted on one node at a time.
+    affinity:
+      podAffinity:
+        preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 100
+            podAffinityTerm:
+              topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  {{- include "opennebula.selectorLabels" . | nindent 18 }}
+    {{- end }}
     volumes:
-      {{- include "opennebula.backup.volumes" . | nindent 6 }}
-      {{- with include "opennebula.site.volumes" . }}
-      {{- . | trim | nindent 6 }}
-      {{- end }}
+      {{- toYaml $access.volumes | nindent 6 }}
       - name: run
         emptyDir: {}
       - name: tmp

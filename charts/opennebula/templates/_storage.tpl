@@ -38,9 +38,6 @@ persistence.{{ $name }} is set, but with persistence.shared.enabled each front-e
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- if and $.Values.restore.overwrite (not .enabled) }}
-restore.overwrite is {{ $.Values.restore.overwrite | quote }}, but persistence.enabled is false: each new pod would replace the database again, with the loss of all later changes. Restore with persistence.enabled=true.
-{{- end -}}
 {{- end -}}
 {{- end -}}
 
@@ -58,9 +55,6 @@ restore.overwrite is {{ $.Values.restore.overwrite | quote }}, but persistence.e
 {{ $replicas }}, but the connection to the database is not encrypted: the proxy that encrypts it also keeps an old front-end from writing. Set {{ ternary "mariadb.tls.enabled=true" (ternary "mariadbOperator.tls.mode=verify" "externalDatabase.tls.mode=verify" .Values.mariadbOperator.enabled) .Values.mariadb.enabled }}.
 {{- end -}}
 {{- if include "opennebula.hasOwnFiles" . -}}
-{{- with .Values.restore.snapshot }}
-{{ $replicas }}, but restore.snapshot is {{ . | quote }}: only the front-end that restores the backup has a record of it, and another one could take over half-way. Restore with replicas=1, and remove the value afterwards.
-{{- end -}}
 {{- range $name := list "oneKey" "fireedgeKey" "serveradminSecret" "sshPrivateKey" -}}
 {{- if and (not (get $.Values.opennebula.existingSecretKeys $name)) (not (and (eq $name "sshPrivateKey") $.Values.ssh.existingSecret)) }}
 {{ $replicas }}, but opennebula.existingSecretKeys.{{ $name }} is empty: each front-end would generate another one on its own volume. Add it to the Secret {{ $.Values.opennebula.existingSecret }}, and name its key.

@@ -16,8 +16,7 @@ spec:
       activeDeadlineSeconds: 43200
       template:
         metadata:
-          labels:
-            {{- include "opennebula.podLabels" (dict "root" . "component" "drill") | nindent 12 }}
+          {{- include "opennebula.repository.podMetadata" (dict "root" . "component" "drill") | nindent 10 }}
         spec:
           {{- include "opennebula.drill.podSpec" (dict "root" . "arguments" (list "drill")) | nindent 10 }}
 {{- end }}

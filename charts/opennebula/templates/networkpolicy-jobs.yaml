@@ -1,8 +1,8 @@
 {{- include "opennebula.defaults" . -}}
 {{- if .Values.networkPolicy.enabled }}
-{{- if include "opennebula.made" . }}
-# The Job that creates the Secrets connects only to the Kubernetes API. The policy is created together with the Job's account, because
-# the namespace may deny all connections by default.
+{{- if include "opennebula.hasSecretsJob" . }}
+# The Job that creates the Secrets connects only to the Kubernetes API, and for a restore to the repository. The policy is created together
+# with the Job's account, because the namespace may deny all connections by default.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -17,15 +17,8 @@ spec:
   egress:
     {{- include "opennebula.egress.dns" . | nindent 4 }}
     {{- include "opennebula.egress.kubernetes" . | nindent 4 }}
-    {{- $port := ternary (include "opennebula.backup.port" .) "" (not (empty .Values.restore.snapshot)) }}
-    {{- if and $port .Values.networkPolicy.web }}
-    # The repository with the backup
-    - to:
-        {{- include "opennebula.peersWithoutMetadata" .Values.networkPolicy.web | trim | nindent 8 }}
-      ports:
-        - port: {{ $port }}
-          protocol: TCP
-    {{- include "opennebula.egress.proxy" . | nindent 4 }}
+    {{- if .Values.restore.snapshot }}
+    {{- include "opennebula.repository.egress" (dict "root" . "ports" list) | trim | nindent 4 }}
     {{- end }}
 ---
 {{- end }}

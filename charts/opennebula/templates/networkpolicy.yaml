@@ -71,36 +71,8 @@ spec:
     {{- $port := .port | default (ternary 636 389 (eq (toString .encryption) "simple_tls")) }}
     {{- include "opennebula.egress.server" (dict "host" .host "port" $port) | nindent 4 }}
     {{- end }}
-    {{- with .hypervisors }}
-    # Hypervisors, and VMs that the web interface shows: ssh, RDP, VNC and SPICE.
-    - to:
-        {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 8 }}
-      ports:
-        - port: 22
-          protocol: TCP
-        {{- if $.Values.fireedge.enabled }}
-        - port: 3389
-          protocol: TCP
-        - port: 5900
-          endPort: 65535
-          protocol: TCP
-        {{- end }}
-    {{- end }}
-    {{- with .web }}
-    # Marketplaces, S3, the repository for backups, and other web addresses
-    - to:
-        {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 8 }}
-      ports:
-        - port: 80
-          protocol: TCP
-        - port: 443
-          protocol: TCP
-        {{- $port := include "opennebula.backup.port" $ }}
-        {{- if and $port (not (has $port (list "80" "443"))) }}
-        - port: {{ $port }}
-          protocol: TCP
-        {{- end }}
-    {{- end }}
+    {{- include "opennebula.egress.hypervisors" $ | trim | nindent 4 }}
+    {{- include "opennebula.egress.web" $ | trim | nindent 4 }}
     {{- include "opennebula.egress.proxy" $ | nindent 4 }}
     {{- if or (include "opennebula.hasStandby" $) (eq (include "opennebula.address" $ | fromYaml).from "loadBalancer") }}
     # The Kubernetes API, for the address of the load balancer or the label of the active pod.

@@ -41,8 +41,7 @@ spec:
   backoffLimit: 0
   template:
     metadata:
-      labels:
-        {{- include "opennebula.podLabels" (dict "root" . "component" "drill") | nindent 8 }}
+      {{- include "opennebula.repository.podMetadata" (dict "root" . "component" "drill") | nindent 6 }}
     spec:
       {{- include "opennebula.drill.podSpec" (dict "root" . "arguments" (ternary (list "drill" "--rehearsal") (list "drill" "--rehearsal" "--from=/import") (ne (include "opennebula.backup.enabled" .) "")) "config" $config "rehearsal" true) | nindent 6 }}
 {{- end }}

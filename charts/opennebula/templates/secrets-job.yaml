@@ -1,18 +1,18 @@
 {{- include "opennebula.defaults" . -}}
-{{- with include "opennebula.made" . | fromYaml }}
+{{- if include "opennebula.hasSecretsJob" . }}
 {{- $name := printf "%s-secrets" (include "opennebula.fullname" $) -}}
 {{- $arguments := list "secrets" (printf "--namespace=%s" $.Release.Namespace) }}
 {{- range $label, $value := dict "name" (include "opennebula.name" $) "instance" $.Release.Name "part-of" "opennebula" }}
 {{- $arguments = append $arguments (printf "--label=app.kubernetes.io/%s=%s" $label $value) }}
 {{- end }}
-{{- range $secret, $keys := . }}
+{{- range $secret, $keys := include "opennebula.made" . | fromYaml }}
 {{- range $key, $kind := $keys }}
 {{- $arguments = append $arguments (printf "--key=%s/%s=%s" $secret $key $kind) }}
 {{- end }}
 {{- end }}
 {{- /* The name contains a hash of the specification, because a Job is immutable. */}}
 {{- $spec := include "opennebula.secretsJobSpec" (dict "root" $ "arguments" $arguments) }}
-# Creates missing Secrets and keys before all other objects. It never changes existing keys.
+# Creates missing Secrets and keys before all other objects. With restore.snapshot, it checks that request.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -11,6 +11,6 @@ roleRef:
   name: {{ $name }}
 subjects:
   - kind: ServiceAccount
-    name: {{ $name }}
+    name: {{ include "opennebula.secretsAccount" . }}
     namespace: {{ .Release.Namespace | quote }}
 {{- end }}

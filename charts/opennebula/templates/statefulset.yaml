@@ -142,7 +142,10 @@ spec:
             {{- end }}
             {{- include "opennebula.database.env" . | trim | nindent 12 }}
             {{- if include "opennebula.backup.enabled" . }}
-            {{- include "opennebula.backup.env" . | nindent 12 }}
+            {{- include "opennebula.backup.env" . | trim | nindent 12 }}
+            {{- with include "opennebula.restore.env" . }}
+            {{- . | trim | nindent 12 }}
+            {{- end }}
             {{- end }}
             {{- with include "opennebula.site.env" . }}
             {{- . | trim | nindent 12 }}

@@ -10,6 +10,7 @@
 mod addresses;
 mod alerts;
 mod aliases;
+mod backups;
 mod commands;
 mod compose;
 mod database;

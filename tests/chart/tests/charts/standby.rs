@@ -198,16 +198,8 @@ fn what_would_lose_images_keys_or_writes_is_refused() {
             &["extraEnv has DB_BACKEND"],
         ),
         (
-            json!({"restore": {"snapshot": "latest"}}),
-            &["restore.snapshot is", "Restore with replicas=1"],
-        ),
-        (
             json!({"persistence": {"existingClaim": "a", "shared": {"enabled": true}}}),
             &["persistence.existingClaim is set"],
-        ),
-        (
-            json!({"persistence": {"enabled": false}, "restore": {"overwrite": "opennebula"}}),
-            &["restore.overwrite is", "would replace the database again"],
         ),
         (
             json!({"persistence": {"shared": {"existingClaim": "a"}}}),

@@ -1,5 +1,6 @@
 //! The namespace is deleted with its volumes and Secrets, and a new installation restores the last backup from another machine.
 
+use std::fs;
 use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
@@ -12,6 +13,10 @@ use support::wait::GiveUp;
 use crate::cluster::{Cluster, until};
 use crate::pod::{describe, is_ready};
 use crate::release::{PASSWORD, READY_TIMEOUT, Release, scenario};
+use crate::shell::Shell;
+
+const PAGE: &str = include_str!("../../../../docs/backups.md");
+const IMAGE: &str = "/var/lib/one/datastores/1/image-of-the-test";
 
 /// The user's Secret with the keys of the repository.
 const KEYS: &str = "opennebula-backup-keys";
@@ -27,30 +32,57 @@ const SERVER: &str = "exec /usr/sbin/sshd -D -e -p 2222 -f /dev/null -h /keys/ho
     ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
 )]
 fn total_loss() -> Result<()> {
-    scenario(total_loss, |release| {
-        let namespace = format!("{}-storage", release.cluster.namespace);
-        let server = release.cluster.with_namespace(&namespace);
-        let result = lose_and_restore(release, &server);
-        server.delete_namespace()?;
-        result
+    scenario(total_loss, |release| with_server(release, lose_and_restore))
+}
+
+/// The commands of docs/backups.md, with two front-ends and shared datastores: a clone beside the original, a reinstallation without a
+/// restore, the restore after it, and the adoption of the backups.
+#[test]
+#[cfg_attr(
+    not(cluster),
+    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
+)]
+fn clone_and_reinstallation() -> Result<()> {
+    scenario(clone_and_reinstallation, |release| {
+        with_server(release, clone_and_reinstall)
     })
 }
 
-fn lose_and_restore(release: &mut Release, server: &Cluster) -> Result<()> {
-    let [client, host] = [key()?, key()?];
-    let keys = json!({
-        "metadata": {"name": KEYS},
-        "stringData": {"password": REPOSITORY_PASSWORD, "ssh-key": client.0},
-    });
+/// What a test knows of the server for backups.
+struct Storage {
+    server: Cluster,
+    /// The user's Secret.
+    keys: Value,
+    values: Value,
+    authorized: String,
+}
+
+fn with_server(release: &mut Release, test: impl FnOnce(&mut Release, &Storage) -> Result<()>) -> Result<()> {
+    let server = release
+        .cluster
+        .with_namespace(&format!("{}-storage", release.cluster.namespace));
+    let (private, authorized) = key()?;
     let repository = format!("sftp://oneadmin@backup.{}.svc:2222//data/one", server.namespace);
-    let values = json!({"backup": {
-        "repository": repository,
-        "existingSecret": KEYS,
-        "existingSecretKeys": {"sshPrivateKey": "ssh-key"},
-    }});
+    let storage = Storage {
+        keys: json!({"metadata": {"name": KEYS}, "stringData": {"password": REPOSITORY_PASSWORD, "ssh-key": private}}),
+        values: json!({"backup": {
+            "repository": repository,
+            "existingSecret": KEYS,
+            "existingSecretKeys": {"sshPrivateKey": "ssh-key"},
+        }}),
+        server,
+        authorized,
+    };
+    let result = test(release, &storage);
+    storage.server.delete_namespace()?;
+    result
+}
+
+/// Installs with a host and a VM, and makes a backup.
+fn install_and_back_up(release: &mut Release, storage: &Storage) -> Result<()> {
     release.step("install with a host and a VM", |release| {
-        release.cluster.create::<Secret>(keys.clone())?;
-        release.install_with_vm(&values)
+        release.cluster.create::<Secret>(storage.keys.clone())?;
+        release.install_with_vm(&storage.values)
     })?;
     release.step("a server for backups", |release| {
         let pod = release.front_end()?;
@@ -58,16 +90,100 @@ fn lose_and_restore(release: &mut Release, server: &Cluster) -> Result<()> {
             .spec
             .and_then(|spec| spec.containers.into_iter().next()?.image);
         start_server(
-            server,
+            &storage.server,
             &image.context("the pod has no image")?,
-            &client.1,
-            &host.0,
+            &storage.authorized,
+            &key()?.0,
         )
     })?;
     release.step("a backup", |release| {
+        release.exec(&["touch", IMAGE])?;
         let output = release.exec(&["onepod", "backup", "now"])?;
         ensure!(output.contains("is complete after"), "{output}");
         Ok(())
+    })
+}
+
+fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
+    release.values = json!({"backup": {"include": ["datastores"]}});
+    install_and_back_up(release, storage)?;
+    let (before, original) = (secrets(release)?, release.status()?["installation"]["id"].clone());
+    let mut shell = Shell::new(release)?;
+    let values = shell.directory.path().join("values.yaml");
+    fs::write(&values, release.values.to_string())?;
+    release.step("a clone", |release| {
+        let clone = release.cluster.with_namespace(&format!("{}-clone", release.cluster.namespace));
+        clone.create_namespace()?;
+        clone.create::<Secret>(storage.keys.clone())?;
+        shell.namespace.clone_from(&clone.namespace);
+        let output = shell.play(PAGE, "## Restore a clone").and_then(|()| {
+            shell.run("kubectl --namespace clone exec opennebula-0 -- sh -c 'onepod backup now && onepod status && cat ~/.ssh/*.pub'")
+        });
+        shell.namespace.clone_from(&release.cluster.namespace);
+        clone.delete_namespace()?;
+        let (output, key) = (output?, before[2].split(' ').nth(1).context("no key")?);
+        ensure!(output.contains("a clone from backup") && !output.contains(key), "{output}");
+        Ok(())
+    })?;
+    release.step("a new installation of two front-ends waits", |release| {
+        release.helm.uninstall()?;
+        release.cluster.create_namespace()?;
+        release.cluster.create::<Secret>(storage.keys.clone())?;
+        // Both pods are on the node of the shared volume, so that the cluster needs none for several nodes.
+        release.values["persistence"] =
+            json!({"size": "1Gi", "shared": {"enabled": true, "existingClaim": "images"}});
+        release.values["extraObjects"] = json!([{
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "images"},
+            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+        }]);
+        release.values["replicas"] = json!(2);
+        fs::write(&values, release.values.to_string())?;
+        release.helm.install(&release.values)?;
+        until("the reason in both pods", READY_TIMEOUT, || {
+            for pod in ["opennebula-0", "opennebula-1"] {
+                let answer = release.cluster.request(pod, 8080, "/readyz?standbyok", &[])?;
+                ensure!(
+                    answer.status == 503 && answer.body.contains("and restore.overwrite=opennebula"),
+                    "{}",
+                    answer.body
+                );
+            }
+            Ok(())
+        })
+    })?;
+    release.step("the restore after it", |release| {
+        shell.play(PAGE, "## Restore over a running installation")?;
+        release.wait_ready()?;
+        ensure!(secrets(release)? == before, "other passwords or keys");
+        release.exec(&["test", "-e", IMAGE])?;
+        release.login()?;
+        release.check_vm()
+    })?;
+    release.step("adopt the backups", |release| {
+        // The page's commands are for the first pod.
+        if release.active()? != "opennebula-0" {
+            release.cluster.delete::<Pod>("opennebula-1")?;
+            until("the first pod to be active", READY_TIMEOUT, || {
+                release
+                    .cluster
+                    .request("opennebula-0", 8080, "/startupz", &[])?
+                    .success()
+            })?;
+        }
+        shell.variables = vec![("INSTALLATION", original.as_str().context("no id")?.to_owned())];
+        shell.play(PAGE, "## Adopt the backups of the original")
+    })
+}
+
+fn lose_and_restore(release: &mut Release, storage: &Storage) -> Result<()> {
+    install_and_back_up(release, storage)?;
+    release.step("a mistyped id", |release| {
+        let running = release.running()?;
+        release.refuses(
+            &json!({"restore": {"snapshot": "0badc0de", "overwrite": "opennebula"}}),
+            &["no backup 0badc0de"],
+        )?;
+        release.expect_undisturbed(&running)
     })?;
     release.step("a drill", drill)?;
     release.step("an upgrade with a rehearsal", |release| {
@@ -86,8 +202,14 @@ fn lose_and_restore(release: &mut Release, server: &Cluster) -> Result<()> {
         release.cluster.create_namespace()
     })?;
     release.step("restore", |release| {
-        release.cluster.create::<Secret>(keys)?;
-        release.install(&json!({"restore": {"snapshot": "latest"}}))
+        release.cluster.create::<Secret>(storage.keys.clone())?;
+        let shell = Shell::new(release)?;
+        fs::write(
+            shell.directory.path().join("values.yaml"),
+            release.values.to_string(),
+        )?;
+        shell.play(PAGE, "## Restore into a new installation")?;
+        release.wait_ready()
     })?;
     release.step("the same cloud", |release| {
         ensure!(secrets(release)? == before, "other passwords or keys");
@@ -134,8 +256,8 @@ fn key() -> Result<(String, String)> {
             .args(["-q", "-t", "ed25519", "-N", "", "-f"])
             .arg(&path),
     )?;
-    let public = std::fs::read_to_string(path.with_extension("pub"))?;
-    Ok((std::fs::read_to_string(path)?, public))
+    let public = fs::read_to_string(path.with_extension("pub"))?;
+    Ok((fs::read_to_string(path)?, public))
 }
 
 fn start_server(cluster: &Cluster, image: &str, authorized: &str, host: &str) -> Result<()> {

@@ -50,7 +50,7 @@ pub(crate) struct Release {
     /// Every value that a Secret has had.
     pub(crate) secrets: Secrets,
     /// The values of the user, which grow with each upgrade.
-    values: Value,
+    pub(crate) values: Value,
     python: PathBuf,
     vm: Option<Vm>,
 }

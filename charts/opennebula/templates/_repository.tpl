@@ -1,0 +1,97 @@
+{{/*
+What a Job needs to reach the repository as the front-end does: its identity, environment, mounts and network rules. A hook runs before
+the objects of the release exist, so Secrets and ConfigMaps of the user are optional here.
+*/}}
+
+{{/* Not empty if the repository may expect the identity of the pod. */}}
+{{- define "opennebula.repository.usesIdentity" -}}
+{{- with .Values.backup -}}
+{{- if and (or .existingSecretKeys.repository (regexMatch "^(s3|gs|azure):" .repository)) (not .existingSecretKeys.accessKeyId) }}yes{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Labels and annotations of the pod; of the front-end's, those that give it an identity. Call with a dict: root, component. */}}
+{{- define "opennebula.repository.podMetadata" -}}
+{{- $metadata := dict "labels" (include "opennebula.podLabels" . | fromYaml) -}}
+{{- range $kind, $values := dict "labels" .root.Values.podLabels "annotations" .root.Values.podAnnotations -}}
+{{- range $name, $value := include "opennebula.tpl" (dict "root" $.root "value" $values) | fromYaml -}}
+{{- if regexMatch "^(azure\\.workload\\.identity|(eks|iam)\\.amazonaws\\.com|iam\\.gke\\.io)/" $name -}}
+{{- $metadata = merge $metadata (dict $kind (dict $name $value)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toYaml $metadata -}}
+{{- end -}}
+
+{{/* As YAML: env, envFrom, volumeMounts and volumes. onepod takes the variables for the repository from those with the prefix. */}}
+{{- define "opennebula.repository.access" -}}
+{{- $user := dict -}}
+{{- range list "extraEnv" "extraEnvFrom" "extraVolumes" "extraVolumeMounts" -}}
+{{- $_ := set $user . (include "opennebula.tpl" (dict "root" $ "value" (get $.Values .)) | fromYamlArray) -}}
+{{- end -}}
+{{- $env := concat (include "opennebula.backup.env" . | fromYamlArray) (include "opennebula.site.env" . | fromYamlArray) -}}
+{{- range $user.extraEnv -}}
+{{- if and (kindIs "map" .) (not (hasKey (.valueFrom | default dict) "resourceFieldRef")) -}}
+{{- range pick (.valueFrom | default dict) "secretKeyRef" "configMapKeyRef" }}{{ $_ := set . "optional" true }}{{ end -}}
+{{- $env = append $env (set . "name" (ternary "TZ" (printf "FRONT_END_%v" .name) (eq (toString .name) "TZ"))) -}}
+{{- end -}}
+{{- end -}}
+{{- $envFrom := list -}}
+{{- range $user.extraEnvFrom -}}
+{{- if kindIs "map" . -}}
+{{- range pick . "secretRef" "configMapRef" }}{{ $_ := set . "optional" true }}{{ end -}}
+{{- $envFrom = append $envFrom (set . "prefix" (printf "FRONT_END_%s" (.prefix | default ""))) -}}
+{{- end -}}
+{{- end -}}
+{{- $mounts := concat (include "opennebula.backup.mounts" . | fromYamlArray) (include "opennebula.site.mounts" . | fromYamlArray) -}}
+{{- $volumes := concat (include "opennebula.backup.volumes" . | fromYamlArray) (include "opennebula.site.volumes" . | fromYamlArray) -}}
+{{- /* Files with tokens and certificates; no storage, and nothing in OpenNebula's own directories. */ -}}
+{{- range $volume := $user.extraVolumes -}}
+{{- if and (kindIs "map" $volume) (pick $volume "secret" "configMap" "projected") -}}
+{{- $name := printf "front-end-%v" $volume.name | trunc 63 | trimSuffix "-" -}}
+{{- $before := len $mounts -}}
+{{- range $user.extraVolumeMounts -}}
+{{- if and (kindIs "map" .) (eq (toString .name) (toString $volume.name)) (not (regexMatch "^/(var/lib|etc|usr/lib|usr/share)/one(/|$)" (toString .mountPath))) -}}
+{{- $mounts = append $mounts (merge (dict "name" $name) .) -}}
+{{- end -}}
+{{- end -}}
+{{- range $source := append (dig "projected" "sources" list $volume) $volume -}}
+{{- range pick $source "secret" "configMap" }}{{ $_ := set . "optional" true }}{{ end -}}
+{{- end -}}
+{{- if gt (len $mounts) $before }}{{ $volumes = append $volumes (merge (dict "name" $name) $volume) }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- dict "env" $env "envFrom" $envFrom "volumeMounts" $mounts "volumes" $volumes | toYaml -}}
+{{- end -}}
+
+{{/*
+The front-end's rules that can lead to the repository. Of an address in a Secret, not even the port is known. Call with a dict: root, and
+ports: further ones on the web.
+*/}}
+{{- define "opennebula.repository.egress" -}}
+{{- $more := .ports -}}
+{{- with .root -}}
+{{- if not (hasPrefix "/" .Values.backup.repository) }}
+{{- $port := include "opennebula.backup.port" . | int }}
+{{- if $port }}
+{{- $isOfHosts := or (eq $port 22) (and .Values.fireedge.enabled (or (eq $port 3389) (ge $port 5900))) }}
+{{- with concat .Values.networkPolicy.web (ternary .Values.networkPolicy.hypervisors list $isOfHosts) | uniq }}
+- to:
+    {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
+  ports:
+    {{- range append $more $port | uniq }}
+    - port: {{ . }}
+      protocol: TCP
+    {{- end }}
+{{- end }}
+{{- else }}
+{{- include "opennebula.egress.web" . }}
+{{- include "opennebula.egress.hypervisors" . }}
+{{- end }}
+{{ include "opennebula.egress.proxy" . }}
+{{- with .Values.networkPolicy.extraEgress }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+{{- end -}}
+{{- end -}}
