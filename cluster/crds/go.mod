@@ -6,5 +6,5 @@ go 1.25.0
 require (
 	github.com/mariadb-operator/mariadb-operator v0.38.1
 	github.com/prometheus-operator/prometheus-operator v0.85.0
-	sigs.k8s.io/gateway-api v1.3.0 // the version in ../go.mod
+	sigs.k8s.io/gateway-api v1.4.0 // the release that Traefik in ../cluster is made for
 )

@@ -10,8 +10,9 @@ mod repository;
 mod store;
 
 use std::path::PathBuf;
+use std::thread;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 
 pub(crate) use front_end::{Profile, name, onepod, program, repository, simulator};
 pub(crate) use layers::Layer;
@@ -39,8 +40,12 @@ pub(crate) struct Images {
 impl Images {
     /// Loads the images that the cluster does not have. True when the front-end's image is new there.
     pub(crate) fn load(&self, cluster: &Cluster) -> Result<bool> {
-        self.mariadb.load(&self.store, cluster)?;
-        self.front_end.load(&self.store, cluster)
+        thread::scope(|scope| {
+            let mariadb = scope.spawn(|| self.mariadb.load(&self.store, cluster));
+            let is_new = self.front_end.load(&self.store, cluster)?;
+            (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))??;
+            Ok(is_new)
+        })
     }
 
     /// Prepares test hosts for the packages of these images, and returns their folder.
@@ -59,11 +64,17 @@ pub(crate) fn hypervisors(repo: &Repo) -> Result<PathBuf> {
 pub(crate) fn build(repo: &Repo, progress: &mut Progress) -> Result<Images> {
     let lock = lock(repo)?;
     let origin = Origin::choose(repo);
-    let parts = Parts::prepare(repo, &origin, progress)?;
-    let mariadb = progress.step("database image", || parts.store.mariadb())?;
-    let front_end = progress.step("front-end image", || parts.front_end())?;
+    let store = Store::open(repo);
+    let (mariadb, front_end) = progress.beside(
+        "database image",
+        || store.mariadb(),
+        |progress| {
+            let parts = Parts::prepare(repo, &origin, progress)?;
+            progress.step("front-end image", || parts.front_end())
+        },
+    )?;
     Ok(Images {
-        store: parts.store,
+        store,
         mariadb,
         front_end,
         origin,
@@ -142,13 +153,21 @@ struct Parts {
 impl Parts {
     fn prepare(repo: &Repo, origin: &Origin, progress: &mut Progress) -> Result<Self> {
         let store = Store::open(repo);
-        let base = progress.step("base image", || store.base())?;
-        let onepod = progress.step("onepod", || onepod(repo))?;
         let packages = match origin {
             Origin::Simulated => "simulated packages".to_owned(),
             Origin::Repository(repository) => format!("packages of {}", repository.address),
         };
-        let source = progress.step(&packages, || Source::prepare(repo, origin))?;
+        let (base, (onepod, source)) = progress.beside(
+            "base image",
+            || store.base(),
+            |progress| {
+                let onepod = progress.step("onepod", || onepod(repo))?;
+                Ok((
+                    onepod,
+                    progress.step(&packages, || Source::prepare(repo, origin))?,
+                ))
+            },
+        )?;
         Ok(Self {
             store,
             base,

@@ -7,9 +7,10 @@ mod summary;
 use std::fs;
 use std::path::Path;
 use std::process::ExitCode;
+use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Error, Result};
+use anyhow::{Error, Result, anyhow};
 
 pub(crate) use summary::Counts;
 use summary::{Row, table};
@@ -43,8 +44,30 @@ impl Progress {
         self.begin(name);
         let since = Instant::now();
         let value = work().map_err(|error| error.context(format!("step \"{name}\"")))?;
-        self.done(name, since, Counts::default(), String::new());
+        self.done(name, since.elapsed(), Counts::default(), String::new());
         Ok(value)
+    }
+
+    /// Runs a step in a thread, and other steps meanwhile. It waits for both even if one fails, so that no process is left running.
+    pub(crate) fn beside<A: Send, B>(
+        &mut self,
+        name: &str,
+        work: impl FnOnce() -> Result<A> + Send,
+        steps: impl FnOnce(&mut Self) -> Result<B>,
+    ) -> Result<(A, B)> {
+        let name = &format!("{name}, in parallel");
+        self.begin(name);
+        let since = Instant::now();
+        let (first, second) = thread::scope(|scope| {
+            let thread = scope.spawn(|| work().map(|value| (value, since.elapsed())));
+            let second = steps(self);
+            (thread.join(), second)
+        });
+        let second = second?;
+        let first = first.unwrap_or_else(|_| Err(anyhow!("its thread panicked")));
+        let (first, elapsed) = first.map_err(|error| error.context(format!("step \"{name}\"")))?;
+        self.done(name, elapsed, Counts::default(), String::new());
+        Ok((first, second))
     }
 
     /// Runs a step of tests: an error is a failed test, and the verb continues. True when all tests passed.
@@ -59,7 +82,7 @@ impl Progress {
             }
         };
         let passed = counts.failed == 0;
-        self.done(name, since, counts, remark);
+        self.done(name, since.elapsed(), counts, remark);
         passed
     }
 
@@ -68,7 +91,7 @@ impl Progress {
         self.begun += 1;
         self.done(
             name,
-            Instant::now(),
+            Duration::ZERO,
             Counts::FAILED,
             format!("not tried: {because}"),
         );
@@ -77,7 +100,7 @@ impl Progress {
     /// Counts a step that is left out on purpose.
     pub(crate) fn skip(&mut self, name: &str, why: &str) {
         self.begun += 1;
-        self.done(name, Instant::now(), Counts::skipped(why), String::new());
+        self.done(name, Duration::ZERO, Counts::skipped(why), String::new());
     }
 
     fn begin(&mut self, name: &str) {
@@ -91,8 +114,8 @@ impl Progress {
             .unwrap_or_default()
     }
 
-    fn done(&mut self, name: &str, since: Instant, counts: Counts, remark: String) {
-        let seconds = since.elapsed().as_secs_f64();
+    fn done(&mut self, name: &str, elapsed: Duration, counts: Counts, remark: String) {
+        let seconds = elapsed.as_secs_f64();
         let outcome = match (counts.failed, counts.passed, counts.skipped) {
             (1.., ..) => format!("FAILED in {seconds:.1} s"),
             (0, 0, 1..) => format!("skipped, {}", counts.skip_reasons.join(", ")),
@@ -173,7 +196,26 @@ fn remark(error: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::mpsc::channel;
+
     use super::*;
+
+    #[test]
+    fn a_parallel_step_runs_during_the_others_and_reports_its_error() {
+        let mut progress = Progress::start();
+        let (sender, receiver) = channel();
+        let both = progress.beside(
+            "receive",
+            move || Ok(receiver.recv_timeout(Duration::from_mins(1))?),
+            |progress| progress.step("send", || Ok(sender.send(7)?)),
+        );
+        assert_eq!(both.unwrap(), (7, ()));
+        let failed = progress.beside("fetch", || Err::<(), _>(anyhow!("refused")), |_| Ok(()));
+        assert_eq!(
+            format!("{:#}", failed.unwrap_err()),
+            "step \"fetch, in parallel\": refused"
+        );
+    }
 
     #[test]
     fn a_remark_has_the_command_and_the_reason() {

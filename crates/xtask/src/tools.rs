@@ -90,7 +90,6 @@ pub(crate) const KUBECONFORM: Tool = Tool::new(
     Registry::Go("github.com/yannh/kubeconform/cmd/kubeconform"),
 )
 .version_argument("-v");
-/// The release in `cluster/go.mod`.
 pub(crate) const HELM: Tool = Tool::new("helm", "4.1.4", Registry::Go("helm.sh/helm/v4/cmd/helm"))
     .accepts(">=4,<5")
     .version_argument("version")
@@ -179,9 +178,6 @@ pub(crate) fn compile(repo: &Repo, name: &str, folder: &str) -> Result<PathBuf> 
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-    use std::path::Path;
-
     use super::*;
 
     #[test]
@@ -200,20 +196,5 @@ mod tests {
             include_str!("../../../.github/workflows/image-line.yml").contains(&asked),
             "{asked}"
         );
-    }
-
-    #[test]
-    fn helm_matches_the_cluster() {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../cluster/go.mod");
-        let module = fs::read_to_string(file).unwrap();
-        for (path, tool) in [("helm.sh/helm/v4", HELM), ("helm.sh/helm/v3", HELM3)] {
-            let asked = format!("{path} v{}", tool.version);
-            assert!(
-                module
-                    .lines()
-                    .any(|line| line.trim().split(" //").next() == Some(&asked)),
-                "{asked}"
-            );
-        }
     }
 }

@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::Value;
 
 /// The Kubernetes version of the test cluster.
-pub const KUBERNETES: &str = "1.35.4";
+pub const KUBERNETES: &str = "1.34.3";
 
 /// Why a program failed.
 #[derive(Debug, thiserror::Error)]
@@ -27,7 +27,6 @@ pub enum Error {
 #[derive(Debug, Clone)]
 pub struct Helm {
     program: PathBuf,
-    subcommand: Option<&'static str>,
     version: String,
 }
 
@@ -43,29 +42,25 @@ pub fn opennebula() -> PathBuf {
     repository().join("charts/opennebula")
 }
 
-/// Every installed Helm: those in `HELM`, a list like PATH, or else those that `cluster/cluster build` compiled.
+/// Every installed Helm: those in `HELM`, a list like PATH, or else those that `cluster/cluster build` installed.
 pub fn installed() -> Result<Vec<Helm>, Error> {
     let mut candidates = Vec::new();
     let place = if let Some(programs) = std::env::var_os("HELM") {
-        candidates.extend(std::env::split_paths(&programs).map(|program| (program, None)));
+        candidates.extend(std::env::split_paths(&programs));
         format!("HELM={}", programs.display())
     } else {
         let output = output(Command::new(repository().join("cluster/cluster")).arg("bin"))?;
         let folder = PathBuf::from(output.trim());
-        candidates.extend([(folder.join("kube"), Some("helm")), (folder.join("helm3"), None)]);
-        candidates.retain(|(program, _)| program.exists());
+        candidates.extend([folder.join("helm"), folder.join("helm3")]);
+        candidates.retain(|program| program.exists());
         folder.display().to_string()
     };
     if candidates.is_empty() {
         return Err(Error::Missing(place));
     }
-    let helm = |(program, subcommand)| {
+    let helm = |program| {
         let version = String::new();
-        let helm = Helm {
-            program,
-            subcommand,
-            version,
-        };
+        let helm = Helm { program, version };
         let version = helm.run(&["version", "--short"])?.trim().to_owned();
         Ok(Helm { version, ..helm })
     };
@@ -114,7 +109,7 @@ impl Helm {
     /// Runs Helm and returns its output.
     pub fn run(&self, arguments: &[&str]) -> Result<String, Error> {
         let mut command = Command::new(&self.program);
-        command.args(self.subcommand).args(arguments);
+        command.args(arguments);
         // It ends before a garbage collection would pay off.
         output(command.env("KUBECONFIG", "/dev/null").env("GOGC", "off"))
     }

@@ -31,6 +31,7 @@ pub(crate) const CLUSTER: &[Requirement] = &[
     ("ethtool", "ethtool"),
     ("modprobe", "kmod"),
     ("unshare", "util-linux"),
+    ("readelf", "binutils"),
     ("buildah", "buildah"),
     ("debootstrap", "debootstrap"),
     // The stand-in for MariaDB's image is Debian, also on Ubuntu.

@@ -42,8 +42,8 @@ pub(crate) const MISSING_FEATURES: &str = "volume-expansion";
 /// The node ports for HTTP and HTTPS in cluster/ingress.yaml.
 pub(crate) const HTTP_PORT: u16 = 30080;
 const HTTPS_PORT: u16 = 30443;
-/// The version in `cluster/go.mod`.
-const TRAEFIK: &str = "docker.io/library/traefik:v3.5.3";
+/// The release in `cluster/cluster`.
+const TRAEFIK: &str = "docker.io/library/traefik:v3.6.12";
 
 /// A second tag with which the scenarios tell this checkout's image from the published one of the same release.
 const E2E_TAG: &str = "e2e";
@@ -348,12 +348,9 @@ mod tests {
 
     #[test]
     fn both_clusters_have_the_same_traefik() {
-        let version = TRAEFIK.rsplit(':').next().unwrap();
-        let module = repository_file("cluster/go.mod");
-        assert!(
-            module.contains(&format!("github.com/traefik/traefik/v3 {version}\n")),
-            "{version}"
-        );
+        let version = TRAEFIK.rsplit(":v").next().unwrap();
+        let script = repository_file("cluster/cluster");
+        assert!(script.contains(&format!(" traefik=={version} ")), "{version}");
         let objects = with_published_images(&repository_file("cluster/ingress.yaml"), "192.0.2.1");
         assert!(objects.contains(&format!("image: {TRAEFIK}\n")));
         assert!(objects.contains("statusaddress.ip=192.0.2.1\n"));

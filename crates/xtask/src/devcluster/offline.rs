@@ -3,9 +3,8 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::path::PathBuf;
-use std::thread;
 
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Context as _, Result};
 
 use crate::files;
 use crate::progress::Progress;
@@ -41,7 +40,7 @@ impl Cluster {
     }
 
     pub(crate) fn script<T: AsRef<OsStr>>(&self, args: impl IntoIterator<Item = T>) -> Cmd {
-        cmd(self.repo.root.join("cluster/cluster"))
+        cmd(script(&self.repo))
             .args(args)
             .env("CLUSTER_STATE", &self.state)
             .env("CLUSTER_LINK", &self.link)
@@ -88,13 +87,13 @@ impl Cluster {
             .chars()
             .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
             .collect();
-        let mark = self.state.join("loaded").join(slug);
+        let mark = self.state.join("loaded").join(&slug);
         if files::read(&mark).is_ok_and(|loaded| loaded == number) {
             return Ok(false);
         }
         let tar = archive()?;
         self.script(["load".as_ref(), tar.as_os_str()])
-            .run(&self.log("load"))?;
+            .run(&self.log(&format!("load-{slug}")))?;
         fs::remove_file(&tar).with_context(|| tar.display().to_string())?;
         files::write(&mark, number)?;
         Ok(true)
@@ -106,46 +105,41 @@ impl Cluster {
     }
 }
 
-/// Compiles the programs of the cluster unless they are in the cache. That takes longest, so `steps`, which mostly wait for the network
-/// and the disk, run meanwhile.
+/// Installs the programs of the cluster unless they are in the cache, and runs `steps` meanwhile.
 pub(crate) fn build_beside<T>(
     repo: &Repo,
     progress: &mut Progress,
     steps: impl FnOnce(&mut Progress) -> Result<T>,
 ) -> Result<T> {
-    let build = script_with_go(repo, "build");
+    // The steps need these programs last, and leave a core idle while they build the front-end's image.
+    let build = with_go(cmd("nice").arg(script(repo)).arg("build"));
     let log = repo.logs().join("programs.log");
-    let programs = thread::spawn(move || build.run(&log));
-    let value = steps(progress)?;
-    progress.step("programs of the cluster, compiled meanwhile", || {
-        let built = programs.join();
-        built.map_err(|_| anyhow!("the thread that runs `cluster build` panicked"))?
-    })?;
+    let ((), value) = progress.beside("programs of the cluster", || build.run(&log), steps)?;
     Ok(value)
 }
 
-fn script_with_go(repo: &Repo, command: &str) -> Cmd {
+fn script(repo: &Repo) -> PathBuf {
+    repo.root.join("cluster/cluster")
+}
+
+fn with_go(command: Cmd) -> Cmd {
     let go = which("go")
         .and_then(|go| go.parent().map(PathBuf::from))
         .unwrap_or_default();
     let path = format!("{}:{}", std::env::var("PATH").unwrap_or_default(), go.display());
-    cmd(repo.root.join("cluster/cluster"))
-        .arg(command)
-        .env("PATH", path)
+    command.env("PATH", path)
 }
 
 /// The custom resource definitions of the modules in `cluster/crds`, as YAML.
 pub(crate) fn definitions(repo: &Repo) -> Result<String> {
-    script_with_go(repo, "definitions")
+    with_go(cmd(script(repo)).arg("definitions"))
         .env("GOTOOLCHAIN", TOOLCHAIN)
         .read()
 }
 
-/// The folder of the compiled programs.
+/// The folder of the programs.
 pub(crate) fn programs(repo: &Repo) -> Result<PathBuf> {
-    Ok(PathBuf::from(
-        cmd(repo.root.join("cluster/cluster")).arg("bin").read()?,
-    ))
+    Ok(PathBuf::from(cmd(script(repo)).arg("bin").read()?))
 }
 
 #[cfg(test)]
@@ -166,15 +160,21 @@ mod tests {
     }
 
     #[test]
-    fn the_definitions_of_the_gateway_api_match_traefik() {
-        let root = Repo::find().unwrap().root;
-        let version = |module: &str| {
-            let text = fs::read_to_string(root.join("cluster").join(module).join("go.mod")).unwrap();
-            let words: Vec<String> = text.split_whitespace().map(str::to_owned).collect();
-            let at = words.iter().position(|word| word == "sigs.k8s.io/gateway-api");
-            words[at.unwrap() + 1].clone()
-        };
-        assert!(version("crds").starts_with('v'));
-        assert_eq!(version("crds"), version("."));
+    fn the_script_names_what_installs_kubernetes() {
+        let dir = tempfile::tempdir().unwrap();
+        let needed = "bash dirname mkdir flock";
+        for program in needed.split(' ') {
+            std::os::unix::fs::symlink(which(program).unwrap(), dir.path().join(program)).unwrap();
+        }
+        let build = cmd(script(&Repo::find().unwrap()))
+            .arg("build")
+            .env("PATH", dir.path())
+            .env("CLUSTER_BIN", dir.path().join("programs"));
+        let error = build.read().unwrap_err().to_string();
+        assert!(
+            error.contains("neither micromamba nor conda is in PATH"),
+            "{error}"
+        );
+        assert!(!dir.path().join("programs/complete").exists());
     }
 }

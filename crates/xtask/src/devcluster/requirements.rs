@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail};
 use crate::repo::Repo;
 use crate::sh::{cmd, which};
 
-/// The Go linker alone needs 2.5 GB. A machine sold with 4 GiB has a little less.
+/// For the compilers, or for the cluster with an installation. A machine sold with 4 GiB has a little less.
 const MEMORY_MIB: u64 = 4 * 1024 - 300;
 /// Free disk for the first run, with the caches of the compilers.
 const FIRST_RUN_DISK_GIB: u64 = 15;
@@ -18,6 +18,7 @@ const FIRST_RUN_DISK_GIB: u64 = 15;
 const LATER_RUN_DISK_GIB: u64 = 5;
 
 #[derive(Debug, Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 struct Machine {
     is_root: bool,
     distribution: Distribution,
@@ -28,6 +29,8 @@ struct Machine {
     disks: Vec<(String, u64)>,
     needed_disk_gib: u64,
     has_go: bool,
+    /// Whether the programs of the cluster can be installed, or are.
+    has_conda: bool,
     has_c_compiler: bool,
 }
 
@@ -68,6 +71,7 @@ pub(crate) fn check(repo: &Repo) -> Result<()> {
 pub(crate) fn check_for_images(repo: &Repo) -> Result<()> {
     report(&problems(&Machine {
         has_go: true,
+        has_conda: true,
         needed_disk_gib: LATER_RUN_DISK_GIB,
         ..Machine::read(repo)?
     }))
@@ -113,6 +117,10 @@ impl Machine {
                 FIRST_RUN_DISK_GIB
             },
             has_go: which("go").is_some(),
+            has_conda: is_later_run
+                || ["micromamba", "conda"]
+                    .into_iter()
+                    .any(|name| which(name).is_some()),
             has_c_compiler: which("cc").is_some(),
         })
     }
@@ -146,6 +154,10 @@ fn problems(machine: &Machine) -> Vec<String> {
     check(
         machine.has_go,
         "Go is not installed: install 1.25 or newer from https://go.dev/dl".to_owned(),
+    );
+    check(
+        machine.has_conda,
+        "Kubernetes comes from conda-forge, and neither micromamba nor conda is installed: see https://mamba.readthedocs.io".to_owned(),
     );
     check(
         machine.has_c_compiler,
@@ -207,6 +219,7 @@ mod tests {
             disks: vec![("/".to_owned(), 15)],
             needed_disk_gib: FIRST_RUN_DISK_GIB,
             has_go: true,
+            has_conda: true,
             has_c_compiler: true,
         };
         assert_eq!(problems(&good), Vec::<String>::new());
@@ -221,14 +234,15 @@ mod tests {
             memory_mib: Some(2048),
             disks: vec![("/home".to_owned(), 1), ("/var".to_owned(), 15)],
             has_go: false,
+            has_conda: false,
             has_c_compiler: false,
             ..good
         };
         let problems = problems(&poor);
-        assert_eq!(problems.len(), 7, "{problems:#?}");
+        assert_eq!(problems.len(), 8, "{problems:#?}");
         assert!(problems[1].contains("Fedora 44"));
         assert_eq!(
-            problems[5..],
+            problems[6..],
             [
                 "the machine has 2048 MiB of memory, and needs 4096 MiB",
                 "/home has 1 GiB of free disk, and needs 15 GiB"

@@ -54,7 +54,7 @@ impl Image {
             let target = format!("docker-archive:{}:{}", tar.display(), self.name);
             store
                 .buildah(["push", &self.stored, &target])
-                .run(&store.log("export"))?;
+                .run(&store.log(&format!("export-{}", self.number)))?;
             Ok(tar)
         })
     }
@@ -165,7 +165,9 @@ impl Store {
 
     /// `buildah bud` with the machine's settings of apt as a secret of the build.
     pub(super) fn bud(&self, stored: &str) -> Result<Cmd> {
-        let file = self.repo.state.join("apt.conf");
+        // A file for each image, because builds run in parallel.
+        let name = stored.split(['/', ':']).nth(1).unwrap_or_default();
+        let file = self.repo.state.join(format!("apt/{name}.conf"));
         files::write(&file, apt::network_settings()?)?;
         let secret = format!("id=apt,src={}", file.display());
         Ok(self.buildah(["bud", "--tag", stored, "--secret", &secret]))
@@ -186,7 +188,8 @@ impl Store {
             .path(&recipe)?
             .number();
         self.build(name, &number, |stored| {
-            let context = self.repo.cache.join(format!("base-{number}"));
+            let context = self.repo.cache.join(format!("{name}-{number}"));
+            let log = self.log(name.trim_start_matches("opennebula-"));
             let root = context.join("root");
             files::empty_folder(&context)?;
             cmd("debootstrap")
@@ -194,7 +197,7 @@ impl Store {
                 .arg(&distribution.codename)
                 .arg(&root)
                 .arg(mirror)
-                .run(&self.log("debootstrap"))?;
+                .run(&log)?;
             cmd("tar")
                 .arg("--create")
                 .arg("--file")
@@ -203,13 +206,13 @@ impl Store {
                 .arg("--directory")
                 .arg(&root)
                 .arg(".")
-                .run(&self.log("rootfs"))?;
+                .run(&log)?;
             files::write(&context.join("sources.list"), &sources)?;
             self.bud(stored)?
                 .arg("--file")
                 .arg(recipe.join("Containerfile"))
                 .arg(&context)
-                .run(&self.log("base"))?;
+                .run(&log)?;
             files::remove_folder(&context)
         })
     }
