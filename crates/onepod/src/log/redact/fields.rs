@@ -8,13 +8,16 @@ use memchr::memmem::{self, Finder};
 
 use super::REPLACEMENT;
 
-/// What precedes and what follows a value. The values are digests, without escapes.
-const FIELDS: [(&str, &str); 5] = [
-    ("PASSWORD\":\"", "\""),
-    ("\"TOKEN\":\"", "\""),
-    ("<PASSWORD>", "</"),
-    ("<TOKEN_PASSWORD>", "</"),
-    ("<TOKEN>", "</"),
+/// Finds where a value ends in the rest of its line.
+type FindEnd = fn(&[u8]) -> Option<usize>;
+
+/// What precedes a value, and how it ends.
+const FIELDS: [(&str, FindEnd); 5] = [
+    ("PASSWORD\":\"", json_end),
+    ("\"TOKEN\":\"", json_end),
+    ("<PASSWORD>", xml_end),
+    ("<TOKEN_PASSWORD>", xml_end),
+    ("<TOKEN>", xml_end),
 ];
 
 static STARTS: LazyLock<[Finder<'static>; FIELDS.len()]> =
@@ -29,14 +32,14 @@ pub(super) fn redact(mut text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
     text
 }
 
-fn replace_values(mut rest: &[u8], start: &Finder<'_>, end: &str) -> Vec<u8> {
+fn replace_values(mut rest: &[u8], start: &Finder<'_>, end: FindEnd) -> Vec<u8> {
     let mut redacted = Vec::new();
     while let Some(index) = start.find(rest) {
         let (before, after) = rest.split_at(index + start.needle().len());
         redacted.extend_from_slice(before);
         // Loggers cut long lines, also within a value.
         let line = after.split(|byte| *byte == b'\n').next().unwrap_or_default();
-        let length = memmem::find(line, end.as_bytes()).unwrap_or(line.len());
+        let length = end(line).unwrap_or(line.len());
         if length > 0 {
             redacted.extend_from_slice(REPLACEMENT);
         }
@@ -44,6 +47,20 @@ fn replace_values(mut rest: &[u8], start: &Finder<'_>, end: &str) -> Vec<u8> {
     }
     redacted.extend_from_slice(rest);
     redacted
+}
+
+/// The first quote that is not escaped. Templates have passwords in clear text, with any character.
+fn json_end(line: &[u8]) -> Option<usize> {
+    let mut is_escaped = false;
+    line.iter().position(|byte| {
+        let is_end = *byte == b'"' && !is_escaped;
+        is_escaped = *byte == b'\\' && !is_escaped;
+        is_end
+    })
+}
+
+fn xml_end(line: &[u8]) -> Option<usize> {
+    memmem::find(line, b"</")
 }
 
 #[cfg(test)]
@@ -64,6 +81,10 @@ mod tests {
             (
                 "<PASSWORD><![CDATA[a0]]></PASSWORD><LOGIN_TOKEN><TOKEN>b1</TOKEN></LOGIN_TOKEN><TOKEN_PASSWORD><![CDATA[c...",
                 "<PASSWORD>(secret)</PASSWORD><LOGIN_TOKEN><TOKEN>(secret)</TOKEN></LOGIN_TOKEN><TOKEN_PASSWORD>(secret)",
+            ),
+            (
+                r#"{"PASSWORD":"a\"b\\\"c","TOKEN":"d\\","NAME":"e","TOKEN_PASSWORD":"\"f\"#,
+                r#"{"PASSWORD":"(secret)","TOKEN":"(secret)","NAME":"e","TOKEN_PASSWORD":"(secret)"#,
             ),
             ("DB_PASSWORD has a blank", "DB_PASSWORD has a blank"),
         ] {
