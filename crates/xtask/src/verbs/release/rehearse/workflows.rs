@@ -21,7 +21,6 @@ use crate::release::gate::database;
 use crate::release::local_vendor::LocalVendor;
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::tools::{HELM, PROMTOOL};
 use crate::verbs::release::chart::follow;
 use crate::verbs::release::ignores::FILE as IGNORES;
 use crate::versions::{Architecture, Version, Versions, packages_of};
@@ -29,14 +28,6 @@ use expectations::{succeed, tags};
 
 const BUMP: &str = "bump/opennebula";
 const CHART_IMAGE: &str = "chart/image";
-/// The tests of `make test` that read a file which a bot changes.
-const TESTS: [&str; 5] = [
-    "test",
-    "--locked",
-    "--no-fail-fast",
-    "--package=xtask",
-    "--package=chart-tests",
-];
 
 type Scene<'a> = fn(&mut Stage<'a>) -> Result<()>;
 
@@ -74,10 +65,7 @@ pub(super) fn rehearse<'a>(
             "a new release with arm64 gives a pull request",
             Stage::new_release,
         ),
-        (
-            "the pull request passes the tests of xtask and the chart",
-            Stage::check_bump,
-        ),
+        ("the pull request passes make test", Stage::check_bump),
         (
             "merging it publishes both architectures, and then the chart",
             Stage::merge_bump,
@@ -103,6 +91,7 @@ impl<'a> Stage<'a> {
     fn prepare(repo: &'a Repo, dir: &'a Path, registry: &LocalRegistry, image: &'a str) -> Result<Self> {
         let vendor = LocalVendor::new()?;
         let machine = Machine::new(repo, &dir.join("upstream"), &vendor.options, image);
+        machine.reuse_dependencies()?;
         database::write(&machine.trivy_cache(), "not-installed")?;
         let credentials = CredentialNames {
             username: "DOCKERHUB_USERNAME",
@@ -222,12 +211,9 @@ impl<'a> Stage<'a> {
     fn check_bump(&mut self) -> Result<()> {
         let machine = &self.github.machine;
         machine.check_out(BUMP, &["--tags"])?;
-        PROMTOOL.install(self.repo)?;
-        cmd("cargo")
-            .args(TESTS)
+        cmd("make")
+            .arg("test")
             .env("CARGO_TARGET_DIR", machine.target())
-            .env("HELM", HELM.path(self.repo))
-            .env("PROMTOOL", PROMTOOL.path(self.repo))
             .dir(machine.workspace())
             .run(&self.repo.logs().join("rehearsal-tests.log"))
     }
