@@ -13,3 +13,6 @@ maintainers:
 sources:
   - https://github.com/pablodelarco/opennebula-kubernetes
   - https://github.com/MariaDB/mariadb-docker
+annotations:
+  # Those of the front-end's default image, from versions.json: a subchart cannot read its parent. The node selector follows them.
+  opennebula-kubernetes/architectures: '["amd64"]'

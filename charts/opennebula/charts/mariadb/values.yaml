@@ -141,8 +141,8 @@ podDisruptionBudget:
   # 1: a node drain may evict the database. 0: drains wait until you delete the pod.
   # @schema intOrPercent
   maxUnavailable: 1
-# Your labels are added; null removes one. The architecture `auto` selects nothing, because the image exists for amd64 and arm64. Set it
-# if your mirror has only one.
+# Your labels are added; null removes one. The architecture `auto` is that of the front-end's published image of the default release
+# line, and selects nothing if that has several. MariaDB's own image exists for amd64 and arm64.
 # @schema labels
 nodeSelector:
   kubernetes.io/os: linux

@@ -22,7 +22,7 @@ pub(crate) use semver::Version as ChartVersion;
 
 /// The annotation of the image that a published chart installs, `X.Y.Z-rN@sha256:…`. The chart's helpers read it.
 const IMAGE: &str = "opennebula-kubernetes/image";
-/// How the annotation with the architectures of each line begins. The chart's node selector follows it.
+/// How the annotation with the image's architectures begins. The node selectors of both charts follow it.
 const ARCHITECTURES: &str = "opennebula-kubernetes/architectures: ";
 /// The image that the next published chart installs, written by `release chart image`.
 pub(crate) const RELEASED_IMAGE: &str = "charts/released-image.txt";
@@ -74,7 +74,7 @@ impl Texts {
     /// section in CHANGELOG.md.
     pub(crate) fn with_version(&self, version: &ChartVersion, versions: &Versions) -> Result<Self> {
         let release = versions.default_release()?;
-        let base = &versions.line(release.line())?.base;
+        let default = versions.line(release.line())?;
         let architectures: BTreeMap<_, _> = versions
             .lines()
             .map(|(line, entry)| (line, &entry.architectures))
@@ -92,8 +92,13 @@ impl Texts {
             (CHART, "appVersion: ", format!("\"{release}\"")),
             (CHART, ARCHITECTURES, format!("'{}'", json!(architectures))),
             (DATABASE, "version: ", version.to_string()),
+            (
+                DATABASE,
+                ARCHITECTURES,
+                format!("'{}'", json!(default.architectures)),
+            ),
             (DOCKERFILE, "ARG ONE_VERSION=", release.to_string()),
-            (DOCKERFILE, "ARG BASE_IMAGE=", base.to_owned()),
+            (DOCKERFILE, "ARG BASE_IMAGE=", default.base.clone()),
         ] {
             let text = set(texts.get(path), start, &new).context(path)?;
             texts.0.insert(path, text);

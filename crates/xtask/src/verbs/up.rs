@@ -44,6 +44,7 @@ fn install(repo: &Repo, cluster: &Access) -> Result<()> {
         .args(["--set", "ingress.enabled=true", "--set", &hostname])
         // The image was built for this machine, whatever the published one has.
         .args(["--set", r"nodeSelector.kubernetes\.io/arch=null"])
+        .args(["--set", r"mariadb.nodeSelector.kubernetes\.io/arch=null"])
         .args(["--wait", "--timeout", "10m"])
         .logged(&log)?;
     if status.success() {

@@ -23,6 +23,8 @@ pub(crate) fn chart_with_fixed_versions() -> TempDir {
             let architectures = json!({"7.0": ["arm64"], "7.2": ["amd64", "arm64"], "7.8": ["amd64"]});
             chart["annotations"]["opennebula-kubernetes/architectures"] = json!(architectures.to_string());
             chart["dependencies"][0]["version"] = json!("1.2.3");
+        } else {
+            chart["annotations"]["opennebula-kubernetes/architectures"] = json!(r#"["amd64"]"#);
         }
         fs::write(file, chart.to_string()).unwrap();
     }

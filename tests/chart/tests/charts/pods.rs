@@ -67,12 +67,16 @@ fn every_pod_requires_a_node_that_can_run_its_image() {
     let chart = crate::defaults::chart_with_fixed_versions();
     let select = |architecture: Value| json!({"nodeSelector": {"kubernetes.io/arch": architecture}});
     for (values, front_end, database) in [
-        (json!({}), Some("amd64"), None),
-        (json!({"image": {"tag": "latest"}}), Some("amd64"), None),
-        (json!({"image": {"tag": "7.0.0-r1"}}), Some("arm64"), None),
-        (json!({"image": {"tag": "7.2.0"}}), None, None),
-        (select(json!("arm64")), Some("arm64"), None),
-        (select(Value::Null), None, None),
+        (json!({}), Some("amd64"), Some("amd64")),
+        (json!({"image": {"tag": "latest"}}), Some("amd64"), Some("amd64")),
+        (
+            json!({"image": {"tag": "7.0.0-r1"}}),
+            Some("arm64"),
+            Some("amd64"),
+        ),
+        (json!({"image": {"tag": "7.2.0"}}), None, Some("amd64")),
+        (select(json!("arm64")), Some("arm64"), Some("amd64")),
+        (select(Value::Null), None, Some("amd64")),
         (
             json!({"mariadb": select(json!("arm64"))}),
             Some("amd64"),
@@ -95,6 +99,21 @@ fn every_pod_requires_a_node_that_can_run_its_image() {
             );
         }
     }
+}
+
+#[test]
+fn the_database_runs_on_any_node_if_the_default_image_has_several_architectures() {
+    let chart = crate::defaults::chart_with_fixed_versions();
+    let file = chart.path().join("charts/mariadb/Chart.yaml");
+    let mut database = crate::yaml(&file);
+    database["annotations"]["opennebula-kubernetes/architectures"] = json!(r#"["amd64","arm64"]"#);
+    std::fs::write(file, database.to_string()).unwrap();
+    let objects = crate::objects(&crate::manifests_of(chart.path(), "opennebula", &json!({})));
+    let mut pods = objects
+        .iter()
+        .filter(|object| object.name().ends_with("-mariadb"));
+    let pod = pods.find_map(|object| object.pod()).unwrap();
+    assert_eq!(pod["nodeSelector"], json!({"kubernetes.io/os": "linux"}));
 }
 
 #[test]

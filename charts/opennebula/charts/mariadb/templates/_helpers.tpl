@@ -66,6 +66,17 @@ annotations:
 {{- end -}}
 {{- end -}}
 
+{{/* nodeSelector, with the architecture of the front-end's default image in place of "auto". */}}
+{{- define "mariadb.nodeSelector" -}}
+{{- $selector := deepCopy .Values.nodeSelector -}}
+{{- if eq (get $selector "kubernetes.io/arch") "auto" -}}
+{{- $architectures := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJsonArray -}}
+{{- $_ := unset $selector "kubernetes.io/arch" -}}
+{{- if eq (len $architectures) 1 }}{{ $_ = set $selector "kubernetes.io/arch" (first $architectures) }}{{ end -}}
+{{- end -}}
+{{- toYaml $selector -}}
+{{- end -}}
+
 {{/* global.imagePullSecrets: names, or objects with a name. */}}
 {{- define "mariadb.imagePullSecrets" -}}
 {{- with (.Values.global | default dict).imagePullSecrets }}

@@ -34,8 +34,7 @@ spec:
       {{- with include "mariadb.imagePullSecrets" . }}
       {{- trim . | nindent 6 }}
       {{- end }}
-      {{- $isAuto := eq (get .Values.nodeSelector "kubernetes.io/arch") "auto" }}
-      {{- with omit .Values.nodeSelector (ternary "kubernetes.io/arch" "" $isAuto) }}
+      {{- with include "mariadb.nodeSelector" . | fromYaml }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}

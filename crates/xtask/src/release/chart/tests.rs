@@ -6,7 +6,7 @@ const DIGEST: &str = "0000000000000000000000000000000000000000000000000000000000
 fn repository() -> Texts {
     Texts(BTreeMap::from([
         (CHART, "# Ours.\napiVersion: v2\nversion: 0.3.0\nappVersion: \"7.0.0\"\ndependencies:\n  - name: mariadb\n    version: 0.3.0\nannotations:\n  artifacthub.io/license: Apache-2.0\n  opennebula-kubernetes/architectures: '{}'\n".to_owned()),
-        (DATABASE, "name: mariadb\nversion: 0.3.0\nappVersion: \"11.8\"\n".to_owned()),
+        (DATABASE, "name: mariadb\nversion: 0.3.0\nappVersion: \"11.8\"\nannotations:\n  opennebula-kubernetes/architectures: '[]'\n".to_owned()),
         (IMAGES, "docker.io/library/mariadb:11.8\ndocker.io/x/opennebula:7.0.0\n".to_owned()),
         (DOCKERFILE, "# x\nARG BASE_IMAGE=old\nARG ONE_VERSION=7.0.0\nFROM x\nARG ONE_VERSION\n".to_owned()),
         (CHANGELOG, "# Changelog\n\n## [Unreleased] – 0.4.0\n\n- x\n\n## [0.3.1-rc.1] – 2026-12-01\n\n### Fixed\n\n- A **thing**\n".to_owned()),
@@ -25,6 +25,7 @@ fn sets_the_version_in_all_files_and_keeps_comments() {
             .replace("version: 0.3.0", "version: 0.3.1-rc.1")
             .replace("7.0.0", "7.0.1")
             .replace("'{}'", r#"'{"7.0":["amd64"]}'"#)
+            .replace("'[]'", r#"'["amd64"]'"#)
             .replace(
                 "=old",
                 &format!("=docker.io/library/ubuntu:24.04@sha256:{DIGEST}"),

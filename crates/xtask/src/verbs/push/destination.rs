@@ -39,7 +39,8 @@ impl Destination {
             "helm install opennebula charts/opennebula --namespace opennebula --create-namespace --wait --timeout 10m \\\n  \
              --set image.registry={host} --set image.repository={path} --set image.tag={tag} \\\n  \
              --set image.digest={digest} \\\n  \
-             --set 'nodeSelector.kubernetes\\.io/arch={architecture}'"
+             --set 'nodeSelector.kubernetes\\.io/arch={architecture}' \\\n  \
+             --set 'mariadb.nodeSelector.kubernetes\\.io/arch={architecture}'"
         )
     }
 }
