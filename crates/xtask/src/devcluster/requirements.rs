@@ -12,8 +12,8 @@ use crate::sh::{cmd, which};
 
 /// For the compilers, or for the cluster with an installation. A machine sold with 4 GiB has a little less.
 const MEMORY_MIB: u64 = 4 * 1024 - 300;
-/// Free disk for the first run, with the caches of the compilers.
-const FIRST_RUN_DISK_GIB: u64 = 15;
+/// Free disk for the first run, with the caches of the compilers. `make up` takes 8.
+const FIRST_RUN_DISK_GIB: u64 = 10;
 /// Free disk for a later run, for images and volumes.
 const LATER_RUN_DISK_GIB: u64 = 5;
 
@@ -245,7 +245,7 @@ mod tests {
             problems[6..],
             [
                 "the machine has 2048 MiB of memory, and needs 4096 MiB",
-                "/home has 1 GiB of free disk, and needs 15 GiB"
+                "/home has 1 GiB of free disk, and needs 10 GiB"
             ]
         );
     }
