@@ -1,5 +1,7 @@
 //! Pools, which are read while they arrive.
 
+use std::time::Duration;
+
 use one_xmlrpc::{Client, Error, Object, Pool, TransportError};
 
 use super::server::{answer, answer_all, document, fixture, http};
@@ -56,7 +58,9 @@ async fn the_length_of_an_answer_does_not_matter() {
         "x".repeat(1 << 20)
     );
     let server = answer(document(&format!("<HOST_POOL>{}</HOST_POOL>", host.repeat(70)))).await;
-    assert_eq!(hosts(&server.client()).await.unwrap(), vec!["7"; 70]);
+    // The timeout includes parsing, which is slow without optimization and on a busy machine.
+    let client = server.client().with_timeout(Duration::from_mins(5));
+    assert_eq!(hosts(&client).await.unwrap(), vec!["7"; 70]);
 }
 
 #[tokio::test]
