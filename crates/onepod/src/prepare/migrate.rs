@@ -17,6 +17,7 @@ use crate::database::lock::Proof;
 use crate::database::migration;
 use crate::database::schema::Schema;
 use crate::database::state::DatabaseState;
+use crate::files::versioned::{self, FormatError};
 use crate::files::{self, FileError};
 use crate::format;
 use crate::paths::Paths;
@@ -73,11 +74,17 @@ pub(crate) fn interrupted(
     let Some(recorded) = recorded else {
         // Without the row, another front-end has restored the dump, unless the database is not whole.
         let is_whole = state.schema().is_some() && matches!(settings.database(), Database::MySql(_));
-        return Ok(kept.filter(|_| !is_whole));
+        return Ok(kept
+            .filter(|kept| !is_whole || !kept.had_row())
+            .map(Marker::with_pod));
     };
-    let marker: Marker = serde_json::from_str(recorded).map_err(|error| {
+    let marker: Marker = versioned::parse(recorded.as_bytes()).map_err(|error| {
+        let next = match error {
+            FormatError::Newer { .. } => "",
+            FormatError::Damaged { .. } => ". Restore a backup",
+        };
         MigrateError::Failed(format!(
-            "{database} is half-migrated, and its table {} cannot be read: {error}. Restore a backup",
+            "{database} is half-migrated, and its table {} cannot be read: {error}{next}",
             migration::TABLE
         ))
     })?;
@@ -296,7 +303,7 @@ impl Migration<'_> {
         let Database::MySql(server) = self.settings.database() else {
             return Ok(());
         };
-        let text = serde_json::to_string(marker).map_err(|error| MigrateError::Failed(error.to_string()))?;
+        let text = versioned::to_json(marker).map_err(|error| MigrateError::Failed(error.to_string()))?;
         // A pod that stood still must not mark a database that another one uses by now.
         if let Some(proof) = &self.proof
             && !proof.renewed().await

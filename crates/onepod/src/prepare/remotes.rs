@@ -43,6 +43,8 @@ pub(crate) async fn update(
     let manifest = paths.remotes_manifest();
     files::directory(&paths.remotes(), 0o755)?;
     let text = files::read_text(&manifest)?;
+    Manifest::check_version(text.as_deref().unwrap_or_default())
+        .map_err(|error| files::failed("read", &manifest)(std::io::Error::other(error)))?;
     let old = text.as_deref().and_then(Manifest::parse);
     if text.is_some() && old.is_none() {
         stage.note(&format!(

@@ -194,3 +194,20 @@ impl LastRun {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_the_files_of_earlier_releases() {
+        let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/stored");
+        for release in ["73ec1da", "53ab896"] {
+            let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
+            assert!(
+                last.has_run && last.time.to_string().starts_with("2026-12-25T"),
+                "{release}"
+            );
+        }
+    }
+}

@@ -9,6 +9,7 @@ use mysql_async::{Conn, Error};
 use sha2::{Digest as _, Sha256};
 
 use crate::database::mysql::code;
+use crate::files::versioned::{self, FormatError, Versioned};
 use crate::format;
 use crate::settings::MySql;
 
@@ -17,6 +18,12 @@ pub(crate) const TABLE: &str = "onepod_settings";
 
 /// Digests of values, by the names of their settings.
 type Digests = BTreeMap<String, String>;
+
+/// Version 1 is written without its number, which running front-ends of earlier releases would take for a setting.
+impl Versioned for Digests {
+    const NAME: &'static str = "the table onepod_settings";
+    const VERSION: u32 = 1;
+}
 
 #[derive(Debug)]
 pub(crate) struct SettingsDrift {
@@ -63,10 +70,16 @@ impl SettingsDrift {
         {
             return names.clone();
         }
-        let Some(published) = self.read(connection, token).await else {
-            return Vec::new();
+        let names = match self.read(connection, token).await {
+            None => return Vec::new(),
+            Some(Ok(published)) => differences(&self.own, &published),
+            Some(Err(error)) => {
+                tracing::warn!(
+                    "standby: settings are not compared with those of the active front-end: {error}"
+                );
+                Vec::new()
+            }
         };
-        let names = differences(&self.own, &published);
         if !names.is_empty() {
             tracing::warn!(
                 "standby: this front-end differs from the active one in {}, and applies its own settings when it takes over. \
@@ -78,11 +91,11 @@ impl SettingsDrift {
         names
     }
 
-    async fn read(&self, connection: &mut Conn, token: &str) -> Option<Digests> {
+    async fn read(&self, connection: &mut Conn, token: &str) -> Option<Result<Digests, FormatError>> {
         let query = format!("SELECT token, digests FROM {}", self.table);
         let row = connection.query_first(query).await.ok()??;
         let (holder, digests): (String, Vec<u8>) = mysql_async::from_row_opt(row).ok()?;
-        serde_json::from_slice(&digests).ok().filter(|_| holder == token)
+        (holder == token).then(|| versioned::parse(&digests))
     }
 }
 
@@ -93,4 +106,27 @@ fn differences(own: &Digests, other: &Digests) -> Vec<String> {
         .filter(|name| own.get(*name) != other.get(*name))
         .cloned()
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_the_digests_of_53ab896_and_refuses_newer_ones_by_name() {
+        let dump = include_str!("../../../tests/data/stored/53ab896/database.sql");
+        let row = &dump[dump.find("INSERT INTO `onepod_settings`").unwrap()..];
+        let text = row[row.find('{').unwrap()..=row.find('}').unwrap()].replace('\\', "");
+        let published: Digests = versioned::parse(text.as_bytes()).unwrap();
+        let mut own = published.clone();
+        let release = own.get_mut("the release of OpenNebula").unwrap();
+        assert_eq!(*release, format::hexadecimal(&Sha256::digest("7.0.0")));
+        release.clear();
+        assert_eq!(differences(&own, &published), ["the release of OpenNebula"]);
+        let error = versioned::parse::<Digests>(br#"{"version": 2}"#).unwrap_err();
+        assert!(
+            error.to_string().contains("onepod_settings has format version 2"),
+            "{error}"
+        );
+    }
 }

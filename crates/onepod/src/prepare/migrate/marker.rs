@@ -7,7 +7,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::files::{self, FileError, failed};
+use crate::files::versioned::{self, Versioned};
+use crate::files::{self, FileError};
 use crate::paths::Paths;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,7 +20,8 @@ pub(crate) struct Marker {
     /// The schema that is needed.
     pub(crate) to: String,
     pub(crate) dump: PathBuf,
-    /// The pod whose volume has the dump.
+    /// The pod whose volume has the dump. Empty in markers of releases that wrote no row into the database.
+    #[serde(default)]
     pub(crate) pod: String,
     pub(crate) state: State,
     /// How often the same migration has failed or was interrupted.
@@ -38,10 +40,28 @@ pub(crate) enum State {
     Restored,
 }
 
+impl Versioned for Marker {
+    const NAME: &'static str = "the marker of a migration";
+    const VERSION: u32 = 1;
+}
+
 impl Marker {
     /// The host name, which is the pod's name in Kubernetes.
     pub(crate) fn this_pod() -> String {
         rustix::system::uname().nodename().to_string_lossy().into_owned()
+    }
+
+    /// Whether the database had a row with this marker, so that its absence means something.
+    pub(super) fn had_row(&self) -> bool {
+        !self.pod.is_empty()
+    }
+
+    /// Names this pod in a marker of its own volume that names none.
+    pub(super) fn with_pod(mut self) -> Self {
+        if self.pod.is_empty() {
+            self.pod = Self::this_pod();
+        }
+        self
     }
 
     pub(crate) fn path(paths: &Paths) -> PathBuf {
@@ -50,22 +70,12 @@ impl Marker {
 
     /// Reads the marker of an earlier start. An unreadable one is an error, because the database's state is then unknown.
     pub(crate) fn load(paths: &Paths) -> Result<Option<Self>, FileError> {
-        let path = Self::path(paths);
-        let Some(text) = files::read(&path)? else {
-            return Ok(None);
-        };
-        serde_json::from_slice(&text)
-            .map(Some)
-            .map_err(|error| failed("parse", &path)(error.into()))
+        versioned::load(&Self::path(paths))
     }
 
     pub(crate) fn save(&self, paths: &Paths) -> Result<(), FileError> {
-        let path = Self::path(paths);
-        let mut text =
-            serde_json::to_vec_pretty(self).map_err(|error| failed("write", &path)(error.into()))?;
-        text.push(b'\n');
         files::directory(&paths.own_data(), 0o750)?;
-        files::write(&path, &text, 0o600)
+        versioned::save(&Self::path(paths), self, 0o600)
     }
 
     pub(crate) fn remove(paths: &Paths) -> Result<(), FileError> {

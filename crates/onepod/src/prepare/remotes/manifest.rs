@@ -13,9 +13,11 @@ use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, percent_encode};
 
 use super::plan::{Entry, OldRelease};
 use super::scan::Stamp;
+use crate::files::versioned::FormatError;
 
-/// The first field of the first line. Manifests on existing volumes have it too.
-const TITLE: &str = "onepod remotes 1";
+/// The first field of the first line is the title and the version of the format.
+const TITLE: &str = "onepod remotes ";
+const VERSION: u32 = 1;
 
 const ESCAPED: &AsciiSet = &CONTROLS.add(b'%');
 
@@ -32,7 +34,10 @@ pub(super) struct Manifest {
 
 impl Manifest {
     pub(super) fn render(&self) -> String {
-        let mut text = format!("{TITLE}\t{}\n", self.release.as_deref().unwrap_or_default());
+        let mut text = format!(
+            "{TITLE}{VERSION}\t{}\n",
+            self.release.as_deref().unwrap_or_default()
+        );
         for (path, entry) in &self.shipped.tree {
             let line = match entry {
                 Entry::Directory => "d".to_owned(),
@@ -53,6 +58,19 @@ impl Manifest {
         text
     }
 
+    /// Refuses the manifest of a newer release, which would count as damaged and be overwritten.
+    pub(super) fn check_version(text: &str) -> Result<(), FormatError> {
+        let version = || text.strip_prefix(TITLE)?.split_whitespace().next()?.parse().ok();
+        match version() {
+            Some(found) if found > VERSION => Err(FormatError::Newer {
+                name: "the manifest of the remotes",
+                found,
+                known: VERSION,
+            }),
+            _ => Ok(()),
+        }
+    }
+
     /// Reads a manifest; `None` if it is incomplete or of another version.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (body, end) = text.strip_suffix('\n')?.rsplit_once('\n')?;
@@ -61,7 +79,7 @@ impl Manifest {
             return None;
         }
         let mut lines = body.lines();
-        let release = lines.next()?.strip_prefix(TITLE)?.strip_prefix('\t')?;
+        let release = lines.next()?.strip_prefix(&format!("{TITLE}{VERSION}\t"))?;
         let mut manifest = Self {
             release: Some(release.to_owned()).filter(|release| !release.is_empty()),
             ..Self::default()

@@ -130,6 +130,30 @@ impl Server {
         connection.disconnect().await.unwrap();
     }
 
+    /// A client program that logs in as the administrator.
+    pub(crate) fn client(&self, program: &str) -> Command {
+        let mut command = Command::new(program);
+        command
+            .args([
+                "--no-defaults",
+                "--user=root",
+                "--default-character-set=utf8mb4",
+                "--socket",
+            ])
+            .arg(self.dir.path().join("socket"));
+        command
+    }
+
+    /// Runs a file of statements in a database.
+    pub(crate) fn load(&self, database: &str, file: &Path) {
+        let mut command = self.client("mariadb");
+        command
+            .args(["--comments", database, "--execute"])
+            .arg(format!("source {}", file.display()));
+        command.arg("--abort-source-on-error");
+        assert_eq!(super::program::output(&mut command).0, 0, "{}", file.display());
+    }
+
     /// Creates a database again, and runs statements in it.
     pub(crate) async fn recreate(&self, database: &str, options: &str, statements: &[String]) {
         let first = [

@@ -12,6 +12,8 @@ use super::front::{Front, assert_contains, in_use, mode};
 use super::mariadb::{Running, Server, soon};
 use crate::pod::{Process, TIMEOUT, get, in_namespace};
 
+mod stored_formats;
+
 /// Blanks, quotes, and characters with a meaning in shells, URLs and option files.
 const PASSWORD: &str = r#"two words 'one' "two" #%+&$\;~x"#;
 
