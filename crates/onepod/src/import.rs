@@ -27,8 +27,11 @@ use crate::status::{Stage, StatusBoard};
 
 mod configuration;
 mod dump;
+mod feed;
+mod kind;
+mod mysqldump;
 mod source;
-mod statements;
+mod sqlite;
 
 use source::Source;
 

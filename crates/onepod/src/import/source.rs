@@ -7,7 +7,8 @@ use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 use super::Request;
-use super::dump::{Dump, Kind};
+use super::dump::Dump;
+use super::kind::{Head, Kind};
 use crate::backup::BackupError;
 use crate::files::{self, FileError, copy, failed};
 use crate::format;
@@ -69,14 +70,13 @@ impl Source {
         let root = if path.is_dir() {
             path
         } else {
-            match Dump::read(&path)? {
-                Some(Dump {
-                    kind: Kind::Archive, ..
-                }) => unpack(&path, &directory.join("unpacked"), tools).await?,
-                Some(dump) => {
+            let head = Head::read(&path)?;
+            match head.kind() {
+                Some(Kind::Archive) => unpack(&path, &directory.join("unpacked"), tools).await?,
+                Some(kind) => {
                     return Ok(Self {
                         description,
-                        dump,
+                        dump: Dump::inspect(path, kind).await?,
                         home: None,
                         configuration: None,
                         defaults: None,
@@ -84,10 +84,12 @@ impl Source {
                     });
                 }
                 None => {
-                    return Err(BackupError::new(format!(
-                        "{description} is neither an archive (tar, also with gzip) nor a dump of OpenNebula's database (of mysqldump, \
-                         onedb backup, or {SQLITE})."
-                    )));
+                    return Err(BackupError::new(head.problem(&description).unwrap_or_else(|| {
+                        format!(
+                            "{description} is neither an archive (tar, also with gzip) nor a dump of OpenNebula's database (of \
+                             mysqldump, onedb backup, or {SQLITE})"
+                        )
+                    })));
                 }
             }
         };
@@ -101,12 +103,10 @@ impl Source {
                 check_links(&home.join(part), &Path::new("/var/lib/one").join(part))?;
             }
         }
+        let directories: &[&str] = if is_own { &[""] } else { &DUMP_DIRECTORIES };
+        let (dump, kind) = find_dump(&root, directories, &description)?;
         Ok(Self {
-            dump: find_dump(
-                &root,
-                if is_own { &[""] } else { &DUMP_DIRECTORIES },
-                &description,
-            )?,
+            dump: Dump::inspect(dump, kind).await?,
             description,
             configuration: first(&CONFIGURATIONS, "oned.conf"),
             defaults: first(&["defaults/etc/one"], "oned.conf"),
@@ -215,21 +215,29 @@ async fn unpack(archive: &Path, directory: &Path, tools: &Tools) -> Result<PathB
     Ok(directory.to_owned())
 }
 
-fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<Dump, BackupError> {
+fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(PathBuf, Kind), BackupError> {
     let mut dumps = Vec::new();
-    let mut sqlite = None;
+    let (mut sqlite, mut problem) = (None, None);
     for directory in directories.iter().map(|directory| root.join(directory)) {
         for name in files::names(&directory).unwrap_or_default() {
             let path = directory.join(&name);
             if !path.is_file() || path.is_symlink() {
                 continue;
             }
-            match Dump::read(&path)? {
-                Some(dump) if name == SQLITE => sqlite = Some(dump),
-                Some(dump) if dump.kind != Kind::Archive => dumps.push(dump),
+            let head = Head::read(&path)?;
+            match head.kind() {
+                Some(kind) if name == SQLITE => sqlite = Some((path, kind)),
+                Some(kind) if kind != Kind::Archive => dumps.push((path, kind)),
+                None if name.split('.').skip(1).any(|extension| extension == "sql") => {
+                    problem = problem.or_else(|| head.problem(&name));
+                }
                 _ => {}
             }
         }
+    }
+    // The file of sqlite beside an unusable dump is of an earlier time.
+    if let Some(problem) = problem.filter(|_| dumps.is_empty()) {
+        return Err(BackupError::new(problem));
     }
     match dumps.len() {
         0 => sqlite.ok_or_else(|| {
@@ -239,9 +247,9 @@ fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<Dum
         }),
         1 => Ok(dumps.remove(0)),
         _ => {
-            let names: Vec<String> = dumps.iter().map(|dump| dump.path.display().to_string()).collect();
+            let names: Vec<String> = dumps.iter().map(|(path, _)| path.display().to_string()).collect();
             Err(BackupError::new(format!(
-                "{description} has several dumps, {}: keep the one to import.",
+                "{description} has several dumps, {}: keep the one to import",
                 format::list(&names)
             )))
         }
@@ -267,7 +275,7 @@ fn check_links(path: &Path, place: &Path) -> Result<(), BackupError> {
         return Ok(());
     }
     Err(BackupError::new(format!(
-        "{} is a link to {}, which this image does not have: put the file itself in its place.",
+        "{} is a link to {}, which this image does not have: put the file itself in its place",
         place.display(),
         target.display()
     )))
@@ -340,9 +348,11 @@ mod tests {
         let problem = |root| find(root).unwrap_err().to_string();
         assert!(problem(dir.path()).contains("no dump"));
         fs::write(home.join(SQLITE), "SQLite format 3\0").unwrap();
-        assert_eq!(find(dir.path()).unwrap().kind, Kind::Sqlite);
+        assert_eq!(find(dir.path()).unwrap().1, Kind::Sqlite);
+        fs::write(home.join("mysql.sql.xz"), b"\xfd7zXZ\0").unwrap();
+        assert!(problem(dir.path()).contains("mysql.sql.xz is compressed with xz"));
         fs::write(home.join("mysql.sql"), "-- MariaDB dump 10.19\n").unwrap();
-        assert_eq!(find(dir.path()).unwrap().kind, Kind::MySql);
+        assert_eq!(find(dir.path()).unwrap().1, Kind::MySql);
         fs::write(dir.path().join("second.sql"), "-- MySQL dump 10.13\n").unwrap();
         assert!(problem(dir.path()).contains("several dumps"));
     }

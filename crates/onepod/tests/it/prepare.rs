@@ -2,6 +2,7 @@
 
 mod database;
 pub(crate) mod front;
+mod import;
 mod lock;
 mod mariadb;
 mod migrate;

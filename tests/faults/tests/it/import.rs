@@ -32,6 +32,15 @@ const CHARSETS: &str = "SELECT DISTINCT SUBSTRING_INDEX(table_collation, '_', 1)
 /// Replaces `mysql`: creates a file when it is called, and waits.
 const STUCK_MYSQL: &str = "#!/bin/bash\ntouch /tmp/half-way\nsleep 1000\n";
 
+/// Replaces `systemctl`: lists two enabled units, and records other calls.
+const SYSTEMCTL: &str = r#"#!/bin/sh
+if [ "$1" = list-unit-files ]; then
+    printf '%s enabled enabled\n' opennebula.service opennebula-showback.timer
+else
+    echo "$*" >> /tmp/systemctl
+fi
+"#;
+
 /// A machine with the vendor's packages and a database server moves in. What is typed there are the commands of docs/upgrading.md. The new
 /// front-end has the old data, passwords and drivers, and gets the old configuration as values.
 #[test]
@@ -108,7 +117,7 @@ fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
     bed.pod.set_database_password(&password)?;
     let machine = start_maintenance(bed)?;
     // Its services do not run any more, and the container has no systemd.
-    bed.image.write("usr/bin/systemctl", "#!/bin/sh\n", 0o755)?;
+    bed.image.write("usr/bin/systemctl", SYSTEMCTL, 0o755)?;
     let configuration = bed.pod.path("etc/oned.conf");
     let text = fs::read_to_string(&configuration)?;
     fs::write(&configuration, format!("MANAGER_TIMER = 47\n{text}"))?;
@@ -117,6 +126,12 @@ fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
         .context("docs/upgrading.md has no commands for the old machine")?;
     let commands = section.split("```").nth(1).context("there are no commands")?;
     machine.exec(&[], &["sh", "-exc", commands])?.success()?;
+    let calls = fs::read_to_string(bed.pod.path("tmp/systemctl"))?;
+    ensure!(
+        calls.contains("disable opennebula.service opennebula-showback.timer\n")
+            && calls.contains("stop opennebula*\n"),
+        "a reboot would start the old front-end: {calls}"
+    );
     let archive = bed.pod.path("opennebula.tar.gz");
     fs::copy(bed.pod.path("var-tmp/opennebula.tar.gz"), &archive)?;
     Ok(archive)

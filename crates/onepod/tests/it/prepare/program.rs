@@ -17,7 +17,7 @@ use crate::pod::{Process, get, until};
 pub(super) const ONEADMIN: u32 = 9869;
 
 /// A command of onepod in an empty environment.
-fn onepod(front: &Front, arguments: &[&str], pairs: &[(&str, &str)]) -> Command {
+pub(super) fn onepod(front: &Front, arguments: &[&str], pairs: &[(&str, &str)]) -> Command {
     command(Path::new(env!("CARGO_BIN_EXE_onepod")), front, arguments, pairs)
 }
 
@@ -33,7 +33,7 @@ fn command(program: &Path, front: &Front, arguments: &[&str], pairs: &[(&str, &s
 }
 
 /// Runs a command to its end: exit code and standard error.
-fn end(front: &Front, command: &mut Command) -> (i32, String) {
+pub(super) fn end(front: &Front, command: &mut Command) -> (i32, String) {
     let path = front.dir.path().join("stderr");
     let (code, _) = output(command.stderr(fs::File::create(&path).unwrap()));
     (code, fs::read_to_string(path).unwrap())

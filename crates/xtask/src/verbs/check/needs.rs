@@ -19,7 +19,7 @@ const RECORDINGS: &str =
 const PACKAGES: [(&[&str], &str); 8] = [
     (
         &["mariadb-server", "mariadb-client"],
-        "(binary_id(onepod::it) & test(/^prepare::(database|lock|migrate)::/)) | (binary_id(onesim::it) & test(/^(database|migration)::/))",
+        "(binary_id(onepod::it) & test(/^prepare::(database|import|lock|migrate)::/)) | (binary_id(onesim::it) & test(/^(database|migration)::/))",
     ),
     (
         &["sqlite3"],

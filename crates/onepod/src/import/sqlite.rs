@@ -1,42 +1,20 @@
-//! The statements of a dump, as the database of this front-end needs them.
-//!
-//! Dumps have a statement on one or more lines, and no line break inside of a value.
+//! Statements from a database of sqlite: those of its dump, and its tables for a server.
 
-use std::io::{self, BufRead, Write};
+use std::io::{BufRead, Write};
 use std::path::Path;
 
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, OpenFlags};
 
-use crate::database::lock::LEASE_TABLE;
+use super::feed::CopyError;
+use super::mysqldump::is_own;
 use crate::format::hexadecimal;
 
-/// The last lines of mysqldump, and of sqlite3.
-const ENDS: [&str; 2] = ["-- Dump completed", "COMMIT;"];
-
-/// Statements that would choose, create or drop a database: it has another name here, and a lease.
-const ABOUT_DATABASES: [&str; 3] = ["CREATE DATABASE", "DROP DATABASE", "USE "];
-
-/// The part of a line in which its table is named, in bytes.
-const BEGINNING: usize = 100;
+/// The last statement of a dump.
+const END: &str = "COMMIT;";
 
 /// The largest number that oned writes; sqlite keeps it as a floating-point number.
 const LARGEST: &str = "18446744073709551615";
-
-/// Why statements could not be copied.
-#[derive(Debug)]
-pub(super) enum CopyError {
-    /// The dump cannot be used.
-    Source(String),
-    /// Nobody reads the statements, or the disk is full.
-    Output(io::Error),
-}
-
-impl From<io::Error> for CopyError {
-    fn from(error: io::Error) -> Self {
-        Self::Output(error)
-    }
-}
 
 impl From<rusqlite::Error> for CopyError {
     fn from(error: rusqlite::Error) -> Self {
@@ -44,51 +22,31 @@ impl From<rusqlite::Error> for CopyError {
     }
 }
 
-/// Copies all statements but those about databases and about the lease. Fails if the end is missing.
+/// Copies a dump of sqlite3. Fails if its end is missing.
 pub(super) fn copy(mut input: impl BufRead, output: &mut dyn Write) -> Result<(), CopyError> {
-    let mut line = Vec::new();
-    let (mut is_first_line, mut is_skipped, mut is_complete) = (true, false, false);
+    let (mut line, mut is_complete) = (Vec::new(), false);
     loop {
         line.clear();
         let read = input.read_until(b'\n', &mut line);
-        if read.map_err(|error| CopyError::Source(format!("the dump cannot be read: {error}")))? == 0 {
+        if read.map_err(|error| CopyError::unreadable(&error))? == 0 {
             break;
         }
+        output.write_all(&line)?;
         let text = line.trim_ascii();
-        if text.is_empty() || text.starts_with(b"--") {
-            is_complete |= text.starts_with(ENDS[0].as_bytes());
-            continue;
+        if !text.is_empty() && !text.starts_with(b"--") {
+            is_complete = text == END.as_bytes();
         }
-        if is_first_line {
-            is_skipped = is_unwanted(text);
-        }
-        if !is_skipped {
-            output.write_all(&line)?;
-        }
-        is_first_line = text.ends_with(b";");
-        is_complete = text == ENDS[1].as_bytes();
     }
     if is_complete {
         return Ok(());
     }
     Err(CopyError::Source(format!(
-        "the dump is cut short: it does not end with \"{}\" or \"{}\"",
-        ENDS[0], ENDS[1]
+        "the dump is cut short: it does not end with \"{END}\". Copy it again, or dump the database again"
     )))
 }
 
-fn is_unwanted(line: &[u8]) -> bool {
-    let beginning = String::from_utf8_lossy(line.get(..BEGINNING).unwrap_or(line));
-    // /*!40000 DROP DATABASE …*/
-    let statement =
-        beginning.trim_start_matches(|c: char| c == '/' || c == '*' || c == '!' || c.is_ascii_digit());
-    let statement = statement.trim_start();
-    ABOUT_DATABASES.iter().any(|start| statement.starts_with(start))
-        || beginning.contains(&format!("`{LEASE_TABLE}`"))
-}
-
 /// Writes the tables of a sqlite file as statements for a server. oned creates the same columns in both (7.0.2 to 7.4.0).
-pub(super) fn of_sqlite(file: &Path, output: &mut dyn Write) -> Result<(), CopyError> {
+pub(super) fn for_server(file: &Path, output: &mut dyn Write) -> Result<(), CopyError> {
     // With write access, because an unfinished transaction may have to be undone.
     let connection = Connection::open_with_flags(file, OpenFlags::SQLITE_OPEN_READ_WRITE)?;
     writeln!(
@@ -102,7 +60,7 @@ pub(super) fn of_sqlite(file: &Path, output: &mut dyn Write) -> Result<(), CopyE
     let mut objects = schema.query([])?;
     while let Some(object) = objects.next()? {
         let (kind, name, sql): (String, String, String) = (object.get(0)?, object.get(1)?, object.get(2)?);
-        if name == LEASE_TABLE {
+        if is_own(&name) {
             continue;
         }
         writeln!(output, "{};", sql.replace('\n', " "))?;
@@ -157,18 +115,11 @@ mod tests {
     }
 
     #[test]
-    fn leaves_out_other_databases_and_the_lease() {
-        let dump = "-- MariaDB dump\n/*!40101 SET NAMES utf8mb4 */;\n/*!40000 DROP DATABASE IF EXISTS `one`*/;\n\
-                    CREATE DATABASE /*!32312 IF NOT EXISTS*/ `one` /*!40100 DEFAULT */;\nUSE `one`;\n\
-                    DROP TABLE IF EXISTS `onepod_lease`;\nCREATE TABLE `onepod_lease` (\n  `id` int\n) ENGINE=InnoDB;\n\
-                    CREATE TABLE `acl` (\n  `oid` int\n) ENGINE=InnoDB;\nINSERT INTO `acl` VALUES (1,'USE x;\\n');\n\
-                    -- Dump completed on 2026-12-24\n";
-        assert_eq!(
-            copied(dump).unwrap(),
-            "/*!40101 SET NAMES utf8mb4 */;\nCREATE TABLE `acl` (\n  `oid` int\n) ENGINE=InnoDB;\n\
-             INSERT INTO `acl` VALUES (1,'USE x;\\n');\n"
-        );
-        let cut = dump.split("-- Dump completed").next().unwrap();
+    fn copies_a_complete_dump_as_it_is() {
+        let dump =
+            "BEGIN TRANSACTION;\nINSERT INTO acl VALUES('`onepod_lease`;\nUSE x;\n\n-- y\n');\nCOMMIT;\n";
+        assert_eq!(copied(dump).unwrap(), dump);
+        let cut = dump.split(END).next().unwrap();
         assert!(copied(cut).unwrap_err().contains("cut short"));
     }
 
@@ -183,7 +134,7 @@ mod tests {
             INSERT INTO logdb VALUES (0, 'ä''\\', 18446744073709551615), (1, '', -1), (2, NULL, 7);";
         connection.execute_batch(statements).unwrap();
         let mut output = Vec::new();
-        of_sqlite(&file, &mut output).unwrap();
+        for_server(&file, &mut output).unwrap();
         let text = String::from_utf8(output).unwrap();
         assert_eq!(
             text.lines().skip(1).collect::<Vec<_>>(),
