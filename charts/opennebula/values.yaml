@@ -504,6 +504,10 @@ upgrade:
     timeout: 240
     # After that time, continue nevertheless.
     force: false
+    # How long changes stay refused after the last operation, in seconds, unless the pod is replaced sooner. An upgrade that is rejected
+    # refuses them for that long too.
+    # @schema {"minimum": 0, "maximum": 86400}
+    hold: 0
 
 # @section Network
 

@@ -291,6 +291,19 @@ groups:
             The front-end has no lease on its database, and two front-ends on one database destroy it. For the reason: "kubectl -n
             {{ $labels.namespace }} exec {{ $labels.pod }} -c opennebula -- onepod status".
 
+      # An upgrade ends it sooner by itself.
+      - alert: OpenNebulaQuiesced
+        expr: |-
+          max by (namespace, pod) (onepod_quiesced{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: OpenNebula in {{ $labels.namespace }}/{{ $labels.pod }} refuses changes
+          description: >-
+            It was quiesced more than 15 minutes ago. To accept changes again: "kubectl -n {{ $labels.namespace }} exec
+            {{ $labels.pod }} -c opennebula -- onepod resume".
+
       # Only where an administrator has set up OpenNebula's own Raft. onepod counts what two looks within a minute have found.
       - alert: OpenNebulaRaftDiverged
         expr: |-

@@ -26,6 +26,23 @@ spec:
 {{- include "opennebula.drill.networkPolicy" (dict "root" . "name" "drill" "annotations" dict) }}
 ---
 {{- end }}
+{{- if .Values.secretsJob.hook }}
+# The Job before an upgrade or a rollback has the policy of `helm test`, and also connects to the database.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-quiesce" (include "opennebula.fullname" .)) "component" "verify") | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
+      app.kubernetes.io/instance: {{ .Release.Name | quote }}
+      opennebula-job: quiesce
+  policyTypes: [Ingress, Egress]
+  egress:
+    {{- include "opennebula.egress.database" . | nindent 4 }}
+---
+{{- end }}
 # `helm test` connects only to the front-end's Services.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

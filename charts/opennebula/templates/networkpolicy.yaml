@@ -26,6 +26,10 @@ spec:
               app.kubernetes.io/name: {{ include "opennebula.name" $ | quote }}
               app.kubernetes.io/instance: {{ $.Release.Name | quote }}
               app.kubernetes.io/component: verify
+        # The front-end itself, through the Service of the API
+        - podSelector:
+            matchLabels:
+              {{- include "opennebula.selectorLabels" $ | nindent 14 }}
       {{- end }}
     {{- with .hypervisors }}
     # Hypervisors: monitoring, image transfers, and VMs that access OneGate through them.
@@ -66,6 +70,14 @@ spec:
     {{- include "opennebula.egress.dns" $ | nindent 4 }}
     # The database
     {{- include "opennebula.egress.database" $ | nindent 4 }}
+    # Its own API: after a migration, it finds out whether the Service leads to it.
+    - to:
+        - podSelector:
+            matchLabels:
+              {{- include "opennebula.selectorLabels" $ | nindent 14 }}
+      ports:
+        - port: 2633
+          protocol: TCP
     {{- range $name, $server := $.Values.auth.ldap.servers }}
     # The LDAP server {{ $name }}
     {{- $port := .port | default (ternary 636 389 (eq (toString .encryption) "simple_tls")) }}

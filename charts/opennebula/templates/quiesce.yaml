@@ -1,12 +1,16 @@
 {{- include "opennebula.defaults" . -}}
 {{- if and .Values.upgrade.quiesce.enabled .Values.secretsJob.hook }}
 {{- $fullname := include "opennebula.fullname" . -}}
-{{- $password := include "opennebula.password" . | fromYaml }}
-# Asks the running OpenNebula whether it can be replaced by this release, and lets it finish what it does. Helm ends the upgrade if this fails.
+{{- $password := include "opennebula.password" . | fromYaml -}}
+{{- $database := include "opennebula.database" . | fromYaml -}}
+{{- /* Maintenance and a restore over the database are the ways back from a newer schema. */ -}}
+{{- $asksDatabase := not (or .Values.maintenance.enabled .Values.restore.overwrite) }}
+# Asks the running OpenNebula, or else its database, whether it can be replaced by this release, and lets it finish what it does. Helm ends
+# the upgrade or the rollback if this fails.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- $annotations := dict "helm.sh/hook" "pre-upgrade,pre-rollback" "helm.sh/hook-weight" "10" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" "helm.sh/hook-output-log-policy" "hook-failed" }}
+  {{- $annotations := dict "helm.sh/hook" "pre-upgrade,pre-rollback" "helm.sh/hook-weight" "10" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" "helm.sh/hook-output-log-policy" "hook-succeeded,hook-failed" }}
   {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-quiesce" $fullname) "component" "verify" "annotations" $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0
@@ -15,6 +19,7 @@ spec:
     metadata:
       labels:
         {{- include "opennebula.podLabels" (dict "root" . "component" "verify") | nindent 8 }}
+        opennebula-job: quiesce
     spec:
       automountServiceAccountToken: false
       restartPolicy: Never
@@ -35,6 +40,16 @@ spec:
           env:
             - name: ONEADMIN_PASSWORD_FILE
               value: /run/secrets/opennebula/oneadmin-password
+            # Not an argument, which earlier images would reject.
+            - name: ONEPOD_QUIESCE_HOLD
+              value: {{ int .Values.upgrade.quiesce.hold | quote }}
+            {{- if $asksDatabase }}
+            {{- range $name, $value := pick (include "opennebula.environment" . | fromYaml) "DB_BACKEND" "DB_HOST" "DB_PORT" "DB_NAME" "DB_USER" "DB_TLS" }}
+            - name: {{ $name }}
+              value: {{ $value | quote }}
+            {{- end }}
+            {{- include "opennebula.database.env" . | trim | nindent 12 }}
+            {{- end }}
           resources:
             {{- toYaml .Values.secretsJob.resources | nindent 12 }}
           securityContext:
@@ -43,6 +58,13 @@ spec:
             - name: secrets
               mountPath: /run/secrets/opennebula
               readOnly: true
+            {{- if $asksDatabase }}
+            - name: database-secret
+              mountPath: /run/secrets/database
+              readOnly: true
+            - name: tmp
+              mountPath: /tmp
+            {{- end }}
       volumes:
         - name: secrets
           secret:
@@ -53,4 +75,13 @@ spec:
             items:
               - key: {{ $password.key | quote }}
                 path: oneadmin-password
+        {{- if $asksDatabase }}
+        - name: database-secret
+          projected:
+            {{- $projected := include "opennebula.projected" $database.files | fromYaml }}
+            {{- range $projected.sources }}{{ $_ := set .secret "optional" true }}{{ end }}
+            {{- toYaml $projected | nindent 12 }}
+        - name: tmp
+          emptyDir: {}
+        {{- end }}
 {{- end }}

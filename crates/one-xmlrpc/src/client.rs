@@ -134,6 +134,11 @@ impl Client {
         let id = self
             .call_for("one.system.config", &[], document::own_zone)
             .await?;
+        self.zone(id).await
+    }
+
+    /// `one.zone.info`.
+    pub async fn zone(&self, id: i32) -> Result<Zone, Error> {
         self.call_for("one.zone.info", &[Argument::Int(id)], document::zone)
             .await
     }

@@ -163,7 +163,8 @@ administrator can end. The next start accepts changes again. The chart does it b
 
 Exit codes:
    0  nothing is running, and changes are refused
-   1  operations are still running after the timeout, and changes are accepted again
+   1  operations are still running after the timeout, and changes are accepted again; or, with --before-upgrade, this image is
+      older than the database
   64  an argument is not valid
 
 Examples:

@@ -24,6 +24,7 @@ pub(crate) mod schema;
 pub(crate) mod sqlite;
 pub(crate) mod state;
 mod tls;
+pub(crate) mod zone;
 
 /// The database as messages name it.
 pub(crate) fn describe(settings: &Settings, paths: &Paths) -> String {

@@ -41,6 +41,7 @@ use crate::supervisor::{ShutdownReason, SupervisorContext, supervise};
 use crate::trust;
 
 mod builtins;
+mod resume;
 pub(crate) mod termination_message;
 
 /// How long the last log lines may take to be written, if standard output is slow.
@@ -275,7 +276,13 @@ impl Pod {
         let (settings_of_raft, paths_of_raft, board_of_raft) =
             (settings_of_backups.clone(), paths.clone(), board.clone());
         watches.spawn(async move { raft::watch(&settings_of_raft, &paths_of_raft, &board_of_raft).await });
-        let builtins = builtins::of_cloud(&self.context, settings_of_backups, &oned);
+        let resume = Arc::new(resume::Resume::new(
+            &self.context,
+            settings_of_backups.clone(),
+            &oned,
+        ));
+        let builtins = builtins::of_cloud(&self.context, settings_of_backups, &oned, &resume);
+        watches.spawn(async move { resume.when_reachable().await });
         let (paths, handle) = (paths.clone(), handle.clone());
         let (paths_of_task, oned_of_task, board) = (paths.clone(), oned.clone(), board.clone());
         watches.spawn(async move { recover::watch(&paths_of_task, &oned_of_task, &board).await });

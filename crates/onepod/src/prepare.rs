@@ -34,7 +34,7 @@ pub use database::DatabaseError;
 use database::OpenDatabase;
 pub(crate) use database::confirm_bootstrap;
 pub use migrate::MigrateError;
-pub(crate) use migrate::inconsistencies;
+pub(crate) use migrate::{inconsistencies, provisional};
 pub use render::RenderError;
 pub use ssh::SshError;
 

@@ -74,6 +74,7 @@ pub struct Settings {
     has_standby: bool,
     has_own_volume: bool,
     pod_uid: Option<String>,
+    service_address: Option<String>,
     converts_charset: bool,
     /// Boxed, because settings are part of large futures.
     backup: Option<Box<Backup>>,
@@ -205,6 +206,11 @@ impl Settings {
     /// Whether tables in `utf8mb3` are converted.
     pub(crate) fn converts_charset(&self) -> bool {
         self.converts_charset
+    }
+
+    /// `host:port` of the API behind the Kubernetes Service.
+    pub(crate) fn service_address(&self) -> Option<&str> {
+        self.service_address.as_deref()
     }
 
     pub(crate) fn keep_dumps(&self) -> usize {

@@ -23,7 +23,7 @@ pub use crate::status::view::{
 use crate::services::Kind;
 use probes::ProbeStats;
 use timeline::Timeline;
-use view::{Status, UnusableDatastore};
+use view::{QuiescedView, Status, UnusableDatastore};
 
 /// How many of the last errors `/status` has.
 const MAX_ERRORS: usize = 50;
@@ -376,6 +376,11 @@ impl StatusBoard {
         found: Vec<UnusableDatastore>,
     ) -> Vec<UnusableDatastore> {
         std::mem::replace(&mut self.lock().status.unusable_datastores, found)
+    }
+
+    /// Returns the previous value.
+    pub(crate) fn replace_quiesced(&self, quiesced: Option<QuiescedView>) -> Option<QuiescedView> {
+        std::mem::replace(&mut self.lock().status.quiesced, quiesced)
     }
 
     pub(crate) fn set_raft_skipped_records(&self, count: u64) {

@@ -541,6 +541,25 @@ tests:
                 exec FULLNAME-0 -c opennebula -- onepod recover".
       - {alertname: OpenNebulaOperationsInterrupted, eval_time: 65m}
 
+  - name: quiesced for an upgrade, and later forgotten
+    interval: 1m
+    input_series:
+      - series: onepod_quiesced{namespace="NAMESPACE", pod="FULLNAME-0"}
+        values: 1x9 0x9 1x20 0x5
+    alert_rule_test:
+      - {alertname: OpenNebulaQuiesced, eval_time: 9m}
+      - {alertname: OpenNebulaQuiesced, eval_time: 34m}
+      - alertname: OpenNebulaQuiesced
+        eval_time: 36m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0}
+            exp_annotations:
+              summary: OpenNebula in NAMESPACE/FULLNAME-0 refuses changes
+              description: >-
+                It was quiesced more than 15 minutes ago. To accept changes again: "kubectl -n NAMESPACE exec
+                FULLNAME-0 -c opennebula -- onepod resume".
+      - {alertname: OpenNebulaQuiesced, eval_time: 43m}
+
   - name: one of three servers with Raft has lost changes, until it is seeded again
     interval: 1m
     input_series:

@@ -68,6 +68,7 @@ impl<'a> ClientPrograms<'a> {
                 &format!("--ignore-table={name}.{}", drift::TABLE),
                 &format!("--ignore-table={name}.{}", restored::TABLE),
                 &format!("--ignore-table={name}.{}", installation::TABLE),
+                &format!("--ignore-table={name}.{}", super::migration::TABLE),
                 name,
             ]
             .map(Into::into),

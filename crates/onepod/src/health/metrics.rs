@@ -262,6 +262,11 @@ impl Scrape {
             [(vec![], u64::from(database.dumps))],
         )?;
         out.gauge(
+            "onepod_quiesced",
+            "1 while OpenNebula refuses changes because of an upgrade or `onepod quiesce`. `onepod resume` ends it.",
+            [(vec![], u64::from(self.status.quiesced.is_some()))],
+        )?;
+        out.gauge(
             "onepod_raft_skipped_records",
             "Changes of the zone that are missing in this server's database, with OpenNebula's own Raft.",
             self.status.raft_skipped_records.map(|count| (vec![], count)),

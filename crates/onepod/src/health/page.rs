@@ -89,6 +89,8 @@ impl Page<'_> {
         self.header(out, release, refresh)?;
         out.write_str("<main>")?;
         alert(out, "reasons", "Not ready because", &self.status.reasons)?;
+        let quiesced = self.status.quiesced.as_ref().map(|view| view.message.clone());
+        alert(out, "quiesced", "Changes are refused", quiesced.as_slice())?;
         self.datastores(out)?;
         self.services(out)?;
         self.order(out)?;
@@ -121,6 +123,7 @@ impl Page<'_> {
     /// CSS class and text of the pod's state.
     fn headline(&self) -> (&'static str, &'static str) {
         match (self.status.phase, self.status.ready) {
+            (Phase::Running, true) if self.status.quiesced.is_some() => ("warn", "ready, but quiesced"),
             (Phase::Running, true) => ("good", "ready"),
             (Phase::Running, false) => ("bad", "not ready"),
             (Phase::Standby, _) if self.status.role == Some(Role::Unavailable) => {

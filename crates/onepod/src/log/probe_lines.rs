@@ -2,7 +2,7 @@
 //! nothing that `/status` does not, so the stream leaves them out. The service's log file has them.
 //!
 //! Only successful answers are left out, and only if the line shows that the client was onepod. With oned it is the form of the
-//! call: no other client asks for its own user without the third parameter. With the Ruby servers it is the path.
+//! call: no other client asks for its own user or for a zone without the third parameter. With the Ruby servers it is the path.
 
 use std::collections::VecDeque;
 
@@ -14,7 +14,9 @@ const PROBE_PATH: &str = "/onepod-readiness";
 const CALLS: [&str; 2] = [" one.user.info invoked , -1", " one.user.info invoked -1"];
 /// The probe's address as a server sees it that listens on 0.0.0.0, and on ::.
 const CLIENTS: [&str; 2] = ["127.0.0.1", "::ffff:127.0.0.1"];
-const SUCCESS: &str = " one.user.info result SUCCESS";
+/// The same for the call that finds out whether the zone is quiesced, without the zone's number.
+const ZONE_CALLS: [&str; 2] = [" one.zone.info invoked , ", " one.zone.info invoked "];
+const SUCCESS: [&str; 2] = [" one.user.info result SUCCESS", " one.zone.info result SUCCESS"];
 
 /// The maximum number of calls without a result yet. oned answers at once, several calls at a time.
 const MAX_OPEN_CALLS: usize = 16;
@@ -38,8 +40,12 @@ impl ProbeLines {
         let rest = rest.trim_start_matches(|next: char| next.is_ascii_digit());
         let is_known = self.calls.iter().any(|call| call == request);
         let call = rest.strip_prefix(" IP:").and_then(after_client);
-        if !call.is_some_and(|call| CALLS.contains(&call)) {
-            return is_known && rest.starts_with(SUCCESS);
+        let is_own = |call: &str| {
+            CALLS.contains(&call)
+                || ZONE_CALLS.contains(&call.trim_end_matches(|last: char| last.is_ascii_digit()))
+        };
+        if !call.is_some_and(is_own) {
+            return is_known && SUCCESS.iter().any(|success| rest.starts_with(success));
         }
         if !is_known {
             self.calls.truncate(MAX_OPEN_CALLS - 1);
@@ -102,8 +108,12 @@ mod tests {
                 "{call}"
             );
         }
+        let zone = oned("[D]: Req:7 UID:0 IP:127.0.0.1 one.zone.info invoked 100");
+        let zone_result = oned("[D]: Req:7 UID:0 one.zone.info result SUCCESS, \"<ZONE><ID>100</ID>...\"");
+        assert_eq!(matches(&[&zone, &zone_result]), [true, true]);
         for other in [
             success,
+            oned("[D]: Req:1 UID:0 IP:127.0.0.1 one.zone.info invoked 0, 0"),
             oned("[D]: Req:1 UID:0 IP:127.0.0.1 one.user.info invoked , -1, false"),
             oned("[D]: Req:1 UID:0 IP:127.0.0.1 one.user.info invoked -1, 0"),
             oned("[D]: Req:1 UID:0 IP:10.0.0.7 one.user.info invoked , -1"),

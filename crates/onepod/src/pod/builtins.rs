@@ -1,8 +1,10 @@
 //! The built-in functions of services.toml that work on a running OpenNebula.
 
-use jiff::Timestamp;
+use std::sync::Arc;
+
 use one_xmlrpc::Endpoint;
 
+use super::resume::Resume;
 use crate::backup::create::Backups;
 use crate::backup::report;
 use crate::hosts::sync::HostSync;
@@ -12,7 +14,7 @@ use crate::settings::Settings;
 use crate::settle::Settle;
 use crate::status::StatusBoard;
 use crate::supervisor::SupervisorContext;
-use crate::{datastores, quiesce, uploads};
+use crate::{datastores, uploads};
 
 #[derive(Clone)]
 struct Cloud {
@@ -22,7 +24,12 @@ struct Cloud {
 }
 
 /// The functions that the context has, and these.
-pub(super) fn of_cloud(context: &SupervisorContext, settings: Settings, oned: &Endpoint) -> Builtins {
+pub(super) fn of_cloud(
+    context: &SupervisorContext,
+    settings: Settings,
+    oned: &Endpoint,
+    resume: &Arc<Resume>,
+) -> Builtins {
     let SupervisorContext { paths, board, .. } = context;
     let cloud = Cloud {
         oned: oned.clone(),
@@ -38,13 +45,18 @@ pub(super) fn of_cloud(context: &SupervisorContext, settings: Settings, oned: &E
     );
     let settle = Settle::new(oned.clone(), paths.clone(), board.clone());
     with_backups(context, settings)
-        .with_state("resume", cloud.clone(), |cloud| async move {
-            resume(&cloud, None).await
+        .with_state("resume", Arc::clone(resume), |resume| async move {
+            resume.at_start().await
         })
-        .with_state("resume-after-deadline", cloud.clone(), |cloud| async move {
-            resume(&cloud, Some(Timestamp::now())).await
+        .with_state("resume-after-deadline", Arc::clone(resume), |resume| async move {
+            resume.after_deadline().await
         })
-        .with_state("sync-hosts", sync, |sync| async move {
+        .with_state("sync-hosts", (sync, Arc::clone(resume)), |state| async move {
+            let (sync, resume) = &*state;
+            // The hosts keep the drivers of the release to which a rollback returns.
+            if resume.is_provisional() {
+                return Ok(());
+            }
             sync.run().await.map_err(|error| error.to_string())
         })
         .with_state("clean-uploads", cloud.clone(), |cloud| async move {
@@ -58,18 +70,6 @@ pub(super) fn of_cloud(context: &SupervisorContext, settings: Settings, oned: &E
             settle.wait().await;
             Ok(())
         })
-}
-
-/// `now` is as for [`quiesce::end`].
-async fn resume(cloud: &Cloud, now: Option<Timestamp>) -> Result<(), String> {
-    let client = quiesce::log_in(&cloud.oned, None, &cloud.paths).await?;
-    if quiesce::end(&client, now)
-        .await
-        .map_err(|error| error.to_string())?
-    {
-        tracing::info!("quiesce: OpenNebula accepts changes again");
-    }
-    Ok(())
 }
 
 fn with_backups(context: &SupervisorContext, settings: Settings) -> Builtins {

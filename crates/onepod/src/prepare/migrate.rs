@@ -1,7 +1,8 @@
 //! Stage migrate: upgrades an older schema with the vendor's tool after a dump, and undoes a migration that was interrupted.
 //!
-//! The order is: check the free space, dump, write the marker, `onedb upgrade`, `onedb version`, remove the marker. After a
-//! failure or an interruption the dump is restored, at once or by the next start. No schema version is known here.
+//! The order is: check the free space, dump, write the marker, `onedb upgrade`, `onedb version`. After a failure or an
+//! interruption the dump is restored, at once or by the next start. After success the marker stays until clients can write
+//! ([`provisional`]). No schema version is known here.
 //!
 //! The marker is on the volume, and on a database server also in the database: another front-end may be the next one to start, with
 //! another volume. What the database says counts.
@@ -28,10 +29,12 @@ mod charset;
 mod dump;
 mod marker;
 mod onedb;
+pub(crate) mod provisional;
 
 pub(crate) use marker::Marker;
 use marker::State;
 use onedb::Onedb;
+use provisional::Next;
 
 /// The same migration is not tried again after this many failures.
 const MAX_FAILURES: u32 = 3;
@@ -88,7 +91,8 @@ pub(crate) fn interrupted(
             migration::TABLE
         ))
     })?;
-    if marker.dump.is_file() {
+    let can_continue = marker.is_provisional() && matches!(state, DatabaseState::Current(_));
+    if can_continue || marker.dump.is_file() {
         return Ok(Some(marker));
     }
     let Marker { from, to, pod, .. } = &marker;
@@ -165,7 +169,15 @@ impl Migration<'_> {
         interrupted: Option<Marker>,
     ) -> Result<DatabaseState, MigrateError> {
         if let Some(interrupted) = interrupted {
-            state = self.undo(interrupted).await?;
+            match self.next(&interrupted, &state).await? {
+                Next::Continue => {
+                    // Another front-end may have written it.
+                    interrupted.save(self.paths)?;
+                    return Ok(state);
+                }
+                Next::Confirm => self.confirm().await?,
+                Next::Undo => state = self.undo(interrupted).await?,
+            }
             database::admit(&state, self.settings, self.paths)?;
         }
         let marker = Marker::load(self.paths)?;
@@ -216,12 +228,15 @@ impl Migration<'_> {
 
     /// Restores the dump of an interrupted migration.
     async fn undo(&self, mut interrupted: Marker) -> Result<DatabaseState, MigrateError> {
+        let Marker { from, to, pod, .. } = &interrupted;
+        let cause = if interrupted.is_provisional() {
+            format!("is undone, because this image replaces pod {pod} before it has accepted any change")
+        } else {
+            format!("was interrupted by the end of pod {pod}")
+        };
         self.stage.note(&format!(
-            "the migration of {} from {} to {} was interrupted by the end of pod {}; restoring {} first",
+            "the migration of {} from {from} to {to} {cause}; restoring {} first",
             self.database,
-            interrupted.from,
-            interrupted.to,
-            interrupted.pod,
             interrupted.dump.display()
         ));
         interrupted
@@ -246,9 +261,11 @@ impl Migration<'_> {
         let onedb = self.onedb()?;
         let file = dump::path(self.paths, &found.local.to_string(), &needed.local.to_string());
         self.dump(&file).await?;
-        // The dump of a failed attempt has the same contents: failures must not push older dumps out.
-        if let Some(previous) =
-            previous_dump.filter(|previous| *previous != file && previous.starts_with(self.paths.dumps()))
+        // Failures must not fill the volume. The database may have been used or replaced since the last one.
+        if let Some(previous) = previous_dump
+            && previous != file
+            && previous.starts_with(self.paths.dumps())
+            && dump::have_same_statements(previous, &file).unwrap_or(false)
         {
             let _ = fs::remove_file(previous);
         }
@@ -261,6 +278,7 @@ impl Migration<'_> {
             state: State::Changing,
             failures,
             last: None,
+            migrated_tables: Vec::new(),
         };
         marker.save(self.paths)?;
         self.record(&marker).await?;
@@ -271,9 +289,8 @@ impl Migration<'_> {
         };
         let cause = match outcome {
             Ok(state) => {
-                self.forget().await?;
-                Marker::remove(self.paths)?;
-                for name in dump::prune(self.paths, self.settings.keep_dumps(), &file)? {
+                self.finish(marker).await?;
+                for name in dump::prune(self.paths, self.settings, &file)? {
                     tracing::info!("migrate: removed the old dump {name} (ONEPOD_KEEP_DUMPS)");
                 }
                 tracing::info!(
@@ -330,9 +347,11 @@ impl Migration<'_> {
         })
     }
 
-    /// Fails if a dump does not fit on the volume. `reason` is the beginning of the message.
+    /// Comes before each dump. Fails if it does not fit on the volume. `reason` is the beginning of the message.
     fn check_free_space(&self, reason: &str) -> Result<(), MigrateError> {
         let directory = self.paths.dumps();
+        // What a killed start has left does not count.
+        files::remove(&dump::unfinished(self.paths))?;
         let required = dump::required_space(self.settings.database(), self.bytes);
         let free = dump::free_space(&directory)?;
         if free >= required {
@@ -347,9 +366,11 @@ impl Migration<'_> {
         )))
     }
 
+    /// The file gets its name when it is complete, so that a kill leaves nothing that looks like a dump.
     async fn dump(&self, file: &Path) -> Result<(), MigrateError> {
+        let unfinished = dump::unfinished(self.paths);
         let progress = || {
-            let written = fs::metadata(file).map_or(0, |file| file.len());
+            let written = fs::metadata(&unfinished).map_or(0, |file| file.len());
             Some(format!(
                 "{} of about {}",
                 mebibytes(written),
@@ -357,18 +378,19 @@ impl Migration<'_> {
             ))
         };
         let dumped = self
-            .with_progress("dumping", dump::write(self, file), progress)
+            .with_progress("dumping", dump::write(self, &unfinished), progress)
             .await
-            .and_then(|()| dump::verify(file, self.settings.database()));
+            .and_then(|()| dump::verify(&unfinished, self.settings.database()));
         if let Err(cause) = dumped {
             // An incomplete dump is useless, and the disk may be full of it.
-            let _ = fs::remove_file(file);
+            let _ = fs::remove_file(&unfinished);
             return Err(MigrateError::Failed(format!(
                 "cannot dump {} first, so nothing was changed: {cause}",
                 self.database
             )));
         }
-        Ok(files::close(file, 0o600)?)
+        files::close(&unfinished, 0o600)?;
+        Ok(dump::rename(&unfinished, file)?)
     }
 
     /// Checks that the tool and the tables agree on the new schema.
@@ -466,6 +488,7 @@ mod tests {
             state: State::Changing,
             failures: 0,
             last: None,
+            migrated_tables: Vec::new(),
         };
         marker.save(paths).unwrap();
         let row = serde_json::to_string(&marker).unwrap();

@@ -117,6 +117,7 @@ impl Resolver<'_> {
         let keep_dumps = self.value_or_default("ONEPOD_KEEP_DUMPS", values::keep_dumps);
         let has_standby = self.value_or_default("ONEPOD_STANDBY", values::yes_or_no);
         let has_own_volume = self.value_or_default("ONEPOD_OWN_VOLUME", values::yes_or_no);
+        let service_url = self.value("OPENNEBULA_SERVICE_URL", values::service_url);
         let pod_uid = self.value("ONEPOD_POD_UID", values::pod_uid);
         if has_standby == Some(true) && database.as_ref().is_some_and(|database| !database.is_encrypted()) {
             let problem = "only connections to a server with DB_TLS can be kept from an old active front-end"
@@ -178,6 +179,7 @@ impl Resolver<'_> {
             has_standby: has_standby?,
             has_own_volume: has_own_volume?,
             pod_uid,
+            service_address: service_url.map(|url| url.authority()),
             converts_charset: converts_charset?,
             backup: backup.map(Box::new),
             restore,

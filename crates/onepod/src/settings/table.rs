@@ -153,6 +153,12 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Plain,
     },
     Setting {
+        name: "OPENNEBULA_SERVICE_URL",
+        default: "none",
+        description: "URL of the API behind the Kubernetes Service. After a migration, changes are refused until the Service leads to this pod, so that a rollback can undo the migration.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "OPENNEBULA_HOSTNAME",
         default: "the pod's host name",
         description: "Name under which hypervisors reach the front-end (HOSTNAME in oned.conf).",
@@ -197,7 +203,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEPOD_KEEP_DUMPS",
         default: "3",
-        description: "Number of database dumps to keep, at least 1; each upgrade of the database creates one and removes the oldest.",
+        description: "Number of dumps from before migrations to keep, at least 1. Those of the last 30 days are always kept.",
         form: Form::Plain,
     },
     Setting {

@@ -141,6 +141,15 @@ pub(super) fn pod_uid(text: &str) -> Result<String, InvalidValue> {
     )
 }
 
+pub(super) fn service_url(text: &str) -> Result<one_xmlrpc::Endpoint, InvalidValue> {
+    text.parse().or_else(|error: one_xmlrpc::EndpointError| {
+        invalid(
+            error.to_string(),
+            "Give a URL such as http://opennebula-api:2633/RPC2.",
+        )
+    })
+}
+
 pub(super) fn yes_or_no(text: &str) -> Result<bool, InvalidValue> {
     match text {
         "yes" => Ok(true),

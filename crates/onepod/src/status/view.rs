@@ -189,6 +189,9 @@ pub struct Status {
     pub(crate) raft_skipped_records: Option<u64>,
     #[serde(default)]
     pub(crate) unusable_datastores: Vec<UnusableDatastore>,
+    /// `None` unless onepod has made OpenNebula refuse changes.
+    #[serde(default)]
+    pub(crate) quiesced: Option<QuiescedView>,
     /// Oldest first.
     #[serde(default)]
     pub(crate) errors: Vec<ErrorView>,
@@ -210,6 +213,15 @@ impl Status {
         }
         self
     }
+}
+
+/// Why OpenNebula refuses changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct QuiescedView {
+    /// A time in RFC 3339, or an event in words.
+    pub(crate) until: String,
+    /// The cause, and how to end it.
+    pub(crate) message: String,
 }
 
 /// One stage.

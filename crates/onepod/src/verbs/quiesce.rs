@@ -2,27 +2,31 @@
 //! drivers. The chart's hook does it before an upgrade that migrates the database.
 
 use std::env;
+use std::mem::discriminant;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use jiff::{SignedDuration, Timestamp};
+use hyper::Method;
+use jiff::Timestamp;
 use one_xmlrpc::{Client, Credentials, Endpoint};
 use tokio::time::{self, Instant};
 
 use super::tools::oneadmin_password;
-use super::{VerbResult, print, usage};
+use super::{Failure, VerbResult, print, usage};
 use crate::auth::ONEADMIN;
-use crate::database::schema::{Schema, Version};
-use crate::format;
-use crate::operations;
 use crate::paths::Paths;
 use crate::process::signals::StopRequests;
-use crate::quiesce;
+use crate::quiesce::{self, Until};
+use crate::{format, http, operations};
+
+mod preflight;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The time that an upgrade has to replace the pod. After it, changes are accepted again.
-const UPGRADE_TIME: SignedDuration = SignedDuration::from_mins(15);
+/// A command that is killed while it waits leaves the zone disabled for this long after its timeout.
+const DEADLINE_MARGIN: Duration = Duration::from_secs(30);
+
+const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Arguments of `onepod quiesce`.
 #[derive(Debug, clap::Args)]
@@ -36,6 +40,15 @@ pub(crate) struct Args {
     /// Do it only if this image would migrate the database of the running OpenNebula, and for a limited time
     #[arg(long)]
     before_upgrade: bool,
+    /// With --before-upgrade: how long changes stay refused after the last operation, in seconds
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        env = "ONEPOD_QUIESCE_HOLD",
+        hide_env_values = true,
+        default_value_t = 60
+    )]
+    hold: u32,
     #[command(flatten)]
     api: Api,
 }
@@ -62,55 +75,71 @@ impl Api {
 }
 
 pub(crate) async fn run(args: &Args, paths: &Paths) -> VerbResult {
-    let client = match args.api.log_in(paths).await {
-        Ok(client) => client,
-        // It must be possible to repair a broken front-end by an upgrade.
-        Err(problem) if args.before_upgrade => {
-            print(&format!(
-                "OpenNebula cannot be asked what it is doing, and the upgrade continues: {problem}\n"
-            ));
-            return Ok(ExitCode::SUCCESS);
-        }
-        Err(problem) => return Err(problem.into()),
+    let outcome = if args.before_upgrade {
+        before_upgrade(args, paths).await
+    } else {
+        until_next_start(args, paths).await
     };
-    let mut until = None;
-    if args.before_upgrade {
-        let running = Version::parse(&client.system_version().await?);
-        let needed = Schema::installed(paths)?.local;
-        if running.line() > needed.line() {
-            return Err(downgrade(&running, &needed, paths).into());
-        }
-        if running.line() == needed.line() {
-            print(&format!(
-                "OpenNebula {running} has the schema of this image: no migration is needed\n"
-            ));
-            return Ok(ExitCode::SUCCESS);
-        }
-        let timeout = SignedDuration::try_from(Duration::from_secs(args.timeout)).map_err(usage)?;
-        until = Some(Timestamp::now() + timeout + UPGRADE_TIME);
-    }
-    let mut stop = StopRequests::listen()?;
-    quiesce::begin(&client, until).await?;
-    let outcome = tokio::select! {
-        () = stop.next() => Err("interrupted".to_owned()),
-        outcome = wait(&client, Duration::from_secs(args.timeout), args.force) => outcome,
-    };
-    if let Err(problem) = outcome {
-        quiesce::end(&client, None).await?;
-        return Err(format!("{problem}. OpenNebula accepts changes again").into());
-    }
-    print("OpenNebula refuses changes until the next start, or until `onepod resume`\n");
-    Ok(ExitCode::SUCCESS)
+    update_status(paths).await;
+    outcome.map(|()| ExitCode::SUCCESS)
 }
 
-/// Why this image cannot replace the running OpenNebula, and how to go back.
-fn downgrade(running: &Version, needed: &Version, paths: &Paths) -> String {
-    format!(
-        "OpenNebula {running} is running, this image needs a database with schema {needed}, and a schema cannot be downgraded. Nothing was \
-         changed. To go back, restore the dump from before the upgrade, {needed}-to-….sql in {}: \"Back to an older release\" in \
-         docs/operations.md",
-        paths.dumps().display()
-    )
+async fn until_next_start(args: &Args, paths: &Paths) -> Result<(), Failure> {
+    let client = args.api.log_in(paths).await?;
+    drain(&client, Until::NextStart, args, paths).await?;
+    print("OpenNebula refuses changes until the next start, or until `onepod resume`\n");
+    Ok(())
+}
+
+/// Nothing that runs after this can be relied on to enable the zone: the upgrade may be rejected, and a rollback runs the hook of an
+/// earlier release.
+async fn before_upgrade(args: &Args, paths: &Paths) -> Result<(), Failure> {
+    let Some(client) = preflight::check(&args.api, paths).await? else {
+        return Ok(());
+    };
+    let after = |time: Duration| Timestamp::now().checked_add(time).map(Until::Time).map_err(usage);
+    let longest = Duration::from_secs(args.timeout).saturating_add(DEADLINE_MARGIN);
+    drain(&client, after(longest)?, args, paths).await?;
+    if args.hold == 0 {
+        quiesce::end(&client, Until::is_for_upgrade).await?;
+        print("The upgrade continues, and the new front-end will migrate the database\n");
+    } else {
+        let until = after(Duration::from_secs(args.hold.into()))?;
+        quiesce::begin(&client, until).await?;
+        print(&format!(
+            "OpenNebula refuses changes until the next start, at most until {until}, or until `onepod resume`\n"
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses changes and waits for the drivers. After a failure, changes are accepted again.
+async fn drain(client: &Client, until: Until, args: &Args, paths: &Paths) -> Result<(), Failure> {
+    let mut stop = StopRequests::listen()?;
+    quiesce::begin(client, until).await?;
+    update_status(paths).await;
+    let outcome = tokio::select! {
+        () = stop.next() => Err("interrupted".to_owned()),
+        outcome = wait(client, Duration::from_secs(args.timeout), args.force) => outcome,
+    };
+    let Err(problem) = outcome else {
+        return Ok(());
+    };
+    let is_own = |found| discriminant(&found) == discriminant(&until);
+    Err(match quiesce::end(client, is_own).await {
+        Ok(true) => format!("{problem}. OpenNebula accepts changes again"),
+        Ok(false) => problem,
+        Err(error) => {
+            format!("{problem}. OpenNebula refuses changes until {until}, or until `onepod resume`: {error}")
+        }
+    }
+    .into())
+}
+
+/// Makes a front-end in this container read the zone now, instead of within seconds.
+async fn update_status(paths: &Paths) {
+    let timer = "/restart/resume-after-deadline";
+    let _ = http::through(&paths.control(), Method::POST, timer, STATUS_TIMEOUT).await;
 }
 
 /// Waits until no driver works, and prints what it waits for.
@@ -145,7 +174,9 @@ async fn wait(client: &Client, timeout: Duration, force: bool) -> Result<(), Str
 
 pub(crate) async fn resume(args: &Api, paths: &Paths) -> VerbResult {
     let client = args.log_in(paths).await?;
-    print(if quiesce::end(&client, None).await? {
+    let was_quiesced = quiesce::end(&client, |_| true).await?;
+    update_status(paths).await;
+    print(if was_quiesced {
         "OpenNebula accepts changes again\n"
     } else {
         "OpenNebula was not quiesced. If it refuses changes, `onezone enable` ends that\n"

@@ -55,11 +55,12 @@ pub fn endpoint(place: Place, objects: &[Object]) -> Result<Endpoint, Error> {
         ));
     }
     let object = match place {
-        Place::FrontEnd => find("StatefulSet", "front-end")?,
+        Place::FrontEnd | Place::OwnService => find("StatefulSet", "front-end")?,
         Place::Database => find("StatefulSet", "database")?,
         Place::SecretsJob => find("Job", "secrets")?,
         Place::Drill => find("CronJob", "drill").or_else(|_| find("Job", "drill"))?,
         Place::Verify => find("Pod", "verify")?,
+        Place::Quiesce => find("Job", "verify")?,
         Place::OperatorDatabase => {
             // The operator labels its pods by the name of the resource (mariadb-operator, `pkg/builder/labels`).
             let resource = find("MariaDB", "")?;
@@ -86,8 +87,14 @@ pub fn endpoint(place: Place, objects: &[Object]) -> Result<Endpoint, Error> {
         .into_iter()
         .flatten()
         .filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
+    // A pod always reaches itself, but not if the connection leaves it for a Service.
+    let name = if place == Place::OwnService {
+        "behind-service"
+    } else {
+        object.name()
+    };
     Ok(pod(
-        object.name(),
+        name,
         object.text("/metadata/namespace"),
         labels,
         declared_ports(object),

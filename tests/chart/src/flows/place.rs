@@ -5,11 +5,13 @@
 #[expect(missing_docs, reason = "TITLES says what each of them is")]
 pub enum Place {
     FrontEnd,
+    OwnService,
     Database,
     OperatorDatabase,
     SecretsJob,
     Drill,
     Verify,
+    Quiesce,
     OwnNode,
     Neighbour,
     OtherFrontEnd,
@@ -39,13 +41,15 @@ pub enum Place {
 }
 
 /// Names of the places in docs/maintainers/network-flows.md.
-const TITLES: [(Place, &str); 32] = [
+const TITLES: [(Place, &str); 34] = [
     (Place::FrontEnd, "front-end"),
+    (Place::OwnService, "front-end behind its own Service"),
     (Place::Database, "database"),
     (Place::OperatorDatabase, "database of mariadb-operator"),
     (Place::SecretsJob, "Secrets Job"),
     (Place::Drill, "drill of a backup"),
     (Place::Verify, "`helm test`"),
+    (Place::Quiesce, "Job before upgrades"),
     (Place::OwnNode, "the pod's node"),
     (Place::Neighbour, "other pod in the namespace"),
     (Place::OtherFrontEnd, "front-end of another release"),

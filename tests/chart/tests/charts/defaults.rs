@@ -63,6 +63,7 @@ fn objects_keep_their_names() {
         Job/opennebula-secrets-…
         NetworkPolicy/opennebula
         NetworkPolicy/opennebula-mariadb
+        NetworkPolicy/opennebula-quiesce
         NetworkPolicy/opennebula-secrets
         NetworkPolicy/opennebula-verify
         PersistentVolumeClaim/opennebula-data

@@ -97,9 +97,8 @@ fn restore_a_dump(release: &Release) -> Result<()> {
     let commands: Vec<_> = commands
         .filter_map(|line| line.split_once("exec opennebula-0 -- "))
         .collect();
-    ensure!(commands.len() == 3, "docs/operations.md has {commands:?}");
-    let backup =
-        format!("mkdir -p /var/lib/one/backups/db && onedb backup --force /var/lib/one/backups/db/{DUMP}");
+    ensure!(commands.len() == 2, "docs/operations.md has {commands:?}");
+    let backup = format!("cd /var/lib/one/backups/db && rm -f {DUMP} && onepod dump {DUMP}");
     // NetworkPolicies take a second to include a new pod.
     until("a dump of the database", Duration::from_mins(1), || {
         release.exec(&["sh", "-c", &backup])

@@ -40,6 +40,7 @@ mod quiesce;
 mod recover;
 mod repository;
 mod restore;
+mod rollback;
 mod services;
 mod stops;
 mod upgrade;

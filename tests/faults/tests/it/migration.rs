@@ -2,6 +2,7 @@
 //! vendor's tool runs.
 
 use std::fs;
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
@@ -55,7 +56,13 @@ fn failed_migration_is_undone() -> Result<()> {
             bed.expect_exit(&mut front_end, 1, &[OLDER, &version, "restored"])?;
             ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
         }
-        expect_migrated(bed, &version)
+        ensure!(dumps(bed)?.len() == 1, "the same data is in {:?}", dumps(bed)?);
+        // The dump of the last attempt no longer has the same contents.
+        bed.database
+            .query("CREATE TABLE opennebula.changed_meanwhile (oid INTEGER)")?;
+        expect_migrated(bed, &version)?;
+        ensure!(dumps(bed)?.len() == 2, "only {:?} is left", dumps(bed)?);
+        Ok(())
     })
 }
 
@@ -81,6 +88,9 @@ fn killed_migration_is_repeated() -> Result<()> {
             let code = front_end.wait()?;
             ensure!(code == 137, "{step}: exit code {code}");
             drop(front_end);
+            if step == "mysqldump" {
+                ensure!(dumps(bed)?.is_empty(), "{:?} is incomplete", dumps(bed)?);
+            }
             for program in ["usr/bin/mysqldump", "usr/bin/mysql"] {
                 bed.image.restore_program(program)?;
             }
@@ -161,6 +171,14 @@ fn no_space_for_the_dump() -> Result<()> {
     })
 }
 
+fn dumps(bed: &TestBed) -> Result<Vec<PathBuf>> {
+    let files = fs::read_dir(bed.pod.volume().join("backups/db"))?.flatten();
+    let paths = files.map(|file| file.path());
+    Ok(paths
+        .filter(|path| path.extension().is_some_and(|end| end == "sql"))
+        .collect())
+}
+
 /// A database with data that claims to be of an older release; returns the image's version.
 pub(crate) fn create_older(bed: &mut TestBed) -> Result<String> {
     bed.create_stopped()?;
@@ -170,7 +188,7 @@ pub(crate) fn create_older(bed: &mut TestBed) -> Result<String> {
 }
 
 /// Starts with the broken tool, waits until the migration has begun, and deletes half of the data.
-fn start_broken(bed: &mut TestBed) -> Result<Container> {
+pub(crate) fn start_broken(bed: &mut TestBed) -> Result<Container> {
     bed.image.replace_program("usr/bin/onedb", BROKEN_ONEDB)?;
     bed.pod.replace_empty_dirs()?;
     let mut front_end = bed.start()?;

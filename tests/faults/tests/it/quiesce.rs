@@ -1,9 +1,16 @@
 //! A driver works while the front-end has to stop.
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
+use support::container::Container;
 use support::testbed::TestBed;
+use support::wait::until;
 
 use crate::fault;
+
+/// Has the schema that the image needs.
+pub(crate) const SCHEMA: &str = "usr/lib/one/ruby/onedb/database_schema.rb";
 
 /// A number of `enum LcmState`: a driver copies disks.
 pub(crate) const PROLOG: u32 = 1;
@@ -16,6 +23,70 @@ pub(crate) fn set_state(bed: &TestBed, lcm_state: u32) -> Result<()> {
          body = REGEXP_REPLACE(REGEXP_REPLACE(body, '<STATE>[0-9]+<', '<STATE>3<'), '<LCM_STATE>[0-9]+<', '<LCM_STATE>{lcm_state}<')"
     );
     bed.database.query(&statement).map(drop)
+}
+
+/// Changes are refused. The command, the page and the metrics say so, with this cause and the way out.
+pub(crate) fn expect_quiesced(bed: &TestBed, front_end: &Container, cause: &str) -> Result<()> {
+    ensure!(bed.check_writable().is_err(), "changes are accepted");
+    let shown = front_end.exec(&[], &["onepod", "status"])?.success()?;
+    let words: Vec<_> = shown.split_whitespace().collect();
+    for text in [
+        words.join(" "),
+        front_end.status()?["quiesced"]["message"].to_string(),
+    ] {
+        ensure!(text.contains(cause) && text.contains("onepod resume"), "{text}");
+    }
+    let metrics = front_end.get("/metrics")?.success()?;
+    ensure!(metrics.contains("\nonepod_quiesced 1\n"), "{metrics}");
+    Ok(())
+}
+
+/// An upgrade does not replace the pod. Changes are accepted again: at once, after the time to hold, or with the hook of a rollback. That
+/// hook does not end what an administrator has begun.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn abandoned_upgrade_accepts_changes_again() -> Result<()> {
+    fault(abandoned_upgrade_accepts_changes_again, |bed| {
+        let front_end = bed.start_with_data()?;
+        let original = bed.image.read(SCHEMA)?;
+        let hook = |line: &str, hold: &str| {
+            bed.image.write(SCHEMA, &original.replace("'7.", line), 0o644)?;
+            let command = ["onepod", "quiesce", "--before-upgrade"];
+            front_end
+                .exec(&[("ONEPOD_QUIESCE_HOLD", hold)], &command)?
+                .success()
+        };
+        let upgrade = |hold| hook("'8.", hold);
+        let rollback = || hook("'7.", "0");
+        let expect_resumed = || {
+            bed.check_writable()?;
+            let quiesced = &front_end.status()?["quiesced"];
+            ensure!(quiesced.is_null(), "{quiesced}");
+            Ok(())
+        };
+        upgrade("0")?;
+        expect_resumed()?;
+
+        upgrade("3600")?;
+        expect_quiesced(bed, &front_end, "an upgrade")?;
+        rollback()?;
+        expect_resumed()?;
+
+        upgrade("3600")?;
+        upgrade("3")?;
+        until("changes are accepted", Duration::from_secs(20), expect_resumed)?;
+
+        front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+        upgrade("0")?;
+        rollback()?;
+        expect_quiesced(bed, &front_end, "`onepod quiesce`")?;
+        let polls = front_end.output().matches("one.zone.info invoked").count();
+        ensure!(polls == 0, "the log has {polls} polls of the zone");
+        Ok(())
+    })
 }
 
 /// A virtual machine stays in PROLOG: the command names it, and OpenNebula accepts changes again. Once it runs, changes are refused
@@ -70,7 +141,6 @@ fn operations_end_before_a_stop() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn older_image_is_refused_before_the_upgrade() -> Result<()> {
-    const SCHEMA: &str = "usr/lib/one/ruby/onedb/database_schema.rb";
     fault(older_image_is_refused_before_the_upgrade, |bed| {
         let mut front_end = bed.start_with_data()?;
         let original = bed.image.read(SCHEMA)?;

@@ -1,7 +1,7 @@
 {{- include "mariadb.defaults" . -}}
 {{- with .Values.networkPolicy }}
 {{- if .enabled }}
-# Allows the front-end of the release and, for metrics, Prometheus. No outgoing connections.
+# Allows the front-end of the release, its Job before upgrades and, for metrics, Prometheus. No outgoing connections.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -17,6 +17,10 @@ spec:
             matchLabels:
               app.kubernetes.io/instance: {{ $.Release.Name | quote }}
               app.kubernetes.io/component: front-end
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/instance: {{ $.Release.Name | quote }}
+              opennebula-job: quiesce
       ports:
         - port: 3306
           protocol: TCP

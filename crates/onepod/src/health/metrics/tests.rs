@@ -113,6 +113,7 @@ fn full_board() -> StatusBoard {
         operations: vec![OperationView::new(ObjectKind::Image, 4, "LOCKED")],
     });
     board.set_raft_skipped_records(5);
+    board.replace_quiesced(Some(crate::quiesce::Until::NextStart.view()));
     board.set_remotes(RemotesReport {
         differences: vec![RemoteDifference {
             path: "etc/vmm/kvm/kvmrc".to_owned(),
@@ -149,6 +150,7 @@ fn every_value_of_the_board_has_a_series() {
         ("onepod_interrupted_operations{object=\"VM\"}", 0.0),
         ("onepod_interrupted_operations{object=\"image\"}", 1.0),
         ("onepod_raft_skipped_records", 5.0),
+        ("onepod_quiesced", 1.0),
         ("onepod_service_state{service=\"oned\",state=\"ready\"}", 1.0),
         ("onepod_service_state{service=\"oned\",state=\"backoff\"}", 0.0),
         (

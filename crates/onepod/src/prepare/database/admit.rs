@@ -39,7 +39,8 @@ pub(crate) fn admit(state: &DatabaseState, settings: &Settings, paths: &Paths) -
             };
             format!(
                 "{database} has schema {found}, but this image needs schema {needed}, and OpenNebula cannot downgrade a \
-                 schema. Use an image of a release with schema {found}, or restore a dump of schema {needed}{dumps}"
+                 schema. Use an image of a release with schema {found}, or restore a dump of schema {needed}{dumps}, which loses \
+                 all later changes: \"Back to an older release\" in docs/operations.md"
             )
         }
         DatabaseState::Foreign(tables) => format!(

@@ -3,22 +3,28 @@
 //! The vendor's `onedb` writes those of sqlite. Its dumps of a server begin with DROP DATABASE, which would take the lease and the marker
 //! away while one is restored.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{Read as _, Seek as _, SeekFrom};
+use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 use super::Migration;
 use crate::database::dump::ClientPrograms;
 use crate::database::sqlite;
 use crate::files::{self, FileError, failed};
 use crate::paths::Paths;
-use crate::settings::{Database, MySql};
+use crate::settings::{Database, MySql, Settings};
 
 /// Bytes that must stay free beside the dump.
 const SPARE_SPACE: u64 = 4 * 1024 * 1024;
 
 /// Bytes at the end of a dump in which its last statement or comment is found.
 const TAIL: u64 = 256;
+
+/// A dump of this age is kept, whatever `ONEPOD_KEEP_DUMPS` says.
+const MIN_DUMP_AGE: Duration = Duration::from_hours(30 * 24);
 
 /// Bytes that a migration needs on the volume. A dump is text: escapes and statements add about a quarter to the data. With
 /// sqlite the database itself grows too, because migrations copy tables within the file.
@@ -46,6 +52,32 @@ pub(super) fn path(paths: &Paths, from: &str, to: &str) -> PathBuf {
     });
     let mut candidates = candidates.map(|name| paths.dumps().join(name));
     candidates.find(|path| !path.exists()).unwrap_or_default()
+}
+
+/// The name of a dump while it is written.
+pub(super) fn unfinished(paths: &Paths) -> PathBuf {
+    paths.dumps().join("unfinished-dump")
+}
+
+/// The new name is on the disk before a marker has it.
+pub(super) fn rename(unfinished: &Path, file: &Path) -> Result<(), FileError> {
+    fs::rename(unfinished, file)
+        .and_then(|()| File::open(file.parent().unwrap_or(file))?.sync_all())
+        .map_err(failed("write", file))
+}
+
+/// Whether two dumps differ at most in their last comment, which has the time.
+pub(super) fn have_same_statements(one: &Path, other: &Path) -> io::Result<bool> {
+    let lines = |path| File::open(path).map(|file| BufReader::new(file).split(b'\n'));
+    let (mut one, mut other) = (lines(one)?, lines(other)?);
+    let is_end = |line: &[u8]| line.starts_with(b"-- Dump completed");
+    loop {
+        match (one.next().transpose()?, other.next().transpose()?) {
+            (None, None) => return Ok(true),
+            (Some(one), Some(other)) if one == other || (is_end(&one) && is_end(&other)) => {}
+            _ => return Ok(false),
+        }
+    }
 }
 
 /// Dumps the database into a new file.
@@ -93,7 +125,7 @@ pub(super) fn verify(path: &Path, database: &Database) -> Result<(), String> {
         let mut tail = Vec::new();
         file.read_to_end(&mut tail)?;
         file.sync_all()?;
-        Ok::<_, std::io::Error>(String::from_utf8_lossy(&tail).into_owned())
+        Ok::<_, io::Error>(String::from_utf8_lossy(&tail).into_owned())
     };
     let tail = tail().map_err(|error| format!("{}: {error}", path.display()))?;
     let (end, tool) = match database {
@@ -109,69 +141,138 @@ pub(super) fn verify(path: &Path, database: &Database) -> Result<(), String> {
     ))
 }
 
-/// Removes all but the newest dumps, and never `spared`. Returns the names of the removed ones.
-pub(super) fn prune(paths: &Paths, keep: usize, spared: &Path) -> Result<Vec<String>, FileError> {
-    let directory = paths.dumps();
-    let mut dumps: Vec<(std::time::SystemTime, String)> = files::names(&directory)?
-        .into_iter()
-        .filter(|name| is_migration_dump(name))
-        .filter_map(|name| Some((fs::metadata(directory.join(&name)).ok()?.modified().ok()?, name)))
-        .collect();
-    dumps.sort();
-    dumps.truncate(dumps.len().saturating_sub(keep));
-    dumps.retain(|(_, name)| directory.join(name) != spared);
-    let mut removed = Vec::new();
-    for (_, name) in dumps {
-        let path = directory.join(&name);
-        fs::remove_file(&path).map_err(failed("remove", &path))?;
-        removed.push(name);
-    }
-    Ok(removed)
+/// The dump of a migration.
+struct Dump {
+    name: String,
+    /// The schema to which it leads back.
+    schema: String,
+    age: Duration,
+    is_complete: bool,
 }
 
-/// Whether a file is the dump of a migration; other files in the directory are the administrator's.
-fn is_migration_dump(name: &str) -> bool {
+/// Removes the dumps that [`expendable`] selects, and never `spared`. Returns their names.
+pub(super) fn prune(paths: &Paths, settings: &Settings, spared: &Path) -> Result<Vec<String>, FileError> {
+    let directory = paths.dumps();
+    let describe = |name: String| {
+        let path = directory.join(&name);
+        let modified = fs::metadata(&path).ok()?.modified().ok()?;
+        Some(Dump {
+            schema: schema_before(&name)?.to_owned(),
+            age: SystemTime::now().duration_since(modified).unwrap_or_default(),
+            is_complete: verify(&path, settings.database()).is_ok(),
+            name,
+        })
+    };
+    let dumps = files::names(&directory)?.into_iter().filter_map(describe);
+    let mut names = expendable(dumps.collect(), settings.keep_dumps());
+    names.retain(|name| directory.join(name) != spared);
+    for name in &names {
+        files::remove(&directory.join(name))?;
+    }
+    Ok(names)
+}
+
+/// The old dumps beyond `keep`. The newest complete dump of each schema counts first, so that repeated attempts at one upgrade do not
+/// push out the only way back to an earlier release.
+fn expendable(mut dumps: Vec<Dump>, keep: usize) -> Vec<String> {
+    dumps.sort_by_key(|dump| (Reverse(dump.is_complete), dump.age));
+    let mut schemas = BTreeSet::new();
+    let (first, repeated): (Vec<_>, Vec<_>) = dumps
+        .into_iter()
+        .partition(|dump| dump.is_complete && schemas.insert(dump.schema.clone()));
+    let beyond = first.into_iter().chain(repeated).skip(keep);
+    beyond
+        .filter(|dump| dump.age > MIN_DUMP_AGE)
+        .map(|dump| dump.name)
+        .collect()
+}
+
+/// The schema in the dump of a migration. `None` for other files in the directory, which are the administrator's.
+fn schema_before(name: &str) -> Option<&str> {
     let is_version = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit() || b == b'.');
-    name.strip_suffix(".sql")
-        .and_then(|name| name.split_once("-to-"))
-        .and_then(|(from, rest)| Some((from, rest.split_once('-')?.0)))
-        .is_some_and(|(from, to)| is_version(from) && is_version(to))
+    let (from, rest) = name.strip_suffix(".sql")?.split_once("-to-")?;
+    let (to, time) = rest.split_once('-')?;
+    // A copy with another name is the administrator's too.
+    let is_own = time.bytes().all(|b| b.is_ascii_digit() || b"TZ-".contains(&b));
+    (is_version(from) && is_version(to) && is_own).then_some(from)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, UNIX_EPOCH};
-
     use super::*;
-    use crate::scratch::Scratch;
+    use crate::scratch::{self, Scratch};
+
+    const COMPLETE: &str = "CREATE TABLE x (y INT);\nCOMMIT;\n";
+
+    /// Writes files with their age in days, prunes, and returns the names of the removed ones.
+    fn removed(keep: &str, dumps: &[(&str, u64, &str)]) -> Vec<String> {
+        let root = Scratch::new();
+        let directory = root.paths.dumps();
+        fs::create_dir_all(&directory).unwrap();
+        for (name, days, text) in dumps {
+            fs::write(directory.join(name), text).unwrap();
+            let time = SystemTime::now() - Duration::from_hours(days * 24);
+            File::open(directory.join(name))
+                .unwrap()
+                .set_modified(time)
+                .unwrap();
+        }
+        let settings = scratch::settings(&[("ONEPOD_KEEP_DUMPS", keep)]);
+        let removed = prune(&root.paths, &settings, &directory.join(dumps[0].0)).unwrap();
+        for (name, ..) in dumps {
+            assert_ne!(
+                directory.join(name).exists(),
+                removed.contains(&(*name).to_owned()),
+                "{name}"
+            );
+        }
+        removed
+    }
 
     #[test]
-    fn keeps_the_newest_dumps_the_spared_one_and_files_of_others() {
-        let paths = &Scratch::new().paths;
-        fs::create_dir_all(paths.dumps()).unwrap();
-        let name = |day: u64| format!("7.0.0-to-7.2.0-2026112{day}T000000Z.sql");
-        let others = [
-            "7.0.0-to-7.2.0.sql",
-            "before-to-after-x.sql",
-            "mine.sql",
-            "one.db",
+    fn keeps_recent_dumps_the_spared_one_and_files_of_others() {
+        let dumps = [
+            ("7.2.0-to-7.4.0-1.sql", 90, COMPLETE),
+            ("7.2.0-to-7.4.0-2.sql", 31, COMPLETE),
+            ("7.2.0-to-7.4.0-3.sql", 29, COMPLETE),
+            ("7.2.0-to-7.4.0-4.sql", 1, COMPLETE),
+            ("7.2.0-to-7.4.0-5.sql", 0, COMPLETE),
+            ("7.2.0-to-7.4.0-2-keep.sql", 400, COMPLETE),
+            ("7.0.0-to-7.2.0.sql", 400, COMPLETE),
+            ("before-to-after-1.sql", 400, COMPLETE),
+            ("mine.sql", 400, COMPLETE),
         ];
-        let all = (0..5).map(name).chain(others.map(str::to_owned));
-        for (seconds, name) in all.enumerate() {
-            let file = File::create(paths.dumps().join(name)).unwrap();
-            let time = UNIX_EPOCH + Duration::from_secs(1000 + seconds as u64);
-            file.set_modified(time).unwrap();
+        assert_eq!(removed("1", &dumps), ["7.2.0-to-7.4.0-2.sql"]);
+    }
+
+    #[test]
+    fn repeated_and_incomplete_dumps_do_not_push_out_an_earlier_release() {
+        let dumps = [
+            ("7.2.0-to-7.4.0-4.sql", 0, COMPLETE),
+            ("7.2.0-to-7.4.0-3.sql", 40, COMPLETE),
+            ("7.2.0-to-7.4.0-2.sql", 41, COMPLETE),
+            ("7.0.0-to-7.2.0-2.sql", 200, "CREATE TABLE x (y IN"),
+            ("7.0.0-to-7.2.0-1.sql", 201, COMPLETE),
+        ];
+        assert_eq!(
+            removed("3", &dumps),
+            ["7.2.0-to-7.4.0-2.sql", "7.0.0-to-7.2.0-2.sql"]
+        );
+    }
+
+    #[test]
+    fn dumps_are_the_same_if_only_their_times_differ() {
+        let root = Scratch::new();
+        let (one, other) = (root.paths.root().join("1"), root.paths.root().join("2"));
+        fs::write(&one, "INSERT 1;\n-- Dump completed on Monday\n").unwrap();
+        for (text, is_same) in [
+            ("INSERT 1;\n-- Dump completed on Tuesday\n", true),
+            ("INSERT 2;\n-- Dump completed on Monday\n", false),
+            ("INSERT 1;\n", false),
+        ] {
+            fs::write(&other, text).unwrap();
+            assert_eq!(have_same_statements(&one, &other).unwrap(), is_same, "{text}");
         }
-        let removed = prune(paths, 2, &paths.dumps().join(name(0))).unwrap();
-        assert_eq!(removed, [name(1), name(2)]);
-        let kept = files::names(&paths.dumps()).unwrap();
-        let mut expected: Vec<_> = [0, 3, 4]
-            .map(name)
-            .into_iter()
-            .chain(others.map(str::to_owned))
-            .collect();
-        expected.sort();
-        assert_eq!(kept, expected);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! What tells the next start about an unfinished migration: a file on the volume, and the same text in the database.
 //!
-//! It is written before the first change to the database and removed when the new schema was seen. Its writes survive a
+//! It is written before the first change to the database and removed when the migration is confirmed. Its writes survive a
 //! crash of the machine.
 
 use std::path::PathBuf;
@@ -28,6 +28,9 @@ pub(crate) struct Marker {
     pub(crate) failures: u32,
     /// The last failure.
     pub(crate) last: Option<String>,
+    /// The tables after the last step of the migration; empty before. See [`provisional`](super::provisional).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) migrated_tables: Vec<String>,
 }
 
 /// The state of the database.
@@ -104,6 +107,7 @@ mod tests {
             state: State::Changing,
             failures: 1,
             last: None,
+            migrated_tables: Vec::new(),
         };
         marker.save(paths).unwrap();
         assert_eq!(Marker::load(paths).unwrap(), Some(marker));

@@ -37,6 +37,7 @@ pub(super) fn all(status: &Status, now: Timestamp, view: View) -> String {
 fn headline(status: &Status, now: Timestamp, view: View) -> String {
     let release = status.release.as_deref().unwrap_or("of unknown version");
     let (words, colour) = match (status.phase, status.ready) {
+        (Phase::Running, true) if status.quiesced.is_some() => ("ready, but quiesced", Colour::Warn),
         (Phase::Running, true) => ("ready", Colour::Good),
         (Phase::Running, false) => ("not ready", Colour::Bad),
         (Phase::Standby, _) if status.role == Some(Role::Unavailable) => {
@@ -53,7 +54,8 @@ fn headline(status: &Status, now: Timestamp, view: View) -> String {
         sanitize(&status.onepod),
         span(now.duration_since(status.started_at)),
     );
-    for reason in &status.reasons {
+    let quiesced = status.quiesced.iter().map(|quiesced| &quiesced.message);
+    for reason in status.reasons.iter().chain(quiesced) {
         out += &indented(&sanitize(reason), colour, view);
     }
     out

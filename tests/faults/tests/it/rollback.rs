@@ -1,0 +1,190 @@
+//! An older image replaces the one that has migrated the database. Only onepod takes the image for older: its oned would not start.
+
+use std::fs;
+use std::net::TcpListener;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use rustix::process::Signal;
+use support::container::Container;
+use support::testbed::TestBed;
+use support::wait::until;
+
+use crate::migration::{OLDER, create_older, start_broken};
+use crate::quiesce::{SCHEMA, expect_quiesced};
+use crate::{fault, fault_within};
+
+/// Stands for the Service of the API, which refuses connections while no pod is ready.
+const SERVICE: &str = "127.0.0.1:2699";
+
+/// Until the Service leads to the pod, changes are refused, also after a restart. A rollback that has begun keeps it so, and the older
+/// image restores the dump. Once changes are accepted, the rollback is refused, although the API cannot be asked.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn migration_is_undone_until_changes_are_accepted() -> Result<()> {
+    let test = migration_is_undone_until_changes_are_accepted;
+    fault_within(Duration::from_mins(4), test, |bed| {
+        let version = create_older(bed)?;
+        let first = start_provisional(bed)?;
+        kill(first)?;
+        let mut front_end = start_provisional(bed)?;
+        let dumps = fs::read_dir(bed.pod.volume().join("backups/db"))?.count();
+        ensure!(dumps == 1, "the restart has migrated again: {dumps} dumps");
+
+        expect_older_hook(bed, &front_end, &version, 0, "restores the dump")?;
+        let _service = TcpListener::bind(SERVICE)?;
+        front_end.wait_output("a rollback has begun")?;
+        expect_quiesced(bed, &front_end, "rollback")?;
+        kill(front_end)?;
+        as_older_image(bed, &version, |bed| {
+            let mut older = start(bed)?;
+            older.wait_output("before it has accepted any change")?;
+            older.wait_output("migrate: done")?;
+            kill(older)
+        })?;
+        ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
+
+        let mut front_end = start(bed)?;
+        front_end.wait_started()?;
+        until("changes are accepted", Duration::from_secs(5), || {
+            bed.check_data()
+        })?;
+        expect_older_hook(bed, &front_end, &version, 1, "cannot be downgraded")?;
+        kill(front_end)?;
+        expect_older_refused(bed, &version)
+    })
+}
+
+/// Whoever enables the zone by hand can write: the dump is not restored any more, even if the front-end had no time to notice it.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn enabled_zone_confirms_a_migration() -> Result<()> {
+    let test = enabled_zone_confirms_a_migration;
+    fault_within(Duration::from_mins(3), test, |bed| {
+        let version = create_older(bed)?;
+        kill(start_provisional(bed)?)?;
+        bed.database
+            .query("UPDATE opennebula.zone_pool SET body = REPLACE(body, '<STATE>1<', '<STATE>0<')")?;
+        expect_older_refused(bed, &version)?;
+
+        bed.database.set_schema(&version, OLDER)?;
+        let mut front_end = start_provisional(bed)?;
+        front_end.exec(&[], &["onepod", "resume"])?.success()?;
+        front_end.wait_output("the migration is confirmed")?;
+        bed.check_data()?;
+        kill(front_end)?;
+        expect_older_refused(bed, &version)
+    })
+}
+
+/// A restore of the dump was killed after it had dropped the first table. The newer image does not take the rest for its database.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn interrupted_rollback_is_completed() -> Result<()> {
+    fault(interrupted_rollback_is_completed, |bed| {
+        create_older(bed)?;
+        kill(start_provisional(bed)?)?;
+        bed.database.query("DROP TABLE opennebula.acl")?;
+        bed.pod.environment.remove("OPENNEBULA_SERVICE_URL");
+        bed.pod.replace_empty_dirs()?;
+        let _front_end = bed.start_again()?;
+        bed.database.query("SELECT 1 FROM opennebula.acl").map(drop)
+    })
+}
+
+/// The versions in a half-migrated database are newer, and the rollback continues nevertheless.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn rollback_during_a_migration_continues() -> Result<()> {
+    fault(rollback_during_a_migration_continues, |bed| {
+        let version = create_older(bed)?;
+        let mut front_end = start_broken(bed)?;
+        expect_older_hook(bed, &front_end, &version, 0, "restores the dump")?;
+        front_end.stop()?;
+        drop(front_end);
+        as_older_image(bed, &version, |bed| start(bed)?.wait_output("migrate: done"))?;
+        ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
+        let hosts = bed.database.query("SELECT COUNT(*) FROM opennebula.host_pool")?;
+        ensure!(hosts.trim() == "1", "{hosts} hosts");
+        Ok(())
+    })
+}
+
+fn start(bed: &mut TestBed) -> Result<Container> {
+    bed.pod.replace_empty_dirs()?;
+    bed.start()
+}
+
+fn kill(mut front_end: Container) -> Result<()> {
+    front_end.signal(Signal::KILL)?;
+    front_end.wait().map(drop)
+}
+
+fn start_provisional(bed: &mut TestBed) -> Result<Container> {
+    bed.pod
+        .set("OPENNEBULA_SERVICE_URL", &format!("http://{SERVICE}/RPC2"));
+    let mut front_end = start(bed)?;
+    front_end.wait_started()?;
+    expect_quiesced(bed, &front_end, "rollback")?;
+    Ok(front_end)
+}
+
+fn as_older_image(
+    bed: &mut TestBed,
+    version: &str,
+    run: impl FnOnce(&mut TestBed) -> Result<()>,
+) -> Result<()> {
+    let original = bed.image.read(SCHEMA)?;
+    bed.image
+        .write(SCHEMA, &original.replace(version, OLDER), 0o644)?;
+    run(bed)?;
+    bed.image.write(SCHEMA, &original, 0o644)
+}
+
+/// The hook of the older revision, to which the API does not answer.
+fn expect_older_hook(
+    bed: &mut TestBed,
+    front_end: &Container,
+    version: &str,
+    code: i32,
+    words: &str,
+) -> Result<()> {
+    as_older_image(bed, version, |_| {
+        let hook = [
+            "onepod",
+            "quiesce",
+            "--before-upgrade",
+            "--api=http://127.0.0.1:9/RPC2",
+        ];
+        let output = front_end.exec(&[], &hook)?;
+        let text = output.text();
+        ensure!(
+            output.code == code && text.contains(words),
+            "exit code {}: {text}",
+            output.code
+        );
+        Ok(())
+    })
+}
+
+fn expect_older_refused(bed: &mut TestBed, version: &str) -> Result<()> {
+    as_older_image(bed, version, |bed| {
+        bed.pod.replace_empty_dirs()?;
+        bed.expect_refusal(1, &["cannot downgrade", "Back to an older release"])
+            .map(drop)
+    })?;
+    ensure!(bed.database.schema()? == version, "the dump was restored");
+    Ok(())
+}
