@@ -7,6 +7,8 @@ fn main() {
         ("TEST_CLUSTER", "cluster"),
         ("TEST_HELM3", "helm3"),
         ("TEST_LAST_RELEASE", "last_release"),
+        ("TEST_OLDER_TAG", "older_image"),
+        ("TEST_LONG", "long"),
         ("TEST_HYPERVISORS", "hypervisors"),
         ("TEST_REAL_PACKAGES", "real_packages"),
     ] {

@@ -26,6 +26,9 @@ use crate::progress::Progress;
 use crate::repo::Repo;
 use store::{Image, Store};
 
+/// The tag of the stand-in for an older release.
+pub(crate) const OLDER_TAG: &str = "older";
+
 /// What the offline cluster runs.
 #[derive(Debug)]
 pub(crate) struct Images {
@@ -46,6 +49,15 @@ impl Images {
             (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))??;
             Ok(is_new)
         })
+    }
+
+    /// Builds and loads the stand-in for an older release. False if there is none for this line.
+    pub(crate) fn load_older(&self, cluster: &Cluster) -> Result<bool> {
+        let Some(older) = self.store.older(&self.front_end)? else {
+            return Ok(false);
+        };
+        older.load(&self.store, cluster)?;
+        Ok(true)
     }
 
     /// Prepares test hosts for the packages of these images, and returns their folder.

@@ -276,6 +276,34 @@ impl Store {
         })
     }
 
+    /// The image of `tests/image/older`, with the tag [`OLDER_TAG`](super::OLDER_TAG). `None` for the first line of a major release:
+    /// the number in oned can only be replaced by one of the same length.
+    pub(super) fn older(&self, front_end: &Image) -> Result<Option<Image>> {
+        let mut numbers = self.repo.release.split('.');
+        let (major, minor) = (
+            numbers.next().unwrap_or_default(),
+            numbers.next().unwrap_or_default(),
+        );
+        let Some(older) = minor.parse::<u32>()?.checked_sub(2) else {
+            return Ok(None);
+        };
+        let recipe = self.repo.root.join("tests/image/older");
+        let number = Inputs::default().word(&front_end.number).path(&recipe)?.number();
+        let stored = self.build("opennebula-older", &number, |stored| {
+            self.bud(stored)?
+                .args(["--build-arg", &format!("IMAGE={}", front_end.stored)])
+                .args(["--build-arg", &format!("LINE={major}.{minor}")])
+                .args(["--build-arg", &format!("OLDER_LINE={major}.{older}")])
+                .arg(&recipe)
+                .run(&self.log("older"))
+        })?;
+        Ok(Some(Image {
+            name: format!("{}:{}", super::repository(&self.repo.root)?, super::OLDER_TAG),
+            stored,
+            number,
+        }))
+    }
+
     /// Builds the front-end's image without a cache and with a layer for each instruction, as published images have them, and
     /// returns its layers, the base's first.
     pub(super) fn build_without_cache(

@@ -184,12 +184,14 @@ pub(crate) fn on_offline_cluster(
     });
     let mut before = None;
     let mut lock = None;
+    let mut has_older_image = false;
     let up = progress.test("cluster", || {
         lock = Some(Lock::take(repo, "scenarios")?);
         cluster.purge()?; // left by an interrupted run
         before = Some(Traces::read(&cluster));
         cluster.up()?;
         images.load(&cluster)?;
+        has_older_image = images.load_older(&cluster)?;
         Ok(Counts::PASSED)
     });
     if up {
@@ -200,6 +202,7 @@ pub(crate) fn on_offline_cluster(
             missing_features: Some(""),
             hypervisors,
             has_guest: images.origin != Origin::Simulated,
+            has_older_image,
         };
         scenarios::run(repo, &target, selection, progress);
     } else {

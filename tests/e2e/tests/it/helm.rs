@@ -48,6 +48,32 @@ impl Helm {
         self.with_values("upgrade", values, &[]).map(drop)
     }
 
+    /// The same with more arguments.
+    pub(crate) fn upgrade_with(&self, values: &Value, arguments: &[&str]) -> Result<()> {
+        self.with_values("upgrade", values, arguments).map(drop)
+    }
+
+    /// The flag with which an upgrade rolls back when it fails.
+    pub(crate) fn rollback_flag(&self) -> Result<&'static str> {
+        let is_helm3 = run(self.command("version").arg("--short"))?.starts_with("v3");
+        Ok(if is_helm3 {
+            "--atomic"
+        } else {
+            "--rollback-on-failure"
+        })
+    }
+
+    /// The status of the last revision, such as `deployed`.
+    pub(crate) fn status(&self) -> Result<String> {
+        let status: Value =
+            serde_json::from_str(&run(self.command("status").args([RELEASE, "--output=json"]))?)?;
+        Ok(status["info"]["status"].as_str().unwrap_or_default().to_owned())
+    }
+
+    pub(crate) fn rollback_to(&self, revision: u32) -> Result<()> {
+        run(self.command("rollback").args([RELEASE, &revision.to_string()])).map(drop)
+    }
+
     /// `helm template` as docs/install.md pipes it into kubectl.
     pub(crate) fn template_without_hooks(&self, values: &Value) -> Result<String> {
         self.with_values("template", values, &["--no-hooks"])

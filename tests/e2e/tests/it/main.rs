@@ -17,6 +17,8 @@
 //! | `TEST_HYPERVISORS` | the folder that `cargo xtask e2e --prepare-hypervisors` prints; needs root and the cluster of `cluster/` |
 //! | `TEST_REAL_PACKAGES` | set if the image and that folder have real OpenNebula, for the tutorial |
 //! | `TEST_LAST_RELEASE` | the last published chart, for the upgrade from it |
+//! | `TEST_OLDER_TAG` | the tag of an image with an older line of OpenNebula, for upgrades that migrate |
+//! | `TEST_LONG` | set for long scenarios that repeat others with Helm 3 |
 //! | `TEST_CACHE` | a folder for pyone, which comes from `PyPI` |
 //! | `TEST_PICTURES` | a folder for pictures of the browser |
 //! | `TEST_KEEP_FILES` | leaves the namespace of a scenario that failed |
@@ -31,6 +33,7 @@ mod browser;
 mod cluster;
 mod connections;
 mod database;
+mod failed_upgrade;
 mod forward;
 mod gitops;
 mod helm;

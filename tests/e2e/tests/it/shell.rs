@@ -25,7 +25,7 @@ for argument; do
   arguments+=("$argument")
   before=$argument
 done
-[[ $1 == install || $1 == upgrade ]] && arguments+=(--set image.tag=)
+[[ ($1 == install || $1 == upgrade) && $* != *reuse-values* ]] && arguments+=(--set image.tag=)
 "#;
 
 /// A directory in which the commands run.

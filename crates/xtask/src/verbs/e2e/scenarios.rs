@@ -8,6 +8,7 @@ use std::thread;
 use anyhow::{Context as _, Result, anyhow, ensure};
 
 use crate::devcluster::published_chart;
+use crate::images::{OLDER_TAG, Profile};
 use crate::nextest::{Missing, Suite};
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
@@ -27,6 +28,8 @@ pub(super) struct Target {
     pub(super) hypervisors: Option<PathBuf>,
     /// Whether the test hosts have real packages, and a guest to boot.
     pub(super) has_guest: bool,
+    /// Whether the nodes have the stand-in for an older release.
+    pub(super) has_older_image: bool,
 }
 
 /// Which scenarios run.
@@ -118,6 +121,18 @@ fn test(
             target.has_guest.then_some(OsStr::new("1")),
             "real packages on test hosts: set ONE_REPOSITORY",
             "test(=hypervisors::tutorial::tutorial)",
+        ),
+        (
+            "TEST_OLDER_TAG",
+            target.has_older_image.then_some(OsStr::new(OLDER_TAG)),
+            "an image of an older release, which only the offline cluster has, since the line 7.2",
+            "test(/^failed_upgrade::/)",
+        ),
+        (
+            "TEST_LONG",
+            (repo.profile == Profile::Published || !selection.args.is_empty()).then_some(OsStr::new("1")),
+            "time: `make test-all` runs it, and so does its name",
+            "test(=failed_upgrade::failed_upgrades_with_helm3)",
         ),
         (
             "TEST_LAST_RELEASE",
