@@ -39,8 +39,8 @@ fn total_loss() -> Result<()> {
 /// restore, the restore after it, and the adoption of the backups.
 #[test]
 #[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
+    not(all(cluster, long)),
+    ignore = "needs TEST_CLUSTER and TEST_LONG: `cargo xtask e2e clone_and_reinstallation` prepares them"
 )]
 fn clone_and_reinstallation() -> Result<()> {
     scenario(clone_and_reinstallation, |release| {

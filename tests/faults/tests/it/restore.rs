@@ -57,7 +57,7 @@ fn a_request_counts_once() -> Result<()> {
         front_end.stop()?;
         drop(front_end);
 
-        let mut maintenance = start_maintenance(bed)?;
+        let maintenance = start_maintenance(bed)?;
         fs::write(
             bed.pod.path("tmp/other.sql"),
             "-- MariaDB dump\nCREATE TABLE `posts` (`id` int);\n-- Dump completed\n",

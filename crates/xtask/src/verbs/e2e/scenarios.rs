@@ -132,7 +132,7 @@ fn test(
             "TEST_LONG",
             (repo.profile == Profile::Published || !selection.args.is_empty()).then_some(OsStr::new("1")),
             "time: `make test-all` runs it, and so does its name",
-            "test(=failed_upgrade::failed_upgrades_with_helm3)",
+            "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation)",
         ),
         (
             "TEST_LAST_RELEASE",
