@@ -221,6 +221,24 @@ fn plan(facts: &Facts<'_>, request: &Restore, backups: Listing<'_>) -> Result<Bo
     }))
 }
 
+/// The installation after [`Decision::Bootstrap`]: a new one, unless an interrupted start has stored that already.
+pub(crate) fn of_empty_cloud(facts: &Facts<'_>, id: String) -> Installation {
+    let is_stored = |known: &Installation| {
+        facts
+            .start_empty
+            .is_none_or(|word| known.requests.has_started_empty(word))
+    };
+    match facts.reader.installation {
+        Some(known) if facts.content == Content::Bootstrap && is_stored(known) => known.clone(),
+        Some(known) => known.afresh(id),
+        None => Installation {
+            id,
+            name: facts.reader.name.map(str::to_owned),
+            ..Installation::default()
+        },
+    }
+}
+
 /// Makes the installation remember what is in the settings now, so that none of it counts later.
 pub(crate) fn settle(installation: &mut Installation, facts: &Facts<'_>, standing: Standing) {
     if let Some(request) = facts.request.filter(|_| standing != Standing::New) {

@@ -199,7 +199,7 @@ impl World {
                     !is_old(values.start_empty.clone()),
                     "a value that was left in has emptied the cloud"
                 );
-                (before.afresh(id), Standing::Done)
+                (decision::of_empty_cloud(&facts, id), Standing::Done)
             }
             Decision::Wait(reason) | Decision::Fail(reason) => {
                 assert!(own.database.is_none(), "a cloud does not start: {reason}");

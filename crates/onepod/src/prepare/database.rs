@@ -28,7 +28,7 @@ use crate::database::state::DatabaseState;
 use crate::files;
 use crate::format;
 use crate::paths::Paths;
-use crate::settings::{Database, MySql, Settings};
+use crate::settings::{Database, MySql, Restore, Settings};
 use crate::status::{DatabaseLock, DatabaseView, Stage, StatusBoard};
 
 mod admit;
@@ -192,9 +192,12 @@ impl OpenDatabase {
         )
     }
 
-    pub(crate) fn content(&self, paths: &Paths) -> Content {
-        // The dump of an interrupted migration brings the cloud back.
-        if self.is_in_use() || matches!(self.interrupted_migration(paths), Ok(Some(_))) {
+    pub(crate) fn content(&self, request: Option<&Restore>, paths: &Paths) -> Content {
+        // The dump of an interrupted migration brings the cloud back. If it cannot, the next stage says why, unless a backup takes its place.
+        let is_migrating = self
+            .interrupted_migration(paths)
+            .map_or(request.is_none(), |marker| marker.is_some());
+        if self.is_in_use() || is_migrating {
             Content::Cloud
         } else if self.contents.mark() == Some(Mark::Begun) {
             Content::Bootstrap

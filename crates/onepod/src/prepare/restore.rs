@@ -104,7 +104,7 @@ pub(crate) async fn run(
     let content = if is_unfinished {
         Content::Unfinished
     } else {
-        database.content(paths)
+        database.content(request, paths)
     };
     let known = memory
         .installation
@@ -153,14 +153,11 @@ pub(crate) async fn run(
     }
     let (mut installation, standing, note) = match decision {
         Decision::Keep(standing, note) => (known.clone().unwrap_or_default(), standing, note),
-        Decision::Bootstrap(note) => {
-            let fresh = known.clone().unwrap_or_default().afresh(installation::new_id());
-            (
-                fresh.named(settings.installation_name(), installation::new_id()),
-                Standing::Done,
-                note,
-            )
-        }
+        Decision::Bootstrap(note) => (
+            decision::of_empty_cloud(&facts, installation::new_id()),
+            Standing::Done,
+            note,
+        ),
         Decision::Wait(reason) => {
             return Ok(Outcome::Lost(format!("{name} {reason}{}", database.hint().await)));
         }

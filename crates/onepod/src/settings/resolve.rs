@@ -115,19 +115,10 @@ impl Resolver<'_> {
         let any_address = source.pod.any_address;
         let log_format = self.value_or_default("ONEPOD_LOG_FORMAT", values::log_format);
         let keep_dumps = self.value_or_default("ONEPOD_KEEP_DUMPS", values::keep_dumps);
-        let has_standby = self.value_or_default("ONEPOD_STANDBY", values::yes_or_no);
+        let has_standby = self.has_standby(database.as_ref());
         let has_own_volume = self.value_or_default("ONEPOD_OWN_VOLUME", values::yes_or_no);
         let service_url = self.value("OPENNEBULA_SERVICE_URL", values::service_url);
         let pod_uid = self.value("ONEPOD_POD_UID", values::pod_uid);
-        if has_standby == Some(true) && database.as_ref().is_some_and(|database| !database.is_encrypted()) {
-            let problem = "only connections to a server with DB_TLS can be kept from an old active front-end"
-                .to_owned();
-            self.refuse(
-                "ONEPOD_STANDBY",
-                problem,
-                "Set DB_TLS, or only run one front-end.",
-            );
-        }
         let converts_charset = self.value_or_default("ONEPOD_CONVERT_CHARSET", values::yes_or_no);
         let metrics_interval = self.value("ONEPOD_METRICS_INTERVAL", values::metrics_interval);
         let metrics_port = self.value("ONEPOD_METRICS_PORT", values::port);
@@ -410,6 +401,20 @@ impl Resolver<'_> {
             include: include.unwrap_or_default(),
             identity: source.identity(),
         })
+    }
+
+    fn has_standby(&mut self, database: Option<&Database>) -> Option<bool> {
+        let has_standby = self.value_or_default("ONEPOD_STANDBY", values::yes_or_no);
+        if has_standby == Some(true) && database.is_some_and(|database| !database.is_encrypted()) {
+            let problem = "only connections to a server with DB_TLS can be kept from an old active front-end"
+                .to_owned();
+            self.refuse(
+                "ONEPOD_STANDBY",
+                problem,
+                "Set DB_TLS, or only run one front-end.",
+            );
+        }
+        has_standby
     }
 
     fn start_empty(&self) -> Option<String> {

@@ -95,6 +95,7 @@ fn jobs_have_the_identity_and_environment_of_the_front_end() {
     );
 }
 
+/// Only the rules for the database and for the front-end's own API are missing.
 #[test]
 fn jobs_reach_an_address_in_a_secret_by_every_rule_of_the_front_end() {
     let objects = render(&values(&json!({
@@ -108,7 +109,10 @@ fn jobs_reach_an_address_in_a_secret_by_every_rule_of_the_front_end() {
             .filter(|rule| !rules(name).contains(rule))
             .collect();
         assert!(
-            matches!(missing[..], [database] if database["ports"][0]["port"] == 3306),
+            missing
+                .iter()
+                .map(|rule| &rule["ports"][0]["port"])
+                .eq([3306, 2633].map(Value::from).iter()),
             "{name}: {missing:?}"
         );
     }

@@ -2,6 +2,7 @@
 //! original alone.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
@@ -250,20 +251,30 @@ fn is_on_hold(bed: &TestBed, vm: i64) -> Result<bool> {
 }
 
 /// A backup whose tags name no installation is restored, and after an upgrade it counts among those of the installation. With
-/// `TEST_EARLIER_ONEPOD`, that program makes it.
+/// `TEST_EARLIER_RELEASE`, a folder with `onepod` and `services.toml`, that release makes it.
 #[test]
 #[cfg_attr(
     not(image),
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn a_backup_of_an_earlier_release_is_restored() -> Result<()> {
-    const ONEPOD: &str = "usr/local/bin/onepod";
+    const RELEASE: [(&str, &str); 2] = [
+        ("onepod", "usr/local/bin/onepod"),
+        ("services.toml", "usr/share/onepod/services.toml"),
+    ];
     fault_within(TIMEOUT, a_backup_of_an_earlier_release_is_restored, |bed| {
         configure(bed)?;
-        let (earlier, current) = (std::env::var_os("TEST_EARLIER_ONEPOD"), bed.pod.path("onepod"));
+        let earlier = std::env::var_os("TEST_EARLIER_RELEASE").map(PathBuf::from);
+        let install = |bed: &TestBed, from: &Path| {
+            RELEASE
+                .iter()
+                .try_for_each(|(name, place)| bed.image.replace(place, &from.join(name)))
+        };
         if let Some(earlier) = &earlier {
-            fs::copy(bed.image.root().join(ONEPOD), &current)?;
-            bed.image.replace(ONEPOD, earlier.as_ref())?;
+            for (name, place) in RELEASE {
+                fs::copy(bed.image.root().join(place), bed.pod.path(name))?;
+            }
+            install(bed, earlier)?;
         }
         let mut front_end = bed.start_with_data()?;
         back_up(&front_end)?;
@@ -276,7 +287,7 @@ fn a_backup_of_an_earlier_release_is_restored() -> Result<()> {
         front_end.stop()?;
         drop(front_end);
         if earlier.is_some() {
-            bed.image.replace(ONEPOD, &current)?;
+            install(bed, &bed.pod.path(""))?;
         }
         let mut front_end = bed.start_again()?;
         let upgraded = back_up(&front_end)?;

@@ -9,6 +9,7 @@ use crate::database::migration::{self, Outcome};
 use crate::database::schema::{Schema, Version};
 use crate::database::state::DatabaseState;
 use crate::database::{mysql, zone};
+use crate::files::versioned;
 use crate::leader;
 use crate::paths::Paths;
 use crate::quiesce::{MARK, Until};
@@ -80,7 +81,7 @@ pub(crate) async fn prospect(
             _ => Prospect::Usable,
         });
     };
-    let marker: Marker = serde_json::from_str(recorded).map_err(|error| error.to_string())?;
+    let marker: Marker = versioned::parse(recorded.as_bytes()).map_err(|error| error.to_string())?;
     // The version of the shared tables may follow.
     let is_newer = |schema: &str| Version::parse(schema.split(' ').next().unwrap_or(schema)) > needed.local;
     if !is_newer(&marker.to) {

@@ -347,21 +347,24 @@ async fn refuses_a_database_before_anything_is_changed() {
 }
 
 #[tokio::test]
-async fn warns_of_an_empty_database_under_a_used_volume() {
+async fn waits_with_an_empty_database_under_a_used_volume() {
     let (server, _running, _) = server().await;
     server.recreate("one_test", "", &in_use("7.0.0")).await;
     let (front, board) = (Front::new(), StatusBoard::new());
     front.volume(".one/one_auth", "oneadmin:kept\n");
     front.volume(".one/sunstone_auth", "serveradmin:s\n");
     let settings = settings(&server, &[("DB_NAME", "other")]);
-    front.start(&settings, &board).await.unwrap();
+    let reason = tokio::select! {
+        _ = front.start(&settings, &board) => panic!("the start did not wait"),
+        reason = waits(&board, "is empty") => reason,
+    };
     assert_contains(
-        &notes(&board.stages()),
+        &reason,
         &[
             "\"other\"",
-            "is empty",
             "OpenNebula's tables in one_test",
             "DB_NAME",
+            "ONEPOD_START_EMPTY",
         ],
     );
     assert_eq!(board.database().unwrap().class, "empty");
