@@ -150,7 +150,10 @@ fn upload(release: &mut Release, certificate: &Certificate) -> Result<()> {
     let opened = output(&mut command)?.text();
     ensure!(opened.contains("101 Switching Protocols"), "WebSocket: {opened}");
 
-    let session = certificate.log_in(release)?;
+    // The controller has been seen to answer 502 once while the pod was ready.
+    let session = until("a login through the controller", ROUTE_TIMEOUT, || {
+        certificate.log_in(release)
+    })?;
     let mut file = NamedTempFile::new()?;
     std::io::copy(&mut File::open("/dev/urandom")?.take(UPLOAD_SIZE), &mut file)?;
     let mut command = certificate.curl(address, "/fireedge/api/image/upload");

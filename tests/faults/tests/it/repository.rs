@@ -182,7 +182,8 @@ fn give(path: &Path) -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn useless_repository_is_explained() -> Result<()> {
-    fault(useless_repository_is_explained, |bed| {
+    // restic tries a refused connection again and again.
+    fault_within(Duration::from_mins(4), useless_repository_is_explained, |bed| {
         configure(bed)?;
         namespaces::mount_memory(&bed.pod.path("-backup"), "size=1m,mode=2777,uid=0,gid=9869")?;
         let mut front_end = bed.start_with_data()?;
