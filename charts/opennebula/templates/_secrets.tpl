@@ -181,9 +181,14 @@ template:
         envFrom:
           {{- toYaml . | nindent 10 }}
         {{- end }}
+        {{- $request := include "opennebula.restore.env" . | fromYamlArray }}
+        {{- /* With another name the front-end keeps its database, which then needs its keys. */}}
+        {{- if ne .Values.restore.overwrite (include "opennebula.database" . | fromYaml).name }}
+        {{- $request = without $request (dict "name" "ONEPOD_RESTORE_OVERWRITE" "value" .Values.restore.overwrite) }}
+        {{- end }}
         # Missing keys come from the backup, because generated ones could not read its database.
         env:
-          {{- concat $access.env (include "opennebula.restore.env" . | fromYamlArray) | toYaml | nindent 10 }}
+          {{- concat $access.env $request | toYaml | nindent 10 }}
         volumeMounts:
           {{- toYaml $access.volumeMounts | nindent 10 }}
           - name: run

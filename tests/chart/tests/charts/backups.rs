@@ -141,6 +141,27 @@ fn two_front_ends_restore_and_the_drill_has_their_mounts() {
     );
 }
 
+/// The Job replaces the keys of a cloud that is overwritten, and the front-end overwrites only the database with that name.
+#[test]
+fn the_job_may_overwrite_only_what_the_front_end_may() {
+    for (name, is_permitted) in [("opennebula", true), ("opennebual", false)] {
+        let objects = render(&values(
+            &json!({"restore": {"snapshot": "latest", "overwrite": name}}),
+        ));
+        let has = |container: &Value| {
+            items(&container["env"])
+                .iter()
+                .any(|variable| variable["name"] == "ONEPOD_RESTORE_OVERWRITE")
+        };
+        assert!(has(front_end(&objects)), "{name}");
+        assert_eq!(
+            has(&readers(&objects)[0]["spec"]["containers"][0]),
+            is_permitted,
+            "{name}"
+        );
+    }
+}
+
 #[test]
 fn a_request_is_checked_although_all_secrets_are_the_users() {
     let objects = render(&values(&json!({
