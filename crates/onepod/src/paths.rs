@@ -105,6 +105,8 @@ paths! {
     backup_report = "var/lib/one/.onepod/backup.json"
     /// The restore that runs or ran last.
     restore_record = "var/lib/one/.onepod/restore.json"
+    /// The files of a backup while it is restored.
+    restored_files = "var/lib/one/.onepod/restored"
     /// Which installation this is.
     installation = "var/lib/one/.onepod/installation.json"
 

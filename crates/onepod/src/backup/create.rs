@@ -243,7 +243,7 @@ impl Backups {
             paths.backup_known_hosts(),
             paths.migration_marker(),
             paths.own_data().join("volume.lock"),
-            paths.own_data().join("restored"),
+            paths.restored_files(),
             paths.own_data().join(".onepod-*"),
             paths.data().join("one.db*"),
             paths.data().join("lost+found"),

@@ -14,7 +14,7 @@ use crate::format;
 use crate::paths::Paths;
 use crate::settings::ssh_key::KEY_FILES;
 
-/// The directory for fetched files, on each volume.
+/// The directory for fetched files on a mounted volume.
 pub(super) const STAGING: &str = ".onepod-restored";
 
 /// What the database refers to.
@@ -70,7 +70,7 @@ impl Staged {
         let (foreign, mounts) = mounts.into_iter().partition(is_foreign);
         let staged = Self {
             existing,
-            own: paths.own_data().join(STAGING),
+            own: paths.restored_files(),
             mounts,
             foreign,
         };

@@ -16,7 +16,7 @@ use support::wait::until;
 
 use crate::backup::{back_up, configure, lose_everything, restart, set_secret};
 use crate::fault_within;
-use crate::repository::restic;
+use crate::repository::{give, restic};
 
 const TIMEOUT: Duration = Duration::from_mins(5);
 
@@ -302,7 +302,15 @@ fn a_backup_of_an_earlier_release_is_restored() -> Result<()> {
         for (selection, expected) in [(old, old), ("latest", &upgraded)] {
             lose_everything(bed)?;
             bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", selection);
+            // What an interrupted restore of that release has left.
+            let left = bed.pod.volume().join(".onepod/restored");
+            fs::create_dir_all(&left)?;
+            give(&bed.pod.volume().join(".onepod"))?;
             let mut front_end = bed.start_again()?;
+            ensure!(
+                !left.exists(),
+                "the files of an interrupted restore stay on the volume"
+            );
             ensure!(
                 front_end.status()?["installation"]["restored_from"] == expected,
                 "{selection}"

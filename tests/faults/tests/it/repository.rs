@@ -165,7 +165,7 @@ pub(crate) fn restic(bed: &TestBed, arguments: &[&str]) -> Result<()> {
 }
 
 /// Makes oneadmin the owner of a folder and its content.
-fn give(path: &Path) -> Result<()> {
+pub(crate) fn give(path: &Path) -> Result<()> {
     chown(path, Some(ONEADMIN), Some(ONEADMIN))?;
     if path.is_dir() {
         for entry in fs::read_dir(path)? {
