@@ -26,6 +26,11 @@ pub(crate) mod state;
 mod tls;
 pub(crate) mod zone;
 
+/// Whether onepod of any release has made the table. It describes the database that it is in, and not a copy of it.
+pub(crate) fn is_onepods(table: &str) -> bool {
+    table.starts_with("onepod_")
+}
+
 /// The database as messages name it.
 pub(crate) fn describe(settings: &Settings, paths: &Paths) -> String {
     match settings.database() {

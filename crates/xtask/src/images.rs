@@ -26,7 +26,7 @@ use crate::progress::Progress;
 use crate::repo::Repo;
 use store::{Image, Store};
 
-/// The tag of the stand-in for an older release.
+/// The tag of the image that mocks an older release.
 pub(crate) const OLDER_TAG: &str = "older";
 
 /// What the offline cluster runs.
@@ -51,7 +51,7 @@ impl Images {
         })
     }
 
-    /// Builds and loads the stand-in for an older release. False if there is none for this line.
+    /// Builds and loads the image that mocks an older release. Returns false if this line has no such image.
     pub(crate) fn load_older(&self, cluster: &Cluster) -> Result<bool> {
         let Some(older) = self.store.older(&self.front_end)? else {
             return Ok(false);

@@ -50,7 +50,7 @@ pub(crate) async fn claim(server: &MySql, outcome: Outcome) -> Result<bool, MySq
 /// The names of OpenNebula's tables.
 pub(crate) async fn tables(settings: &Settings, paths: &Paths) -> Result<Vec<String>, String> {
     let mut tables = query::tables(settings, paths).await?;
-    tables.retain(|table| !table.starts_with("onepod_"));
+    tables.retain(|table| !super::is_onepods(table));
     Ok(tables)
 }
 

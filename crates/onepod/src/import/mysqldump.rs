@@ -9,6 +9,7 @@ use std::io::{self, BufRead, Write};
 use super::feed::{CopyError, feed};
 use crate::backup::BackupError;
 use crate::database::dump::ClientPrograms;
+use crate::database::is_onepods;
 use crate::settings::MySql;
 
 mod collation;
@@ -47,11 +48,6 @@ pub(super) async fn load(
     .await
 }
 
-/// onepod's own tables describe the database in which they are, and not a copy of it.
-pub(super) fn is_own(table: &str) -> bool {
-    table.starts_with("onepod_")
-}
-
 /// Each statement keeps the number of its line, which the server's errors name.
 fn copy(
     input: impl BufRead,
@@ -68,7 +64,7 @@ fn copy(
             Statement::Table(table, change) => (table, change),
             _ => return Ok(()),
         };
-        if table.database.as_deref().unwrap_or(entry.database) != database || is_own(&table.name) {
+        if table.database.as_deref().unwrap_or(entry.database) != database || is_onepods(&table.name) {
             return Ok(());
         }
         while output.line < entry.text.line {

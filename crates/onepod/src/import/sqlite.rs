@@ -7,7 +7,7 @@ use rusqlite::types::ValueRef;
 use rusqlite::{Connection, OpenFlags};
 
 use super::feed::CopyError;
-use super::mysqldump::is_own;
+use crate::database::is_onepods;
 use crate::format::hexadecimal;
 
 /// The last statement of a dump.
@@ -60,7 +60,7 @@ pub(super) fn for_server(file: &Path, output: &mut dyn Write) -> Result<(), Copy
     let mut objects = schema.query([])?;
     while let Some(object) = objects.next()? {
         let (kind, name, sql): (String, String, String) = (object.get(0)?, object.get(1)?, object.get(2)?);
-        if is_own(&name) {
+        if is_onepods(&name) {
             continue;
         }
         writeln!(output, "{};", sql.replace('\n', " "))?;

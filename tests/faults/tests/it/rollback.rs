@@ -58,7 +58,7 @@ fn migration_is_undone_until_changes_are_accepted() -> Result<()> {
     })
 }
 
-/// Whoever enables the zone by hand can write: the dump is not restored any more, even if the front-end had no time to notice it.
+/// Clients can write after the zone is enabled by hand, so an older image must not restore the dump, even if the front-end has not seen the change.
 #[test]
 #[cfg_attr(
     not(image),

@@ -6,6 +6,7 @@ use std::io::BufRead;
 use super::reader::{self, Ending, Entry};
 use super::statement::{Change, Statement};
 use super::tokens::{Token, Tokens};
+use crate::database::is_onepods;
 use crate::format;
 use crate::import::feed::CopyError;
 
@@ -166,7 +167,7 @@ impl Database {
     fn add(&mut self, entry: &Entry<'_>, names: Option<&str>) {
         let line = entry.text.line;
         match &entry.statement {
-            Statement::Table(table, _) if super::is_own(&table.name) => {}
+            Statement::Table(table, _) if is_onepods(&table.name) => {}
             Statement::Table(table, Change::Create(definition)) => {
                 let (table, charset) = (&table.name, definition.charset());
                 if self.created.insert(table.clone(), charset.to_owned()).is_some() {

@@ -28,7 +28,7 @@ pub(super) struct Target {
     pub(super) hypervisors: Option<PathBuf>,
     /// Whether the test hosts have real packages, and a guest to boot.
     pub(super) has_guest: bool,
-    /// Whether the nodes have the stand-in for an older release.
+    /// Whether the nodes have the image that mocks an older release.
     pub(super) has_older_image: bool,
 }
 
