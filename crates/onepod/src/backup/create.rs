@@ -18,7 +18,7 @@ use crate::format::bytes;
 use crate::paths::Paths;
 use crate::process::tool::Tools;
 use crate::settings::backup::OPTIONAL_DIRECTORIES;
-use crate::settings::{Backup, Settings};
+use crate::settings::{Backup, Database, Settings};
 use crate::status::StatusBoard;
 
 /// The timer that makes backups.
@@ -70,6 +70,13 @@ impl Backups {
         running.step("waiting for the repository");
         self.open(&restic, backup).await?;
         let installation = memory::current(&settings, &self.paths).await?;
+        if matches!(settings.database(), Database::MySql(_))
+            && memory::in_database(&settings).await?.is_none()
+        {
+            return Err(BackupError::new(
+                "the database was emptied or replaced while this front-end ran, so it is not backed up. Restart the pod",
+            ));
+        }
         let one_key = auth::one_key(&self.paths.one_key())?
             .ok_or_else(|| BackupError::new(format!("{} does not exist", self.paths.one_key().display())))?;
         let cloud = cloud_id(one_key.expose());

@@ -228,26 +228,31 @@ impl<'a> Restic<'a> {
 
     /// Creates the repository, and for S3 its bucket, if it does not exist. Returns whether it was created.
     pub(crate) async fn create_if_missing(&self) -> Result<bool, BackupError> {
-        let mut output = tempfile::tempfile_in(self.files.path())?;
-        let mut tool = self.tool(&["init"]);
-        // Not into the log, because it is an error if the repository exists. To ask first would take 15 minutes if the bucket does
-        // not exist (restic 0.18.1).
-        tool.stdout = Some(output.try_clone()?.into());
-        tool.stderr = Some(output.try_clone()?.into());
-        if tool::run(self.tools, tool).await?.exit == Exit::Code(0) {
-            tracing::info!("backup: created the repository");
-            return Ok(true);
+        let mut attempts = 0;
+        loop {
+            let mut output = tempfile::tempfile_in(self.files.path())?;
+            let mut tool = self.tool(&["init"]);
+            // Not into the log, because it is an error if the repository exists. To ask first would take 15 minutes if the bucket does
+            // not exist (restic 0.18.1).
+            tool.stdout = Some(output.try_clone()?.into());
+            tool.stderr = Some(output.try_clone()?.into());
+            if tool::run(self.tools, tool).await?.exit == Exit::Code(0) {
+                tracing::info!("backup: created the repository");
+                return Ok(true);
+            }
+            output.rewind()?;
+            let mut text = String::new();
+            output.take(MAX_MESSAGE).read_to_string(&mut text)?;
+            if text.contains("already") {
+                return Ok(false);
+            }
+            if !waits_to_reconnect(&text, &mut attempts).await {
+                return Err(with_advice(&format!(
+                    "restic cannot open the repository: {}",
+                    text.trim()
+                )));
+            }
         }
-        output.rewind()?;
-        let mut text = String::new();
-        output.take(MAX_MESSAGE).read_to_string(&mut text)?;
-        if text.contains("already") {
-            return Ok(false);
-        }
-        Err(with_advice(&format!(
-            "restic cannot open the repository: {}",
-            text.trim()
-        )))
     }
 
     /// Waits while another process removes data, and removes the locks of processes that no longer run.
@@ -427,10 +432,32 @@ impl<'a> Restic<'a> {
 
 /// Runs restic to its end, and adds advice to its error.
 async fn execute(tools: &Tools, tool: Tool) -> Result<(), BackupError> {
-    let Err(error) = tool::run(tools, tool).await.and_then(tool::Ended::success) else {
-        return Ok(());
-    };
-    Err(with_advice(&error.to_string()))
+    let mut attempts = 0;
+    loop {
+        let Err(error) = tool::run(tools, tool.try_clone()?)
+            .await
+            .and_then(tool::Ended::success)
+        else {
+            return Ok(());
+        };
+        if !waits_to_reconnect(&error.to_string(), &mut attempts).await {
+            return Err(with_advice(&error.to_string()));
+        }
+    }
+}
+
+/// restic repeats requests to object stores, but not the login by ssh. Before that, it has read and written nothing.
+async fn waits_to_reconnect(error: &str, attempts: &mut u32) -> bool {
+    *attempts += 1;
+    // ssh's own message is not always in the error.
+    let is_passing =
+        error.contains("unable to start the sftp session") && !error.contains("Permission denied");
+    if !is_passing || *attempts >= 3 {
+        return false;
+    }
+    tracing::warn!("backup: the connection to the repository has failed; trying again");
+    time::sleep(Duration::from_secs(2)).await;
+    true
 }
 
 fn with_advice(text: &str) -> BackupError {

@@ -104,6 +104,21 @@ impl Tool {
             stderr: None,
         }
     }
+
+    /// For a run that may be repeated.
+    pub(crate) fn try_clone(&self) -> io::Result<Self> {
+        let duplicate = |file: &Option<OwnedFd>| file.as_ref().map(OwnedFd::try_clone).transpose();
+        Ok(Self {
+            program: self.program.clone(),
+            arguments: self.arguments.clone(),
+            environment: self.environment.clone(),
+            directory: self.directory.clone(),
+            stdin: duplicate(&self.stdin)?,
+            stdout: duplicate(&self.stdout)?,
+            stderr: duplicate(&self.stderr)?,
+            ..*self
+        })
+    }
 }
 
 /// The result of a program that has exited.

@@ -52,6 +52,14 @@ fn restored_after_total_loss() -> Result<()> {
         let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
         ensure!(list.lines().count() == 2, "one backup in:\n{list}");
         front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
+        // As in a database that oned has begun again.
+        bed.database.query("DROP TABLE opennebula.onepod_installation")?;
+        let refused = front_end.exec(&[], &["onepod", "backup", "now"])?;
+        ensure!(
+            refused.code == 1 && refused.text().contains("emptied or replaced"),
+            "{}",
+            refused.text()
+        );
         front_end.stop()?;
 
         lose_everything(bed)?;
@@ -375,6 +383,7 @@ fn damage(folder: &Path) -> Result<(PathBuf, Vec<u8>)> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn backs_up_by_sftp() -> Result<()> {
+    const RESET: &str = "kex_exchange_identification: read: Connection reset by peer";
     fault(backs_up_by_sftp, |bed| {
         configure(bed)?;
         let repository = "sftp://oneadmin@127.0.0.1:2222//backup/by-sftp";
@@ -391,7 +400,21 @@ fn backs_up_by_sftp() -> Result<()> {
         }
         let mut front_end = bed.start()?;
         front_end.wait_started()?;
-        back_up(&front_end)?;
+        // The first login to create the repository fails, and so does the first one after that.
+        let unreliable = format!(
+            "#!/bin/sh\necho >> /tmp/logins\ncase $(wc -l < /tmp/logins) in 1|3) echo '{RESET}' >&2; exit 255; esac\nexec /usr/bin/ssh \"$@\"\n"
+        );
+        bed.image.write("usr/local/bin/ssh", &unreliable, 0o755)?;
+        let output = front_end.exec(&[], &["onepod", "backup", "now"])?.success()?;
+        ensure!(output.contains("is complete"), "{output}");
+        ensure!(
+            front_end
+                .output()
+                .matches("repository has failed; trying again")
+                .count()
+                == 2,
+            "no login has failed"
+        );
         ensure!(bed.pod.path("-backup/by-sftp/config").exists(), "no repository");
         front_end.stop()
     })
