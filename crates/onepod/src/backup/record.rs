@@ -54,7 +54,7 @@ impl Record {
         }
     }
 
-    pub(super) fn is_by_hand(&self) -> bool {
+    pub(crate) fn is_by_hand(&self) -> bool {
         self.token == Self::IMPORT || self.token.starts_with(Self::BY_HAND)
     }
 
@@ -64,6 +64,11 @@ impl Record {
         let repeat = if self.token == Self::IMPORT {
             format!(
                 "the import of {backup} into {database} was interrupted. Import it again in maintenance mode"
+            )
+        } else if settings.restore().is_some() {
+            format!(
+                "the restore of backup {backup} into {database} was interrupted, and ONEPOD_RESTORE_SNAPSHOT is not the request for it. \
+                 Repeat it, or set ONEPOD_RESTORE_TOKEN to a new word"
             )
         } else {
             format!(

@@ -95,8 +95,13 @@ pub(crate) async fn run(
     let settings = &database.settings.clone();
     let name = database::describe(settings, paths);
     let memory = memory::recall(settings, paths).await?;
+    let is_left_over = |request| {
+        let own = memory.installation.as_ref();
+        own.is_some_and(|own| own.requests.standing(request) != Standing::New)
+    };
     if let Some(record) = &memory.unfinished
-        && request.is_none_or(|request| request.is_volume_only)
+        && request
+            .is_none_or(|request| request.is_volume_only || record.is_by_hand() && is_left_over(request))
     {
         return Err(BackupError::new(record.interruption(settings, paths)));
     }

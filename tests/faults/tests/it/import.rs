@@ -299,6 +299,9 @@ fn import_into_a_database_in_use() -> Result<()> {
         machine.stop()?;
         drop(machine);
         bed.pod.replace_empty_dirs()?;
+        // This request stays in the values, and is no answer to the interrupted import.
+        crate::backup::configure(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
         bed.start_again()?.stop()?;
 
         bed.image.replace_program("usr/bin/mysql", STUCK_MYSQL)?;
