@@ -3,14 +3,16 @@
 //! The database knows the valid passwords; the mounted Secret says what they should be, and the files in `~oneadmin/.one` must
 //! match. First the database is changed, then the files: oneadmin's password ([`oneadmin`]) and the secret that the services
 //! share ([`serveradmin`]). If nothing has changed, that takes one call. The stage `credentials` prepares the files that oned
-//! needs before its start.
+//! needs before its start. A slave of a federation changes only its files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use one_xmlrpc::{Client, Endpoint};
+use oned_conf::Document;
 
 use crate::auth::Login;
+use crate::files;
 use crate::format;
 use crate::log::Log;
 use crate::paths::Paths;
@@ -202,6 +204,7 @@ pub(crate) async fn reconcile(
         paths,
         endpoint,
         auth_files,
+        follows_master: follows_master(paths)?,
         outcome: Outcome::default(),
     };
     let (login, serveradmin) = run.oneadmin().await?;
@@ -214,7 +217,17 @@ struct Run<'a> {
     paths: &'a Paths,
     endpoint: &'a Endpoint,
     auth_files: &'a BTreeMap<String, String>,
+    /// The users belong to the master of a federation, to which oned would forward a change.
+    follows_master: bool,
     outcome: Outcome,
+}
+
+fn follows_master(paths: &Paths) -> Result<bool, FileError> {
+    let document = files::read(&paths.oned_conf())?.and_then(|text| Document::parse(text).ok());
+    let mode = document
+        .as_ref()
+        .and_then(|document| document.get_in("FEDERATION", "MODE"));
+    Ok(mode.is_some_and(|mode| ["SLAVE", "CACHE"].contains(&mode.trim().to_uppercase().as_str())))
 }
 
 impl Run<'_> {

@@ -47,6 +47,13 @@ impl Run<'_> {
             return Err(self.refused(&candidates).await);
         };
         let login = match wanted {
+            Some(wanted) if wanted != valid && self.follows_master => {
+                self.outcome.notes.push(
+                    "ONEADMIN_PASSWORD is ignored: in a federation, oneadmin belongs to the master. Set it to the master's password"
+                        .to_owned(),
+                );
+                valid
+            }
             Some(wanted) if wanted != valid => self.change(&valid, wanted).await?,
             _ => valid,
         };

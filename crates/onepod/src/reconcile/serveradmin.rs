@@ -54,7 +54,25 @@ impl Run<'_> {
         let kept: Vec<&Secret> = files.iter().filter_map(|(_, secret)| secret.as_ref()).collect();
         let is_valid = |secret: &&&Secret| user.password.is(&sha256(secret));
         let kept = kept.iter().find(is_valid).or(kept.first()).copied();
-        let (secret, source) = match (self.settings.serveradmin_secret(), kept) {
+        let mut given = self.settings.serveradmin_secret();
+        if self.follows_master && !given.is_some_and(|given| is_valid(&&given)) {
+            let works = kept.is_some_and(|kept| is_valid(&&kept));
+            if given.take().is_some() || !works {
+                self.outcome.notes.push(format!(
+                    "in a federation, {} belongs to the master, so {}. Set SERVERADMIN_SECRET to the master's",
+                    user.name,
+                    if works {
+                        "SERVERADMIN_SECRET is ignored"
+                    } else {
+                        "nobody can log in to FireEdge, OneFlow and OneGate of this zone"
+                    }
+                ));
+            }
+            if !works {
+                return Ok(());
+            }
+        }
+        let (secret, source) = match (given, kept) {
             (Some(given), _) => (given.clone(), self.settings.origin("SERVERADMIN_SECRET")),
             (None, Some(kept)) => (
                 kept.clone(),

@@ -134,6 +134,32 @@ async fn changes_a_rotated_password_in_the_database_and_then_in_the_file() {
 }
 
 #[tokio::test]
+async fn a_slave_of_a_federation_changes_no_user() {
+    let own = [
+        ("ONEADMIN_PASSWORD", "generated"),
+        ("SERVERADMIN_SECRET", "generated-for-the-slave"),
+    ];
+    for (given, has_secret, notes) in [
+        (&own[..], true, 2),
+        (&own[..], false, 2),
+        (&[], false, 1),
+        (&[], true, 0),
+    ] {
+        let front = Front::new("pw").await;
+        front.put("one_auth", "oneadmin:pw\n");
+        if has_secret {
+            front.put("sunstone_auth", &format!("serveradmin:{SECRET}\n"));
+        }
+        fs::create_dir_all(front.paths.etc_one()).unwrap();
+        fs::write(front.paths.oned_conf(), "FEDERATION = [ MODE = \"slave\" ]\n").unwrap();
+        let outcome = front.reconcile(given).await.unwrap();
+        assert_eq!(outcome.notes.len(), notes, "{outcome:?}");
+        assert!(front.has_password("pw") && front.oned.state().serveradmin.has_password(SECRET));
+        assert_eq!(front.text("oneflow_auth").contains(SECRET), has_secret);
+    }
+}
+
+#[tokio::test]
 async fn accepts_a_password_that_was_changed_in_opennebula_first() {
     let front = Front::new("new").await.with_files("old");
     let outcome = front.reconcile(&[("ONEADMIN_PASSWORD", "new")]).await.unwrap();
