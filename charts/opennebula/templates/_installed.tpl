@@ -1,7 +1,14 @@
 {{/*
-What Kubernetes refuses to change in an existing installation. This is the only place that looks into the cluster, and it only leads to an
-error: manifests do not depend on it. With `helm template` it finds nothing.
+What Kubernetes refuses to change in an existing installation. This is the only place that looks into the cluster. With
+`helm template` it finds nothing, so a new installation never depends on it.
 */}}
+
+{{/* The user in the MariaDB resource of an earlier chart. */}}
+{{- define "opennebula.installed.initialUser" -}}
+{{- $server := lookup "k8s.mariadb.com/v1alpha1" "MariaDB" .Release.Namespace (include "opennebula.mariadbOperator.name" .) -}}
+{{- dig "spec" "username" "" ($server | default dict) -}}
+{{- end -}}
+
 {{- define "opennebula.checks.installed" -}}
 {{- $fullname := include "opennebula.fullname" . -}}
 {{- $page := "docs/high-availability.md#from-one-front-end-to-several" -}}

@@ -10,9 +10,6 @@
 {{- $spec := dict
       "replicas" (int .replicas)
       "rootPasswordSecretKeyRef" (dict "name" $secret "key" .existingSecretKeys.rootPassword)
-      "database" .database
-      "username" .username
-      "passwordSecretKeyRef" (dict "name" $secret "key" .existingSecretKeys.password)
       "storage" $storage
       "resources" .resources
       "myCnf" (join "\n" $options) -}}
@@ -22,12 +19,34 @@
 {{- $_ := set $spec "podDisruptionBudget" (dict "maxUnavailable" 1) }}
 {{- end }}
 {{- with .image }}{{ $_ := set $spec "image" . }}{{ end }}
+{{- $password := dict "name" $secret "key" .existingSecretKeys.password }}
+{{- /* The operator's initial user has 20 connections and utf8mb3. A resource of an earlier chart keeps it: its fields are immutable. */}}
+{{- $hasInitialUser := or .spec.username (include "opennebula.installed.initialUser" $) }}
+{{- if $hasInitialUser }}
+{{- $spec = merge $spec (dict "database" .database "username" .username "passwordSecretKeyRef" $password) }}
+{{- end }}
 apiVersion: k8s.mariadb.com/v1alpha1
 kind: MariaDB
 metadata:
   {{- include "opennebula.metadata" (dict "root" $ "name" $name "component" "database" "annotations" (dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Delete=false,Prune=false")) | nindent 2 }}
 spec:
   {{- mergeOverwrite $spec (deepCopy .spec) | toYaml | nindent 2 }}
+{{- if not $hasInitialUser }}
+{{- $objects := dict
+      "Database" (dict "name" .database "characterSet" "utf8mb4" "collate" "utf8mb4_general_ci")
+      "User" (dict "name" .username "host" "%" "passwordSecretKeyRef" $password "maxUserConnections" 1000)
+      "Grant" (dict "username" .username "host" "%" "database" .database "table" "*" "privileges" (list "ALL PRIVILEGES")) }}
+{{- range $kind, $object := $objects }}
+---
+apiVersion: k8s.mariadb.com/v1alpha1
+kind: {{ $kind }}
+metadata:
+  {{- include "opennebula.metadata" (dict "root" $ "name" $name "component" "database") | nindent 2 }}
+spec:
+  # Without Skip, the operator drops the database when this object is deleted.
+  {{- merge $object (dict "mariaDbRef" (dict "name" $name) "cleanupPolicy" "Skip") | toYaml | nindent 2 }}
+{{- end }}
+{{- end }}
 {{- if .backup.enabled }}
 {{- with .backup }}
 {{- $claim := dict "accessModes" (list "ReadWriteOnce") "resources" (dict "requests" (dict "storage" .size)) }}

@@ -204,14 +204,18 @@ fn mariadb_operator_runs_a_galera_cluster_with_secrets_of_the_job() {
     );
     // Galera supports writes to several servers, OpenNebula does not.
     assert_eq!(settings(&objects)["DB_HOST"], "opennebula-db-primary");
-    for (field, key) in [
-        ("passwordSecretKeyRef", "password"),
-        ("rootPasswordSecretKeyRef", "root-password"),
-    ] {
-        assert_eq!(
-            server.at("/spec")[field],
-            json!({"name": "opennebula-db", "key": key})
-        );
+    let key = |key| json!({"name": "opennebula-db", "key": key});
+    assert_eq!(server.at("/spec/rootPasswordSecretKeyRef"), &key("root-password"));
+    assert!(server.at("/spec/username").is_null() && server.at("/spec/database").is_null());
+    let [database, user, grant] =
+        ["Database", "User", "Grant"].map(|kind| find(&objects, kind, "opennebula-db"));
+    assert_eq!(user.at("/spec/passwordSecretKeyRef"), &key("password"));
+    assert!(user.at("/spec/maxUserConnections").as_u64() >= Some(200));
+    assert_eq!(database.text("/spec/characterSet"), "utf8mb4");
+    assert_eq!(grant.at("/spec/username"), user.at("/spec/name"));
+    assert_eq!(grant.at("/spec/database"), database.at("/spec/name"));
+    for object in [database, user, grant] {
+        assert_eq!(object.text("/spec/cleanupPolicy"), "Skip");
     }
     let role = find(&objects, "Role", "opennebula-secrets").at("/rules/1/resourceNames");
     assert!(items(role).contains(&json!("opennebula-db")), "{role}");
@@ -241,7 +245,7 @@ fn mariadb_operator_runs_a_galera_cluster_with_secrets_of_the_job() {
 fn a_single_server_of_mariadb_operator_is_not_a_cluster_and_its_spec_can_be_changed() {
     let objects = render(&json!({"mariadb": {"enabled": false}, "mariadbOperator": {
         "enabled": true, "replicas": 1, "existingSecret": "mine",
-        "spec": {"metrics": {"enabled": true}, "storage": {"size": "1Gi"}},
+        "spec": {"metrics": {"enabled": true}, "username": "oneadmin", "storage": {"size": "1Gi"}},
     }}));
     let server = find(&objects, "MariaDB", "opennebula-db");
     assert!(server.at("/spec/galera").is_null());
@@ -249,5 +253,9 @@ fn a_single_server_of_mariadb_operator_is_not_a_cluster_and_its_spec_can_be_chan
     assert_eq!(server.text("/spec/storage/size"), "1Gi");
     assert_eq!(server.text("/spec/passwordSecretKeyRef/name"), "mine");
     assert_eq!(settings(&objects)["DB_HOST"], "opennebula-db");
-    assert!(!names(&objects).iter().any(|name| name.starts_with("Backup/")));
+    assert!(
+        !names(&objects)
+            .iter()
+            .any(|name| name.starts_with("Backup/") || name.starts_with("User/"))
+    );
 }

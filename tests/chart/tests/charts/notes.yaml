@@ -17,3 +17,4 @@
 - [{image: {tag: 7.2.0}}, OpenNebula 7.2.0 is starting, "opennebula-api.default.svc:2633/RPC2 inside the cluster, and gRPC on port 2634"]
 - [{service: {hypervisors: {type: NodePort}}}, "port 30124 (TCP and UDP), 30022 (ssh), 30030 (OneGate).", "hypervisors.md\n\nAfter"]
 - [{backup: {repository: "s3:https://s3.example.org/one"}}, "hypervisors.md\n\nKeep a copy"]
+- [{replicas: 2, persistence: {shared: {enabled: true}}}, "not highly available"]
