@@ -23,6 +23,7 @@ pub(crate) mod restored;
 pub(crate) mod schema;
 pub(crate) mod sqlite;
 pub(crate) mod state;
+mod thread;
 mod tls;
 pub(crate) mod zone;
 

@@ -9,7 +9,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use jiff::Timestamp;
-use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time;
 
@@ -21,7 +20,7 @@ use crate::health::{self, Sources, control};
 use crate::leader;
 use crate::log::{Log, own, rotate};
 use crate::paths::Paths;
-use crate::prepare::{self, LeaseState, PrepareError, Prepared};
+use crate::prepare::{self, PrepareError, Prepared};
 use crate::process::identity::Identity;
 use crate::process::reaper::Reaper;
 use crate::process::signals::StopRequests;
@@ -41,6 +40,7 @@ use crate::supervisor::{ShutdownReason, SupervisorContext, supervise};
 use crate::trust;
 
 mod builtins;
+mod lease;
 mod resume;
 pub(crate) mod termination_message;
 
@@ -194,12 +194,10 @@ impl Pod {
                     .as_ref()
                     .and_then(|prepared| self.watch(&config, prepared.settings.clone()));
                 let (handle, paths) = (self.handle.clone(), self.context.paths.clone());
+                let board = self.context.board.clone();
                 let lease = async {
-                    if let Some(state) = prepared
-                        .as_ref()
-                        .and_then(|prepared| prepared.database.lease_state())
-                    {
-                        follow_lease(state, &handle, &self.bootstrapping).await;
+                    if let Some(prepared) = &prepared {
+                        lease::follow(prepared, &handle, &board, &self.bootstrapping).await;
                     }
                     std::future::pending().await
                 };
@@ -292,35 +290,6 @@ impl Pod {
             async move { reconciler.run().await }
         });
         Some(watches)
-    }
-}
-
-/// Stops the services that write to the database while its lease cannot be renewed, and ends the pod when another front-end has
-/// claimed the lease.
-async fn follow_lease(mut state: watch::Receiver<LeaseState>, handle: &Handle, bootstrapping: &AtomicBool) {
-    loop {
-        let now = state.borrow_and_update().clone();
-        match now {
-            LeaseState::Held => handle.set_fenced(false),
-            LeaseState::Fenced(reason) => {
-                handle.set_fenced(true);
-                tracing::error!(
-                    "database: {reason}: services that write to it are stopped until the lease is renewed"
-                );
-                if bootstrapping.load(Ordering::Relaxed) {
-                    handle.shut_down(format!(
-                        "{reason} during the first start on this database; the next start repeats it"
-                    ));
-                }
-            }
-            LeaseState::Taken(reason) => {
-                handle.set_fenced(true);
-                handle.shut_down(reason);
-            }
-        }
-        if state.changed().await.is_err() {
-            return;
-        }
     }
 }
 

@@ -10,7 +10,7 @@ use tokio::time::{self, Instant};
 use crate::backup::installation::Installation;
 use crate::backup::{BackupError, memory};
 use crate::database::lock::{self, volume::VolumeLock};
-use crate::database::proxy::{FailStop, TlsProxy};
+use crate::database::proxy::{Proxy, Supervision};
 use crate::hosts::onegate_proxy;
 use crate::paths::Paths;
 use crate::process::tool::Tools;
@@ -88,8 +88,8 @@ pub struct Prepared {
     pub database: Guard,
     /// What the backup had that a restore has not brought back.
     pub(crate) unrestored: Vec<String>,
-    /// Through it, the services and the commands of a shell reach a database with an encrypted connection.
-    _proxy: Option<TlsProxy>,
+    /// Through it, the services and the commands of a shell reach a database server.
+    pub(crate) proxy: Option<Proxy>,
     /// oned's first start on this database was not yet seen to be complete.
     pub bootstrapping: bool,
 }
@@ -101,6 +101,7 @@ pub async fn prepare(
     board: &StatusBoard,
     tools: &Tools,
 ) -> Result<Prepared, PrepareError> {
+    let settings = &database::with_proxy(settings, paths);
     // A restore replaces what is on the volume, and may replace a database that this front-end cannot use.
     let yields = settings.has_standby() && !Box::pin(restore::is_pending(settings, paths)).await;
     let is_early = yields && settings.has_own_volume();
@@ -167,7 +168,7 @@ pub async fn prepare(
                 .restored
                 .map(|findings| findings.problems)
                 .unwrap_or_default(),
-            _proxy: proxy,
+            proxy,
         }),
         Err(error) => {
             // Another front-end may be able to use the database, for example if this one's image is too old.
@@ -187,6 +188,8 @@ async fn take_over(
 ) -> Result<(OpenDatabase, Option<String>), PrepareError> {
     board.expect_others();
     let stage = board.stage("takeover");
+    // An update goes on to the active front-end when this one is ready, so it must know that it could start.
+    render::preview(settings, paths)?;
     let mut checked = None;
     if yields && credentials::check_key(settings, paths).await? {
         checked = memory::in_database(settings)
@@ -250,7 +253,7 @@ async fn bring_up(
     board: &StatusBoard,
     tools: &Tools,
     stage: Stage,
-) -> Result<Option<TlsProxy>, PrepareError> {
+) -> Result<Option<Proxy>, PrepareError> {
     let interrupted = database.interrupted_migration(paths)?;
     if interrupted.is_none() {
         database::admit(&database.state, &database.settings, paths)?;
@@ -266,12 +269,17 @@ async fn bring_up(
         .await
         .map_err(PrepareError::Restore)?;
     board.set_installation(installation.view());
-    let fail_stop = database.guard.proof().map(|proof| FailStop {
-        proof,
-        board: board.clone(),
-        reaper: tools.reaper.clone(),
-    });
-    let proxy = database::start_proxy(&database.settings, paths, fail_stop)?;
+    let guard = &database.guard;
+    let supervision = guard
+        .proof()
+        .zip(guard.lease_state())
+        .map(|(proof, lease)| Supervision {
+            proof,
+            lease,
+            board: board.clone(),
+            reaper: tools.reaper.clone(),
+        });
+    let proxy = database::start_proxy(&database.settings, paths, supervision)?;
     stage.done();
 
     // It comes before migrate, because the vendor's database tool reads oned.conf.

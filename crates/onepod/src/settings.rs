@@ -71,6 +71,7 @@ pub struct Settings {
     any_address: IpAddr,
     log_format: Format,
     keep_dumps: usize,
+    lease_duration: Option<Duration>,
     has_standby: bool,
     has_own_volume: bool,
     pod_uid: Option<String>,
@@ -137,6 +138,8 @@ pub(crate) struct MySql {
     name: String,
     /// Boxed, because it is large.
     tls: Option<Box<Tls>>,
+    /// Services use the proxy even without encryption.
+    has_proxy: bool,
 }
 
 /// One setting as `onepod check` shows it; the value of a secret is replaced.
@@ -359,6 +362,20 @@ impl Settings {
         masked
     }
 
+    /// The same for a pod whose proxy runs.
+    pub(crate) fn with_proxy(mut self) -> Self {
+        if let Database::MySql(server) = &mut self.database {
+            server.has_proxy = true;
+        }
+        self
+    }
+
+    /// How long a renewal of the database's lease is valid. A standby waits that long for a front-end that was lost.
+    pub(crate) fn lease_duration(&self) -> Duration {
+        let default = if self.has_standby() { 7 } else { 15 };
+        self.lease_duration.unwrap_or(Duration::from_secs(default))
+    }
+
     pub(crate) fn with_database(self, database: Database) -> Self {
         Self { database, ..self }
     }
@@ -393,6 +410,11 @@ impl MySql {
     /// `None`: connections are not encrypted.
     pub(crate) fn tls(&self) -> Option<&Tls> {
         self.tls.as_deref()
+    }
+
+    /// Whether services connect to the proxy, and not to the server.
+    pub(crate) fn is_proxied(&self) -> bool {
+        self.has_proxy || self.tls.is_some()
     }
 }
 

@@ -212,6 +212,10 @@ impl StatusBoard {
         shared.follow_readiness();
     }
 
+    pub(crate) fn phase(&self) -> Phase {
+        self.lock().status.phase
+    }
+
     /// Records that there are several front-ends, and that this one may not yet be active.
     pub(crate) fn expect_others(&self) {
         self.lock().status.role = Some(Role::Unavailable);

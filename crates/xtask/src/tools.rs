@@ -123,6 +123,10 @@ pub(crate) const RESTIC: Tool = Tool::new(
 )
 .version_argument("version")
 .prebuilt("restic");
+/// The server, for the faults that differ from `MariaDB`.
+pub(crate) const MYSQL: Tool = Tool::new("mysqld", "8.4", Registry::Apt("mysql-server"))
+    .accepts(">=8.4,<10")
+    .prebuilt("mysql-server");
 pub(crate) const KIND: Tool = Tool::new("kind", "0.33.0", Registry::Go("sigs.k8s.io/kind"));
 
 impl Tool {

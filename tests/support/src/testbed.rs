@@ -13,6 +13,7 @@ use crate::mariadb::Database;
 use crate::opennebula::{self, TestData, Value};
 use crate::pod::{self, Pod};
 use crate::random::{hexadecimal, word};
+use crate::wait::until;
 
 /// Everything of one test. It needs the namespaces of [`crate::namespaces`].
 pub struct TestBed {
@@ -92,6 +93,20 @@ impl TestBed {
         front_end.wait_started()?;
         self.check_data()?;
         Ok(front_end)
+    }
+
+    /// Starts oned without onepod, as the packages would, on the files of a front-end that has run and stopped.
+    pub fn start_plain_oned(&mut self) -> Result<Container> {
+        let plain = ["/bin/sh", "-c", "onepod render && HOME=/var/lib/one exec oned -f"];
+        let usual = std::mem::replace(&mut self.pod.command, plain.map(str::to_owned).to_vec());
+        let container = self.start();
+        self.pod.command = usual;
+        let mut container = container?;
+        until("oned", self.pod.timeouts.ready, || {
+            container.expect_running()?;
+            self.call("one.system.version", &[])
+        })?;
+        Ok(container)
     }
 
     /// Starts a container that must refuse to run: it exits with this code, and its termination message has all of these words.

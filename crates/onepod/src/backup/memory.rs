@@ -6,7 +6,6 @@ use super::installation::{self, EARLIER, Installation};
 use super::record::Record;
 use super::requests::Standing;
 use super::{BackupError, report};
-use crate::database::mysql::MySqlError;
 use crate::database::{installation as row, restored};
 use crate::files::{self, versioned};
 use crate::paths::Paths;
@@ -100,10 +99,9 @@ pub(crate) async fn store(
     if let Database::MySql(server) = settings.database()
         && in_database(settings).await?.as_ref() != Some(installation)
     {
-        match row::write(server, &versioned::to_json(installation)?).await {
-            Ok(()) | Err(MySqlError::UnsupportedPlugin(_)) => {}
-            Err(error) => return Err(BackupError::new(error.describe(server))),
-        }
+        row::write(server, &versioned::to_json(installation)?)
+            .await
+            .map_err(|error| BackupError::new(error.describe(server)))?;
     }
     keep_on_volume(installation, paths)
 }
@@ -122,8 +120,6 @@ pub(crate) async fn in_database(settings: &Settings) -> Result<Option<Installati
     };
     match row::read(server).await {
         Ok(text) => Ok(text.map(|text| versioned::parse(text.as_bytes())).transpose()?),
-        // Then it was never written.
-        Err(MySqlError::UnsupportedPlugin(_)) => Ok(None),
         Err(error) => Err(BackupError::new(error.describe(server))),
     }
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::lock::{LEASE_TABLE, Proof, drift};
-use super::proxy::TlsProxy;
+use super::proxy::Proxy;
 use super::{bootstrap, installation, mysql, restored};
 use crate::files::secrets::SecretFiles;
 use crate::files::{FileError, failed};
@@ -23,7 +23,7 @@ pub(crate) struct ClientPrograms<'a> {
     server: &'a MySql,
     tools: &'a Tools,
     login: PathBuf,
-    _proxy: Option<TlsProxy>,
+    _proxy: Option<Proxy>,
     /// Has the login.
     _files: SecretFiles,
 }
@@ -33,7 +33,7 @@ impl<'a> ClientPrograms<'a> {
         Self::with_proof(server, paths, tools, None)
     }
 
-    /// `proof` as in [`TlsProxy::start`].
+    /// `proof` as in [`Proxy::start`].
     pub(crate) fn with_proof(
         server: &'a MySql,
         paths: &Paths,
@@ -41,8 +41,8 @@ impl<'a> ClientPrograms<'a> {
         proof: Option<Proof>,
     ) -> Result<Self, FileError> {
         let files = SecretFiles::new(paths)?;
-        let proxy = TlsProxy::start(server, files.path().join("mysql.sock"), proof)?;
-        let socket = proxy.as_ref().map(TlsProxy::socket);
+        let proxy = Proxy::start(server, files.path().join("mysql.sock"), proof)?;
+        let socket = proxy.as_ref().map(Proxy::socket);
         Ok(Self {
             server,
             tools,

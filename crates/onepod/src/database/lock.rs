@@ -9,28 +9,32 @@
 //! One row in the database names the holder and until when it is valid. The terms are those of Kubernetes' leader election.
 //!
 //! ```text
-//!  0 s       3 s       6 s       9 s  10 s             15 s             alone
-//!  0 s       1 s       2 s       3 s  4 s              7 s              with a standby
+//!  0 s       3 s       6 s       9 s  10 s             15 s             by default, alone
+//!  0 s       1 s       2 s       3 s  4 s              7 s              by default, with a standby
 //!  ├─────────┼─────────┼─────────┼────┼────────────────┼──────────────►
 //!  last      renewals that fail  …    deadline:        duration:
-//!  successful                         the holder has   another front-end
-//!  renewal                            killed its oned  may take the lease
+//!  successful                         the lease is     another front-end
+//!  renewal                            suspended        may take the lease
 //! ```
+//!
+//! While the lease is suspended, `proxy` holds oned. It continues with the next renewal, and is killed if the lease is lost. `machine` has
+//! the decisions.
 //!
 //! Why two front-ends cannot write at the same time:
 //!
 //! 1. Every change of the row is one `UPDATE` that succeeds only if nobody has changed the row since it was read. Of two
-//!    front-ends that claim it, one fails. A Galera cluster certifies that on all of its nodes.
+//!    front-ends that claim it, one fails. A Galera cluster certifies that on all of its nodes. A renewal succeeds only with the holder's
+//!    token, so an oned that continues has had no successor.
 //! 2. The holder counts the deadline on its own monotonic clock, from *before* it sent the last successful renewal. The server
 //!    counts the duration from when it executed that renewal, which is later. So the holder has stopped some seconds before
 //!    another one may begin, whatever the network and the two clocks' settings do.
-//! 3. A holder that stood still, with its process or its whole machine, cannot measure the deadline. So the successor of an expired
-//!    lease first ends the former holder's sessions. Those of its oned go through `proxy`, which lets the first command of a new
-//!    session pass only after a renewal that was sent after the login: either that renewal fails, or the successor finds the session.
-//!    It cannot find sessions on another server of a cluster, so the proxy also passes nothing on after the deadline. That leaves a
-//!    holder there whose clock stood still too, or that stopped between this check and the next system call.
-//!    Without encryption there is no proxy. Then the successor begins only when no session has come back for 5 s, and a holder that
-//!    continues later can write until its next renewal.
+//! 3. A statement can be on its way for longer, and a machine's clock can stand still. So a successor first ends the former holder's
+//!    sessions. The proxy marks them (`sessions`), and lets their first command pass only after a renewal that was sent after that: either
+//!    the renewal fails, or the successor finds the session. It cannot find sessions on another server of a cluster, so the proxy also
+//!    passes nothing on after the deadline. That leaves a holder there whose clock stood still too, or that stopped between this check and
+//!    the next system call.
+//!    A single front-end whose oned.conf is mounted has no proxy. It kills oned at the deadline, and its successor begins only when no
+//!    session has come back from its address for 5 s.
 //! 4. A server whose clock was set back never reports an expired lease. A row that has not changed for twice the duration on the
 //!    waiting front-end's own clock counts as expired too.
 //!
@@ -49,9 +53,11 @@ use tokio::sync::watch;
 pub(crate) mod acquire;
 pub(crate) mod drift;
 mod lease;
+mod machine;
 mod named;
 pub(crate) mod renew;
-mod sessions;
+pub(super) mod sessions;
+mod token;
 pub(crate) mod volume;
 
 use renew::LeaseKeeper;
@@ -70,9 +76,16 @@ pub struct Guard {
 }
 
 impl Guard {
-    pub(crate) fn new(lease: Option<LeaseKeeper>, volume: Option<VolumeLock>) -> Self {
+    pub(crate) fn of_server(lease: LeaseKeeper, volume: Option<VolumeLock>) -> Self {
         Self {
-            lease,
+            lease: Some(lease),
+            _volume: volume,
+        }
+    }
+
+    pub(crate) fn of_file(volume: Option<VolumeLock>) -> Self {
+        Self {
+            lease: None,
             _volume: volume,
         }
     }

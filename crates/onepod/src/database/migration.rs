@@ -67,9 +67,5 @@ pub(crate) async fn end(settings: &Settings) -> Result<(), String> {
     let dropped = mysql::with_connection(server, async |connection| {
         mysql::drop_tables(connection, server, &[TABLE.to_owned()]).await
     });
-    match dropped.await {
-        // Then it was never written.
-        Ok(()) | Err(MySqlError::UnsupportedPlugin(_)) => Ok(()),
-        Err(error) => Err(error.describe(server)),
-    }
+    dropped.await.map_err(|error| error.describe(server))
 }

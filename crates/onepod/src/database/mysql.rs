@@ -1,23 +1,26 @@
 //! The client for `MariaDB` and `MySQL`: logs in as oned does, reads what a database contains, and says what is wrong.
 
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::net::IpAddr;
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use mysql_async::prelude::Queryable as _;
-use mysql_async::{Conn, DriverError, Error, IoError, OptsBuilder};
+use mysql_async::{Conn, Error, IoError, OptsBuilder};
 use rustix::net::sockopt;
-use tokio::net::{self, TcpStream};
+use tokio::net::{self, TcpStream, UnixListener};
 use tokio::time;
 
 use super::bootstrap::Mark;
 use super::contents::{Charsets, Contents};
-use super::proxy::{self, Relay};
+use super::proxy::Relay;
+use super::thread;
 use crate::settings::{MySql, Tls};
 
 /// How long the server may take for a login or a short query.
-pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long it may take to list, change or drop tables: `information_schema` is slow where there are thousands.
 const TABLES_TIMEOUT: Duration = Duration::from_secs(30);
@@ -28,25 +31,33 @@ const QUERY_TIMEOUT: Duration = Duration::from_mins(10);
 /// How long it may take to convert one table, which is copied.
 const CONVERSION_TIMEOUT: Duration = Duration::from_hours(6);
 
-/// How long data may be on its way to the server. By then the lease is lost, and a statement of a killed oned must not arrive any more.
+/// How long data may be on its way to the server, and how long its machine may be silent. A server that stalls still acknowledges packets.
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(10);
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
+
+const RESOLVER_TIMEOUT: Duration = Duration::from_millis(500);
 
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// Error numbers of the server ("MariaDB Error Code Reference").
 pub(super) mod code {
+    pub(crate) const DISK_FULL: u16 = 1021;
     pub(crate) const TOO_MANY_CONNECTIONS: u16 = 1040;
     pub(crate) const DATABASE_ACCESS_DENIED: u16 = 1044;
     pub(crate) const ACCESS_DENIED: u16 = 1045;
     pub(crate) const NO_SUCH_DATABASE: u16 = 1049;
+    pub(crate) const DUPLICATE_ENTRY: u16 = 1062;
+    pub(crate) const TABLE_FULL: u16 = 1114;
     pub(crate) const HOST_BLOCKED: u16 = 1129;
     pub(crate) const HOST_NOT_ALLOWED: u16 = 1130;
     pub(crate) const TABLE_ACCESS_DENIED: u16 = 1142;
     pub(crate) const NO_SUCH_TABLE: u16 = 1146;
+    pub(crate) const PACKET_TOO_LARGE: u16 = 1153;
     pub(crate) const LOCK_WAIT_TIMEOUT: u16 = 1205;
     /// `MySQL` 8 rejects a login with it when a rule decides instead of the password.
     pub(crate) const ACCESS_DENIED_BY_PLUGIN: u16 = 1698;
+    pub(crate) const STATEMENT_TIMEOUT: u16 = 1969;
     /// `MySQL` and `MariaDB` have different numbers for it.
     pub(crate) const TLS_REQUIRED: [u16; 2] = [3159, 4031];
 }
@@ -58,7 +69,7 @@ pub(crate) enum MySqlError {
     ConnectionRefused,
     TimedOut(Duration),
     LoginRejected,
-    /// The server wants an authentication plugin that onepod does not have, although oned's client library may.
+    /// The server wants an authentication plugin that onepod does not have.
     UnsupportedPlugin(String),
     /// The login works, but the user may not read the database.
     NoPrivileges,
@@ -83,7 +94,6 @@ impl From<Error> for MySqlError {
                 code::TOO_MANY_CONNECTIONS => Self::Other("the server has too many connections".to_owned()),
                 code => Self::Other(format!("the server says: {} (error {code})", server.message)),
             },
-            Error::Driver(DriverError::UnknownAuthPlugin { name }) => Self::UnsupportedPlugin(name),
             Error::Io(IoError::Io(error)) => error.into(),
             other => Self::Other(other.to_string()),
         }
@@ -129,7 +139,8 @@ impl MySqlError {
                 }
             ),
             Self::UnsupportedPlugin(plugin) => format!(
-                "user \"{user}\" logs in with the authentication plugin {plugin}, which onepod does not support"
+                "user \"{user}\" logs in with the authentication plugin {plugin}, which onepod does not support; use \
+                 caching_sha2_password, mysql_native_password or ed25519"
             ),
             Self::NoPrivileges => format!(
                 "user \"{user}\" has no privileges on database \"{name}\"; GRANT ALL on it, or check DB_USER and DB_NAME"
@@ -188,49 +199,79 @@ pub(crate) fn retry_delay(attempt: u32) -> Duration {
         .mul_f64(rand::random_range(0.8..1.2))
 }
 
+/// The same while writes wait.
+pub(crate) fn reconnect_delay(attempt: u32) -> Duration {
+    retry_delay(attempt.min(1))
+}
+
+/// The account to try after `rejected`. Either the Secret or the server gets a new password first.
+pub(super) async fn other_password(first: &MySql, rejected: &MySql) -> MySql {
+    let account = first.clone();
+    let reloaded = thread::read_files(move || account.with_reloaded_password()).await;
+    reloaded
+        .filter(|reloaded| reloaded.password() != rejected.password())
+        .unwrap_or_else(|| first.clone())
+}
+
+/// Connects through a proxy that serves only this connection, on a socket that is not a file.
 pub(crate) async fn connect(server: &MySql) -> Result<Conn, MySqlError> {
+    let socket = format!("\0onepod-{:032x}", rand::random::<u128>());
+    let listener = UnixListener::bind(&socket)?;
     let options = OptsBuilder::default()
-        .prefer_socket(false)
+        .socket(Some(socket))
         .user(Some(server.user()))
         .pass(Some(server.password().expose()))
         .stmt_cache_size(0);
+    let relay = Relay::new(server, None);
+    let serving = tokio::spawn(async move {
+        let (client, _) = within(REQUEST_TIMEOUT, async { Ok(listener.accept().await?) }).await?;
+        drop(listener);
+        relay.serve(client).await
+    });
     within(REQUEST_TIMEOUT, async {
-        if let Some(tls) = server.tls() {
-            return connect_encrypted(server, tls, options).await;
+        match Conn::new(options).await {
+            Ok(connection) => Ok(connection),
+            Err(error) => match serving.await {
+                Ok(Err(cause)) => Err(cause),
+                _ => Err(error.into()),
+            },
         }
-        let options = options
-            .ip_or_hostname(server.host())
-            .resolved_ips(Some(addresses(server).await?))
-            .tcp_port(server.port());
-        Ok(Conn::new(options).await?)
     })
     .await
 }
 
-/// Connects through a proxy that serves only this connection.
-async fn connect_encrypted(server: &MySql, tls: &Tls, options: OptsBuilder) -> Result<Conn, MySqlError> {
-    let directory = tempfile::tempdir()?;
-    let socket = directory.path().join("socket");
-    let listener = proxy::listen(&socket).map_err(|error| MySqlError::Other(error.to_string()))?;
-    let relay = Relay::new(server, tls);
-    let serving = tokio::spawn(async move {
-        let (client, _) = within(REQUEST_TIMEOUT, async { Ok(listener.accept().await?) }).await?;
-        relay.serve(client).await
-    });
-    match Conn::new(options.socket(socket.to_str())).await {
-        Ok(connection) => Ok(connection),
-        Err(error) => match serving.await {
-            Ok(Err(cause)) => Err(cause),
-            _ => Err(error.into()),
-        },
-    }
+/// A connection that works while the caller's thread is blocked.
+pub(crate) async fn connect_for_lease(server: &MySql) -> Result<Conn, MySqlError> {
+    let server = server.clone();
+    let connected = thread::runtime().spawn(async move { connect(&server).await });
+    connected
+        .await
+        .map_err(|error| MySqlError::Other(error.to_string()))?
 }
 
+/// The resolver waits 5 s for a lost packet, so the last answer is used before that.
 async fn addresses(server: &MySql) -> Result<Vec<IpAddr>, MySqlError> {
-    let addresses = net::lookup_host((server.host(), server.port()))
-        .await
-        .map_err(|error| MySqlError::HostUnknown(error.to_string()))?;
-    Ok(addresses.map(|address| address.ip()).collect())
+    static KNOWN: Mutex<BTreeMap<String, Vec<IpAddr>>> = Mutex::new(BTreeMap::new());
+    let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let last = known().get(server.host()).cloned();
+    let (host, port) = (server.host().to_owned(), server.port());
+    // It goes on after the timeout, so that a slow resolver still updates the answer.
+    let lookup = tokio::spawn(async move {
+        let found: Vec<_> = net::lookup_host((host.as_str(), port))
+            .await?
+            .map(|address| address.ip())
+            .collect();
+        known().insert(host, found.clone());
+        Ok(found)
+    });
+    let found = match last {
+        Some(last) => time::timeout(RESOLVER_TIMEOUT, lookup)
+            .await
+            .unwrap_or(Ok(Ok(last))),
+        None => lookup.await,
+    };
+    let found: io::Result<_> = found.unwrap_or_else(|error| Err(error.into()));
+    found.map_err(|error| MySqlError::HostUnknown(error.to_string()))
 }
 
 /// A plain connection to the server, without a login.
@@ -242,6 +283,8 @@ pub(super) async fn open(server: &MySql) -> Result<TcpStream, MySqlError> {
                 // As the client libraries do.
                 stream.set_nodelay(true)?;
                 sockopt::set_socket_keepalive(&stream, true).map_err(io::Error::from)?;
+                sockopt::set_tcp_keepidle(&stream, KEEPALIVE_INTERVAL).map_err(io::Error::from)?;
+                sockopt::set_tcp_keepintvl(&stream, KEEPALIVE_INTERVAL).map_err(io::Error::from)?;
                 let timeout = u32::try_from(DELIVERY_TIMEOUT.as_millis()).unwrap_or(u32::MAX);
                 sockopt::set_tcp_user_timeout(&stream, timeout).map_err(io::Error::from)?;
                 return Ok(stream);
@@ -260,7 +303,7 @@ pub(crate) async fn with_connection<T>(
     let mut connection = connect(server).await?;
     let result = work(&mut connection).await;
     // The server ends the session in any case; this only spares it a warning.
-    let _ = connection.disconnect().await;
+    let _ = time::timeout(REQUEST_TIMEOUT, connection.disconnect()).await;
     result
 }
 
@@ -464,7 +507,7 @@ pub(crate) async fn other_databases(connection: &mut Conn, server: &MySql) -> Ve
         .unwrap_or_default()
 }
 
-pub(super) async fn within<T>(
+pub(crate) async fn within<T>(
     limit: Duration,
     work: impl Future<Output = Result<T, MySqlError>>,
 ) -> Result<T, MySqlError> {

@@ -35,8 +35,8 @@ impl Configurations {
 
     /// The configuration for a new connection. While a file is invalid, the last valid ones stay in force.
     pub(super) fn current(&self) -> Result<Arc<ClientConfig>, String> {
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let files = read(&self.tls);
+        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         if let (Ok(files), Some((known, config))) = (&files, &*last)
             && files == known
         {
@@ -52,6 +52,13 @@ impl Configurations {
             (Err(_), Some((_, config))) => Ok(Arc::clone(config)),
             (Err(error), None) => Err(error),
         }
+    }
+
+    /// Without a look at the files.
+    pub(super) fn last(&self) -> Result<Arc<ClientConfig>, String> {
+        let last = self.last.try_lock().ok();
+        let config = last.and_then(|last| last.as_ref().map(|(_, config)| Arc::clone(config)));
+        config.ok_or_else(|| "the certificates cannot be read in time".to_owned())
     }
 }
 

@@ -6,6 +6,7 @@
 //! With several front-ends, one that could not use the database leaves the lease to the others: one with an older image after a migration,
 //! or one without the dump of a migration that was interrupted.
 
+use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
 use mysql_async::Conn;
@@ -21,11 +22,11 @@ use crate::database::lock::renew::{HeldLease, LeaseKeeper};
 use crate::database::lock::volume::VolumeLock;
 use crate::database::lock::{Guard, Holder};
 use crate::database::mysql::{self, MySqlError};
-use crate::database::proxy::{FailStop, TlsProxy};
+use crate::database::proxy::{Proxy, Supervision};
 use crate::database::schema::Schema;
 use crate::database::sqlite;
 use crate::database::state::DatabaseState;
-use crate::files;
+use crate::files::{self, mounts};
 use crate::format;
 use crate::paths::Paths;
 use crate::settings::{Database, MySql, Restore, Settings};
@@ -76,12 +77,13 @@ pub(crate) async fn open(
             ));
         })
         .ok();
-    let (settings, contents, guard, version, locked) = match settings.database().clone() {
-        Database::Sqlite => {
-            let locked = volume.is_some();
-            let contents = sqlite::inspect(&paths.sqlite());
-            (settings, contents, Guard::new(None, volume), None, locked)
-        }
+    let (settings, contents, guard, version) = match settings.database().clone() {
+        Database::Sqlite => (
+            settings,
+            sqlite::inspect(&paths.sqlite()),
+            Guard::of_file(volume),
+            None,
+        ),
         Database::MySql(server) => {
             let claimant = Holder::this_pod(volume.as_ref(), settings.pod_uid());
             let drift = settings.has_standby().then(|| {
@@ -91,7 +93,7 @@ pub(crate) async fn open(
                 );
                 SettingsDrift::new(&server, settings.common_values().chain([release]))
             });
-            let request = LeaseRequest::new(&server, claimant, drift);
+            let request = LeaseRequest::new(&server, claimant, settings.lease_duration(), drift);
             let client = Client {
                 settings: &settings,
                 needed: needed.as_ref(),
@@ -100,21 +102,11 @@ pub(crate) async fn open(
                 board,
                 stage,
             };
-            let (server, result) = client.connect(server, request).await;
+            let (server, connected) = client.connect(server, request).await;
             let settings = settings.with_database(Database::MySql(server.clone()));
-            match result {
-                Ok(Connected {
-                    connection,
-                    lease,
-                    version,
-                    contents,
-                }) => {
-                    let keeper = LeaseKeeper::start(connection, lease, server, board.clone());
-                    let guard = Guard::new(Some(keeper), volume);
-                    (settings, Ok(contents), guard, version, true)
-                }
-                Err(reason) => (settings, Err(reason), Guard::new(None, volume), None, false),
-            }
+            let keeper = LeaseKeeper::start(connected.connection, connected.lease, server, board.clone());
+            let guard = Guard::of_server(keeper, volume);
+            (settings, Ok(connected.contents), guard, connected.version)
         }
     };
     let (state, contents) = match contents {
@@ -125,11 +117,7 @@ pub(crate) async fn open(
         backend: settings.database().backend().to_owned(),
         server: describe(&settings, paths),
         version,
-        lock: if locked {
-            DatabaseLock::Held
-        } else {
-            DatabaseLock::Unknown
-        },
+        lock: DatabaseLock::Held,
         ..DatabaseView::default()
     });
     let mut database = OpenDatabase {
@@ -315,27 +303,45 @@ pub(crate) async fn current_state(settings: &Settings, paths: &Paths) -> Result<
     Ok(DatabaseState::new(&contents, Some(&Schema::installed(paths)?)))
 }
 
-/// Starts the proxy that encrypts the connections of services and shells, if the settings ask for encryption.
+/// The settings of a pod that runs oned. Without encryption it has no proxy if oned cannot be pointed to one.
+pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Settings {
+    if !matches!(settings.database(), Database::MySql(server) if !server.is_proxied()) {
+        return settings.clone();
+    }
+    let directory = paths.run_mysqld();
+    let obstacle = if super::render::is_fixed(&paths.etc_one().join("oned.conf"), &paths.etc_one()) {
+        "oned.conf is mounted".to_owned()
+    } else if files::directory(&directory, 0o755).is_err() || !mounts::is_writable(&directory) {
+        format!("{} cannot be written", directory.display())
+    } else if UnixStream::connect(paths.database_socket()).is_ok() {
+        format!("another program listens on {}", paths.database_socket().display())
+    } else {
+        return settings.clone().with_proxy();
+    };
+    tracing::warn!(
+        "database: {obstacle}, so oned connects without onepod's proxy: it can acknowledge writes that have failed, and is killed when \
+         the lease cannot be renewed"
+    );
+    settings.clone()
+}
+
+/// Starts the proxy for services and shells, if they use one.
 pub(crate) fn start_proxy(
     settings: &Settings,
     paths: &Paths,
-    fail_stop: Option<FailStop>,
-) -> Result<Option<TlsProxy>, DatabaseError> {
-    let Database::MySql(server) = settings.database() else {
-        return Ok(None);
+    supervision: Option<Supervision>,
+) -> Result<Option<Proxy>, DatabaseError> {
+    let server = match settings.database() {
+        Database::MySql(server) if server.is_proxied() => server,
+        _ => return Ok(None),
     };
-    let start = || {
-        if server.tls().is_some() {
-            files::directory(&paths.run_mysqld(), 0o755)?;
-            tracing::info!("database: all connections are encrypted (DB_TLS)");
-        }
-        TlsProxy::start_with_port(server, paths.database_socket(), fail_stop)
-    };
-    start().map_err(|error| {
-        DatabaseError::new(format!(
-            "cannot start the proxy for encrypted connections: {error}"
-        ))
-    })
+    if server.tls().is_some() {
+        tracing::info!("database: all connections are encrypted (DB_TLS)");
+    }
+    files::directory(&paths.run_mysqld(), 0o755)
+        .and_then(|()| Proxy::start_for_pod(server, paths.database_socket(), supervision))
+        .map(Some)
+        .map_err(|error| DatabaseError::new(format!("cannot start the proxy of the database: {error}")))
 }
 
 /// Checks whether the server accepts the user and password of the settings now.
@@ -343,10 +349,9 @@ pub(crate) async fn check_login(settings: &Settings) -> Result<(), String> {
     let Database::MySql(server) = settings.database() else {
         return Ok(());
     };
-    match mysql::with_connection(server, async |_| Ok(())).await {
-        Ok(()) | Err(MySqlError::UnsupportedPlugin(_)) => Ok(()),
-        Err(error) => Err(error.describe(server)),
-    }
+    mysql::with_connection(server, async |_| Ok(()))
+        .await
+        .map_err(|error| error.describe(server))
 }
 
 /// How many dumps there are on the volume.
@@ -388,33 +393,26 @@ struct Client<'a> {
 }
 
 impl Client<'_> {
-    /// Waits for the server and for the lease, and returns the server with the password that worked. The error says why onepod
-    /// cannot log in although oned may.
-    async fn connect(
-        &self,
-        mut server: MySql,
-        mut request: LeaseRequest,
-    ) -> (MySql, Result<Connected, String>) {
+    /// Waits for the server and for the lease, and returns the server with the password that worked.
+    async fn connect(&self, mut server: MySql, mut request: LeaseRequest) -> (MySql, Connected) {
         let (mut attempt, mut was_refused) = (0, false);
         loop {
             match self.try_to_connect(&server, &mut request, was_refused).await {
-                Ok(connected) => return (server, Ok(connected)),
+                Ok(connected) => return (server, connected),
                 Err(ConnectError::Refused(reason)) => {
                     was_refused = true;
                     self.stage.cannot_take_over(&reason);
                     time::sleep(REFUSED_INTERVAL).await;
                     continue;
                 }
-                Err(ConnectError::Server(error @ MySqlError::UnsupportedPlugin(_))) => {
-                    let reason = error.describe(&server);
-                    self.stage.note(&format!(
-                        "{reason}: nothing keeps a second front-end from this database"
-                    ));
-                    return (server, Err(reason));
-                }
                 Err(ConnectError::Server(error)) => self.stage.waiting(&error.describe(&server)),
             }
-            time::sleep(mysql::retry_delay(attempt)).await;
+            let delay = if self.settings.has_standby() {
+                mysql::reconnect_delay(attempt)
+            } else {
+                mysql::retry_delay(attempt)
+            };
+            time::sleep(delay).await;
             attempt = attempt.saturating_add(1);
             server = server.with_reloaded_password();
         }
@@ -427,9 +425,12 @@ impl Client<'_> {
         request: &mut LeaseRequest,
         was_refused: bool,
     ) -> Result<Connected, ConnectError> {
-        let mut connection = mysql::connect(server).await?;
+        let mut connection = mysql::connect_for_lease(server).await?;
         mysql::check_privileges(&mut connection, server).await?;
         if self.yields {
+            let limits = admit::connection_limits(&mut connection).await?;
+            admit::admit_limits(limits, self.settings, server)
+                .map_err(|error| ConnectError::Refused(error.to_string()))?;
             let contents = mysql::inspect(&mut connection, server).await?;
             let is_newer = matches!(self.state(&contents), DatabaseState::Newer { .. });
             // Other reasons may only last as long as the active front-end restores or migrates the database.
@@ -444,7 +445,7 @@ impl Client<'_> {
         {
             let keeper = LeaseKeeper::start(connection, lease, server.clone(), self.board.clone());
             // A large future that is seldom needed.
-            Box::pin(Guard::new(Some(keeper), None).release()).await;
+            Box::pin(Guard::of_server(keeper, None).release()).await;
             return Err(ConnectError::Refused(reason));
         }
         if contents.tables.is_empty() && contents.charsets.are_invalid() {
@@ -484,8 +485,8 @@ mod tests {
     use super::*;
     use crate::scratch::{self, Scratch};
 
-    #[tokio::test(start_paused = true)]
-    async fn waits_for_a_server_without_a_time_limit() {
+    #[tokio::test]
+    async fn keeps_waiting_for_a_server_and_names_it() {
         let port = std::net::TcpListener::bind("127.0.0.1:0")
             .unwrap()
             .local_addr()
@@ -502,7 +503,12 @@ mod tests {
         };
         let root = Scratch::new();
         let stage = root.board.stage("database");
-        let request = LeaseRequest::new(&server, Holder::this_pod(None, None), None);
+        let request = LeaseRequest::new(
+            &server,
+            Holder::this_pod(None, None),
+            settings.lease_duration(),
+            None,
+        );
         let client = Client {
             settings: &settings,
             needed: None,
@@ -511,12 +517,16 @@ mod tests {
             board: &root.board,
             stage: &stage,
         };
-        let waiting = time::timeout(Duration::from_mins(5), client.connect(server, request));
-        assert!(waiting.await.is_err(), "the wait ended without a server");
-        let reasons = root.board.reasons().join("\n");
-        assert!(
-            reasons.contains(&format!("127.0.0.1:{port}: connection refused")),
-            "{reasons}"
-        );
+        let named = async {
+            let refused = format!("127.0.0.1:{port}: connection refused");
+            let mut looks = time::interval(Duration::from_millis(10));
+            while !root.board.reasons().join("\n").contains(&refused) {
+                looks.tick().await;
+            }
+        };
+        tokio::select! {
+            _ = client.connect(server, request) => panic!("the wait ended without a server"),
+            named = time::timeout(Duration::from_mins(1), named) => named.unwrap(),
+        }
     }
 }

@@ -285,7 +285,7 @@ fn typed(keys: &KnownKeys, section: &Section) -> (Vec<Override>, Vec<String>) {
 }
 
 /// Whether a file below `etc` is mounted, alone or with a folder that cannot be written.
-fn is_fixed(path: &Path, etc: &Path) -> bool {
+pub(super) fn is_fixed(path: &Path, etc: &Path) -> bool {
     let mut folders = path.ancestors().skip(1).take_while(|folder| *folder != etc);
     mounts::is_mount_point(path)
         || folders.any(|folder| mounts::is_mount_point(folder) && !mounts::is_writable(folder))

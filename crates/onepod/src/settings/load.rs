@@ -8,7 +8,7 @@ use std::sync::Arc;
 use rustix::net::{AddressFamily, SocketType, socket, sockopt};
 
 use super::resolve::resolve;
-use super::{ConfigErrors, MySql, Secret, Settings, identity, raw, table, values};
+use super::{ConfigErrors, Database, MySql, Secret, Settings, identity, raw, table, values};
 
 /// What the settings were made of, to load them again.
 pub(super) struct Source {
@@ -120,6 +120,9 @@ impl Settings {
         fresh.overrides.clone_from(&self.overrides);
         *fresh.external_auth = self.external_auth.clone().with_reloaded_passwords();
         fresh.extra_files.clone_from(&self.extra_files);
+        if matches!(&self.database, Database::MySql(server) if server.has_proxy) {
+            fresh = fresh.with_proxy();
+        }
         Ok(fresh)
     }
 }

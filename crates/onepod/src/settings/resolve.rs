@@ -114,6 +114,7 @@ impl Resolver<'_> {
         let listen = self.value_or_default("ONEPOD_LISTEN", values::listen);
         let any_address = source.pod.any_address;
         let log_format = self.value_or_default("ONEPOD_LOG_FORMAT", values::log_format);
+        let lease_duration = self.value("ONEPOD_LEASE_DURATION", values::lease_duration);
         let keep_dumps = self.value_or_default("ONEPOD_KEEP_DUMPS", values::keep_dumps);
         let has_standby = self.has_standby(database.as_ref());
         let has_own_volume = self.value_or_default("ONEPOD_OWN_VOLUME", values::yes_or_no);
@@ -167,6 +168,7 @@ impl Resolver<'_> {
             any_address,
             log_format: log_format?,
             keep_dumps: keep_dumps?,
+            lease_duration,
             has_standby: has_standby?,
             has_own_volume: has_own_volume?,
             pod_uid,
@@ -314,6 +316,7 @@ impl Resolver<'_> {
             password_file,
             name: name?,
             tls: tls.map(Box::new),
+            has_proxy: false,
         }))
     }
 

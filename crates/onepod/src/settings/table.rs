@@ -201,6 +201,12 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Plain,
     },
     Setting {
+        name: "ONEPOD_LEASE_DURATION",
+        default: "",
+        description: "Seconds for which the lease of the database outlives its last renewal, from 5 to 300; by default 15, and 7 with ONEPOD_STANDBY. A standby waits that long for a front-end that was lost.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "ONEPOD_KEEP_DUMPS",
         default: "3",
         description: "Number of dumps from before migrations to keep, at least 1. Those of the last 30 days are always kept.",

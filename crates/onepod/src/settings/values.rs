@@ -121,6 +121,16 @@ pub(super) fn known_hosts(text: &str) -> Result<String, InvalidValue> {
     Ok(kept)
 }
 
+pub(super) fn lease_duration(text: &str) -> Result<Duration, InvalidValue> {
+    match text.strip_suffix('s').unwrap_or(text).parse() {
+        Ok(seconds @ 5..=300) => Ok(Duration::from_secs(seconds)),
+        _ => invalid(
+            format!("\"{text}\" is not a valid duration of the lease"),
+            "Give seconds from 5 to 300.",
+        ),
+    }
+}
+
 pub(super) fn keep_dumps(text: &str) -> Result<usize, InvalidValue> {
     match text.parse() {
         Ok(number @ 1..=1000) => Ok(number),
@@ -402,7 +412,7 @@ mod tests {
         let not_hosts = "|-db|db-|a..b|10.1.2.300|db host|db/x|mysql://db|db:3306|[::1]|.|localhost";
         let database_passwords = "s3cret|with \"quotes\"|a,b=[c]#d|back\\slash|with blank";
         let addresses = "auto|192.0.2.1|2001:db8::1|one.example.org";
-        let rows: [(Rule, &str, &str); 15] = [
+        let rows: [(Rule, &str, &str); 16] = [
             (
                 |text| oneadmin_password(text).is_ok(),
                 &format!("a:b:c|{most}"),
@@ -450,6 +460,7 @@ mod tests {
                 "0.0.0.0:8080|[::]:8080",
                 "8080|:8080|0.0.0.0|0.0.0.0:0|localhost:8080",
             ),
+            (|text| lease_duration(text).is_ok(), "5|30s|300", "4|301|1m||s"),
             (|text| keep_dumps(text).is_ok(), "1|1000", "0|-1|1001||all|3 "),
             (|text| yes_or_no(text).is_ok(), "yes|no", "|true|Yes|1"),
             (|text| stop_timeout(text).is_ok(), "5|3595", "|4|86401|25s|-1|1.5"),

@@ -7,10 +7,12 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
+use crate::images::Profile;
 use crate::lock::Lock;
-use crate::nextest::Suite;
+use crate::nextest::{Missing, Suite};
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
+use crate::tools::MYSQL;
 use crate::verbs::suite;
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
@@ -23,10 +25,25 @@ pub(crate) fn all(repo: &Repo, args: &[OsString], progress: &mut Progress) {
 
 fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
     let _lock = Lock::take(repo, "faults")?;
+    let is_named = args.iter().any(|arg| arg.to_string_lossy().contains("mysql"));
+    let what = if !is_named && !matches!(repo.profile, Profile::Published) {
+        Some("time: `make test-all` runs it, and so does its name")
+    } else {
+        (!MYSQL.install_prebuilt(repo)?).then_some("MySQL: install micromamba")
+    };
+    let missing = what.map(|what| Missing {
+        what: what.to_owned(),
+        tests: "test(/^mysql::/)",
+    });
+    let mysql = MYSQL.path(repo);
     let suite = Suite {
         profile: "faults",
         log: "faults",
-        environment: &[("TEST_IMAGE", rootfs.as_os_str())],
+        environment: &[
+            ("TEST_IMAGE", rootfs.as_os_str()),
+            ("TEST_MYSQL", mysql.as_os_str()),
+        ],
+        missing: missing.as_slice(),
         args,
         ..Suite::default()
     };

@@ -166,6 +166,51 @@ fn a_standby_does_not_repeat_a_restore() -> Result<()> {
     })
 }
 
+/// A standby is ready only while it could take over, and leaves the lease to its holder after a stall that hit both.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_ready_standby_can_take_over() -> Result<()> {
+    fault(a_ready_standby_can_take_over, |bed| {
+        let mut second = add_second(bed)?;
+        let mut first = bed.start_with_data()?;
+        let oned = first.service("oned")?;
+        let wait_unready = |standby: &Container, reason: &str| {
+            until("a standby that is not ready", TIMEOUT, || {
+                let answer = standby.get("/readyz?standbyok")?;
+                ensure!(
+                    answer.status == 503 && answer.body.contains(reason),
+                    "{}",
+                    answer.body
+                );
+                Ok(())
+            })
+        };
+        second.add_volume("/site")?;
+        fs::write(
+            second.path("-site/config.yaml"),
+            "oned: {DB: {CONNECTIONS: 200}}\n",
+        )?;
+        second.set("ONEPOD_CONFIG", "/site/config.yaml");
+        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+        wait_unready(&standby, "max_connections")?;
+        bed.database.query("SET GLOBAL max_connections = 300")?;
+        wait_standby(&mut standby)?;
+
+        bed.database.freeze()?;
+        wait_unready(&standby, "no answer")?;
+        // Until the lease has expired.
+        pause(Duration::from_secs(3));
+        bed.database.thaw()?;
+        first.wait_ready()?;
+        wait_standby(&mut standby)?;
+        first.expect_not_restarted(&oned)?;
+        bed.check_data()
+    })
+}
+
 /// It still takes over, as in a rolling update.
 #[test]
 #[cfg_attr(

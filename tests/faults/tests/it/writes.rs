@@ -9,13 +9,13 @@ use support::testbed::TestBed;
 
 use crate::fault;
 
-fn update(session: &str, value: &str) -> Result<()> {
+pub(crate) fn update(session: &str, value: &str) -> Result<()> {
     let template = format!("VALUE = \"{value}\"");
     let arguments = [Value::Int(0), Value::Text(&template), Value::Int(1)];
     call(session, "one.user.update", &arguments).map(drop)
 }
 
-fn is_stored(bed: &TestBed, value: &str) -> Result<bool> {
+pub(crate) fn is_stored(bed: &TestBed, value: &str) -> Result<bool> {
     let user = bed
         .database
         .query("SELECT body FROM opennebula.user_pool WHERE oid = 0")?;
@@ -37,7 +37,8 @@ fn reject_updates(bed: &TestBed) -> Result<()> {
 )]
 fn oned_alone_acknowledges_a_failed_write() -> Result<()> {
     fault(oned_alone_acknowledges_a_failed_write, |bed| {
-        let _front_end = bed.start_with_data()?;
+        bed.create_stopped()?;
+        let _oned = bed.start_plain_oned()?;
         reject_updates(bed)?;
         update(&bed.session(), "rejected")?;
         ensure!(!is_stored(bed, "rejected")?, "the write has not failed");
@@ -70,9 +71,8 @@ fn a_write_waits_for_a_read_only_database() -> Result<()> {
     not(image),
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
-fn a_write_that_fails_twice_restarts_oned() -> Result<()> {
-    fault(a_write_that_fails_twice_restarts_oned, |bed| {
-        bed.encrypt_database()?;
+fn a_write_that_keeps_failing_restarts_oned() -> Result<()> {
+    fault(a_write_that_keeps_failing_restarts_oned, |bed| {
         let mut front_end = bed.start_with_data()?;
         let oned = front_end.service("oned")?;
         reject_updates(bed)?;
@@ -87,7 +87,7 @@ fn a_write_that_fails_twice_restarts_oned() -> Result<()> {
     })
 }
 
-/// The server ends a session that sends more than `max_allowed_packet`, also that of the retry.
+/// The server would end each session that sends more than `max_allowed_packet`.
 #[test]
 #[cfg_attr(
     not(image),

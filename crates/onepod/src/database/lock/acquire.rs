@@ -1,4 +1,4 @@
-//! Takes the lease: waits for its holder, claims the row, and waits until no other client is using the database.
+//! Takes the lease: waits for its holder, claims the row, and waits until no other client is writing to the database.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,11 +8,12 @@ use tokio::time::{self, Instant};
 
 use super::Holder;
 use super::drift::SettingsDrift;
-use super::lease::{Lease, RenewError, Row, Timing};
+use super::lease::{Lease, Row};
+use super::machine::{Candidate, Tenure, Timing, Verdict};
 use super::named::{self, NamedLock};
-use super::renew::HeldLease;
+use super::renew::{HeldLease, RenewError};
 use super::sessions::{self, IDLE_TIMEOUT, Session};
-use crate::database::mysql::{self, MySqlError};
+use crate::database::mysql::{self, MySqlError, REQUEST_TIMEOUT};
 use crate::format;
 use crate::settings::MySql;
 use crate::status::Stage;
@@ -31,35 +32,27 @@ const QUIET_PERIOD: Duration = Duration::from_secs(5);
 #[derive(Debug)]
 pub(crate) struct LeaseRequest {
     lease: Lease,
-    /// The row as it was last read, and since when it has been like that.
-    last_seen: Option<(Row, Instant)>,
-    /// Whether there was a holder.
-    knows_holder: bool,
-    /// How long the sessions of a holder must stay away whose lease has expired.
-    quiet_period: Duration,
+    candidate: Candidate,
+    /// The row before this front-end's first claim. An attempt that fails after it must still end that holder's sessions.
+    former: Option<(Row, Verdict)>,
     /// `None` for a single front-end.
     drift: Option<SettingsDrift>,
 }
 
 impl LeaseRequest {
     /// One of several front-ends has a `drift`.
-    pub(crate) fn new(server: &MySql, claimant: Holder, drift: Option<SettingsDrift>) -> Self {
-        let timing = if drift.is_some() {
-            Timing::WITH_STANDBY
-        } else {
-            Timing::ALONE
-        };
+    pub(crate) fn new(
+        server: &MySql,
+        claimant: Holder,
+        duration: Duration,
+        drift: Option<SettingsDrift>,
+    ) -> Self {
+        let timing = Timing::new(duration);
         Self {
             drift,
             lease: Lease::new(server, claimant, timing),
-            last_seen: None,
-            knows_holder: false,
-            // The holder has the same settings: see the third reason in `lock`.
-            quiet_period: if server.tls().is_some() {
-                Duration::ZERO
-            } else {
-                QUIET_PERIOD
-            },
+            candidate: Candidate::new(timing),
+            former: None,
         }
     }
 
@@ -70,135 +63,168 @@ impl LeaseRequest {
         server: &MySql,
         stage: &Stage,
     ) -> Result<HeldLease, MySqlError> {
-        self.lease.set_timeouts(connection).await?;
-        let name = named::name(server);
-        loop {
-            let Some(row) = self.lease.read(connection).await? else {
-                // A restore replaces the database: its holder claims the new one within a second.
-                if self
-                    .last_seen
-                    .as_ref()
-                    .is_some_and(|(_, since)| since.elapsed() < self.lease.timing.duration)
-                {
-                    time::sleep(RETRY_INTERVAL).await;
-                } else {
-                    self.lease.create(connection).await?;
-                }
-                continue;
-            };
-            let Some(quiet_period) = self.claimable(&row) else {
-                let (holder, seconds) = (&row.holder, self.lease.timing.duration.as_secs());
-                if let Some(drift) = &mut self.drift {
-                    let cause = format!(
-                        "{holder} is active; this front-end takes over when that one ends, or has not renewed its lease for \
-                         {seconds} s"
-                    );
-                    stage.standby(&cause, row.view(drift.compare(connection, &row.token).await));
-                } else {
-                    stage.waiting(&format!(
-                        "{holder} uses {}, and two front-ends on one database corrupt it. This one continues when that one has \
-                         ended, or has not renewed its lease for {seconds} s; if there should be only one, look for another pod \
-                         with the same DB_HOST and DB_NAME",
-                        mysql::describe(server)
-                    ));
-                }
-                let is_valid = !row.valid_for.is_zero();
-                time::sleep(if is_valid {
-                    RETRY_INTERVAL.min(row.valid_for)
-                } else {
-                    RETRY_INTERVAL
-                })
-                .await;
-                continue;
-            };
-            let lock = named::take(connection, &name).await?;
-            if let NamedLock::HeldBy(id) = lock {
-                // The holder lives but cannot renew its lease, for example because a dump locks the tables.
-                stage.waiting(&format!(
-                    "connection {id} holds the lock of {}, although the lease of {} has expired; SELECT * FROM \
-                     information_schema.processlist WHERE id = {id} shows whose connection it is",
-                    mysql::describe(server),
-                    row.holder
-                ));
-                time::sleep(RETRY_INTERVAL).await;
-                continue;
+        self.candidate.interrupted();
+        mysql::within(REQUEST_TIMEOUT, self.lease.set_timeouts(connection)).await?;
+        // A standby is ready only as long as its reads are answered.
+        let mut held = loop {
+            match mysql::within(REQUEST_TIMEOUT, self.try_to_claim(connection, server, stage)).await? {
+                Ok(held) => break held,
+                Err(delay) => time::sleep(delay).await,
             }
-            let vacant = self.lease.vacant(connection, &row).await?;
-            self.lease.claimant.since = Holder::now();
-            let claimed_at = Instant::now();
-            if !self.lease.claim(connection, &row).await? {
-                named::release(connection, &name).await?;
-                continue;
-            }
-            stage.take_over(row.claimed_by(&self.lease.claimant), vacant);
-            let mut held = HeldLease {
-                lease: self.lease.clone(),
-                named_lock: (lock == NamedLock::Held).then_some(name),
-                renewed_at: claimed_at,
-            };
-            wait_for_other_clients(connection, &mut held, &row.holder, quiet_period, server, stage).await?;
-            if let Some(drift) = &self.drift
-                && let Err(error) = drift.publish(connection, &self.lease.token).await
-            {
+        };
+        if let Some((former, verdict)) = &self.former {
+            let recognition = Recognition::of(former, *verdict, held.lock, server);
+            wait_for_other_clients(connection, &mut held, former, recognition, server, stage).await?;
+        }
+        if let Some(drift) = &self.drift {
+            let publish = time::timeout(REQUEST_TIMEOUT, drift.publish(connection, &self.lease.token.0));
+            if let Err(error) = publish.await.map_err(|_| MySqlError::TimedOut(REQUEST_TIMEOUT))? {
                 stage.note(&format!(
                     "cannot publish the settings for a comparison by standbys: {error}"
                 ));
             }
-            return Ok(held);
         }
+        Ok(held)
     }
 
-    /// Whether the lease may be claimed, and how long the former holder's sessions must then stay away: not at all after a
-    /// holder that has certainly ended.
-    fn claimable(&mut self, row: &Row) -> Option<Duration> {
-        let since = match &self.last_seen {
-            Some((seen, since)) if seen.is_unchanged(row) => *since,
-            _ => Instant::now(),
+    /// The inner error is the time until the next attempt.
+    async fn try_to_claim(
+        &mut self,
+        connection: &mut Conn,
+        server: &MySql,
+        stage: &Stage,
+    ) -> Result<Result<HeldLease, Duration>, MySqlError> {
+        let Some(row) = self.lease.read(connection).await? else {
+            if !self.candidate.may_create(Instant::now()) {
+                return Ok(Err(RETRY_INTERVAL));
+            }
+            self.lease.create(connection).await?;
+            return Ok(Err(Duration::ZERO));
         };
-        self.last_seen = Some((row.clone(), since));
-        let is_new = row.generation == 0 && self.knows_holder && since.elapsed() < self.lease.timing.duration;
-        self.knows_holder |= row.generation > 0;
-        if is_new {
-            // The database was replaced under its holder, which claims it again.
-            None
-        } else if row.token.is_empty() || row.is_abandoned(&self.lease.claimant) {
-            Some(Duration::ZERO)
-        } else if row.valid_for.is_zero() || since.elapsed() >= self.lease.timing.duration * 2 {
-            Some(self.quiet_period)
+        let verdict = self.candidate.observe(&row, &self.lease.claimant, Instant::now());
+        if verdict == Verdict::Wait {
+            self.report_holder(&row, connection, server, stage).await;
+            let until_end = Some(row.valid_for).filter(|time| !time.is_zero());
+            return Ok(Err(RETRY_INTERVAL.min(until_end.unwrap_or(RETRY_INTERVAL))));
+        }
+        let name = named::name(server);
+        let lock = named::take(connection, &name).await?;
+        if let NamedLock::HeldBy(id) = lock {
+            // The holder lives but cannot renew its lease, for example because a dump locks the tables.
+            stage.waiting(&format!(
+                "connection {id} holds the lock of {}, although the lease of {} has expired; SELECT * FROM \
+                 information_schema.processlist WHERE id = {id} shows whose connection it is",
+                mysql::describe(server),
+                row.holder
+            ));
+            return Ok(Err(RETRY_INTERVAL));
+        }
+        let vacant = self.lease.vacant(connection, &row).await?;
+        self.lease.claimant.since = Holder::now();
+        if row.token != self.lease.token {
+            self.former = Some((row.clone(), verdict));
+        }
+        let claimed_at = Instant::now();
+        if !self.lease.claim(connection, &row).await? {
+            named::release(connection, &name).await?;
+            return Ok(Err(Duration::ZERO));
+        }
+        stage.take_over(row.claimed_by(&self.lease.claimant), vacant);
+        Ok(Ok(HeldLease {
+            lease: self.lease.clone(),
+            lock_name: name,
+            lock,
+            tenure: Tenure::new(self.lease.timing, claimed_at),
+        }))
+    }
+
+    async fn report_holder(&mut self, row: &Row, connection: &mut Conn, server: &MySql, stage: &Stage) {
+        let holder = &row.holder;
+        let seconds = row
+            .token
+            .duration()
+            .unwrap_or(self.lease.timing.duration)
+            .as_secs();
+        if let Some(drift) = &mut self.drift {
+            let cause = format!(
+                "{holder} is active; this front-end takes over when that one ends, or has not renewed its lease for {seconds} s"
+            );
+            stage.standby(&cause, row.view(drift.compare(connection, &row.token.0).await));
         } else {
-            None
+            stage.waiting(&format!(
+                "{holder} uses {}, and two front-ends on one database corrupt it. This one continues when that one has \
+                 ended, or has not renewed its lease for {seconds} s; if there should be only one, look for another pod \
+                 with the same DB_HOST and DB_NAME",
+                mysql::describe(server)
+            ));
         }
     }
 }
 
-/// Waits until no other client is using the database, and renews the lease meanwhile.
+/// How the sessions of the former holder are found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Recognition {
+    Mark,
+    /// The server has no named locks: all that use the database at the first look. Later ones of the holder cannot write.
+    Database,
+    /// The holder had no proxy, or is of an earlier release. None of its sessions may come back for this long.
+    Address(Duration),
+}
+
+impl Recognition {
+    fn of(former: &Row, verdict: Verdict, lock: NamedLock, server: &MySql) -> Self {
+        // An earlier release has the same settings, and a proxy if they ask for encryption.
+        let had_proxy = former.token.duration().is_none() && server.tls().is_some();
+        if former.token.is_proxied() && lock == NamedLock::Unsupported {
+            Self::Database
+        } else if former.token.is_proxied() || former.token.is_empty() {
+            Self::Mark
+        } else if verdict == Verdict::Expired && !had_proxy {
+            Self::Address(QUIET_PERIOD)
+        } else {
+            Self::Address(Duration::ZERO)
+        }
+    }
+}
+
+/// Ends the sessions of the former holder, and waits until no other client may be writing. It renews the lease meanwhile.
 async fn wait_for_other_clients(
     connection: &mut Conn,
     held: &mut HeldLease,
-    former: &Holder,
-    quiet_period: Duration,
+    former: &Row,
+    recognition: Recognition,
     server: &MySql,
     stage: &Stage,
 ) -> Result<(), MySqlError> {
-    let mut quiet_since = Instant::now();
-    let mut killed = BTreeSet::new();
+    let (mut quiet_until, mut killed, mut is_first_look) = (Instant::now(), BTreeSet::new(), true);
     loop {
-        let (of_former, others): (Vec<_>, Vec<_>) = sessions::others(connection, server)
-            .await?
-            .into_iter()
-            .partition(|session| !former.address.is_empty() && session.address == former.address);
+        let is_of_former = |session: &Session| {
+            let is_recognized = match recognition {
+                Recognition::Mark => false,
+                Recognition::Database => is_first_look && session.has_database,
+                Recognition::Address(_) => session.address == former.holder.address,
+            };
+            is_recognized || session.is_marked || killed.contains(&session.id)
+        };
+        let all = sessions::others(connection, server, held.lock != NamedLock::Unsupported).await?;
+        let (of_former, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_of_former);
+        let mut is_disturbed = std::mem::take(&mut is_first_look);
         for session in &of_former {
             // A statement that is still on its way must not reach the tables any more.
             if killed.insert(session.id) {
-                quiet_since = Instant::now();
-                sessions::kill(connection, session.id).await;
+                is_disturbed = true;
+                sessions::kill(connection, session.id).await?;
             }
         }
-        let active: Vec<&Session> = of_former
-            .iter()
-            .filter(|session| session.exists())
-            .chain(others.iter().filter(|session| session.is_active()))
-            .collect();
+        if is_disturbed && let Recognition::Address(period) = recognition {
+            quiet_until = Instant::now() + period;
+        }
+        let mut active: Vec<&Session> = others.iter().filter(|session| session.is_active()).collect();
+        // A database that has never had a lease may be that of a machine with the packages, whatever its sessions look like.
+        if former.generation > 0 && !sessions::may_be_a_writer(&active) {
+            active.clear();
+        }
+        active.extend(of_former.iter().filter(|session| session.exists()));
         match active.first() {
             Some(first) => stage.waiting(&format!(
                 "{} of other clients in {}, the first is {first}. Two front-ends on one database corrupt it: this one \
@@ -208,79 +234,16 @@ async fn wait_for_other_clients(
                 mysql::describe(server),
                 IDLE_TIMEOUT.as_secs()
             )),
-            None if quiet_since.elapsed() >= quiet_period => return Ok(()),
+            None if Instant::now() >= quiet_until => return Ok(()),
             None => {}
         }
         time::sleep(SESSIONS_INTERVAL).await;
-        if held.renewed_at.elapsed() >= held.lease.timing.interval {
+        if Instant::now() >= held.tenure.next_renewal() {
             held.renew(connection).await.map_err(|error| match error {
-                RenewError::Failed(error) => error,
+                RenewError::Blocked(error) | RenewError::Failed(error) => error,
                 RenewError::Taken(holder) => MySqlError::Other(format!("{holder} has claimed the lease")),
+                RenewError::Gone => MySqlError::Other("the row of the lease was removed".to_owned()),
             })?;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::scratch;
-    use crate::settings::Database;
-
-    fn row(generation: u64, renewals: u64, token: &str, place: &str, expired: bool) -> Row {
-        Row {
-            generation,
-            renewals,
-            token: token.to_owned(),
-            valid_for: if expired { Duration::ZERO } else { RETRY_INTERVAL },
-            holder: Holder {
-                place: place.to_owned(),
-                ..Holder::default()
-            },
-        }
-    }
-
-    fn request(place: &str) -> LeaseRequest {
-        let database = [("DB_BACKEND", "mysql"), ("DB_HOST", "db"), ("DB_PASSWORD", "pw")];
-        let settings = scratch::settings(&database);
-        let Database::MySql(server) = settings.database() else {
-            panic!("the backend is mysql")
-        };
-        let claimant = Holder {
-            place: place.to_owned(),
-            ..Holder::default()
-        };
-        LeaseRequest::new(server, claimant, None)
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_lease_is_claimable_when_it_has_expired_or_its_holder_has_ended() {
-        for (place, row, claimable) in [
-            ("", row(7, 1, "aa", "boot:1:2", false), None),
-            ("boot:1:3", row(7, 1, "aa", "boot:1:2", false), None),
-            ("", row(7, 1, "aa", "", false), None),
-            ("", row(7, 1, "aa", "boot:1:2", true), Some(QUIET_PERIOD)),
-            (
-                "boot:1:2",
-                row(7, 1, "aa", "boot:1:2", false),
-                Some(Duration::ZERO),
-            ),
-            ("", row(0, 0, "", "", true), Some(Duration::ZERO)),
-            ("", row(7, 3, "", "boot:9:9", true), Some(Duration::ZERO)),
-        ] {
-            assert_eq!(request(place).claimable(&row), claimable, "{place} {row:?}");
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn an_unchanged_row_expires_even_if_the_servers_clock_was_set_back() {
-        let mut request = request("");
-        let row = |renewals| row(7, renewals, "aa", "boot:1:2", false);
-        assert_eq!(request.claimable(&row(1)), None);
-        time::advance(Timing::ALONE.duration).await;
-        assert_eq!(request.claimable(&row(1)), None);
-        assert_eq!(request.claimable(&row(2)), None, "it was renewed");
-        time::advance(Timing::ALONE.duration * 2).await;
-        assert_eq!(request.claimable(&row(2)), Some(QUIET_PERIOD));
     }
 }

@@ -5,42 +5,13 @@ use std::time::Duration;
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Error};
 
-use super::{Holder, named};
+use super::Holder;
+use super::machine::Timing;
+use super::token::Token;
 use crate::database::mysql::{MySqlError, code};
 use crate::format;
 use crate::settings::MySql;
 use crate::status::{LeaseView, TakeoverReason, TakeoverView};
-
-/// The lengths of the timeline in `lock`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Timing {
-    /// How long a renewal is valid, by the server's clock.
-    pub(super) duration: Duration,
-    /// The holder must have stopped everything that writes to the database this long after its last successful renewal.
-    pub(super) deadline: Duration,
-    pub(super) interval: Duration,
-    /// The server ends a session that has been silent for this long, and with it the named lock. It is more than `interval`, and less
-    /// than `duration`, so that a machine that vanished blocks nobody for longer than its lease does.
-    session: Duration,
-}
-
-impl Timing {
-    /// Nobody waits: a database that is away for some seconds does not stop oned.
-    pub(crate) const ALONE: Self = Self {
-        duration: Duration::from_secs(15),
-        deadline: Duration::from_secs(10),
-        interval: Duration::from_secs(3),
-        session: Duration::from_secs(12),
-    };
-
-    /// Another front-end waits to take over.
-    pub(crate) const WITH_STANDBY: Self = Self {
-        duration: Duration::from_secs(7),
-        deadline: Duration::from_secs(4),
-        interval: Duration::from_secs(1),
-        session: Duration::from_secs(6),
-    };
-}
 
 /// How long a statement waits for somebody else's lock, such as the `LOCK TABLES` of a dump.
 const LOCK_WAIT_SECONDS: u32 = 1;
@@ -58,8 +29,7 @@ pub(super) struct Row {
     pub(super) generation: u64,
     /// How often its holder has renewed it.
     pub(super) renewals: u64,
-    /// A random word that its holder chose; empty after a release.
-    pub(super) token: String,
+    pub(super) token: Token,
     /// How long it is still valid by the server's clock; zero after its end.
     pub(super) valid_for: Duration,
     pub(super) holder: Holder,
@@ -113,27 +83,13 @@ impl Row {
     }
 }
 
-/// Why the lease was not renewed.
-#[derive(Debug)]
-pub(super) enum RenewError {
-    Failed(MySqlError),
-    /// This other front-end has claimed it.
-    Taken(Holder),
-}
-
-impl<E: Into<MySqlError>> From<E> for RenewError {
-    fn from(error: E) -> Self {
-        Self::Failed(error.into())
-    }
-}
-
 /// The lease in one database, for this front-end.
 #[derive(Debug, Clone)]
 pub(super) struct Lease {
     /// The table with its database, quoted. The settings accept no database name with quotes in it.
     table: String,
     database: String,
-    pub(super) token: String,
+    pub(super) token: Token,
     pub(super) timing: Timing,
     pub(super) claimant: Holder,
 }
@@ -144,7 +100,7 @@ impl Lease {
             timing,
             table: format!("`{}`.{}", server.name(), super::LEASE_TABLE),
             database: server.name().to_owned(),
-            token: format::hexadecimal(&rand::random::<[u8; 16]>()),
+            token: Token::new(server.is_proxied(), timing.duration),
             claimant,
         }
     }
@@ -203,7 +159,7 @@ impl Lease {
             |(generation, renewals, token, pod, place, address, since, microseconds)| Row {
                 generation,
                 renewals,
-                token,
+                token: Token(token),
                 valid_for: Duration::from_micros(microseconds.try_into().unwrap_or_default()),
                 holder: Holder {
                     pod,
@@ -233,7 +189,7 @@ impl Lease {
         let duration = if row.token.is_empty() {
             Duration::ZERO
         } else {
-            self.timing.duration
+            row.token.duration().unwrap_or(self.timing.duration)
         };
         Ok(microseconds
             .and_then(|expired| expired.checked_add(i64::try_from(duration.as_micros()).ok()?))
@@ -256,18 +212,14 @@ impl Lease {
             self.timing.duration.as_secs(),
             seen.generation,
             seen.renewals,
-            format::hexadecimal(seen.token.as_bytes()).to_uppercase(),
+            format::hexadecimal(seen.token.0.as_bytes()).to_uppercase(),
         );
         connection.query_drop(claim).await?;
         Ok(connection.affected_rows() == 1)
     }
 
-    /// Renews the lease. While the row cannot be written, `named_lock` of this connection keeps the database instead.
-    pub(super) async fn renew(
-        &self,
-        connection: &mut Conn,
-        named_lock: Option<&str>,
-    ) -> Result<(), RenewError> {
+    /// Returns whether the row was still this holder's.
+    pub(super) async fn renew(&self, connection: &mut Conn) -> Result<bool, Error> {
         let renew = format!(
             "UPDATE {} SET beat = beat % {MAX_COUNT} + 1, valid_until = UTC_TIMESTAMP(6) + INTERVAL {} SECOND WHERE id = 1 AND token = \
              '{}'",
@@ -275,33 +227,8 @@ impl Lease {
             self.timing.duration.as_secs(),
             self.token
         );
-        match connection.query_drop(renew).await {
-            Ok(()) if connection.affected_rows() == 1 => Ok(()),
-            Ok(()) => self.claim_again(connection).await,
-            Err(Error::Server(error)) if error.code == code::NO_SUCH_TABLE => {
-                self.claim_again(connection).await
-            }
-            // A dump has locked the tables, or the database was dropped and is about to be restored.
-            Err(Error::Server(error))
-                if matches!(error.code, code::LOCK_WAIT_TIMEOUT | code::NO_SUCH_DATABASE) =>
-            {
-                match named_lock {
-                    Some(name) if named::is_ours(connection, name).await? => Ok(()),
-                    _ => Err(Error::Server(error).into()),
-                }
-            }
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    /// Claims the lease again after somebody has removed its row or restored a dump with an old one.
-    async fn claim_again(&self, connection: &mut Conn) -> Result<(), RenewError> {
-        self.create(connection).await?;
-        match self.read(connection).await? {
-            Some(row) if !row.is_abandoned(&self.claimant) => Err(RenewError::Taken(row.holder)),
-            Some(row) if self.claim(connection, &row).await? => Ok(()),
-            _ => Err(MySqlError::Other("the row of the lease was removed".to_owned()).into()),
-        }
+        connection.query_drop(renew).await?;
+        Ok(connection.affected_rows() == 1)
     }
 
     /// Releases the lease, so that the next front-end need not wait for its end. `downtime` is how long this one has not been ready.

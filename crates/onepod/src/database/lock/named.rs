@@ -15,16 +15,23 @@ pub(super) enum NamedLock {
     Held,
     /// The connection with this id holds it.
     HeldBy(u64),
-    /// It proves nothing: it is held on one server of a cluster, or the server or a proxy does not support named locks.
-    Useless,
+    /// It is held on one server of a cluster, and proves nothing.
+    Local,
+    /// The server or a balancer has no named locks.
+    Unsupported,
 }
 
 /// The lock's name: at most 64 characters, not case-sensitive in `MySQL`, and shared by all databases of the server.
 pub(super) fn name(server: &MySql) -> String {
-    let database = server.name();
-    let digest = format::hexadecimal(&Sha256::digest(database.as_bytes()));
-    let shortened: String = database.chars().take(40).collect();
-    format!("onepod.{shortened}.{}", digest.get(..12).unwrap_or_default())
+    let shortened: String = server.name().chars().take(40).collect();
+    format!("onepod.{shortened}.{}", digest(server))
+}
+
+/// Of the database's name.
+pub(super) fn digest(server: &MySql) -> String {
+    let mut digest = format::hexadecimal(&Sha256::digest(server.name()));
+    digest.truncate(12);
+    digest
 }
 
 /// Takes the lock if it is free.
@@ -34,7 +41,7 @@ pub(super) async fn take(connection: &mut Conn, name: &str) -> Result<NamedLock,
         .await
     {
         // The server rejected the statement; the session is still usable.
-        Err(Error::Server(_)) => return Ok(NamedLock::Useless),
+        Err(Error::Server(_)) => return Ok(NamedLock::Unsupported),
         taken => taken?,
     };
     if taken.flatten() == Some(1) {
@@ -47,7 +54,7 @@ pub(super) async fn take(connection: &mut Conn, name: &str) -> Result<NamedLock,
             .iter()
             .any(|(_, value)| !value.is_empty() && !value.eq_ignore_ascii_case("off"));
         return Ok(if is_cluster {
-            NamedLock::Useless
+            NamedLock::Local
         } else {
             NamedLock::Held
         });
@@ -55,7 +62,11 @@ pub(super) async fn take(connection: &mut Conn, name: &str) -> Result<NamedLock,
     let holder: Option<Option<u64>> = connection
         .query_first(format!("SELECT IS_USED_LOCK('{name}')"))
         .await?;
-    Ok(holder.flatten().map_or(NamedLock::Useless, NamedLock::HeldBy))
+    // Its holder may have ended in between.
+    let unknown = taken
+        .flatten()
+        .map_or(NamedLock::Unsupported, |_| NamedLock::HeldBy(0));
+    Ok(holder.flatten().map_or(unknown, NamedLock::HeldBy))
 }
 
 pub(super) async fn release(connection: &mut Conn, name: &str) -> Result<(), MySqlError> {

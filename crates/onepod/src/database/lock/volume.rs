@@ -1,6 +1,7 @@
 //! The lock on the volume: two pods on one volume would overwrite each other's files, and with sqlite the database.
 //!
 //! It is a `flock(2)`, which the kernel releases with the process. The locked file names the holder for pods that wait.
+//! Somebody can remove that file, so the volume's own directory is locked too. NFS does that only for one node.
 //! Whether a file system without locks is acceptable depends on the database: the caller decides.
 
 use std::fs::{self, File, OpenOptions};
@@ -26,6 +27,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Debug)]
 pub(crate) struct VolumeLock {
     file: File,
+    _directory: Option<File>,
 }
 
 impl Drop for VolumeLock {
@@ -60,8 +62,16 @@ pub(crate) async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, Str
         .truncate(false)
         .open(&path)
         .map_err(|error| format!("cannot open {}: {error}", path.display()))?;
+    let directory = File::open(paths.data()).ok();
+    let lock_directory = || match directory
+        .as_ref()
+        .map(|directory| flock(directory, FlockOperation::NonBlockingLockExclusive))
+    {
+        Some(Err(Errno::WOULDBLOCK)) => Err(Errno::WOULDBLOCK),
+        _ => Ok(()),
+    };
     loop {
-        match flock(&file, FlockOperation::NonBlockingLockExclusive) {
+        match lock_directory().and_then(|()| flock(&file, FlockOperation::NonBlockingLockExclusive)) {
             Ok(()) => break,
             Err(Errno::WOULDBLOCK) => {
                 let text = files::read_text(&path).ok().flatten().unwrap_or_default();
@@ -92,5 +102,8 @@ pub(crate) async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, Str
     // The name only informs pods that wait: the lock does not depend on it.
     let _ = file.set_len(0);
     let _ = file.write_all(format!("{} {}\n", holder.pod, holder.since).as_bytes());
-    Ok(VolumeLock { file })
+    Ok(VolumeLock {
+        file,
+        _directory: directory,
+    })
 }

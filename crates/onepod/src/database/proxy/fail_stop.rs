@@ -1,87 +1,55 @@
 //! Keeps oned from acknowledging a write that the database has not got.
 //!
 //! oned ignores the result of nearly every update of an object, and reports success to its client (7.4.0, `SharedAPI::update` and some
-//! 360 other calls). After a lost connection, and after no other error, it connects again and retries the statement once
-//! (`MySqlDB::exec_ext`). So the proxy lets oned see only the failure that it handles:
+//! 360 other calls). After a lost connection it tries once more, and then does the same (`MySqlDB::exec_ext`). So a session of oned
+//! outlives the proxy's connections to the server:
 //!
 //! | failure | what oned sees |
 //! |---|---|
-//! | the connection ends, or the server cannot execute a statement now | a lost connection, so it retries |
-//! | the server is away, or accepts no writes | its new connection waits until the lease is renewed |
-//! | the new connection or the retry fails | nothing: it is killed, and its clients get no answer |
+//! | the server is away, is full, or accepts no writes; the lease is suspended | a slow statement |
+//! | the statement itself is wrong | its error |
+//! | a write keeps failing for another reason, or its outcome cannot be known | nothing: it is killed, and its clients get no answer |
 //! | onepod is killed | its new connection waits until the kernel has killed it too |
 //!
-//! Out of scope: statements that the server never accepts, such as one that is too large. Any user could restart oned with them.
+//! `statement` decides which is which.
 
-use std::convert::Infallible;
-use std::io;
-use std::sync::Arc;
+use std::io::{self, ErrorKind};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
-use mysql_async::{Error, ServerError};
 use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{Pid, Signal};
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader, BufWriter};
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader, BufWriter};
 use tokio::net::{UnixListener, UnixStream};
-use tokio::sync::Notify;
+use tokio::time;
 
-use super::packet::{read_header, server_error, write};
-use super::{Relay, copy_requests, finish_login};
-use crate::database::lock::Proof;
-use crate::database::mysql::MySqlError;
+use super::handshake::Login;
+use super::packet::{self, Answer, Packet, QUIT, error_packet, read, server_error};
+use super::relay::{Relay, accept, greet};
+use super::statement::{Attempts, Failure, Kind, Verdict};
+use super::upstream::{BUFFER_SIZE, Opened, Session, UpstreamError, from_server};
+use crate::database::lock::{Proof, sessions};
+use crate::database::mysql::{self, MySqlError, code};
+use crate::format;
 use crate::process::reaper::Reaper;
-use crate::status::{ServiceState, ServiceView, StatusBoard};
+use crate::settings::MySql;
+use crate::status::StatusBoard;
 
-/// In bytes. Each of oned's 26 sessions has two buffers for answers.
-const BUFFER_SIZE: usize = 4096;
+/// The service whose sessions these are.
+pub(super) const SERVICE: &str = "oned";
 
-/// A packet of this length continues in the next one.
-const MAX_PACKET_LENGTH: usize = 0xff_ffff;
+/// How long a killed session may take to end. It is less than the timeout of the request.
+const KILL_WAIT: Duration = Duration::from_secs(3);
 
-/// Errors that come from the state of the server, and not from the statement ("MariaDB Error Code Reference").
-const TRANSIENT_ERRORS: [u16; 17] = [
-    1021, // the disk is full
-    1030, // the storage engine has failed
-    1047, // a node of Galera has no quorum
-    1053, // the server shuts down
-    1114, // the table is full
-    1152, // the connection was aborted
-    1180, // the commit has failed
-    1205, // lock wait timeout
-    1213, // deadlock, or a conflict in Galera
-    1290, // read_only, as on a former primary
-    1317, // the query was killed
-    1792, // transactions are read-only
-    1836, // the storage engine is read-only
-    1927, // the connection was killed
-    3100, // MySQL: group replication has failed
-    3101, // MySQL: group replication has rolled it back
-    4031, // MySQL: the session was idle for too long
-];
-
-/// What the proxy needs to recognize oned, to let it wait, and to kill it.
-#[derive(Debug, Clone)]
-pub(crate) struct FailStop {
-    pub(crate) proof: Proof,
-    pub(crate) board: StatusBoard,
-    pub(crate) reaper: Reaper,
-}
-
-impl FailStop {
-    /// `None` unless the client is the main process of a service. monitord and commands in a shell get their errors.
-    pub(super) fn session(&self, client: &UnixStream) -> Option<Session> {
-        let pid = Pid::from_raw(client.peer_cred().ok()?.pid()?)?;
-        Some(Session {
-            is_starting: self.service(pid)?.state == ServiceState::Starting,
-            context: self.clone(),
-            pid,
-        })
-    }
-
-    fn service(&self, pid: Pid) -> Option<ServiceView> {
-        let pid = u32::try_from(pid.as_raw_nonzero().get()).ok()?;
-        let mut services = self.board.services().into_iter();
-        services.find(|service| service.pid == Some(pid))
-    }
+/// What all sessions of oned share.
+#[derive(Debug)]
+pub(super) struct FailStop {
+    pub(super) relay: Arc<Relay>,
+    pub(super) proof: Proof,
+    pub(super) board: StatusBoard,
+    pub(super) reaper: Reaper,
+    /// Why statements wait, so that 25 sessions log it once.
+    pub(super) obstacle: Mutex<Option<String>>,
 }
 
 /// Lets the services inherit the socket. The kernel closes the files of a killed PID 1 before it kills the other processes, which is
@@ -90,203 +58,328 @@ pub(super) fn share_with_children(listener: &UnixListener) -> io::Result<()> {
     Ok(fcntl_setfd(listener, FdFlags::empty())?)
 }
 
-/// One connection of oned.
-pub(super) struct Session {
-    context: FailStop,
-    pid: Pid,
-    /// After its start, oned only connects to retry a statement.
-    is_starting: bool,
+/// Why a session ends.
+#[derive(Debug)]
+enum End {
+    /// oned has closed it, or may see that it is closed.
+    Closed,
+    Kill(String),
 }
 
-impl Session {
-    pub(super) async fn serve(self, relay: Arc<Relay>, mut client: UnixStream) {
-        let Err(error) = self.connect_and_copy(&relay, &mut client).await else {
+impl From<io::Error> for End {
+    fn from(_: io::Error) -> Self {
+        Self::Closed
+    }
+}
+
+impl FailStop {
+    pub(super) async fn serve(self: Arc<Self>, pid: Pid, mut client: UnixStream) {
+        let Err(End::Kill(reason)) = self.run(&mut client).await else {
             return;
         };
-        if let Some(ServiceView { name, .. }) = self.context.service(self.pid) {
-            self.context.reaper.signal(self.pid, Signal::KILL);
-            let text = format!(
-                "killed, so that it acknowledges no write that has failed: {}",
-                error.describe(&relay.server)
-            );
-            tracing::error!("{name}: {text}");
-            self.context.board.error(&name, &text);
-        }
+        self.reaper.signal(pid, Signal::KILL);
+        let text = format!("killed, so that it acknowledges no write that has failed: {reason}");
+        tracing::error!("{SERVICE}: {text}");
+        self.board.error(SERVICE, &text);
         // Its threads can run for a moment after the signal.
-        discard(&mut client).await;
+        let _ = tokio::io::copy(&mut client, &mut tokio::io::sink()).await;
     }
 
-    async fn connect_and_copy(&self, relay: &Relay, client: &mut UnixStream) -> Result<(), MySqlError> {
-        let proof = &self.context.proof;
-        if !self.is_starting && !proof.renewed().await {
-            return Err(MySqlError::Other("this front-end has lost the lease".to_owned()));
+    async fn run(&self, client: &mut UnixStream) -> Result<(), End> {
+        let upstream = &self.relay.upstream;
+        let opened = unless_closed(client, self.open()).await?;
+        let login = greet(client, &opened.greeting).await?;
+        let account = upstream.account(&opened.greeting, &login).await;
+        let mut link = Link {
+            shared: self,
+            account: account.unwrap_or_else(|| upstream.server.clone()),
+            name: sessions::mark(
+                &upstream.server,
+                &format!("'s{}'", format::hexadecimal(&rand::random::<[u8; 12]>())),
+            ),
+            login,
+            settings: Vec::new(),
+            has_transaction: false,
+            is_in_doubt: false,
+        };
+        let session = unless_closed(client, link.connect(Some(opened))).await?;
+        accept(client, &link.login, &session.accepted).await?;
+
+        let mut session = Some(session);
+        let (from_client, to_client) = client.split();
+        let mut from_client = BufReader::with_capacity(BUFFER_SIZE, from_client);
+        let mut to_client = BufWriter::with_capacity(BUFFER_SIZE, to_client);
+        loop {
+            let request = Request::read(&mut from_client).await?;
+            if request.payload() == [QUIT] {
+                if let Some(session) = &mut session {
+                    packet::write(&mut session.stream, 0, &[QUIT]).await?;
+                }
+                return Ok(());
+            }
+            let is_answered = tokio::select! {
+                // The statement of an oned that has ended must not be sent any more. One that lives sends nothing before its answer.
+                biased;
+                _ = from_client.fill_buf() => return Ok(()),
+                answered = link.execute(&mut session, &request, &mut to_client) => answered,
+            };
+            is_answered?;
+            to_client.flush().await?;
         }
-        let (server, greeting) = relay.open().await?;
-        fail_with(server_error(&greeting.payload))?;
-        let server = relay.begin_login(client, server, greeting, &mut 0).await?;
-        copy(client, server, proof).await
+    }
+
+    async fn open(&self) -> Result<Opened, End> {
+        let mut attempt = 0;
+        loop {
+            self.wait_for_lease().await?;
+            match self.relay.upstream.open().await {
+                Ok(opened) => return Ok(opened),
+                Err(error) => self.wait(&error.into(), &mut attempt).await,
+            }
+        }
+    }
+
+    async fn wait_for_lease(&self) -> Result<(), End> {
+        self.proof.held().await.then_some(()).ok_or_else(lease_is_lost)
+    }
+
+    /// Reports an obstacle, and waits until the next attempt.
+    async fn wait(&self, obstacle: &MySqlError, attempt: &mut u32) {
+        let text = obstacle.describe(&self.relay.upstream.server);
+        if self.replace_obstacle(Some(text.clone())).as_ref() != Some(&text) {
+            tracing::warn!("{SERVICE}: statements wait: {text}");
+            self.board
+                .error("database", &format!("statements of {SERVICE} wait: {text}"));
+        }
+        time::sleep(mysql::reconnect_delay(*attempt)).await;
+        *attempt = attempt.saturating_add(1);
+    }
+
+    fn replace_obstacle(&self, next: Option<String>) -> Option<String> {
+        let mut obstacle = self.obstacle.lock().unwrap_or_else(PoisonError::into_inner);
+        std::mem::replace(&mut obstacle, next)
     }
 }
 
-/// Finishes the login and copies until the session ends. After an error, oned must not see that end, because it may not retry.
-async fn copy(
-    client: impl AsyncRead + AsyncWrite,
-    server: impl AsyncRead + AsyncWrite,
-    proof: &Proof,
-) -> Result<(), MySqlError> {
-    let (mut from_client, mut to_client) = tokio::io::split(client);
-    let (mut from_server, mut to_server) = tokio::io::split(server);
-    let first_command = &Notify::new();
-    let requests = async {
-        let may_send = |is_first| async move {
-            if is_first {
-                first_command.notify_one();
-                proof.renewed().await
+fn lease_is_lost() -> End {
+    End::Kill("this front-end has lost the lease".to_owned())
+}
+
+/// For work during which oned sends nothing.
+async fn unless_closed<T>(
+    client: &mut UnixStream,
+    work: impl Future<Output = Result<T, End>>,
+) -> Result<T, End> {
+    tokio::select! {
+        _ = read(client) => Err(End::Closed),
+        done = work => done,
+    }
+}
+
+/// All packets of a command, as they are sent.
+struct Request {
+    bytes: Vec<u8>,
+    /// That of the first packet of the answer.
+    next_number: u8,
+}
+
+impl Request {
+    async fn read(client: &mut (impl AsyncRead + Unpin)) -> io::Result<Self> {
+        let mut bytes = Vec::new();
+        loop {
+            let packet = read(client).await?;
+            bytes.append(&mut packet::encode(packet.number, &packet.payload));
+            if !packet.continues() {
+                let next_number = packet.number.wrapping_add(1);
+                return Ok(Self { bytes, next_number });
+            }
+        }
+    }
+
+    fn payload(&self) -> &[u8] {
+        self.bytes.get(4..).unwrap_or_default()
+    }
+
+    /// Returns the first packet of the answer.
+    async fn send(&self, session: &mut Session) -> io::Result<Packet> {
+        session.stream.write_all(&self.bytes).await?;
+        session.stream.flush().await?;
+        read(&mut session.stream).await
+    }
+}
+
+/// What a new connection needs to continue a session of oned.
+struct Link<'a> {
+    shared: &'a FailStop,
+    login: Login,
+    account: MySql,
+    /// An expression for a named lock that each connection of this session holds.
+    name: String,
+    /// Commands that have changed the session.
+    settings: Vec<Vec<u8>>,
+    has_transaction: bool,
+    /// The last connection has fallen silent with a write that it may still execute.
+    is_in_doubt: bool,
+}
+
+impl Link<'_> {
+    /// Writes the answer to `client`. The caller flushes its end.
+    async fn execute(
+        &mut self,
+        current: &mut Option<Session>,
+        request: &Request,
+        client: &mut (impl AsyncWrite + Unpin),
+    ) -> Result<(), End> {
+        let kind = Kind::of(request.payload());
+        let (mut attempts, mut delay) = (Attempts::new(kind), 0);
+        loop {
+            let mut session = self.usable(current.take()).await?;
+            let sent = if request.payload().len() < session.max_request {
+                request.send(&mut session).await
             } else {
-                proof.held().await
+                // The server would close the connection, possibly before its error can be read.
+                let text = "Got a packet bigger than 'max_allowed_packet' bytes";
+                Ok(Packet {
+                    number: request.next_number,
+                    payload: error_packet(code::PACKET_TOO_LARGE, Some("08S01"), text),
+                })
+            };
+            let error = sent.as_ref().ok().and_then(|first| server_error(&first.payload));
+            let verdict = match (&sent, &error) {
+                (Ok(_), None) => Verdict::Report,
+                (Ok(_), Some(error)) => attempts.judge(Failure::Error(error)),
+                (Err(_), _) => attempts.judge(Failure::NoAnswer),
+            };
+            let obstacle = match (verdict, sent) {
+                (Verdict::Report, sent) => {
+                    if error.is_none() {
+                        self.remember(kind, request);
+                    }
+                    return Ok(copy_answer(sent?, current.insert(session), client).await?);
+                }
+                (_, Err(error)) => {
+                    self.is_in_doubt = kind == Kind::Write && !is_closed_by_server(&error);
+                    error.into()
+                }
+                (_, Ok(first)) => {
+                    error.map_or_else(|| UpstreamError::Rejected(first.payload).into(), from_server)
+                }
+            };
+            if verdict == Verdict::Kill {
+                return Err(End::Kill(obstacle.describe(&self.account)));
+            }
+            drop(session);
+            self.shared.wait(&obstacle, &mut delay).await;
+        }
+    }
+
+    fn remember(&mut self, kind: Kind, request: &Request) {
+        self.has_transaction |= kind == Kind::Transaction;
+        if kind == Kind::Setting {
+            self.settings.retain(|setting| setting != request.payload());
+            self.settings.push(request.payload().to_vec());
+        }
+        if self.shared.replace_obstacle(None).is_some() {
+            tracing::info!("{SERVICE}: statements continue");
+        }
+    }
+
+    /// A connection on which a statement may be sent now.
+    async fn usable(&mut self, mut current: Option<Session>) -> Result<Session, End> {
+        loop {
+            self.shared.wait_for_lease().await?;
+            if let Some(mut session) = current
+                && !session.has_ended()
+            {
+                return Ok(session);
+            }
+            if self.has_transaction {
+                return Err(End::Kill("the connection of a transaction is lost".to_owned()));
+            }
+            current = Some(self.connect(None).await?);
+        }
+    }
+
+    /// Tries until it works. The lease is renewed after the login, for the reason that `relay` gives.
+    async fn connect(&mut self, mut opened: Option<Opened>) -> Result<Session, End> {
+        let (shared, mut attempt) = (self.shared, 0);
+        let session = loop {
+            let opened = match opened.take() {
+                Some(opened) => opened,
+                None => shared.open().await?,
+            };
+            match self.resume(opened).await.map_err(MySqlError::from) {
+                Ok(session) => break session,
+                Err(error) => {
+                    if error == MySqlError::LoginRejected {
+                        self.account =
+                            mysql::other_password(&shared.relay.upstream.server, &self.account).await;
+                    }
+                    shared.wait(&error, &mut attempt).await;
+                }
             }
         };
-        // If the server has closed the connection, its last answer decides what follows.
-        let _ = copy_requests(&mut from_client, &mut to_server, may_send).await;
-        discard(&mut from_client).await;
-    };
-    let answers = async {
-        let login = finish_login(&mut from_server, &mut to_client).await?;
-        fail_with(server_error(&login.payload))?;
-        write(&mut to_client, &login).await?;
-        let mut has_answered = false;
-        let Err(error) = copy_answers(from_server, &mut to_client, &mut has_answered).await;
-        // Only the first command of a session can be a retry.
-        if has_answered {
+        if self.is_in_doubt {
+            let text =
+                "the connection of a write has timed out, and the server that answers now does not know it";
+            return Err(End::Kill(text.to_owned()));
+        }
+        shared
+            .proof
+            .renewed()
+            .await
+            .then_some(session)
+            .ok_or_else(lease_is_lost)
+    }
+
+    async fn resume(&mut self, opened: Opened) -> Result<Session, UpstreamError> {
+        let upstream = &self.shared.relay.upstream;
+        let mut session = upstream.log_in(opened, &self.login, &self.account).await?;
+        session.mark(&self.account).await?;
+        let name = &self.name;
+        // After a partition, the server still has the last connection.
+        if let Some(previous) = session.lock(&format!("IS_USED_LOCK({name})")).await? {
+            // It may just have ended.
+            let _ = session.query(&format!("KILL {previous}")).await;
+            let wait = KILL_WAIT.as_secs();
+            if session.lock(&format!("GET_LOCK({name}, {wait})")).await? != Some(1) {
+                return Err(
+                    MySqlError::Other(format!("the killed session {previous} has not ended yet")).into(),
+                );
+            }
+            self.is_in_doubt = false;
+        } else {
+            session.lock(&format!("GET_LOCK({name}, 0)")).await?;
+        }
+        for setting in &self.settings {
+            session.command(setting).await?;
+        }
+        Ok(session)
+    }
+}
+
+fn is_closed_by_server(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe
+    )
+}
+
+/// A result set that breaks off ends the session: oned's read fails, as it would without the proxy.
+async fn copy_answer(
+    mut packet: Packet,
+    session: &mut Session,
+    client: &mut (impl AsyncWrite + Unpin),
+) -> io::Result<()> {
+    let mut answer = Answer::default();
+    loop {
+        answer.next(&packet.payload);
+        client
+            .write_all(&packet::encode(packet.number, &packet.payload))
+            .await?;
+        if answer.is_complete() {
             return Ok(());
         }
-        first_command.notified().await;
-        Err(error)
-    };
-    tokio::select! {
-        biased;
-        () = requests => Ok(()),
-        ended = answers => ended,
-    }
-}
-
-/// Copies until the connection ends, or until a transient error, which the client does not get.
-async fn copy_answers(
-    server: impl AsyncRead + Unpin,
-    client: impl AsyncWrite + Unpin,
-    has_answered: &mut bool,
-) -> Result<Infallible, MySqlError> {
-    let mut server = BufReader::with_capacity(BUFFER_SIZE, server);
-    let mut client = BufWriter::with_capacity(BUFFER_SIZE, client);
-    let mut is_continuation = false;
-    loop {
-        let header = read_header(&mut server).await?;
-        let mut payload = vec![0; header.length];
-        server.read_exact(&mut payload).await?;
-        if !is_continuation {
-            fail_with(server_error(&payload).filter(|error| TRANSIENT_ERRORS.contains(&error.code)))?;
-        }
-        is_continuation = header.length == MAX_PACKET_LENGTH;
-        client.write_all(&header.bytes()).await?;
-        client.write_all(&payload).await?;
-        if server.buffer().is_empty() {
-            client.flush().await?;
-            *has_answered = true;
-        }
-    }
-}
-
-fn fail_with(error: Option<ServerError>) -> Result<(), MySqlError> {
-    error.map_or(Ok(()), |error| Err(Error::Server(error).into()))
-}
-
-/// Reads until the client has closed the connection.
-async fn discard(client: &mut (impl AsyncRead + Unpin)) {
-    let _ = tokio::io::copy(client, &mut tokio::io::sink()).await;
-}
-
-#[cfg(test)]
-mod tests {
-    use std::time::Duration;
-
-    use tokio::io::{DuplexStream, duplex};
-    use tokio::sync::watch;
-    use tokio::task::JoinHandle;
-    use tokio::time::{self, Instant};
-
-    use super::super::packet::{Packet, read};
-    use super::*;
-
-    const DONE: &[u8] = b"\0";
-    const DENIED: &[u8] = b"\xff\x15\x04#28000Access denied";
-    const DUPLICATE: &[u8] = b"\xff\x26\x04#23000Duplicate entry";
-    const READ_ONLY: &[u8] = b"\xff\x0a\x05#HY000read-only";
-
-    const DEADLINE: Duration = Duration::from_secs(4);
-
-    fn packet(number: u8, payload: &[u8]) -> Packet {
-        Packet {
-            number,
-            payload: payload.to_vec(),
-        }
-    }
-
-    /// The ends of oned and of the server, and the proxy between them. The lease is renewed once.
-    fn start() -> (DuplexStream, DuplexStream, JoinHandle<Result<(), MySqlError>>) {
-        let ((oned, client), (server, database)) = (duplex(64), duplex(64));
-        let (proof, mut asked) = Proof::new(watch::channel(Instant::now() + DEADLINE).1);
-        tokio::spawn(async move { asked.recv().await.map(|renewed| renewed.send(())) });
-        (
-            oned,
-            database,
-            tokio::spawn(async move { copy(client, server, &proof).await }),
-        )
-    }
-
-    /// The server answers the login and each command with one of `answers`, and closes the connection at the next command. Returns how
-    /// many of them oned got, and whether it is killed.
-    async fn session(answers: &[&[u8]]) -> (usize, bool) {
-        let (mut oned, mut database, copying) = start();
-        let mut received = 0;
-        for answer in answers {
-            write(&mut database, &packet(1, answer)).await.unwrap();
-            let Ok(copied) = read(&mut oned).await else { break };
-            assert_eq!(copied.payload, *answer);
-            received += 1;
-            write(&mut oned, &packet(0, b"\x03UPDATE")).await.unwrap();
-            read(&mut database).await.unwrap();
-        }
-        drop(database);
-        (received, copying.await.unwrap().is_err())
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_first_failure_looks_like_a_lost_connection() {
-        assert_eq!(session(&[DONE, DONE]).await, (2, false));
-        assert_eq!(session(&[DONE, DONE, READ_ONLY]).await, (2, false));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_failed_retry_kills_oned() {
-        assert_eq!(session(&[]).await, (0, true));
-        assert_eq!(session(&[DENIED]).await, (0, true));
-        assert_eq!(session(&[DONE]).await, (1, true));
-        assert_eq!(session(&[DONE, READ_ONLY]).await, (1, true));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn no_command_passes_after_the_deadline_of_the_lease() {
-        let (mut oned, mut database, _copying) = start();
-        for passes in [true, false] {
-            write(&mut database, &packet(1, DONE)).await.unwrap();
-            write(&mut oned, &packet(0, b"\x03UPDATE")).await.unwrap();
-            assert_eq!(read(&mut database).await.is_ok(), passes);
-            time::advance(DEADLINE).await;
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn errors_of_a_statement_reach_oned() {
-        assert_eq!(session(&[DONE, DUPLICATE, DONE]).await, (3, false));
+        packet = read(&mut session.stream).await?;
     }
 }

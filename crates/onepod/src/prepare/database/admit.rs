@@ -1,15 +1,16 @@
 //! Refuses a database with which this image cannot work, before anything in it is changed.
 
+use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 
 use super::{describe, dumps};
 use crate::database::contents::{Charsets, UNICODE};
-use crate::database::mysql;
+use crate::database::mysql::{self, MySqlError, REQUEST_TIMEOUT};
 use crate::database::schema;
 use crate::database::state::DatabaseState;
 use crate::format;
 use crate::paths::Paths;
-use crate::settings::{Database, Settings};
+use crate::settings::{Database, MySql, Settings};
 
 /// What oned and monitord open by default (oned.conf and monitord.conf, 7.0 to 7.4).
 const DEFAULT_CONNECTIONS: [(&str, u64); 2] = [("oned", 25), ("monitord", 15)];
@@ -124,12 +125,21 @@ pub(crate) async fn admit_connections(settings: &Settings) -> Result<(), Databas
     let Database::MySql(server) = settings.database() else {
         return Ok(());
     };
-    let limits: Option<(u64, u64)> = mysql::with_connection(server, async |connection| {
-        let limits = "SELECT @@global.max_connections, @@session.max_user_connections";
-        Ok(connection.query_first(limits).await?)
-    })
-    .await
-    .unwrap_or_default();
+    let limits = mysql::with_connection(server, connection_limits).await;
+    admit_limits(limits.unwrap_or_default(), settings, server)
+}
+
+/// Those of the server and of the user.
+pub(super) async fn connection_limits(connection: &mut Conn) -> Result<Option<(u64, u64)>, MySqlError> {
+    let limits = connection.query_first("SELECT @@global.max_connections, @@session.max_user_connections");
+    mysql::within(REQUEST_TIMEOUT, async { Ok(limits.await?) }).await
+}
+
+pub(super) fn admit_limits(
+    limits: Option<(u64, u64)>,
+    settings: &Settings,
+    server: &MySql,
+) -> Result<(), DatabaseError> {
     let (allowed, variable) = match limits {
         None => return Ok(()),
         // 0 means no limit for the user.

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::database::lock::Proof;
-use crate::database::proxy::{self, SOCKET_VARIABLE, TlsProxy};
+use crate::database::proxy::{Proxy, SOCKET_HOST, SOCKET_VARIABLE};
 use crate::files::FileError;
 use crate::files::secrets::SecretFiles;
 use crate::paths::Paths;
@@ -34,12 +34,12 @@ pub(super) struct Onedb<'a> {
     paths: &'a Paths,
     tools: &'a Tools,
     address: Vec<OsString>,
-    proxy: Option<TlsProxy>,
+    proxy: Option<Proxy>,
     files: SecretFiles,
 }
 
 impl<'a> Onedb<'a> {
-    /// `proof` as in [`TlsProxy::start`].
+    /// `proof` as in [`Proxy::start`].
     pub(super) fn new(
         settings: &Settings,
         paths: &'a Paths,
@@ -50,7 +50,7 @@ impl<'a> Onedb<'a> {
         files.write("preload.rb", include_str!("preload.rb"))?;
         let mut proxy = None;
         if let Database::MySql(server) = settings.database() {
-            proxy = TlsProxy::start(server, files.path().join("mysql.sock"), proof)?;
+            proxy = Proxy::start(server, files.path().join("mysql.sock"), proof)?;
             files.write("password", server.password().expose())?;
         }
         // onedb asks oned whether it runs, and fails without any credentials. They need not be correct.
@@ -58,7 +58,7 @@ impl<'a> Onedb<'a> {
         Ok(Self {
             paths,
             tools,
-            address: address(settings, paths),
+            address: address(settings, paths, proxy.is_some()),
             proxy,
             files,
         })
@@ -128,12 +128,12 @@ impl<'a> Onedb<'a> {
 }
 
 /// onedb's options for the database. With them it does not read oned.conf.
-fn address(settings: &Settings, paths: &Paths) -> Vec<OsString> {
+fn address(settings: &Settings, paths: &Paths, has_proxy: bool) -> Vec<OsString> {
     match settings.database() {
         Database::Sqlite => vec!["-s".into(), paths.sqlite().into_os_string()],
         Database::MySql(server) => [
             ["-t", "mysql"],
-            ["-S", proxy::server(server)],
+            ["-S", if has_proxy { SOCKET_HOST } else { server.host() }],
             ["-P", &server.port().to_string()],
             ["-u", server.user()],
             ["-d", server.name()],

@@ -207,7 +207,7 @@ async fn keeps_the_credentials_of_a_database_in_use() {
 }
 
 #[tokio::test]
-async fn an_unsupported_authentication_plugin_is_left_to_oned() {
+async fn no_authentication_plugin_leads_to_a_start_without_the_lease() {
     let (server, _running) = Server::with_user(PASSWORD).await;
     let user = format!("CREATE USER modern@'%' IDENTIFIED VIA ed25519 USING PASSWORD('{PASSWORD}')");
     server
@@ -219,19 +219,26 @@ async fn an_unsupported_authentication_plugin_is_left_to_oned() {
             "CREATE USER pam@'%' IDENTIFIED VIA pam",
         ])
         .await;
-    let key = "0f".repeat(32);
-    for (user, expected) in [("modern", ""), ("pam", "authentication plugin dialog")] {
-        let more = [
-            ("DB_USER", user),
-            ("ONEADMIN_PASSWORD", "given"),
-            ("ONE_KEY", &key),
-        ];
-        let pairs = [&server.settings()[..], &more].concat();
-        let notes = notes(&Front::new().prepare(&pairs).await.unwrap());
-        assert!(
-            notes.contains(expected) && notes.is_empty() == expected.is_empty(),
-            "{user}: {notes}"
-        );
+    let of = |user| {
+        settle(
+            &[
+                &server.settings()[..],
+                &[("DB_USER", user), ("ONEADMIN_PASSWORD", "given")],
+            ]
+            .concat(),
+        )
+    };
+    let (front, board) = (Front::new(), StatusBoard::new());
+    let prepared = front.start(&of("modern"), &board).await.unwrap();
+    assert!(prepared.database.lease_state().is_some());
+
+    // PAM knows no such user.
+    let (front, board, settings) = (Front::new(), StatusBoard::new(), of("pam"));
+    let is_rejected =
+        async || waits_for(&board, "database").filter(|cause| cause.contains("wrong user or password"));
+    tokio::select! {
+        _ = front.start(&settings, &board) => panic!("it was let in"),
+        _ = soon("the rejection", is_rejected) => {}
     }
 }
 

@@ -262,6 +262,57 @@ async fn waits_for_active_sessions_of_other_clients() {
 }
 
 #[tokio::test]
+async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
+    let (server, _running, settings) = server().await;
+    let (front, second) = (Front::new(), Front::new());
+    let proxy = Proxy::start(&server).await;
+    let changed = [("DB_PORT", proxy.port.as_str()), ("ONEPOD_LEASE_DURATION", "5")];
+    let _first = front
+        .start(&self::settings(&server, &changed), &StatusBoard::new())
+        .await
+        .unwrap();
+    let options = OptsBuilder::default()
+        .user(Some("one"))
+        .pass(Some(PASSWORD))
+        .db_name(Some("one_test"));
+    let socket = front.paths.root().join("run/mysqld/mysqld.sock");
+    let of_first = Conn::new(options.clone().socket(socket.to_str())).await.unwrap();
+    // The same user, from the same address.
+    let direct = options
+        .ip_or_hostname("127.0.0.1")
+        .tcp_port(server.port.parse().unwrap());
+    let monitoring = Conn::new(direct.prefer_socket(false)).await.unwrap();
+
+    proxy.frozen.send_replace(true);
+    let _second = second.start(&settings, &StatusBoard::new()).await.unwrap();
+    let sessions: Vec<u32> = server
+        .query("SELECT id FROM information_schema.processlist")
+        .await;
+    assert!(sessions.contains(&monitoring.id()) && !sessions.contains(&of_first.id()));
+}
+
+#[tokio::test]
+async fn the_lease_is_renewed_while_the_main_thread_is_blocked() {
+    let (server, _running, _) = server().await;
+    let (front, settings) = (Front::new(), settings(&server, &[("ONEPOD_LEASE_DURATION", "5")]));
+    let _prepared = front.start(&settings, &StatusBoard::new()).await.unwrap();
+    // As a read of a stalled volume does.
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            let renewed = soon("renewals", async || {
+                let renewals: Vec<u64> = server.query("SELECT beat FROM one_test.onepod_lease").await;
+                (renewals[0] >= 4).then_some(())
+            });
+            tokio::runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()
+                .unwrap()
+                .block_on(renewed);
+        });
+    });
+}
+
+#[tokio::test]
 async fn waits_for_the_privilege_to_create_the_lease() {
     let (server, _running, settings) = server().await;
     server
@@ -310,7 +361,14 @@ async fn a_volume_has_one_front_end_at_a_time() {
         assert_contains(&cause, &[&pod(), "var/lib/one"]);
         drop(holder);
     };
-    tokio::join!(front.start(&settings, &board), story).0.unwrap();
+    let _holder = tokio::join!(front.start(&settings, &board), story).0.unwrap();
+
+    std::fs::remove_file(front.paths.root().join("var/lib/one/.onepod/volume.lock")).unwrap();
+    let board = StatusBoard::new();
+    tokio::select! {
+        _ = front.start(&settings, &board) => panic!("it was let in"),
+        _ = soon("the wait", async || waits_for(&board, "layout")) => {}
+    }
 }
 
 #[tokio::test]

@@ -1,0 +1,302 @@
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+
+use super::super::token::Token;
+use super::*;
+
+const STEP: Duration = Duration::from_millis(250);
+const SHORT: Duration = Duration::from_secs(7);
+
+fn seconds(count: u64) -> Duration {
+    Duration::from_secs(count)
+}
+
+fn row(renewals: u64, token: &str, place: &str, is_expired: bool) -> Row {
+    Row {
+        generation: 7,
+        renewals,
+        token: Token(token.to_owned()),
+        valid_for: if is_expired { Duration::ZERO } else { STEP },
+        holder: at(place),
+    }
+}
+
+fn at(place: &str) -> Holder {
+    Holder {
+        place: place.to_owned(),
+        ..Holder::default()
+    }
+}
+
+/// After how many seconds of reading the same row it may be claimed, and why.
+fn first_claim(row: &Row, place: &str) -> (u64, Verdict) {
+    let (mut candidate, start) = (Candidate::new(Timing::new(SHORT)), Instant::now());
+    (0..1000)
+        .map(|time| (time, candidate.observe(row, &at(place), start + seconds(time))))
+        .find(|(_, verdict)| *verdict != Verdict::Wait)
+        .unwrap()
+}
+
+#[test]
+fn the_default_durations_have_the_timing_of_earlier_releases() {
+    for (duration, lengths) in [(15, [10, 3, 12]), (7, [4, 1, 6])] {
+        let timing = Timing::new(seconds(duration));
+        assert_eq!(
+            [timing.deadline, timing.interval, timing.session],
+            lengths.map(seconds)
+        );
+    }
+    for timing in (5..=300).map(seconds).map(Timing::new) {
+        assert!(timing.interval * 2 <= timing.deadline && timing.deadline + seconds(3) <= timing.duration);
+        assert!(timing.interval < timing.session && timing.session < timing.duration);
+    }
+}
+
+#[test]
+fn a_lease_is_claimed_when_its_holder_has_ended_or_has_had_its_chance() {
+    assert_eq!(first_claim(&row(1, "", "a", true), "b"), (0, Verdict::Vacant));
+    assert_eq!(first_claim(&row(1, "aa", "a", false), "a"), (0, Verdict::Vacant));
+    assert_eq!(first_claim(&Row::default(), ""), (0, Verdict::Vacant));
+    assert_eq!(first_claim(&row(1, "aa", "a", true), "b"), (3, Verdict::Expired));
+}
+
+#[test]
+fn with_a_clock_that_was_set_back_a_row_expires_after_twice_its_holders_duration() {
+    assert_eq!(first_claim(&row(1, "aa", "", false), ""), (14, Verdict::Expired));
+    let long = Token::new(true, seconds(120));
+    assert_eq!(
+        first_claim(&row(1, &long.0, "", false), ""),
+        (240, Verdict::Expired)
+    );
+}
+
+#[test]
+fn after_a_reconnection_neither_the_named_lock_nor_a_new_row_continues_the_lease() {
+    let start = Instant::now();
+    let mut tenure = Tenure::new(Timing::new(SHORT), start);
+    assert!(tenure.may_claim_again(start) && !tenure.may_claim_again(tenure.deadline()));
+    tenure.set_confirmed(false);
+    assert!(!tenure.may_claim_again(start) && !tenure.kept_lock(start + STEP));
+    assert_eq!(tenure.deadline(), start + seconds(4));
+}
+
+/// What happens to one front-end, or with `None` to the server, for a number of steps.
+#[derive(Debug, Clone, Copy)]
+enum Trouble {
+    /// Requests fail, before or after they are executed.
+    Errors { are_executed: bool },
+    /// Requests and answers wait on their way.
+    Delay,
+    /// The process does not run.
+    Pause,
+}
+
+#[derive(Debug)]
+enum Role {
+    Candidate(Candidate),
+    /// With the generation that it has claimed.
+    Holder(Tenure, u64),
+    Dead,
+}
+
+#[derive(Debug)]
+enum Request {
+    Read,
+    Claim(Row),
+    Renew,
+}
+
+/// A request, when it was sent, and after its execution the answer: the row, and whether it was changed.
+type InFlight = (Request, Instant, Option<(Row, bool)>);
+
+#[derive(Debug)]
+struct FrontEnd {
+    role: Role,
+    timing: Timing,
+    token: Token,
+    in_flight: Option<InFlight>,
+}
+
+/// One row without a named lock, as in a cluster, and front-ends that behave like `acquire` and `renew`.
+struct World {
+    now: Instant,
+    row: Row,
+    valid_until: Instant,
+    front_ends: Vec<FrontEnd>,
+}
+
+impl World {
+    fn new(durations: &[u64]) -> Self {
+        let front_end = |duration: &u64| FrontEnd {
+            role: Role::Candidate(Candidate::new(Timing::new(seconds(*duration)))),
+            timing: Timing::new(seconds(*duration)),
+            token: Token::new(true, seconds(*duration)),
+            in_flight: None,
+        };
+        Self {
+            now: Instant::now(),
+            row: Row::default(),
+            valid_until: Instant::now(),
+            front_ends: durations.iter().map(front_end).collect(),
+        }
+    }
+
+    /// Runs with the same trouble for `whom`, or for all, and checks after each step that there is at most one writer.
+    fn run(&mut self, steps: u32, trouble: Option<Trouble>, whom: Option<usize>) {
+        for _ in 0..steps {
+            self.now += STEP;
+            for index in 0..self.front_ends.len() {
+                self.step(index, trouble.filter(|_| whom.is_none_or(|whom| whom == index)));
+            }
+            for front_end in &self.front_ends {
+                if let Role::Holder(tenure, generation) = &front_end.role {
+                    let may_write = self.now < tenure.deadline();
+                    assert!(
+                        !may_write || *generation == self.row.generation,
+                        "a writer after its successor"
+                    );
+                }
+            }
+        }
+    }
+
+    fn writer(&self) -> Option<usize> {
+        let may_write = |front_end: &FrontEnd| matches!(&front_end.role, Role::Holder(tenure, _) if self.now < tenure.deadline());
+        self.front_ends.iter().position(may_write)
+    }
+
+    fn step(&mut self, index: usize, trouble: Option<Trouble>) {
+        let now = self.now;
+        let is_paused = matches!(trouble, Some(Trouble::Pause));
+        let front_end = &mut self.front_ends[index];
+        let (request, sent_at, answer) = match (front_end.in_flight.take(), &front_end.role) {
+            (Some(in_flight), _) => in_flight,
+            (None, _) if is_paused => return,
+            (None, Role::Candidate(_)) => (Request::Read, now, None),
+            (None, Role::Holder(tenure, _)) if now >= tenure.next_renewal() => (Request::Renew, now, None),
+            (None, _) => return,
+        };
+        let next = match (trouble, answer) {
+            (Some(Trouble::Errors { are_executed }), answer) => {
+                if are_executed && answer.is_none() {
+                    self.execute(index, &request);
+                }
+                if let Role::Candidate(candidate) = &mut self.front_ends[index].role {
+                    candidate.interrupted();
+                }
+                None
+            }
+            (Some(Trouble::Delay), answer) | (Some(Trouble::Pause), answer @ Some(_)) => {
+                Some((request, sent_at, answer))
+            }
+            (_, None) => {
+                let answer = self.execute(index, &request);
+                Some((request, sent_at, Some(answer)))
+            }
+            (None, Some(answer)) => self.front_ends[index].receive(&request, sent_at, answer, now),
+        };
+        self.front_ends[index].in_flight = next;
+    }
+
+    fn execute(&mut self, index: usize, request: &Request) -> (Row, bool) {
+        let FrontEnd { token, timing, .. } = &self.front_ends[index];
+        let is_changed = match request {
+            Request::Claim(seen) if seen.is_unchanged(&self.row) => {
+                (self.row.generation, self.row.renewals) = (self.row.generation + 1, 0);
+                (self.row.token, self.row.holder) = (token.clone(), at(&index.to_string()));
+                true
+            }
+            Request::Renew if self.row.token == *token => {
+                self.row.renewals += 1;
+                true
+            }
+            _ => false,
+        };
+        if is_changed {
+            self.valid_until = self.now + timing.duration;
+        }
+        self.row.valid_for = self.valid_until.saturating_duration_since(self.now);
+        (self.row.clone(), is_changed)
+    }
+}
+
+impl FrontEnd {
+    fn receive(
+        &mut self,
+        request: &Request,
+        sent_at: Instant,
+        (row, is_changed): (Row, bool),
+        now: Instant,
+    ) -> Option<InFlight> {
+        match (request, &mut self.role) {
+            (Request::Read, Role::Candidate(candidate)) => {
+                let is_claimable = candidate.observe(&row, &Holder::default(), now) != Verdict::Wait;
+                return is_claimable.then_some((Request::Claim(row), now, None));
+            }
+            (Request::Claim(_), Role::Candidate(_)) if is_changed => {
+                self.role = Role::Holder(Tenure::new(self.timing, sent_at), row.generation);
+            }
+            (Request::Renew, Role::Holder(tenure, _)) if is_changed => tenure.renewed(sent_at),
+            // Its container starts again.
+            (Request::Renew, Role::Holder(..)) => {
+                self.role = Role::Candidate(Candidate::new(self.timing));
+                self.token = Token::new(true, self.timing.duration);
+            }
+            _ => {}
+        }
+        None
+    }
+}
+
+fn trouble() -> impl Strategy<Value = Trouble> {
+    prop_oneof![
+        any::<bool>().prop_map(|are_executed| Trouble::Errors { are_executed }),
+        Just(Trouble::Delay),
+        Just(Trouble::Pause),
+    ]
+}
+
+fn durations() -> impl Strategy<Value = Vec<u64>> {
+    prop::collection::vec(prop_oneof![Just(5), Just(7), Just(15), Just(40)], 2..=3)
+}
+
+/// The longest lease, the first chance, and some steps.
+const SETTLING_STEPS: u32 = (40 + 3 + 2) * 4;
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 300, rng_seed: RngSeed::Fixed(34), ..ProptestConfig::default() })]
+
+    #[test]
+    fn there_is_one_writer_at_most_and_a_healthy_standby_takes_over(
+        durations in durations(),
+        troubles in prop::collection::vec((1..90_u32, prop::option::of(trouble()), prop::option::of(0..3_usize)), 0..25),
+    ) {
+        let mut world = World::new(&durations);
+        for (steps, trouble, whom) in troubles {
+            world.run(steps, trouble, whom);
+        }
+        world.run(SETTLING_STEPS, None, None);
+        let first = world.writer().expect("nobody has the lease");
+        world.front_ends[first].role = Role::Dead;
+        world.run(SETTLING_STEPS, None, None);
+        prop_assert!(world.writer().is_some());
+    }
+
+    #[test]
+    fn after_a_stall_of_everybody_the_holder_continues(
+        durations in durations(),
+        before in 8..40_u32,
+        steps in 1..400_u32,
+        trouble in trouble(),
+        head_start in 0..4_u32,
+    ) {
+        let mut world = World::new(&durations);
+        world.run(before, None, None);
+        let holder = world.writer();
+        world.run(steps, Some(trouble), None);
+        // The others reconnect sooner.
+        world.run(head_start, Some(trouble), holder);
+        world.run(16, None, None);
+        prop_assert_eq!((world.writer(), world.row.generation), (holder, 1));
+    }
+}

@@ -1,0 +1,169 @@
+//! The database stalls, is full or is strict. oned waits as it would without onepod, and is not restarted.
+
+use std::process::Command;
+use std::time::Duration;
+use std::{fs, thread};
+
+use anyhow::{Result, anyhow, ensure};
+use support::container::Container;
+use support::testbed::TestBed;
+use support::wait::{pause, until};
+use support::{namespaces, process};
+
+use crate::writes::{is_stored, update};
+use crate::{fault, fault_within};
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+fn wait_held(front_end: &Container, is_held: bool) -> Result<()> {
+    let oned = front_end.pid_of(&front_end.service("oned")?)?;
+    until("the state of oned", TIMEOUT, || {
+        let status = fs::read_to_string(format!("/proc/{oned}/status"))?;
+        ensure!(status.contains("State:\tT") == is_held, "{status}");
+        Ok(())
+    })
+}
+
+/// Sends a write, lets `end` end a fault, and expects that the write is acknowledged and stored.
+fn write_until(bed: &mut TestBed, value: &str, end: impl FnOnce(&mut TestBed) -> Result<()>) -> Result<()> {
+    let (session, sent) = (bed.session(), value.to_owned());
+    let writer = thread::spawn(move || update(&session, &sent));
+    end(bed)?;
+    writer.join().map_err(|_| anyhow!("the writer panicked"))??;
+    ensure!(is_stored(bed, value)?, "an acknowledged write is lost");
+    Ok(())
+}
+
+/// Waits until the output has a text once more.
+fn wait_another(front_end: &Container, before: usize, text: &str) -> Result<()> {
+    until(text, TIMEOUT, || {
+        ensure!(
+            front_end.output().matches(text).count() > before,
+            "not in the log"
+        );
+        Ok(())
+    })
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn oned_is_held_beyond_the_lease_and_continues() -> Result<()> {
+    fault_within(
+        Duration::from_mins(3),
+        oned_is_held_beyond_the_lease_and_continues,
+        |bed| {
+            bed.pod.set("ONEPOD_LEASE_DURATION", "7");
+            let mut front_end = bed.start_with_data()?;
+            let oned = front_end.service("oned")?;
+
+            bed.database.freeze()?;
+            write_until(bed, "after-a-freeze", |bed| {
+                wait_held(&front_end, true)?;
+                front_end.wait_unready(&["oned"])?;
+                bed.database.thaw()
+            })?;
+            bed.database.kill();
+            write_until(bed, "after-a-restart", |bed| {
+                wait_held(&front_end, true)?;
+                bed.database.start()
+            })?;
+            bed.database
+                .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS -1; KILL USER oneadmin")?;
+            write_until(bed, "after-a-refusal", |bed| {
+                wait_held(&front_end, true)?;
+                bed.database
+                    .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 0")
+                    .map(drop)
+            })?;
+            wait_held(&front_end, false)?;
+            front_end.wait_ready()?;
+            front_end.expect_not_restarted(&oned)?;
+            bed.check_data()?;
+
+            // A held oned must not continue on a database that has come back empty.
+            bed.database
+                .query("ALTER USER oneadmin ACCOUNT LOCK; KILL USER oneadmin")?;
+            bed.database.clear()?;
+            bed.database.query("ALTER USER oneadmin ACCOUNT UNLOCK")?;
+            bed.expect_exit(&mut front_end, 1, &["was emptied or replaced"])
+        },
+    )
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_strict_server_loses_no_write() -> Result<()> {
+    fault(a_strict_server_loses_no_write, |bed| {
+        bed.database
+            .query("SET GLOBAL sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES', autocommit = 0")?;
+        let front_end = bed.start_with_data()?;
+        let oned = front_end.service("oned")?;
+        update(&bed.session(), "it's")?;
+        ensure!(is_stored(bed, "it's")?, "it is not stored as it was sent");
+
+        bed.database
+            .query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 1; KILL USER oneadmin")?;
+        let (socket, session) = (bed.database.socket(), bed.session());
+        thread::scope(|scope| {
+            scope.spawn(|| {
+                let lock = "FLUSH TABLES WITH READ LOCK; SELECT SLEEP(100) AS backup";
+                process::output(
+                    Command::new("mariadb")
+                        .arg("--no-defaults")
+                        .arg("--socket")
+                        .arg(&socket)
+                        .args(["-e", lock]),
+                )
+            });
+            let backup = until("the backup", TIMEOUT, || {
+                let find = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP%'";
+                Ok(bed.database.query(find)?.trim().parse::<u64>()?)
+            })?;
+            let writer = scope.spawn(|| update(&session, "after-a-backup"));
+            let has_failed = wait_another(&front_end, 0, "statements wait");
+            bed.database.query(&format!("KILL {backup}"))?;
+            has_failed?;
+            writer.join().map_err(|_| anyhow!("the writer panicked"))?
+        })?;
+        ensure!(is_stored(bed, "after-a-backup")?, "an acknowledged write is lost");
+        front_end.expect_not_restarted(&oned)
+    })
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_write_waits_for_space_on_the_database_disk() -> Result<()> {
+    fault(a_write_waits_for_space_on_the_database_disk, |bed| {
+        let (data, copy) = (bed.database.socket().with_file_name("data"), bed.pod.path("copy"));
+        bed.database.kill();
+        fs::rename(&data, &copy)?;
+        fs::create_dir(&data)?;
+        namespaces::mount_memory(&data, "size=128m,mode=777")?;
+        process::run(Command::new("cp").arg("-a").arg(copy.join(".")).arg(&data))?;
+        bed.database.start()?;
+        let front_end = bed.start_with_data()?;
+        let oned = front_end.service("oned")?;
+
+        let filler = data.join("filler");
+        ensure!(
+            fs::write(&filler, vec![1; 128 << 20]).is_err(),
+            "the disk is not full"
+        );
+        write_until(bed, &"large".repeat(100_000), |_| {
+            wait_another(&front_end, 0, "statements wait")?;
+            // It fails more often than an unexplained error may.
+            pause(Duration::from_secs(4));
+            Ok(fs::remove_file(&filler)?)
+        })?;
+        front_end.expect_not_restarted(&oned)
+    })
+}
