@@ -7,6 +7,7 @@ use rustix::process::Signal;
 use support::wait::pause;
 
 use crate::front_ends::FrontEnds;
+use crate::stalls;
 
 /// How long a fault lasts that ends by itself. It is longer than the lease.
 pub(crate) const OUTAGE: Duration = Duration::from_secs(20);
@@ -38,6 +39,20 @@ pub(crate) enum Fault {
     DatabaseReadOnly,
     /// One of two servers of the database is killed, and the other one serves.
     DatabaseFailsOver,
+    /// Commits wait for 5 s.
+    CommitsStall5,
+    /// Commits wait for 15 s.
+    CommitsStall15,
+    /// The server of the database stands still for a minute.
+    DatabaseFrozen,
+    /// The server of the database is killed, and starts again after 15 s.
+    DatabaseDown,
+    /// The database ends all sessions, and the first query for its name is lost.
+    DnsPacketLost,
+    /// The database ends all sessions, and has no free connection for 5 s.
+    ConnectionsExhausted,
+    /// A table of another database in the cluster is changed for 5 s.
+    ClusterAlters,
 }
 
 impl Fault {
@@ -54,6 +69,24 @@ impl Fault {
         Self::DatabaseReadOnly,
     ];
 
+    /// Those of `stalls` that need no cluster.
+    pub(crate) const STALLS: [Self; 6] = [
+        Self::CommitsStall5,
+        Self::CommitsStall15,
+        Self::DatabaseFrozen,
+        Self::DatabaseDown,
+        Self::DnsPacketLost,
+        Self::ConnectionsExhausted,
+    ];
+
+    /// Whether the same oned has no database for longer than the lease.
+    pub(crate) fn outlasts_the_lease(self) -> bool {
+        matches!(
+            self,
+            Self::CommitsStall15 | Self::DatabaseFrozen | Self::DatabaseDown
+        )
+    }
+
     pub(crate) fn title(self) -> &'static str {
         match self {
             Self::Killed => "PID 1 killed",
@@ -66,6 +99,13 @@ impl Fault {
             Self::DatabaseKilled => "database killed and started again",
             Self::DatabaseReadOnly => "database read-only for 1 s",
             Self::DatabaseFailsOver => "one of two databases killed",
+            Self::CommitsStall5 => "commits stall for 5 s",
+            Self::CommitsStall15 => "commits stall for 15 s",
+            Self::DatabaseFrozen => "database frozen for 60 s",
+            Self::DatabaseDown => "database down for 15 s",
+            Self::DnsPacketLost => "DNS packet lost during a reconnection",
+            Self::ConnectionsExhausted => "max_connections reached for 5 s during a reconnection",
+            Self::ClusterAlters => "ALTER TABLE in another database of a Galera cluster",
         }
     }
 
@@ -75,11 +115,7 @@ impl Fault {
             Self::Killed => Some(7),
             Self::Deleted => Some(11),
             Self::NodeLost | Self::NetworkLost | Self::Frozen => Some(13),
-            Self::SessionsKilled
-            | Self::ApiServerAway
-            | Self::DatabaseKilled
-            | Self::DatabaseReadOnly
-            | Self::DatabaseFailsOver => None,
+            _ => None,
         }
     }
 
@@ -141,6 +177,7 @@ impl Fault {
                 let galera = all.galera.as_mut().context("it needs --galera")?;
                 galera.repair(&all.bed.database)?;
             }
+            stall => stalls::happen(stall, &mut all.bed.database, &all.dns)?,
         }
         answers()?;
         all.wait_complete()

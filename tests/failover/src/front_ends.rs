@@ -11,12 +11,14 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 use support::clock;
 use support::container::{Container, Stdout};
+use support::image::Image;
 use support::pod::Pod;
 use support::process::{self, Running};
 use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::clients::between;
+use crate::dns::Dns;
 use crate::faults::Fault;
 use crate::galera::Galera;
 use crate::kubernetes::Kubernetes;
@@ -33,6 +35,9 @@ pub(crate) struct FrontEnds {
     /// The other server of the database, if that is a cluster.
     pub(crate) galera: Option<Galera>,
     pub(crate) kubernetes: Kubernetes,
+    pub(crate) dns: Dns,
+    /// The image of the first one, if that is of an earlier release.
+    earlier: Option<Image>,
     /// The one with this index is a [`FrontEnd`] in all functions.
     pub(crate) all: [FrontEnd; 2],
 }
@@ -51,7 +56,12 @@ pub(crate) struct FrontEnd {
 impl FrontEnds {
     /// Starts the database and both front-ends in the namespaces of this process.
     /// The clock of the second one is so many seconds ahead.
-    pub(crate) fn start(mut bed: TestBed, galera: Option<Galera>, seconds: u32) -> Result<Self> {
+    pub(crate) fn start(
+        mut bed: TestBed,
+        galera: Option<Galera>,
+        seconds: u32,
+        earlier: Option<Image>,
+    ) -> Result<Self> {
         bed.pod.set("ONEPOD_STANDBY", "yes");
         let kubernetes = Kubernetes::start()?;
         let mut all = [
@@ -63,10 +73,15 @@ impl FrontEnds {
             clock::replace(&bed.image, &mut all[1].pod, ("FAKETIME", &ahead))?;
         }
         all[1].pod.share_volume(&all[0].pod)?;
+        for front_end in &all {
+            Dns::serve(&front_end.pod, front_end.gateway())?;
+        }
         let mut front_ends = Self {
             bed,
             galera,
             kubernetes,
+            dns: Dns::start()?,
+            earlier,
             all,
         };
         for index in 0..2 {
@@ -101,8 +116,9 @@ impl FrontEnds {
     pub(crate) fn start_container(&mut self, index: usize) -> Result<()> {
         let front_end = &mut self.all[index];
         ensure!(front_end.container.is_none(), "it has a container");
+        let earlier = self.earlier.as_ref().filter(|_| index == 0);
         front_end.container = Some(Container::start(
-            &self.bed.image,
+            earlier.unwrap_or(&self.bed.image),
             &mut front_end.pod,
             Stdout::File,
         )?);

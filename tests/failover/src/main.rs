@@ -4,6 +4,7 @@
 //! cargo xtask failover                          each fault once
 //! cargo xtask failover --runs 20 killed         one fault, 20 times
 //! cargo xtask failover --minutes 60             random faults for an hour
+//! cargo xtask failover --compare                stalls of the database, beside a plain oned
 //! cargo xtask failover --raft                   the same clients on OpenNebula's own Raft
 //! ```
 //!
@@ -11,6 +12,9 @@
 //! program: it follows the label of the pods at once, and a cluster a moment later.
 
 mod clients;
+mod comparison;
+mod dns;
+mod download;
 mod faults;
 mod front_ends;
 mod galera;
@@ -18,6 +22,8 @@ mod history;
 mod kubernetes;
 mod raft;
 mod report;
+mod single;
+mod stalls;
 mod system;
 
 use std::net::SocketAddr;
@@ -28,11 +34,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Parser;
+use support::image::Image;
 use support::testbed::TestBed;
 use support::wait::until;
 use support::{image, mariadb, namespaces, process, wait};
 
 use clients::{Clients, Service};
+use download::Download;
 use faults::Fault;
 use front_ends::FrontEnds;
 use galera::Galera;
@@ -40,6 +48,7 @@ use history::History;
 use kubernetes::Kubernetes;
 use raft::Raft;
 use report::{Report, print};
+use single::Single;
 use system::System;
 
 const CLIENTS: usize = 8;
@@ -49,7 +58,20 @@ const QUIET_WRITES: usize = 50;
 
 const HISTORY: &str = "history.jsonl";
 
+const SECONDS: &str = "seconds.json";
+
 const ANSWER_TIMEOUT: Duration = Duration::from_mins(2);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+enum Setup {
+    Plain,
+    One,
+    Two,
+}
+
+impl Setup {
+    const ALL: [&str; 3] = ["plain", "one", "two"];
+}
 
 #[derive(Debug, Parser)]
 struct Args {
@@ -73,6 +95,12 @@ struct Args {
     /// Three front-ends with OpenNebula's own Raft instead; this needs an image with the vendor's packages
     #[arg(long, conflicts_with_all = ["galera", "clock"])]
     raft: bool,
+    /// Stalls of the database with a plain oned, with one front-end and with two
+    #[arg(long, conflicts_with_all = ["raft", "minutes"])]
+    compare: bool,
+    /// The first front-end is of an earlier release, whose `onepod` and `services.toml` are in this folder
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["raft", "compare"])]
+    earlier: Option<PathBuf>,
     /// The unpacked image
     #[arg(long, value_name = "FOLDER")]
     rootfs: PathBuf,
@@ -87,12 +115,16 @@ struct Args {
     output: PathBuf,
     /// Set in the namespaces that the program creates for itself
     #[arg(long, hide = true)]
-    inside: bool,
+    inside: Option<Setup>,
 }
 
 fn main() -> ExitCode {
     let args = Args::parse();
-    let result = if args.inside { run(&args) } else { isolate(&args) };
+    let result = match args.inside {
+        Some(setup) => run(&args, setup),
+        None if args.compare => compare(&args),
+        None => isolate(&args, "two"),
+    };
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -102,21 +134,35 @@ fn main() -> ExitCode {
     }
 }
 
+fn compare(args: &Args) -> Result<()> {
+    let mut seconds = <[Vec<f64>; 3]>::default();
+    for (setup, seconds) in Setup::ALL.into_iter().zip(&mut seconds) {
+        print(&format!("---- {setup}"));
+        isolate(args, setup)?;
+        *seconds = serde_json::from_slice(&std::fs::read(args.output.join(SECONDS))?)?;
+    }
+    let (table, is_met) = comparison::compare(&kinds(args), &seconds);
+    print(&table);
+    std::fs::write(args.output.join("comparison.md"), table)?;
+    ensure!(is_met, "clients wait more than 2 s longer than with a plain oned");
+    Ok(())
+}
+
 /// Runs this program again in namespaces of its own.
-fn isolate(args: &Args) -> Result<()> {
+fn isolate(args: &Args, setup: &str) -> Result<()> {
     std::fs::create_dir_all(&args.output)?;
     mariadb::template(&args.output.join("mariadb"))?;
     let mut command = namespaces::command();
     command
         .arg(std::env::current_exe()?)
         .args(std::env::args_os().skip(1))
-        .arg("--inside");
+        .args(["--inside", setup]);
     let code = namespaces::run_attached(&mut command)?;
     ensure!(code == 0, "exit code {code}");
     Ok(())
 }
 
-fn run(args: &Args) -> Result<()> {
+fn run(args: &Args, setup: Setup) -> Result<()> {
     if args.raft {
         raft::check(&args.faults)?;
     }
@@ -138,31 +184,57 @@ fn run(args: &Args) -> Result<()> {
             .context("--replace must be PLACE=FILE")?;
         bed.image.replace(place, Path::new(file))?;
     }
-    let session = bed.session();
+    let session = &bed.session();
     if args.raft {
         return finish(args, &mut Raft::start(bed)?, session);
     }
-    bed.encrypt_database()?;
+    if setup == Setup::Two {
+        bed.encrypt_database()?;
+    }
     let galera = if args.galera {
         Some(Galera::start(&mut bed.database, &folder, &template)?)
     } else {
+        bed.database.options.push(stalls::SERVER_OPTION.to_owned());
         bed.database.move_to("0.0.0.0")?;
         None
     };
-    finish(args, &mut FrontEnds::start(bed, galera, args.clock)?, session)
+    let earlier = args.earlier.as_ref().map(|release| {
+        let image = Image::mount(&rootfs, &folder.join("earlier"))?;
+        image.replace("usr/local/bin/onepod", &release.join("onepod"))?;
+        image.replace("usr/share/onepod/services.toml", &release.join("services.toml"))?;
+        anyhow::Ok(image)
+    });
+    match setup {
+        Setup::Two => finish(
+            args,
+            &mut FrontEnds::start(bed, galera, args.clock, earlier.transpose()?)?,
+            session,
+        ),
+        _ => finish(
+            args,
+            &mut Single::start(bed, galera, setup == Setup::Plain)?,
+            session,
+        ),
+    }
 }
 
-fn finish(args: &Args, all: &mut impl System, session: String) -> Result<()> {
+fn finish(args: &Args, all: &mut impl System, session: &str) -> Result<()> {
     let report = measure(args, all, session);
     all.copy_logs(&args.output.join("logs"))?;
     judge(args, &report?)
 }
 
 /// Lets the faults happen, and writes the history.
-fn measure(args: &Args, all: &mut impl System, session: String) -> Result<Report> {
+fn measure(args: &Args, all: &mut impl System, session: &str) -> Result<Report> {
     let history = Arc::new(History::new());
     let interval = Duration::from_millis(args.interval);
-    let clients = Clients::start(CLIENTS, interval, all.service(), session, Arc::clone(&history));
+    let clients = Clients::start(
+        CLIENTS,
+        interval,
+        all.service(),
+        session.to_owned(),
+        Arc::clone(&history),
+    );
     let answers = |count: usize| {
         let since = history.now();
         until("acknowledged writes", ANSWER_TIMEOUT, || {
@@ -171,16 +243,24 @@ fn measure(args: &Args, all: &mut impl System, session: String) -> Result<Report
             Ok(())
         })
     };
+    let service = all.service();
+    let api = || service.address().context("no front-end is active");
     let mut report = Report::default();
     for fault in faults(args) {
         answers(QUIET_WRITES)?;
         all.writers()?;
+        let download = (fault.outlasts_the_lease() && !image::is_simulated(&args.rootfs))
+            .then(|| Download::begin(api()?, session))
+            .transpose()?;
         let since = history.now();
         let former_start = all.start_time()?;
         answers(1)?;
         all.happen(fault, &|| answers(1)).context(fault.title())?;
         let start = all.start_time()?.filter(|start| Some(*start) != former_start);
         report.add(fault, history.longest_gap(since), start, &all.writers()?);
+        if let Some(download) = download {
+            report.stranded.push(download.is_stranded(api()?, session));
+        }
     }
     answers(QUIET_WRITES)?;
     clients.finish()?;
@@ -198,21 +278,49 @@ fn judge(args: &Args, report: &Report) -> Result<()> {
     let text = format!("{report}\n{}", verdict.text());
     print(&text);
     std::fs::write(args.output.join("report.md"), &text)?;
+    let seconds: Vec<_> = kinds(args)
+        .into_iter()
+        .map(|fault| report.longest(fault))
+        .collect();
+    std::fs::write(args.output.join(SECONDS), serde_json::to_vec(&seconds)?)?;
+    // It is only measured.
+    if args.inside == Some(Setup::Plain) {
+        return Ok(());
+    }
+    ensure!(
+        !report.stranded.contains(&true),
+        "a download across a stall has never ended"
+    );
     ensure!(verdict.code == 0, "clients were told what is not true");
     ensure!(report.two_writers() == 0, "two front-ends wrote at the same time");
     Ok(())
 }
 
-/// The faults in their order.
-fn faults(args: &Args) -> Box<dyn Iterator<Item = Fault>> {
-    let kinds = if !args.faults.is_empty() {
+fn kinds(args: &Args) -> Vec<Fault> {
+    let stalls = if args.galera {
+        &[Fault::ClusterAlters][..]
+    } else {
+        &Fault::STALLS
+    };
+    if !args.faults.is_empty() {
         args.faults.clone()
     } else if args.raft {
         raft::FAULTS.to_vec()
+    } else if args.compare {
+        stalls.to_vec()
     } else {
         let of_galera = args.galera.then_some(Fault::DatabaseFailsOver);
-        Fault::ALL.into_iter().chain(of_galera).collect()
-    };
+        Fault::ALL
+            .into_iter()
+            .chain(of_galera)
+            .chain(stalls.iter().copied())
+            .collect()
+    }
+}
+
+/// The faults in their order.
+fn faults(args: &Args) -> Box<dyn Iterator<Item = Fault>> {
+    let kinds = kinds(args);
     if let Some(minutes) = args.minutes {
         let end = Instant::now() + Duration::from_secs(minutes * 60);
         let random = move || kinds.get(rand::random_range(0..kinds.len())).copied();

@@ -19,7 +19,11 @@ struct Runs {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Report(BTreeMap<Fault, Runs>);
+pub(crate) struct Report {
+    runs: BTreeMap<Fault, Runs>,
+    /// For each download across a stall, whether it has never ended.
+    pub(crate) stranded: Vec<bool>,
+}
 
 impl Report {
     /// Adds a run. `start` is how long oned took to start, if it did. `writers` are those who wrote, in order.
@@ -30,7 +34,7 @@ impl Report {
         start: Option<Duration>,
         writers: &[String],
     ) {
-        let runs = self.0.entry(fault).or_default();
+        let runs = self.runs.entry(fault).or_default();
         runs.seconds.push(without_writes.as_secs_f64());
         runs.without_start.push(
             without_writes
@@ -46,8 +50,15 @@ impl Report {
         ));
     }
 
+    /// The longest time without writes, in seconds.
+    pub(crate) fn longest(&self, fault: Fault) -> f64 {
+        self.runs
+            .get(&fault)
+            .map_or(f64::NAN, |runs| percentile(&runs.seconds, 100))
+    }
+
     pub(crate) fn two_writers(&self) -> usize {
-        self.0.values().map(|runs| runs.two_writers).sum()
+        self.runs.values().map(|runs| runs.two_writers).sum()
     }
 }
 
@@ -71,7 +82,7 @@ impl fmt::Display for Report {
             "| seconds without writes | runs | median | 95 % | longest | goal (95 %) | 95 % without oned's start | two writers |"
         )?;
         writeln!(f, "|---|--:|--:|--:|--:|--:|--:|--:|")?;
-        for (fault, runs) in &self.0 {
+        for (fault, runs) in &self.runs {
             let goal = fault
                 .goal()
                 .map_or_else(|| "–".to_owned(), |goal| format!("≤ {goal}"));
@@ -85,6 +96,14 @@ impl fmt::Display for Report {
                 percentile(&runs.seconds, 100),
                 percentile(&runs.without_start, 95),
                 runs.two_writers
+            )?;
+        }
+        if !self.stranded.is_empty() {
+            let ended = self.stranded.iter().filter(|is_stranded| !**is_stranded).count();
+            writeln!(
+                f,
+                "\n{ended} of {} downloads across a stall have ended.",
+                self.stranded.len()
             )?;
         }
         Ok(())

@@ -14,7 +14,13 @@ use crate::verbs::suite;
 use crate::{images, tools};
 
 /// The arguments of the runs of `make test-all`.
-const SERIES: [&str; 3] = ["--runs 3", "--galera database-fails-over", "--clock 30 node-lost"];
+const SERIES: [&str; 5] = [
+    "--runs 3",
+    "--compare",
+    "--compare --galera",
+    "--galera database-fails-over",
+    "--clock 30 node-lost",
+];
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
     // It measures pauses.
