@@ -243,7 +243,10 @@ impl<'a> Restic<'a> {
             output.rewind()?;
             let mut text = String::new();
             output.take(MAX_MESSAGE).read_to_string(&mut text)?;
-            if text.contains("already") {
+            if ["already exists", "already initialized", "already contains"]
+                .iter()
+                .any(|part| text.contains(part))
+            {
                 return Ok(false);
             }
             if !waits_to_reconnect(&text, &mut attempts).await {

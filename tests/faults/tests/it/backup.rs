@@ -405,16 +405,15 @@ fn backs_up_by_sftp() -> Result<()> {
             "#!/bin/sh\necho >> /tmp/logins\ncase $(wc -l < /tmp/logins) in 1|3) echo '{RESET}' >&2; exit 255; esac\nexec /usr/bin/ssh \"$@\"\n"
         );
         bed.image.write("usr/local/bin/ssh", &unreliable, 0o755)?;
-        let output = front_end.exec(&[], &["onepod", "backup", "now"])?.success()?;
-        ensure!(output.contains("is complete"), "{output}");
-        ensure!(
+        let repetitions = || {
             front_end
                 .output()
                 .matches("repository has failed; trying again")
                 .count()
-                == 2,
-            "no login has failed"
-        );
+        };
+        let before = repetitions();
+        back_up(&front_end)?;
+        ensure!(repetitions() == before + 2, "not two failed logins");
         ensure!(bed.pod.path("-backup/by-sftp/config").exists(), "no repository");
         front_end.stop()
     })
