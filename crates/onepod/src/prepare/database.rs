@@ -432,9 +432,10 @@ impl Client<'_> {
             admit::admit_limits(limits, self.settings, server)
                 .map_err(|error| ConnectError::Refused(error.to_string()))?;
             let contents = mysql::inspect(&mut connection, server).await?;
-            let is_newer = matches!(self.state(&contents), DatabaseState::Newer { .. });
+            let state = self.state(&contents);
+            let has_other_schema = matches!(state, DatabaseState::Newer { .. } | DatabaseState::Older { .. });
             // Other reasons may only last as long as the active front-end restores or migrates the database.
-            if is_newer || was_refused {
+            if was_refused || has_other_schema && admit(&state, self.settings, self.paths).is_err() {
                 self.judge(&contents).map_err(ConnectError::Refused)?;
             }
         }
