@@ -2,7 +2,7 @@
 #
 #   promtool test rules tests/chart/promtool/alerts.yaml
 #
-# which tests/charts/monitoring.rs runs where there is a promtool. The words in capitals are those of the rules, taken as they are.
+# which tests/charts/alerts.rs runs where there is a promtool. The words in capitals are those of the rules, taken as they are.
 
 rule_files:
   - ../../../charts/opennebula/files/alerts.yaml

@@ -10,7 +10,7 @@ use chart_tests::helm;
 use chart_tests::object::items;
 use chart_tests::promql::{self, Selector};
 use chart_tests::promtool;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::{text, yaml};
 
@@ -365,9 +365,36 @@ const ALERT_TESTS: [&str; 2] = [
     "tests/chart/promtool/alerts-slow.yaml",
 ];
 
+/// promtool evaluates every rule for every minute of a case, so each case gets only the rules that it asks about.
 #[test]
 fn promtool_raises_alerts_when_they_must_be_and_not_before() {
-    promtool_passes(&["test", "rules", ALERT_TESTS[0], ALERT_TESTS[1]]);
+    let (folder, rules) = (tempfile::tempdir().unwrap(), alerts());
+    let mut files = Vec::new();
+    for cases in ALERT_TESTS.map(yaml) {
+        for case in items(&cases["tests"]) {
+            let write = |kind: &str, content: Value| {
+                let path = folder.path().join(format!("{kind}-{}.json", files.len()));
+                fs::write(&path, content.to_string()).unwrap();
+                path.display().to_string()
+            };
+            let names = items(&case["alert_rule_test"])
+                .iter()
+                .map(|test| test["alertname"].as_str().unwrap());
+            let asked: Vec<_> = names
+                .collect::<BTreeSet<_>>()
+                .iter()
+                .map(|name| &rules[*name])
+                .collect();
+            let asked = write("rules", json!({"groups": [{"name": "asked", "rules": asked}]}));
+            let interval = &cases["evaluation_interval"];
+            files.push(write(
+                "case",
+                json!({"rule_files": [asked], "evaluation_interval": interval, "tests": [case]}),
+            ));
+        }
+    }
+    let files = files.iter().map(String::as_str);
+    promtool_passes(&["test", "rules"].into_iter().chain(files).collect::<Vec<_>>());
 }
 
 #[test]
