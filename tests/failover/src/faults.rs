@@ -53,6 +53,10 @@ pub(crate) enum Fault {
     ConnectionsExhausted,
     /// A table of another database in the cluster is changed for 5 s.
     ClusterAlters,
+    /// The disk of the database is full for 15 s.
+    DiskFull,
+    /// The front-ends' volume does not answer for 20 s.
+    VolumeStalls,
 }
 
 impl Fault {
@@ -69,14 +73,15 @@ impl Fault {
         Self::DatabaseReadOnly,
     ];
 
-    /// Those of `stalls` that need no cluster.
-    pub(crate) const STALLS: [Self; 6] = [
+    /// Those of `stalls` that need no cluster and no FUSE.
+    pub(crate) const STALLS: [Self; 7] = [
         Self::CommitsStall5,
         Self::CommitsStall15,
         Self::DatabaseFrozen,
         Self::DatabaseDown,
         Self::DnsPacketLost,
         Self::ConnectionsExhausted,
+        Self::DiskFull,
     ];
 
     /// Whether the same oned has no database for longer than the lease.
@@ -105,6 +110,8 @@ impl Fault {
             Self::DatabaseDown => "database down for 15 s",
             Self::DnsPacketLost => "DNS packet lost during a reconnection",
             Self::ConnectionsExhausted => "max_connections reached for 5 s during a reconnection",
+            Self::DiskFull => "disk of the database full for 15 s",
+            Self::VolumeStalls => "volume stalls for 20 s",
             Self::ClusterAlters => "ALTER TABLE in another database of a Galera cluster",
         }
     }
@@ -177,7 +184,7 @@ impl Fault {
                 let galera = all.galera.as_mut().context("it needs --galera")?;
                 galera.repair(&all.bed.database)?;
             }
-            stall => stalls::happen(stall, &mut all.bed.database, &all.dns)?,
+            stall => stalls::happen(stall, &mut all.bed.database, &all.surroundings)?,
         }
         answers()?;
         all.wait_complete()

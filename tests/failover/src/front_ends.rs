@@ -22,6 +22,7 @@ use crate::dns::Dns;
 use crate::faults::Fault;
 use crate::galera::Galera;
 use crate::kubernetes::Kubernetes;
+use crate::stalls::Surroundings;
 use crate::system::System;
 
 /// For a start, an end, or a change of the active front-end.
@@ -35,7 +36,7 @@ pub(crate) struct FrontEnds {
     /// The other server of the database, if that is a cluster.
     pub(crate) galera: Option<Galera>,
     pub(crate) kubernetes: Kubernetes,
-    pub(crate) dns: Dns,
+    pub(crate) surroundings: Surroundings,
     /// The image of the first one, if that is of an earlier release.
     earlier: Option<Image>,
     /// The one with this index is a [`FrontEnd`] in all functions.
@@ -61,6 +62,7 @@ impl FrontEnds {
         galera: Option<Galera>,
         seconds: u32,
         earlier: Option<Image>,
+        has_fuse: bool,
     ) -> Result<Self> {
         bed.pod.set("ONEPOD_STANDBY", "yes");
         let kubernetes = Kubernetes::start()?;
@@ -80,7 +82,7 @@ impl FrontEnds {
             bed,
             galera,
             kubernetes,
-            dns: Dns::start()?,
+            surroundings: Surroundings::new(has_fuse.then(|| all[0].pod.volume()).as_deref())?,
             earlier,
             all,
         };

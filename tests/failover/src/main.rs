@@ -194,6 +194,7 @@ fn run(args: &Args, setup: Setup) -> Result<()> {
     let galera = if args.galera {
         Some(Galera::start(&mut bed.database, &folder, &template)?)
     } else {
+        bed.database.move_to_own_disk(512)?;
         bed.database.options.push(stalls::SERVER_OPTION.to_owned());
         bed.database.move_to("0.0.0.0")?;
         None
@@ -204,15 +205,16 @@ fn run(args: &Args, setup: Setup) -> Result<()> {
         image.replace("usr/share/onepod/services.toml", &release.join("services.toml"))?;
         anyhow::Ok(image)
     });
+    let has_fuse = args.faults.contains(&Fault::VolumeStalls);
     match setup {
         Setup::Two => finish(
             args,
-            &mut FrontEnds::start(bed, galera, args.clock, earlier.transpose()?)?,
+            &mut FrontEnds::start(bed, galera, args.clock, earlier.transpose()?, has_fuse)?,
             session,
         ),
         _ => finish(
             args,
-            &mut Single::start(bed, galera, setup == Setup::Plain)?,
+            &mut Single::start(bed, galera, setup == Setup::Plain, has_fuse)?,
             session,
         ),
     }

@@ -13,19 +13,24 @@ use crate::dns::Dns;
 use crate::faults::Fault;
 use crate::front_ends::Audit;
 use crate::galera::Galera;
-use crate::stalls;
+use crate::stalls::{self, Surroundings};
 use crate::system::System;
 
 pub(crate) struct Single {
     container: Container,
     bed: TestBed,
-    dns: Dns,
+    surroundings: Surroundings,
     _galera: Option<Galera>,
 }
 
 impl Single {
-    pub(crate) fn start(mut bed: TestBed, galera: Option<Galera>, is_plain: bool) -> Result<Self> {
-        let dns = Dns::start()?;
+    pub(crate) fn start(
+        mut bed: TestBed,
+        galera: Option<Galera>,
+        is_plain: bool,
+        has_fuse: bool,
+    ) -> Result<Self> {
+        let surroundings = Surroundings::new(has_fuse.then(|| bed.pod.volume()).as_deref())?;
         if galera.is_some() {
             bed.pod.write_hosts("127.0.0.1", bed.database.address())?;
         } else {
@@ -41,7 +46,7 @@ impl Single {
         Ok(Self {
             container,
             bed,
-            dns,
+            surroundings,
             _galera: galera,
         })
     }
@@ -55,7 +60,7 @@ impl System for Single {
     }
 
     fn happen(&mut self, fault: Fault, answers: &dyn Fn() -> Result<()>) -> Result<()> {
-        stalls::happen(fault, &mut self.bed.database, &self.dns)?;
+        stalls::happen(fault, &mut self.bed.database, &self.surroundings)?;
         self.container.expect_running()?;
         answers()
     }

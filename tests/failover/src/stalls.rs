@@ -1,11 +1,16 @@
-//! Faults of the database that end by themselves. A plain oned survives them, so they are compared with one.
+//! Faults of the database and the volume that end by themselves. A plain oned survives them, so they are compared with one.
 
-use std::thread;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::process::Command;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
+use rustix::process::Signal;
 use support::mariadb::Database;
-use support::wait::pause;
+use support::process::{self, Running};
+use support::wait::{pause, until};
 
 use crate::dns::Dns;
 use crate::faults::Fault;
@@ -16,7 +21,24 @@ pub(crate) const SERVER_OPTION: &str = "--log-bin=binlog";
 /// The least that `max_connections` can be.
 const FEW_CONNECTIONS: usize = 10;
 
-pub(crate) fn happen(fault: Fault, database: &mut Database, dns: &Dns) -> Result<()> {
+/// What the front-ends use beside the database.
+#[derive(Debug)]
+pub(crate) struct Surroundings {
+    dns: Dns,
+    volume: Option<Volume>,
+}
+
+impl Surroundings {
+    /// FUSE slows the start of oned, so the `volume` is only given for its own fault.
+    pub(crate) fn new(volume: Option<&Path>) -> Result<Self> {
+        Ok(Self {
+            dns: Dns::start()?,
+            volume: volume.map(Volume::mount).transpose()?,
+        })
+    }
+}
+
+pub(crate) fn happen(fault: Fault, database: &mut Database, surroundings: &Surroundings) -> Result<()> {
     let seconds = Duration::from_secs;
     match fault {
         Fault::CommitsStall5 => stall_commits(database, seconds(5)),
@@ -32,10 +54,23 @@ pub(crate) fn happen(fault: Fault, database: &mut Database, dns: &Dns) -> Result
             database.start()
         }
         Fault::DnsPacketLost => {
-            dns.lose_one();
+            surroundings.dns.lose_one();
             database.query("KILL USER oneadmin").map(drop)
         }
         Fault::ConnectionsExhausted => exhaust_connections(database),
+        Fault::VolumeStalls => {
+            let Volume(server) = surroundings
+                .volume
+                .as_ref()
+                .context("the volume is not behind FUSE")?;
+            process::signal(server.pid(), Signal::STOP)?;
+            pause(seconds(20));
+            process::signal(server.pid(), Signal::CONT)
+        }
+        Fault::DiskFull => database.with_full_disk(|| {
+            pause(seconds(15));
+            Ok(())
+        }),
         Fault::ClusterAlters => alter_another_database(database),
         other => bail!("\"{}\" needs two front-ends", other.title()),
     }
@@ -67,17 +102,40 @@ fn exhaust_connections(database: &Database) -> Result<()> {
     .map(drop)
 }
 
-/// Galera lets nobody commit during a change of any schema. The table doubles until the change takes 5 s.
+/// Galera lets nobody commit during a change of any schema. The table has as many rows as take 5 s.
 fn alter_another_database(database: &Database) -> Result<()> {
-    database.query(
-        "CREATE OR REPLACE DATABASE other; CREATE TABLE other.t (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO other.t VALUES (), ()",
-    )?;
-    loop {
-        let started = Instant::now();
-        database.query("ALTER TABLE other.t ADD digest CHAR(32) AS (MD5(REPEAT(IF(1, 'x', ''), 16000000))) PERSISTENT, ALGORITHM = COPY")?;
-        if started.elapsed() >= Duration::from_secs(5) {
-            return Ok(());
-        }
-        database.query("ALTER TABLE other.t DROP digest; INSERT INTO other.t SELECT NULL FROM other.t")?;
+    const DIGEST: &str = "MD5(REPEAT(id, 500000))";
+    let started = Instant::now();
+    database.query(&format!(
+        "SELECT {DIGEST} FROM (SELECT seq AS id FROM mysql.seq_1001_to_1100) AS sample"
+    ))?;
+    let last = 1000 + 100 * 5000 / started.elapsed().as_millis().max(1);
+    database
+        .query(&format!(
+            "CREATE OR REPLACE DATABASE other; CREATE TABLE other.t (id INT PRIMARY KEY); INSERT INTO other.t SELECT seq FROM \
+             mysql.seq_1001_to_{last}; ALTER TABLE other.t ADD digest CHAR(32) AS ({DIGEST}) PERSISTENT"
+        ))
+        .map(drop)
+}
+
+/// A volume behind FUSE, whose server can stand still as that of NFS does.
+#[derive(Debug)]
+struct Volume(Running);
+
+impl Volume {
+    /// Call it before a container has the volume.
+    fn mount(folder: &Path) -> Result<Self> {
+        let mut bindfs = Command::new("bindfs");
+        bindfs
+            .args(["-f", "-o", "allow_other,attr_timeout=0,entry_timeout=0"])
+            .arg(folder)
+            .arg(folder);
+        let before = fs::metadata(folder)?.dev();
+        let server = Running::start(&mut bindfs)?;
+        until("the volume", Duration::from_secs(10), || {
+            ensure!(fs::metadata(folder)?.dev() != before, "it is not mounted");
+            Ok(())
+        })?;
+        Ok(Self(server))
     }
 }

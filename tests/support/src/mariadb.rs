@@ -1,14 +1,16 @@
 //! A real MariaDB for one test: its own data directory, and the default port in the test's own network.
 
 use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 
 use crate::certificates::Issued;
+use crate::namespaces;
 use crate::process::{self, Running};
 use crate::wait::until;
 
@@ -121,6 +123,29 @@ impl Database {
         self.kill();
         address.clone_into(&mut self.address);
         self.start()
+    }
+
+    /// Kills the server, and gives its data a file system of so many MiB.
+    pub fn move_to_own_disk(&mut self, mebibytes: u32) -> Result<()> {
+        self.kill();
+        let (data, copy) = (self.dir.join("data"), self.dir.join("copy"));
+        fs::rename(&data, &copy)?;
+        fs::create_dir(&data)?;
+        namespaces::mount_memory(&data, &format!("size={mebibytes}m,mode=777"))?;
+        process::run(Command::new("cp").arg("-a").arg(copy.join(".")).arg(&data)).map(drop)
+    }
+
+    /// Fills the file system of [`Self::move_to_own_disk`] while `work` runs.
+    pub fn with_full_disk(&self, work: impl FnOnce() -> Result<()>) -> Result<()> {
+        let filler = self.dir.join("data/filler");
+        let error = io::copy(&mut io::repeat(1), &mut File::create(&filler)?).err();
+        ensure!(
+            error.is_some_and(|error| error.kind() == io::ErrorKind::StorageFull),
+            "the disk is not full"
+        );
+        let result = work();
+        fs::remove_file(filler)?;
+        result
     }
 
     /// Where it listens.

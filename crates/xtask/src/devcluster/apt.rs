@@ -84,6 +84,7 @@ pub(crate) const SYSTEM: [&[Requirement]; 3] = [
     CRATES,
     &[
         ("faketime", "faketime"),
+        ("bindfs", "bindfs"),
         ("slapd", "slapd"),
         ("prometheus", "prometheus"),
         ("chromedriver", "chromium-driver"),

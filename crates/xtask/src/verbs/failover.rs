@@ -14,10 +14,11 @@ use crate::verbs::suite;
 use crate::{images, tools};
 
 /// The arguments of the runs of `make test-all`.
-const SERIES: [&str; 5] = [
+const SERIES: [&str; 6] = [
     "--runs 3",
     "--compare",
     "--compare --galera",
+    "--compare volume-stalls",
     "--galera database-fails-over",
     "--clock 30 node-lost",
 ];

@@ -71,6 +71,8 @@ impl Mysql {
 /// the server, which forgets cached passwords.
 fn journey(bed: &mut TestBed, plugin: &str, tls: &str) -> Result<()> {
     let mut mysql = Mysql::replace(bed)?;
+    // Without any user for that address, it would refuse the connection itself.
+    bed.database.query("CREATE USER other")?;
     let password = word(24);
     bed.pod.set_database_password(&password)?;
     bed.pod.set("DB_TLS", tls);

@@ -4,11 +4,11 @@ use std::process::Command;
 use std::time::Duration;
 use std::{fs, thread};
 
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use support::container::Container;
+use support::process;
 use support::testbed::TestBed;
 use support::wait::{pause, until};
-use support::{namespaces, process};
 
 use crate::writes::{is_stored, update};
 use crate::{fault, fault_within};
@@ -34,13 +34,9 @@ fn write_until(bed: &mut TestBed, value: &str, end: impl FnOnce(&mut TestBed) ->
     Ok(())
 }
 
-/// Waits until the output has a text once more.
-fn wait_another(front_end: &Container, before: usize, text: &str) -> Result<()> {
-    until(text, TIMEOUT, || {
-        ensure!(
-            front_end.output().matches(text).count() > before,
-            "not in the log"
-        );
+fn wait_for_statements(front_end: &Container) -> Result<()> {
+    until("waiting statements", TIMEOUT, || {
+        ensure!(front_end.output().contains("statements wait"), "not in the log");
         Ok(())
     })
 }
@@ -126,7 +122,7 @@ fn a_strict_server_loses_no_write() -> Result<()> {
                 Ok(bed.database.query(find)?.trim().parse::<u64>()?)
             })?;
             let writer = scope.spawn(|| update(&session, "after-a-backup"));
-            let has_failed = wait_another(&front_end, 0, "statements wait");
+            let has_failed = wait_for_statements(&front_end);
             bed.database.query(&format!("KILL {backup}"))?;
             has_failed?;
             writer.join().map_err(|_| anyhow!("the writer panicked"))?
@@ -143,27 +139,26 @@ fn a_strict_server_loses_no_write() -> Result<()> {
 )]
 fn a_write_waits_for_space_on_the_database_disk() -> Result<()> {
     fault(a_write_waits_for_space_on_the_database_disk, |bed| {
-        let (data, copy) = (bed.database.socket().with_file_name("data"), bed.pod.path("copy"));
-        bed.database.kill();
-        fs::rename(&data, &copy)?;
-        fs::create_dir(&data)?;
-        namespaces::mount_memory(&data, "size=128m,mode=777")?;
-        process::run(Command::new("cp").arg("-a").arg(copy.join(".")).arg(&data))?;
+        bed.database.move_to_own_disk(128)?;
         bed.database.start()?;
         let front_end = bed.start_with_data()?;
         let oned = front_end.service("oned")?;
 
-        let filler = data.join("filler");
-        ensure!(
-            fs::write(&filler, vec![1; 128 << 20]).is_err(),
-            "the disk is not full"
-        );
-        write_until(bed, &"large".repeat(100_000), |_| {
-            wait_another(&front_end, 0, "statements wait")?;
-            // It fails more often than an unexplained error may.
-            pause(Duration::from_secs(4));
-            Ok(fs::remove_file(&filler)?)
+        let (session, value) = (bed.session(), "large".repeat(100_000));
+        thread::scope(|scope| {
+            let mut writer = None;
+            bed.database.with_full_disk(|| {
+                writer = Some(scope.spawn(|| update(&session, &value)));
+                wait_for_statements(&front_end)?;
+                // It fails more often than an unexplained error may.
+                pause(Duration::from_secs(4));
+                Ok(())
+            })?;
+            writer
+                .and_then(|writer| writer.join().ok())
+                .context("the writer panicked")?
         })?;
+        ensure!(is_stored(bed, &value)?, "an acknowledged write is lost");
         front_end.expect_not_restarted(&oned)
     })
 }
