@@ -5,8 +5,10 @@ What Kubernetes refuses to change in an existing installation. This is the only 
 
 {{/* The user in the MariaDB resource of an earlier chart. */}}
 {{- define "opennebula.installed.initialUser" -}}
+{{- if .Capabilities.APIVersions.Has "k8s.mariadb.com/v1alpha1" -}}
 {{- $server := lookup "k8s.mariadb.com/v1alpha1" "MariaDB" .Release.Namespace (include "opennebula.mariadbOperator.name" .) -}}
 {{- dig "spec" "username" "" ($server | default dict) -}}
+{{- end -}}
 {{- end -}}
 
 {{- define "opennebula.checks.installed" -}}

@@ -255,6 +255,9 @@ impl Backups {
             paths.data().join("one.db*"),
             paths.data().join("lost+found"),
         ];
+        // What a restore has replaced. It would double with each further one, and give a clone the original's keys.
+        let roots = OPTIONAL_DIRECTORIES.iter().chain([&""]);
+        excluded.extend(roots.map(|root| paths.data().join(root).join("stale-*")));
         let left_out = OPTIONAL_DIRECTORIES
             .iter()
             .filter(|name| !backup.include.contains(**name));

@@ -166,6 +166,12 @@ impl<'a> Candidate<'a> {
         }
         findings.warnings.extend(absent_images(settings, paths).await?);
         findings.warnings.extend(newer.clone());
+        if newer.is_some() && !is_clone {
+            findings.warnings.push(
+                "`latest` means that one until the next backup: run `onepod backup now` to keep this state"
+                    .to_owned(),
+            );
+        }
         if *is_clone {
             clone::disconnect(settings, paths)
                 .await

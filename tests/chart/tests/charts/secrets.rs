@@ -37,7 +37,7 @@ fn templates_generate_and_look_up_nothing() {
                 continue;
             }
             read += 1;
-            // Its result is an error or nothing.
+            // It only concerns what an upgrade cannot change.
             let is_check = path.ends_with("_installed.tpl");
             let text = fs::read_to_string(&path).unwrap();
             let actions = text

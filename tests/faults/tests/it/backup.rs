@@ -48,6 +48,9 @@ fn restored_after_total_loss() -> Result<()> {
     fault(restored_after_total_loss, |bed| {
         configure(bed)?;
         let mut front_end = bed.start_with_data()?;
+        front_end
+            .exec(&[], &["mkdir", "/var/lib/one/stale-1"])?
+            .success()?;
         back_up(&front_end)?;
         let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
         ensure!(list.lines().count() == 2, "one backup in:\n{list}");
@@ -67,6 +70,10 @@ fn restored_after_total_loss() -> Result<()> {
         let mut front_end = bed.start_again()?;
         let notes = notes(&front_end)?;
         ensure!(notes.is_empty(), "{notes}");
+        ensure!(
+            !bed.pod.volume().join("stale-1").exists(),
+            "replaced files were backed up"
+        );
         // What is created afterwards stays.
         bed.create_data()?;
         front_end.stop()?;

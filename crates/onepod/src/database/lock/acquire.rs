@@ -112,8 +112,8 @@ impl LeaseRequest {
         if let NamedLock::HeldBy(id) = lock {
             // The holder lives but cannot renew its lease, for example because a dump locks the tables.
             stage.waiting(&format!(
-                "connection {id} holds the lock of {}, although the lease of {} has expired; SELECT * FROM \
-                 information_schema.processlist WHERE id = {id} shows whose connection it is",
+                "connection {id} holds the lock of {}, although the lease of {} has expired. That front-end still runs but cannot write: \
+                 SHOW PROCESSLIST shows what it waits for, such as the table locks of a dump",
                 mysql::describe(server),
                 row.holder
             ));
