@@ -368,13 +368,18 @@ const ALERT_TESTS: [&str; 2] = [
 /// promtool evaluates every rule for every minute of a case, so each case gets only the rules that it asks about.
 #[test]
 fn promtool_raises_alerts_when_they_must_be_and_not_before() {
+    const CASE: &str = "\n  - name:";
     let (folder, rules) = (tempfile::tempdir().unwrap(), alerts());
     let mut files = Vec::new();
-    for cases in ALERT_TESTS.map(yaml) {
-        for case in items(&cases["tests"]) {
-            let write = |kind: &str, content: Value| {
-                let path = folder.path().join(format!("{kind}-{}.json", files.len()));
-                fs::write(&path, content.to_string()).unwrap();
+    for path in ALERT_TESTS {
+        // As text, because a parser of YAML takes the series 0x100 for a number.
+        let (cases, text) = (yaml(path), text(path));
+        let texts: Vec<_> = text.split(CASE).skip(1).collect();
+        assert_eq!(texts.len(), items(&cases["tests"]).len());
+        for (case, text) in items(&cases["tests"]).iter().zip(texts) {
+            let write = |kind: &str, content: String| {
+                let path = folder.path().join(format!("{kind}-{}.yaml", files.len()));
+                fs::write(&path, content).unwrap();
                 path.display().to_string()
             };
             let names = items(&case["alert_rule_test"])
@@ -385,12 +390,14 @@ fn promtool_raises_alerts_when_they_must_be_and_not_before() {
                 .iter()
                 .map(|name| &rules[*name])
                 .collect();
-            let asked = write("rules", json!({"groups": [{"name": "asked", "rules": asked}]}));
+            let asked = write(
+                "rules",
+                json!({"groups": [{"name": "asked", "rules": asked}]}).to_string(),
+            );
             let interval = &cases["evaluation_interval"];
-            files.push(write(
-                "case",
-                json!({"rule_files": [asked], "evaluation_interval": interval, "tests": [case]}),
-            ));
+            let case =
+                format!("rule_files: [{asked}]\nevaluation_interval: {interval}\ntests:{CASE}{text}\n");
+            files.push(write("case", case));
         }
     }
     let files = files.iter().map(String::as_str);
