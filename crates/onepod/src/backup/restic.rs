@@ -191,6 +191,8 @@ impl<'a> Restic<'a> {
         tool.arguments.extend(self.options.iter().cloned());
         tool.arguments.extend(arguments.iter().map(OsString::from));
         tool.environment.clone_from(&self.environment);
+        // If one of its last uploads fails for good, restic 0.18.1 can wait for ever to queue the next.
+        tool.is_fatal = Some(|line| line.starts_with("Save(<data/") && line.contains(">) failed: "));
         tool
     }
 

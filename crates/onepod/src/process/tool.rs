@@ -4,6 +4,7 @@
 //! It never restarts a program. Arguments and environment must not contain secrets, because every process can read them.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::io;
@@ -87,6 +88,8 @@ pub(crate) struct Tool {
     pub(crate) stdout: Option<OwnedFd>,
     /// The same for standard error.
     pub(crate) stderr: Option<OwnedFd>,
+    /// Recognizes a logged line after which the program can only fail. It is interrupted if it does not exit then.
+    pub(crate) is_fatal: Option<fn(&str) -> bool>,
 }
 
 impl Tool {
@@ -102,6 +105,7 @@ impl Tool {
             stdin: None,
             stdout: None,
             stderr: None,
+            is_fatal: None,
         }
     }
 
@@ -189,7 +193,10 @@ pub(crate) async fn run(tools: &Tools, tool: Tool) -> Result<Ended, ToolError> {
             Capture::start(pipe, output).ok()
         })
         .collect();
-    let exit = time::timeout(timeout, started.exit).await;
+    let exit = tokio::select! {
+        exit = time::timeout(timeout, started.exit) => exit,
+        never = interrupt_after(tool.is_fatal, &tail, &group) => match never {},
+    };
     drop(group);
     captures.iter().for_each(Capture::drain);
     let lines = tail.lines();
@@ -206,6 +213,24 @@ pub(crate) async fn run(tools: &Tools, tool: Tool) -> Result<Ended, ToolError> {
             output: quoted(&lines),
         }),
     }
+}
+
+async fn interrupt_after(
+    is_fatal: Option<fn(&str) -> bool>,
+    tail: &Tail,
+    group: &ProcessGroup<'_>,
+) -> Infallible {
+    if let Some(is_fatal) = is_fatal {
+        while !tail.lines().iter().any(|line| is_fatal(line)) {
+            time::sleep(Duration::from_secs(1)).await;
+        }
+        // SIGINT lets it clean up.
+        for (seconds, signal) in [(3, Signal::INT), (30, Signal::KILL)] {
+            time::sleep(Duration::from_secs(seconds)).await;
+            group.reaper.signal(group.pid, signal);
+        }
+    }
+    std::future::pending().await
 }
 
 /// Kills the group on drop. If the program has been reaped, that does nothing.

@@ -25,6 +25,13 @@ use crate::{fault, fault_within};
 /// The program that onepod calls.
 pub(crate) const RESTIC: &str = "usr/share/onepod/data/remotes/datastore/restic/restic";
 
+/// Always does what restic sometimes does on a full disk.
+const HANGING_RESTIC: &str = r#"#!/bin/bash
+[[ $1 == backup ]] || exec "$0.image" "$@"
+echo "Save(<data/0a>) failed: no space left on device" >&2
+exec sleep 1000
+"#;
+
 /// Stops restic when it has locked the repository, in a call that has the word in `/tmp/stop-at`.
 pub(crate) const STOPPING_RESTIC: &str = r#"#!/bin/bash
 if [[ -e /tmp/stop-at && "$*" == *"$(</tmp/stop-at)"* ]]; then
@@ -195,6 +202,14 @@ fn useless_repository_is_explained() -> Result<()> {
             "{}",
             failed.text()
         );
+        bed.image.replace_program(RESTIC, HANGING_RESTIC)?;
+        let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
+        ensure!(
+            failed.stderr.contains("The repository is full"),
+            "{}",
+            failed.text()
+        );
+        bed.image.restore_program(RESTIC)?;
         bed.check_data()?;
         front_end.stop()?;
         drop(front_end);
