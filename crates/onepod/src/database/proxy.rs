@@ -21,6 +21,7 @@
 use std::io::{self, ErrorKind};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicI32;
 use std::sync::{Arc, Mutex};
 
 use rustix::process::{Pid, getpgid};
@@ -197,6 +198,7 @@ impl Oned {
                 board,
                 reaper,
                 obstacle: Mutex::default(),
+                killed: AtomicI32::default(),
             }),
         }
     }

@@ -14,6 +14,7 @@
 //! `statement` decides which is which.
 
 use std::io::{self, ErrorKind};
+use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -50,6 +51,8 @@ pub(super) struct FailStop {
     pub(super) reaper: Reaper,
     /// Why statements wait, so that 25 sessions log it once.
     pub(super) obstacle: Mutex<Option<String>>,
+    /// The process that was killed last, for the same reason.
+    pub(super) killed: AtomicI32,
 }
 
 /// Lets the services inherit the socket. The kernel closes the files of a killed PID 1 before it kills the other processes, which is
@@ -79,8 +82,10 @@ impl FailStop {
         };
         self.reaper.signal(pid, Signal::KILL);
         let text = format!("killed, so that it acknowledges no write that has failed: {reason}");
-        tracing::error!("{SERVICE}: {text}");
-        self.board.error(SERVICE, &text);
+        if self.killed.swap(pid.as_raw_nonzero().get(), Ordering::Relaxed) != pid.as_raw_nonzero().get() {
+            tracing::error!("{SERVICE}: {text}");
+            self.board.error(SERVICE, &text);
+        }
         // Its threads can run for a moment after the signal.
         let _ = tokio::io::copy(&mut client, &mut tokio::io::sink()).await;
     }
