@@ -10,7 +10,7 @@ use chart_tests::helm;
 use chart_tests::object::items;
 use chart_tests::promql::{self, Selector};
 use chart_tests::promtool;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::{text, yaml};
 
@@ -365,43 +365,9 @@ const ALERT_TESTS: [&str; 2] = [
     "tests/chart/promtool/alerts-slow.yaml",
 ];
 
-/// promtool evaluates every rule for every minute of a case, so each case gets only the rules that it asks about.
 #[test]
 fn promtool_raises_alerts_when_they_must_be_and_not_before() {
-    const CASE: &str = "\n  - name:";
-    let (folder, rules) = (tempfile::tempdir().unwrap(), alerts());
-    let mut files = Vec::new();
-    for path in ALERT_TESTS {
-        // As text, because a parser of YAML takes the series 0x100 for a number.
-        let (cases, text) = (yaml(path), text(path));
-        let texts: Vec<_> = text.split(CASE).skip(1).collect();
-        assert_eq!(texts.len(), items(&cases["tests"]).len());
-        for (case, text) in items(&cases["tests"]).iter().zip(texts) {
-            let write = |kind: &str, content: String| {
-                let path = folder.path().join(format!("{kind}-{}.yaml", files.len()));
-                fs::write(&path, content).unwrap();
-                path.display().to_string()
-            };
-            let names = items(&case["alert_rule_test"])
-                .iter()
-                .map(|test| test["alertname"].as_str().unwrap());
-            let asked: Vec<_> = names
-                .collect::<BTreeSet<_>>()
-                .iter()
-                .map(|name| &rules[*name])
-                .collect();
-            let asked = write(
-                "rules",
-                json!({"groups": [{"name": "asked", "rules": asked}]}).to_string(),
-            );
-            let interval = &cases["evaluation_interval"];
-            let case =
-                format!("rule_files: [{asked}]\nevaluation_interval: {interval}\ntests:{CASE}{text}\n");
-            files.push(write("case", case));
-        }
-    }
-    let files = files.iter().map(String::as_str);
-    promtool_passes(&["test", "rules"].into_iter().chain(files).collect::<Vec<_>>());
+    promtool_passes(&["test", "rules", ALERT_TESTS[0], ALERT_TESTS[1]]);
 }
 
 #[test]
