@@ -283,3 +283,32 @@ fn lost_database() -> Result<()> {
         expect_wait(bed, &["to a new word"])
     })
 }
+
+/// A slave would forward a change of these users to its master. This one's master is a closed port of the test's network.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_federation_slave_changes_no_user() -> Result<()> {
+    const SLAVE: &str = "oned: {FEDERATION: {MODE: SLAVE, MASTER_ONED: 'http://127.0.0.1:9/RPC2'}}\n";
+    fault(a_federation_slave_changes_no_user, |bed| {
+        bed.create_stopped()?;
+        bed.pod.add_volume("/site")?;
+        fs::write(bed.pod.path("-site/config.yaml"), SLAVE)?;
+        bed.pod.set("ONEPOD_CONFIG", "/site/config.yaml");
+        bed.pod.replace_empty_dirs()?;
+        for key in ["oneadmin-password", "serveradmin-secret"] {
+            bed.pod.set_secret(key, Some(&word(32)))?;
+        }
+        let mut front_end = bed.start()?;
+        front_end.wait_output("SERVERADMIN_SECRET is ignored")?;
+        front_end.wait_output("ONEADMIN_PASSWORD is ignored")?;
+        bed.call("one.userpool.info", &[])?;
+        ensure!(
+            !front_end.output().contains("one.user.passwd"),
+            "a password was sent"
+        );
+        Ok(())
+    })
+}
