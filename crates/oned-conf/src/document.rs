@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::fmt;
 
-use crate::error::ParseError;
+use crate::error::{ParseError, ParseErrorKind};
 use crate::parse;
 use crate::syntax::{Attribute, Scalar, Value, Vector};
 use crate::value::decode;
@@ -34,7 +34,7 @@ impl Document {
     pub fn parse(text: impl AsRef<[u8]>) -> Result<Self, ParseError> {
         let bytes = text.as_ref();
         let text = std::str::from_utf8(bytes)
-            .map_err(|error| ParseError::at(bytes, error.valid_up_to(), "the text is not UTF-8"))?;
+            .map_err(|error| ParseError::at(bytes, error.valid_up_to(), ParseErrorKind::NotUtf8))?;
         Self::from_text(text.to_owned())
     }
 
@@ -47,6 +47,12 @@ impl Document {
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.text
+    }
+
+    /// The same as bytes.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.text.clone().into_bytes()
     }
 
     /// The value of a single attribute; `None` when the name is absent or its first attribute is a vector.

@@ -3,6 +3,7 @@
 //! `placement.rs` finds where new text goes; `splice.rs` checks every edit before it counts.
 
 use std::borrow::Cow;
+use std::collections::HashSet;
 use std::ops::Range;
 
 use crate::document::{Content, Document};
@@ -38,24 +39,26 @@ impl Document {
     pub fn set_all(&mut self, name: &str, values: &[&str]) -> Result<(), EditError> {
         check_name(name)?;
         let mut edited = self.clone();
-        for value in values {
-            if !edited.get_all(name).any(|present| present == *value) {
-                edited.add(name, value)?;
-            }
+        let mut present: HashSet<Cow<'_, str>> = self.get_all(name).collect();
+        let missing: Vec<&str> = values
+            .iter()
+            .copied()
+            .filter(|value| present.insert((*value).into()))
+            .collect();
+        if !missing.is_empty() {
+            edited.add_all(name, &missing)?;
         }
-        let mut seen: Vec<Cow<'_, str>> = Vec::new();
+        let mut wanted: HashSet<&str> = values.iter().copied().collect();
         let mut removals = Vec::new();
         let mut expected = edited.readings();
         for (index, attribute) in edited.named(name) {
             let Value::Single(scalar) = &attribute.value else {
                 return Err(EditError::IsVector(name.to_ascii_uppercase()));
             };
-            let value = edited.read(scalar);
-            if !values.contains(&&*value) || seen.contains(&value) {
+            if !wanted.remove(&*edited.read(scalar)) {
                 expected.remove(index - removals.len());
                 removals.push(edited.removal(attribute.name.start..attribute.end()));
             }
-            seen.push(value);
         }
         *self = edited.checked(removals, &expected, &name.to_ascii_uppercase())?;
         Ok(())
@@ -140,7 +143,13 @@ impl Document {
         }
     }
 
-    fn add(&mut self, name: &str, value: &str) -> Result<(), EditError> {
+    /// Adds a single attribute behind the last one of its name, for names that are meant to be repeated.
+    pub fn add(&mut self, name: &str, value: &str) -> Result<(), EditError> {
+        self.add_all(name, &[value])
+    }
+
+    /// Adds all values in one edit, so that the time is linear in their number.
+    fn add_all(&mut self, name: &str, values: &[&str]) -> Result<(), EditError> {
         check_name(name)?;
         let name = name.to_ascii_uppercase();
         if self
@@ -149,8 +158,13 @@ impl Document {
         {
             return Err(EditError::IsVector(name));
         }
-        let written = written(&name, value, usual_form(value))?;
-        self.insert(&name, &written, Content::Single(value.into()))
+        let new = values.iter().map(|value| {
+            Ok((
+                written(&name, value, usual_form(value))?,
+                Content::Single((*value).into()),
+            ))
+        });
+        self.insert(&name, new.collect::<Result<_, EditError>>()?)
     }
 
     fn append_vector(&mut self, name: &str, entries: &[(&str, &str)]) -> Result<(), EditError> {
@@ -170,15 +184,22 @@ impl Document {
             .zip(entries)
             .map(|(key, (_, value))| (key.as_str(), (*value).into()));
         let written = format!("[\n{}\n]", lines.join(",\n"));
-        self.insert(&name, &written, Content::Vector(content.collect()))
+        self.insert(&name, vec![(written, Content::Vector(content.collect()))])
     }
 
-    fn insert(&mut self, name: &str, written: &str, content: Content<'_>) -> Result<(), EditError> {
-        let splice = placement::attribute(self, name, &format!("{name} = {written}"));
+    fn insert(&mut self, name: &str, new: Vec<(String, Content<'_>)>) -> Result<(), EditError> {
+        let lines: Vec<String> = new
+            .iter()
+            .map(|(written, _)| format!("{name} = {written}"))
+            .collect();
+        let splice = placement::attribute(self, name, &lines.join("\n"));
         let mut expected = self.readings();
         let starts = self.attributes.iter().map(|attribute| attribute.name.start);
         let before = starts.take_while(|start| *start < splice.range.start).count();
-        expected.insert(before, (name, content));
+        expected.splice(
+            before..before,
+            new.into_iter().map(|(_, content)| (name, content)),
+        );
         *self = self.checked(vec![splice], &expected, name)?;
         Ok(())
     }

@@ -4,18 +4,18 @@
 
 /// A file that OpenNebula would refuse, or read otherwise than it looks.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("line {line}: {reason}")]
+#[error("line {line}: {kind}")]
 pub struct ParseError {
     line: usize,
-    reason: String,
+    kind: ParseErrorKind,
 }
 
 impl ParseError {
-    pub(crate) fn at(text: &[u8], offset: usize, reason: impl Into<String>) -> Self {
+    pub(crate) fn at(text: &[u8], offset: usize, kind: ParseErrorKind) -> Self {
         let before = text.get(..offset).unwrap_or(text);
         Self {
             line: before.split(|byte| *byte == b'\n').count(),
-            reason: reason.into(),
+            kind,
         }
     }
 
@@ -24,6 +24,95 @@ impl ParseError {
     pub fn line(&self) -> usize {
         self.line
     }
+
+    /// What is wrong there.
+    #[must_use]
+    pub fn kind(&self) -> &ParseErrorKind {
+        &self.kind
+    }
+}
+
+/// The reasons why a file is not read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ParseErrorKind {
+    /// The bytes are not UTF-8.
+    #[error("the text is not UTF-8")]
+    NotUtf8,
+    /// A NUL byte, at which OpenNebula ends the value.
+    #[error("there is a NUL byte")]
+    Nul,
+    /// A carriage return outside quotes; OpenNebula takes it for a part of the value.
+    #[error("there is a carriage return outside quotes: lines must end in a newline alone")]
+    CarriageReturn,
+    /// A comment that the file ends in the middle of.
+    #[error("the last line is a comment without its newline: OpenNebula would read its words as settings")]
+    UnfinishedComment,
+    /// `]]>` in the line of a value.
+    #[error(
+        "`]]>` in the line of {name}'s value: OpenNebula stops reading there and uses defaults for \
+         everything below, without an error"
+    )]
+    CutsTheRest {
+        /// The attribute or key whose value it is.
+        name: String,
+    },
+    /// A character where a name is expected.
+    #[error("{0:?} is found where a name is expected")]
+    Unexpected(char),
+    /// A word without `=`. It is not shown: it may be the second word of a password without quotes.
+    #[error("a word is not followed by `=` (a value with a blank needs double quotes)")]
+    ExpectedEquals,
+    /// The file ends where a value is expected.
+    #[error("{name} has no value and its line does not end")]
+    MissingValue {
+        /// The attribute or key.
+        name: String,
+    },
+    /// One of `= # , ]` where a value must begin.
+    #[error(
+        "{found:?} is found where the value of {name} is expected: OpenNebula skips it and takes what follows for the \
+         value"
+    )]
+    MisplacedCharacter {
+        /// The attribute or key.
+        name: String,
+        /// The character.
+        found: char,
+    },
+    /// `KEY =` at the end of a line inside a vector.
+    #[error("{key} has no value: inside a vector an empty value is written \"\"")]
+    EmptyInVector {
+        /// The key.
+        key: String,
+    },
+    /// A vector inside a vector.
+    #[error("{key} begins a vector inside a vector")]
+    NestedVector {
+        /// The key.
+        key: String,
+    },
+    /// A comma before the closing bracket.
+    #[error("the vector {vector} has a comma behind its last value")]
+    TrailingComma {
+        /// The vector.
+        vector: String,
+    },
+    /// Something else than a comma behind a value.
+    #[error(
+        "`,` or `]` is expected behind the value of {key} in {vector} (a value with a blank needs double quotes)"
+    )]
+    ExpectedComma {
+        /// The vector.
+        vector: String,
+        /// The key before it.
+        key: String,
+    },
+    /// The file ends inside a vector.
+    #[error("the vector {vector} is not closed")]
+    UnclosedVector {
+        /// The vector.
+        vector: String,
+    },
 }
 
 /// Why a value cannot be written so that OpenNebula reads it back.

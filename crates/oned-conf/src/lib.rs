@@ -27,10 +27,11 @@ mod edit;
 mod error;
 mod parse;
 mod placement;
+mod removal;
 mod splice;
 mod syntax;
 mod value;
 
 pub use document::{Content, Document};
-pub use error::{EditError, Inexpressible, ParseError};
+pub use error::{EditError, Inexpressible, ParseError, ParseErrorKind};
 pub use value::check_value;

@@ -6,14 +6,14 @@
 
 use std::ops::Range;
 
-use crate::error::ParseError;
+use crate::error::{ParseError, ParseErrorKind as Kind};
 use crate::syntax::{Attribute, Entry, Form, Scalar, Value, Vector};
 use crate::value::ends_bare;
 
 /// Reads a whole file.
 pub(crate) fn attributes(text: &str) -> Result<Vec<Attribute>, ParseError> {
     if let Some(offset) = text.bytes().position(|byte| byte == 0) {
-        return Err(ParseError::at(text.as_bytes(), offset, "there is a NUL byte"));
+        return Err(ParseError::at(text.as_bytes(), offset, Kind::Nul));
     }
     let cuts = text.match_indices("]]>").map(|(offset, _)| offset).collect();
     let mut parser = Parser { text, at: 0, cuts };
@@ -25,8 +25,6 @@ pub(crate) fn attributes(text: &str) -> Result<Vec<Attribute>, ParseError> {
     }
     Ok(attributes)
 }
-
-const CARRIAGE_RETURN: &str = "there is a carriage return outside quotes: lines must end in a newline alone";
 
 /// What follows an `=`.
 enum Begun {
@@ -59,7 +57,9 @@ impl Parser<'_> {
             ParseError::at(
                 text.as_bytes(),
                 open,
-                format!("the vector {vector} is not closed"),
+                Kind::UnclosedVector {
+                    vector: vector.into(),
+                },
             )
         };
         let mut entries = Vec::new();
@@ -69,8 +69,10 @@ impl Parser<'_> {
                 None => return Err(unclosed()),
                 Some(b']') if entries.is_empty() => break,
                 Some(b']') => {
-                    let reason = format!("the vector {vector} has a comma behind its last value");
-                    return Err(self.error(self.at, reason));
+                    let kind = Kind::TrailingComma {
+                        vector: vector.into(),
+                    };
+                    return Err(self.error(self.at, kind));
                 }
                 Some(_) => {}
             }
@@ -83,11 +85,11 @@ impl Parser<'_> {
                 Some(b']') => break,
                 None => return Err(unclosed()),
                 Some(_) => {
-                    let reason = format!(
-                        "`,` or `]` is expected behind the value of {key} in {vector} (a value with a blank needs \
-                         double quotes)"
-                    );
-                    return Err(self.error(self.at, reason));
+                    let kind = Kind::ExpectedComma {
+                        vector: vector.into(),
+                        key: key.into(),
+                    };
+                    return Err(self.error(self.at, kind));
                 }
             }
         }
@@ -102,10 +104,10 @@ impl Parser<'_> {
         let start = self.at;
         let name = &self.text[key.clone()];
         match self.value(&key)? {
-            Begun::Vector(_) => Err(self.error(start, format!("{name} begins a vector inside a vector"))),
+            Begun::Vector(_) => Err(self.error(start, Kind::NestedVector { key: name.into() })),
             Begun::Scalar(scalar) if scalar.form == Form::Empty => {
-                let reason = format!("{name} has no value: inside a vector an empty value is written \"\"");
-                Err(self.error(start, reason))
+                let kind = Kind::EmptyInVector { key: name.into() };
+                Err(self.error(start, kind))
             }
             Begun::Scalar(value) => Ok(Entry { key, value }),
         }
@@ -116,8 +118,8 @@ impl Parser<'_> {
         self.at += self.run(start, |byte| byte.is_ascii_alphanumeric() || byte == b'_');
         match self.character(start) {
             _ if self.at > start => Ok(start..self.at),
-            '\r' => Err(self.error(start, CARRIAGE_RETURN)),
-            other => Err(self.error(start, format!("{other:?} is found where a name is expected"))),
+            '\r' => Err(self.error(start, Kind::CarriageReturn)),
+            other => Err(self.error(start, Kind::Unexpected(other))),
         }
     }
 
@@ -126,12 +128,8 @@ impl Parser<'_> {
         self.skip_trivia()?;
         match self.peek() {
             Some(b'=') => {}
-            Some(b'\r') => return Err(self.error(name.start, CARRIAGE_RETURN)),
-            // Without the word: it may be the second one of a password without quotes.
-            _ => {
-                let reason = "a word is not followed by `=` (a value with a blank needs double quotes)";
-                return Err(self.error(name.start, reason));
-            }
+            Some(b'\r') => return Err(self.error(name.start, Kind::CarriageReturn)),
+            _ => return Err(self.error(name.start, Kind::ExpectedEquals)),
         }
         self.at += 1;
         self.at += self.run(self.at, is_blank);
@@ -143,7 +141,7 @@ impl Parser<'_> {
         let start = self.at;
         let name = &self.text[name.clone()];
         match self.peek() {
-            None => return Err(self.error(start, format!("{name} has no value and its line does not end"))),
+            None => return Err(self.error(start, Kind::MissingValue { name: name.into() })),
             Some(b'\n') => {
                 let (span, form) = (start..start, Form::Empty);
                 return Ok(Begun::Scalar(Scalar { span, form }));
@@ -153,11 +151,8 @@ impl Parser<'_> {
         let quoted = self.quoted_length(start);
         let bare = self.run(start, |byte| !ends_bare(byte));
         if self.is_cut(start, quoted) {
-            let reason = format!(
-                "`]]>` in the line of {name}'s value: OpenNebula stops reading there and uses defaults for everything \
-                 below, without an error"
-            );
-            return Err(self.error(start, reason));
+            let kind = Kind::CutsTheRest { name: name.into() };
+            return Err(self.error(start, kind));
         }
         if self.peek() == Some(b'[') {
             self.at += 1;
@@ -169,16 +164,15 @@ impl Parser<'_> {
             (bare, Form::Bare)
         };
         if length == 0 {
-            let reason = format!(
-                "{:?} is found where the value of {name} is expected: OpenNebula skips it and takes what follows for the \
-                 value",
-                self.character(start)
-            );
-            return Err(self.error(start, reason));
+            let kind = Kind::MisplacedCharacter {
+                name: name.into(),
+                found: self.character(start),
+            };
+            return Err(self.error(start, kind));
         }
         let span = start..start + length;
         if form == Form::Bare && self.text[span.clone()].contains('\r') {
-            return Err(self.error(start, CARRIAGE_RETURN));
+            return Err(self.error(start, Kind::CarriageReturn));
         }
         self.at = span.end;
         Ok(Begun::Scalar(Scalar { span, form }))
@@ -225,8 +219,7 @@ impl Parser<'_> {
             let start = self.at;
             self.at += self.run(start, |byte| byte != b'\n');
             if self.peek().is_none() {
-                let reason = "the last line is a comment without its newline: OpenNebula would read its words as settings";
-                return Err(self.error(start, reason));
+                return Err(self.error(start, Kind::UnfinishedComment));
             }
         }
     }
@@ -246,8 +239,8 @@ impl Parser<'_> {
         self.text[offset..].chars().next().unwrap_or('\0')
     }
 
-    fn error(&self, offset: usize, reason: impl Into<String>) -> ParseError {
-        ParseError::at(self.text.as_bytes(), offset, reason)
+    fn error(&self, offset: usize, kind: Kind) -> ParseError {
+        ParseError::at(self.text.as_bytes(), offset, kind)
     }
 }
 

@@ -365,3 +365,33 @@ fn set_all_adds_missing_values_and_removes_others() {
         );
     }
 }
+
+#[test]
+fn removes_attributes_and_keys_and_keeps_comments() {
+    let text = "A = 1\nV = [ NAME = a, K = 1 ] # first\nA = 2\nV = [\n  NAME = b, # one, two\n  K = 2,\n  K = 3\n]\n";
+    let mut document = Document::parse(text).unwrap();
+    assert_eq!(
+        document.remove_in("A", "K"),
+        Err(EditError::IsSingle("A".to_owned()))
+    );
+    assert_eq!(document.remove_in_where("V", "NAME", "b", "K"), Ok(true));
+    assert_eq!(document.remove_in("v", "name"), Ok(true));
+    assert_eq!(
+        (document.get_in("V", "NAME"), document.get_in("V", "K").as_deref()),
+        (None, Some("1"))
+    );
+    assert_eq!(document.remove_where("V", "K", "1"), Ok(true));
+    assert_eq!(
+        [document.remove("a"), document.remove("a")],
+        [Ok(true), Ok(false)]
+    );
+    document.add("A", "3").unwrap();
+    assert_eq!(
+        document.to_bytes(),
+        b" # first\nV = [\n  NAME = b # one, two\n]\nA = 3\n"
+    );
+    assert_eq!(
+        Document::parse("A = \0").unwrap_err().kind(),
+        &oned_conf::ParseErrorKind::Nul
+    );
+}
