@@ -10,13 +10,13 @@ use crate::error::Refusal;
 use crate::stream::{self, Streamed};
 use crate::transport::{self, TransportError};
 use crate::wire::{self, Answer, Argument, Value};
-use crate::{Credentials, Endpoint, Error, Object, Pool, RaftState, User, Zone, document};
+use crate::{Credentials, Endpoint, Error, Host, Object, Pool, RaftState, RaftStatus, User, Zone, document};
 
 /// Unless [`Client::with_timeout`] sets another.
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
+pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// In bytes, unless [`Client::with_response_limit`] sets another. Pools are read while they arrive, and have no limit.
-const DEFAULT_RESPONSE_LIMIT: usize = 64 * 1024 * 1024;
+pub const DEFAULT_RESPONSE_LIMIT: usize = 64 * 1024 * 1024;
 
 /// Objects of all users, in calls for pools.
 const ALL: i32 = -2;
@@ -126,7 +126,17 @@ impl Client {
 
     /// `one.zone.raftstatus`: the state of this oned in its zone. Followers answer for themselves.
     pub async fn raft_state(&self) -> Result<RaftState, Error> {
+        Ok(self.raft_status().await?.state)
+    }
+
+    /// The same with the number of the server.
+    pub async fn raft_status(&self) -> Result<RaftStatus, Error> {
         self.call_for("one.zone.raftstatus", &[], document::raft).await
+    }
+
+    /// `one.hostpool.info`: every host that the caller may see. [`Client::objects`] needs less memory.
+    pub async fn host_pool(&self) -> Result<Vec<Host>, Error> {
+        self.call_for("one.hostpool.info", &[], document::hosts).await
     }
 
     /// The zone of this oned: `one.system.config` has its number, and `one.zone.info` the rest.

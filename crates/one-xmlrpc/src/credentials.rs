@@ -13,6 +13,12 @@ pub struct Credentials {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CredentialsError {
+    /// A file without a first line.
+    #[error("the first line is empty: it must be user:password")]
+    Empty,
+    /// A file without a colon in its first line.
+    #[error("the first line has no colon: it must be user:password")]
+    NoColon,
     /// No name.
     #[error("the user's name is empty")]
     NoUser,
@@ -46,6 +52,22 @@ impl Credentials {
             }
         }
         Ok(Self { user, password })
+    }
+
+    /// Reads the first line of a file such as `one_auth`.
+    pub fn from_auth_file(text: &str) -> Result<Self, CredentialsError> {
+        let line = text.lines().next().unwrap_or_default().trim_end();
+        match line.split_once(':') {
+            Some((user, password)) => Self::new(user, password),
+            None if line.is_empty() => Err(CredentialsError::Empty),
+            None => Err(CredentialsError::NoColon),
+        }
+    }
+
+    /// The user's name.
+    #[must_use]
+    pub fn user(&self) -> &str {
+        &self.user
     }
 
     /// oned's name for it is "session": `user:password`.
@@ -82,6 +104,16 @@ mod tests {
         ] {
             assert_eq!(Credentials::new(user, password).unwrap_err().to_string(), reason);
         }
+    }
+
+    #[test]
+    fn reads_the_first_line_of_a_file() {
+        assert_eq!(
+            Credentials::from_auth_file("a:b:c\r\nd:e"),
+            Credentials::new("a", "b:c")
+        );
+        assert_eq!(Credentials::from_auth_file("\n"), Err(CredentialsError::Empty));
+        assert_eq!(Credentials::from_auth_file("a"), Err(CredentialsError::NoColon));
     }
 
     #[test]

@@ -13,6 +13,8 @@ pub struct User {
     pub id: i32,
     /// The name that the user logs in with.
     pub name: String,
+    /// The user's primary group.
+    pub group_id: i32,
     /// `core` for users whose password is in the database, `server_cipher` for serveradmin.
     pub auth_driver: String,
     /// False while the user is not allowed to log in.
@@ -52,6 +54,8 @@ pub enum RaftState {
     Follower,
     /// Writes for all.
     Leader,
+    /// Any other number.
+    Unknown(i32),
 }
 
 impl RaftState {
@@ -59,6 +63,71 @@ impl RaftState {
     #[must_use]
     pub fn leads(self) -> bool {
         matches!(self, Self::Solo | Self::Leader)
+    }
+}
+
+impl From<i32> for RaftState {
+    fn from(number: i32) -> Self {
+        match number {
+            0 => Self::Solo,
+            1 => Self::Candidate,
+            2 => Self::Follower,
+            3 => Self::Leader,
+            other => Self::Unknown(other),
+        }
+    }
+}
+
+/// A server, as `one.zone.raftstatus` describes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RaftStatus {
+    /// Its number in the zone; -1 for the only one.
+    pub server_id: i32,
+    /// Whether it leads.
+    pub state: RaftState,
+}
+
+/// A hypervisor, as `one.hostpool.info` describes it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Host {
+    /// oned's number for it.
+    pub id: i32,
+    /// The name or address at which oned reaches it.
+    pub name: String,
+    /// What oned knows about it.
+    pub state: HostState,
+}
+
+/// `enum HostState` in OpenNebula 7.0.2's `include/Host.h`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum HostState {
+    /// Not monitored yet.
+    Init,
+    /// Gets new virtual machines.
+    Monitored,
+    /// Its monitoring has failed.
+    Error,
+    /// Only monitored.
+    Disabled,
+    /// Not monitored.
+    Offline,
+    /// Any other number.
+    Unknown(i32),
+}
+
+impl From<i32> for HostState {
+    fn from(number: i32) -> Self {
+        match number {
+            0 => Self::Init,
+            2 => Self::Monitored,
+            3 => Self::Error,
+            4 => Self::Disabled,
+            8 => Self::Offline,
+            other => Self::Unknown(other),
+        }
     }
 }
 
@@ -91,22 +160,37 @@ pub(crate) fn user(xml: &str) -> Result<User, String> {
     Ok(User {
         id: number(&user, "ID")?,
         name: text(&user, "NAME")?.to_owned(),
+        group_id: number(&user, "GID")?,
         auth_driver: text(&user, "AUTH_DRIVER")?.to_owned(),
         enabled: number(&user, "ENABLED")? != 0,
         password: StoredPassword(text(&user, "PASSWORD")?.to_owned()),
     })
 }
 
-/// Reads the state in a `<RAFT>` document.
-pub(crate) fn raft(xml: &str) -> Result<RaftState, String> {
+/// Reads a `<RAFT>` document.
+pub(crate) fn raft(xml: &str) -> Result<RaftStatus, String> {
     let raft = xml::parse(xml)?.named("RAFT")?;
-    Ok(match number(&raft, "STATE")? {
-        0 => RaftState::Solo,
-        1 => RaftState::Candidate,
-        2 => RaftState::Follower,
-        3 => RaftState::Leader,
-        other => return Err(format!("{other} is not a state of Raft")),
+    Ok(RaftStatus {
+        server_id: number(&raft, "SERVER_ID")?,
+        state: number(&raft, "STATE")?.into(),
     })
+}
+
+/// Reads a `<HOST_POOL>` document.
+pub(crate) fn hosts(xml: &str) -> Result<Vec<Host>, String> {
+    let pool = xml::parse(xml)?.named("HOST_POOL")?;
+    let host = |host: &Element| {
+        Ok(Host {
+            id: number(host, "ID")?,
+            name: text(host, "NAME")?.to_owned(),
+            state: number(host, "STATE")?.into(),
+        })
+    };
+    pool.children
+        .iter()
+        .filter(|child| child.name == "HOST")
+        .map(host)
+        .collect()
 }
 
 /// Reads the number of oned's own zone from its configuration. It is 0 without a federation.
@@ -163,7 +247,7 @@ mod tests {
         let xml =
             "<USER><TEMPLATE><ID>9</ID><NAME>x</NAME></TEMPLATE><AUTH_DRIVER><![CDATA[core]]></AUTH_DRIVER>
             <NEW a='1'/><ENABLED>0</ENABLED><NAME>caf&#233; &amp; co</NAME><PASSWORD>f4&#100;</PASSWORD>
-            <ID> 7 </ID><ID>8</ID></USER>";
+            <GID>1</GID><ID> 7 </ID><ID>8</ID></USER>";
         let user = user(xml).unwrap();
         assert_eq!(
             (user.id, &*user.name, &*user.auth_driver, user.enabled),
@@ -180,9 +264,28 @@ mod tests {
                 "<RAFT><SERVER_ID>1</SERVER_ID><STATE>{number}</STATE></RAFT>"
             ))
         };
-        let states: Vec<_> = (0..4).map(|number| state(number).unwrap().leads()).collect();
+        let states: Vec<_> = (0..4)
+            .map(|number| state(number).unwrap().state.leads())
+            .collect();
         assert_eq!(states, [true, false, false, true]);
-        assert_eq!(state(4), Err("4 is not a state of Raft".to_owned()));
+        assert_eq!(
+            state(4).map(|status| (status.server_id, status.state)),
+            Ok((1, RaftState::Unknown(4)))
+        );
+    }
+
+    #[test]
+    fn reads_hosts() {
+        let found =
+            hosts("<HOST_POOL><HOST><ID>3</ID><NAME>a</NAME><STATE>8</STATE></HOST></HOST_POOL>").unwrap();
+        assert_eq!(
+            found,
+            [Host {
+                id: 3,
+                name: "a".to_owned(),
+                state: HostState::Offline
+            }]
+        );
     }
 
     #[test]

@@ -36,15 +36,20 @@ pub enum EndpointError {
 
 impl Endpoint {
     /// Without the brackets of an IPv6 address.
-    pub(crate) fn host(&self) -> &str {
+    #[must_use]
+    pub fn host(&self) -> &str {
         &self.host
     }
 
-    pub(crate) fn port(&self) -> u16 {
+    /// The TCP port.
+    #[must_use]
+    pub fn port(&self) -> u16 {
         self.port
     }
 
-    pub(crate) fn path(&self) -> &str {
+    /// With its leading slash.
+    #[must_use]
+    pub fn path(&self) -> &str {
         &self.path
     }
 

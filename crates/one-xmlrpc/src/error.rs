@@ -87,6 +87,12 @@ impl fmt::Display for Refusal {
 }
 
 impl Error {
+    /// Whether nothing answered, so that a later call may succeed.
+    #[must_use]
+    pub fn is_transport(&self) -> bool {
+        matches!(self, Self::Transport { .. })
+    }
+
     /// The error for oned's `code` and `message`.
     pub(crate) fn refused(method: &'static str, message: &str, code: i64) -> Self {
         let prefix = format!("[{method}]");

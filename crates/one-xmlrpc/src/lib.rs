@@ -17,9 +17,9 @@ mod transport;
 mod wire;
 mod xml;
 
-pub use client::{Client, HostStatus, UserRef};
+pub use client::{Client, DEFAULT_RESPONSE_LIMIT, DEFAULT_TIMEOUT, HostStatus, UserRef};
 pub use credentials::{Credentials, CredentialsError};
-pub use document::{RaftState, StoredPassword, User, Zone};
+pub use document::{Host, HostState, RaftState, RaftStatus, StoredPassword, User, Zone};
 pub use endpoint::{Endpoint, EndpointError};
 pub use error::{Error, Refusal};
 pub use objects::{Object, Pool};
