@@ -2,6 +2,7 @@
 //!
 //! The last record waits briefly for lines that may belong to it. A silent service has no timer.
 
+use std::borrow::Cow;
 use std::io::{self, ErrorKind};
 use std::os::fd::OwnedFd;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -140,6 +141,12 @@ impl Sink for Records<'_> {
         let message = self.batch.redact(message);
         self.tail.push_record(severity, &message.0, headline);
         self.batch.push(time, severity, &message);
+    }
+
+    fn redact(&self, line: &mut Vec<u8>) {
+        if let Cow::Owned(redacted) = self.batch.redact(line).0 {
+            *line = redacted;
+        }
     }
 }
 

@@ -214,6 +214,8 @@ impl FileSet {
     }
 
     fn catch_up(&mut self) {
+        // On a busy node any listing can be slow, and no later one would find a new file.
+        self.next_listing = None;
         let mut left = MAX_CATCH_UP_CHUNKS;
         while left > 0 {
             match self.read(left) {

@@ -1,5 +1,5 @@
-//! Sends onepod's own `tracing` events to the stream: those of this crate, from level INFO. Spans and the events of libraries are
-//! ignored.
+//! Sends onepod's own `tracing` events to the stream: those of this crate, from the level of `ONEPOD_LOG_LEVEL`. Spans and the events
+//! of libraries are ignored.
 
 use std::fmt::{self, Write as _};
 
@@ -10,28 +10,28 @@ use tracing::{Event, Level, Metadata, Subscriber};
 use super::{Log, OWN_NAME, Severity};
 
 /// Installs the global subscriber. Further calls have no effect.
-pub(crate) fn install(log: &Log) {
-    let _ = tracing::subscriber::set_global_default(LogSubscriber { log: log.clone() });
+pub(crate) fn install(log: &Log, level: Severity) {
+    let _ = tracing::subscriber::set_global_default(LogSubscriber {
+        log: log.clone(),
+        level,
+    });
 }
 
 struct LogSubscriber {
     log: Log,
+    level: Severity,
 }
 
 impl Subscriber for LogSubscriber {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        metadata.is_event() && *metadata.level() <= Level::INFO && metadata.target().starts_with("onepod")
+        metadata.is_event() && severity(metadata) <= self.level && metadata.target().starts_with("onepod")
     }
 
     fn event(&self, event: &Event<'_>) {
-        let severity = match *event.metadata().level() {
-            Level::ERROR => Severity::Error,
-            Level::WARN => Severity::Warning,
-            _ => Severity::Info,
-        };
         let mut text = Text(String::new());
         event.record(&mut text);
-        self.log.line(OWN_NAME, severity, text.0.trim_end().as_bytes());
+        self.log
+            .line(OWN_NAME, severity(event.metadata()), text.0.trim_end().as_bytes());
     }
 
     fn new_span(&self, _: &Attributes<'_>) -> Id {
@@ -47,6 +47,15 @@ impl Subscriber for LogSubscriber {
     fn exit(&self, _: &Id) {}
 }
 
+fn severity(metadata: &Metadata<'_>) -> Severity {
+    match *metadata.level() {
+        Level::ERROR => Severity::Error,
+        Level::WARN => Severity::Warning,
+        Level::INFO => Severity::Info,
+        _ => Severity::Debug,
+    }
+}
+
 /// The message, followed by all other fields as `name=value`.
 struct Text(String);
 
@@ -58,5 +67,35 @@ impl Visit for Text {
         } else {
             write!(self.0, " {}={value:?}", field.name())
         };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::log::Format;
+
+    #[test]
+    fn events_below_the_level_are_left_out() {
+        for (level, expected) in [("error", 1), ("WARN", 2), ("info", 3), ("debug", 4)] {
+            let level = crate::scratch::settings(&[("ONEPOD_LOG_LEVEL", level)]).log_level();
+            let log = Log::start(Format::Text, tempfile::tempfile().unwrap().into()).unwrap();
+            let subscriber = LogSubscriber {
+                log: log.clone(),
+                level,
+            };
+            tracing::subscriber::with_default(subscriber, || {
+                tracing::error!("one");
+                tracing::warn!("two");
+                tracing::info!("three");
+                tracing::debug!("four");
+            });
+            let records = log.reader(None).read().records;
+            let words: Vec<_> = records
+                .iter()
+                .filter_map(|record| record.rsplit(' ').next())
+                .collect();
+            assert_eq!(words, ["one", "two", "three", "four"][..expected]);
+        }
     }
 }

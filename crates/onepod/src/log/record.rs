@@ -10,6 +10,9 @@ use super::formats::{self, Line};
 /// Longer lines are split, in bytes.
 const MAX_LINE: usize = 16 * 1024;
 
+/// How much of a line behind the point of a split is searched for secrets with what is before it, in bytes.
+const LOOKAHEAD: usize = 4 * 1024;
+
 /// Longer records are split, in bytes.
 const MAX_RECORD: usize = 32 * 1024;
 
@@ -22,12 +25,15 @@ const MAX_HEAD_LINES: usize = 16;
 pub(super) trait Sink {
     /// Takes one record, with `\n` between its lines. `headline` is the index of the line that says what happened.
     fn record(&mut self, severity: Severity, message: &[u8], headline: usize);
+
+    /// Replaces the secrets in a line that is about to be split: none of them could be found in its halves.
+    fn redact(&self, line: &mut Vec<u8>);
 }
 
 /// Parses one source of bytes.
 #[derive(Debug, Default)]
 pub(super) struct RecordParser {
-    /// The start of a line without its end; at most [`MAX_LINE`].
+    /// The start of a line without its end; at most [`MAX_LINE`] and [`LOOKAHEAD`].
     partial_line: Vec<u8>,
     pending: Pending,
 }
@@ -75,7 +81,7 @@ impl RecordParser {
                 }
                 line => {
                     self.partial_line.extend_from_slice(line.unwrap_or(piece));
-                    self.split_long_line(sink);
+                    self.split_long_line(if line.is_some() { 0 } else { LOOKAHEAD }, sink);
                     if line.is_some() {
                         self.pending.push_line(&self.partial_line, sink);
                         self.partial_line.clear();
@@ -104,15 +110,19 @@ impl RecordParser {
     /// Completes everything at the end of the source, including a last line without a newline.
     pub(super) fn finish(&mut self, sink: &mut impl Sink) {
         if !self.partial_line.is_empty() {
+            self.split_long_line(0, sink);
             self.pending.push_line(&self.partial_line, sink);
             self.partial_line = Vec::new();
         }
         self.flush(sink);
     }
 
-    /// Turns the front of a partial line into lines until the rest is at most [`MAX_LINE`].
-    fn split_long_line(&mut self, sink: &mut impl Sink) {
-        while self.partial_line.len() > MAX_LINE {
+    /// Turns the front of a partial line into lines until the rest is at most [`MAX_LINE`] and `lookahead`.
+    fn split_long_line(&mut self, lookahead: usize, sink: &mut impl Sink) {
+        if self.partial_line.len() > MAX_LINE + lookahead {
+            sink.redact(&mut self.partial_line);
+        }
+        while self.partial_line.len() > MAX_LINE + lookahead {
             let end = char_boundary(&self.partial_line, MAX_LINE);
             let line = self.partial_line.get(..end).unwrap_or_default();
             self.pending.push_line(line, sink);

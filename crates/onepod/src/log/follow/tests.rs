@@ -199,6 +199,14 @@ fn new_files_that_match_the_pattern_are_followed() {
     assert_eq!(messages, ["one", "three", "two"]);
 }
 
+#[test]
+fn the_last_lines_are_read_from_a_new_file_even_after_a_slow_listing() {
+    let mut scene = Scene::new("fireedge*.log", "");
+    scene.follower.lock()[0].next_listing = Some(std::time::Instant::now() + Duration::from_mins(10));
+    scene.append("fireedge.log", "last\n");
+    assert_eq!(scene.messages(), ["last"]);
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_trace_in_pieces_is_one_record_with_a_deadline() {
     let scene = Scene::new("a.log", "");

@@ -1,6 +1,9 @@
 use proptest::prelude::*;
 
 use super::*;
+use crate::log::redact::Redactor;
+
+const SECRET: &str = "QQQQ1QQQQ2QQQQ";
 
 #[derive(Debug, Default)]
 struct Found {
@@ -13,6 +16,12 @@ impl Sink for Found {
         let message = String::from_utf8(message.to_owned()).unwrap();
         self.records.push((severity, message));
         self.headlines.push(headline);
+    }
+
+    fn redact(&self, line: &mut Vec<u8>) {
+        let mut redactor = Redactor::default();
+        redactor.add([SECRET.to_owned()]);
+        *line = redactor.redact(line).into_owned();
     }
 }
 
@@ -28,6 +37,23 @@ fn parse(chunks: &[&[u8]]) -> Found {
 
 fn records(text: &str) -> Vec<(Severity, String)> {
     parse(&[text.as_bytes()]).records
+}
+
+#[test]
+fn no_part_of_a_secret_survives_the_split_of_a_long_line() {
+    for secret in [SECRET, r#"{"PASSWORD":"QQQQ"}"#] {
+        for (before, chunk) in (MAX_LINE - 20..=MAX_LINE).zip([7, 4096, 1 << 16].into_iter().cycle()) {
+            for after in ["", "\n", &"b".repeat(MAX_LINE)] {
+                let line = format!("{}{secret}{after}", "a".repeat(before));
+                let found = parse(&line.as_bytes().chunks(chunk).collect::<Vec<_>>());
+                let shown = found.records.iter().any(|(_, text)| text.contains('Q'));
+                assert!(
+                    !shown || line.trim_end().len() <= MAX_LINE,
+                    "{secret} after {before} bytes"
+                );
+            }
+        }
+    }
 }
 
 #[test]

@@ -1,9 +1,12 @@
-//! The encodings in which programs write a secret: as it is, and escaped for JSON, XML, URLs, shells, SQL and HTTP.
+//! The encodings in which programs write a secret: as it is, as its digest, and escaped for JSON, XML, URLs, shells, SQL and HTTP.
 
 use std::collections::BTreeSet;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use sha2::{Digest as _, Sha256};
+
+use crate::format;
 
 /// The minimum length of a part of Base64. A shorter one could be part of another text.
 const MIN_BASE64: usize = 8;
@@ -19,9 +22,16 @@ pub(super) fn encodings(secret: &str) -> BTreeSet<Vec<u8>> {
         .chain(xml(secret))
         .chain(url(secret))
         .chain(quoted(secret))
+        .chain(digests(secret))
         .map(String::into_bytes)
         .chain(base64(secret.as_bytes()))
         .collect()
+}
+
+/// The database has the SHA-256 of a password. The first half of serveradmin's is the key of all its tokens (`server_cipher_auth.rb`, 7.4.0).
+fn digests(secret: &str) -> [String; 2] {
+    let digest = Sha256::digest(secret);
+    [format::hexadecimal(&digest), format::hexadecimal(&digest[..16])]
 }
 
 /// Replaces the characters for which `escape` returns a text.
@@ -192,6 +202,15 @@ mod tests {
             let redacted = redact("a'b\"c<d&e/f $g+h\\i%ä", &format!("x={encoded};"));
             assert_eq!(redacted, "x=(secret);", "{encoded}");
         }
+    }
+
+    #[test]
+    fn replaces_the_digest_and_the_key_in_it() {
+        let digest = "f52fbd32b2b3b86ff88ef6c490628285f482af15ddcb29541f94bcf526a3f6c7";
+        assert_eq!(
+            redact("hunter2", &format!("{digest} {}", &digest[..32])),
+            "(secret) (secret)"
+        );
     }
 
     proptest! {
