@@ -179,14 +179,26 @@ pub(crate) fn private_directory(path: &Path) -> Result<(), FileError> {
 }
 
 /// Sets `mode` if group or others have access: the kubelet gives the group access because of `fsGroup`, and the SSH client
-/// rejects a key that others can read. Files of other owners stay as they are.
+/// rejects a key that others can read. A file of an earlier uid is replaced by a copy, because the client also rejects a
+/// configuration of another owner.
 pub(crate) fn close(path: &Path, mode: u32) -> Result<(), FileError> {
     let found = fs::metadata(path).map_err(failed("look at", path))?;
-    if found.mode() & 0o077 != 0 && found.uid() == rustix::process::geteuid().as_raw() {
+    if found.uid() != rustix::process::geteuid().as_raw() {
+        if found.uid() != 0 && is_replaceable(path) {
+            copy(path, path, mode, Durable::Synced)?;
+        }
+    } else if found.mode() & 0o077 != 0 {
         fs::set_permissions(path, Permissions::from_mode(mode))
             .map_err(failed("restrict the permissions of", path))?;
     }
     Ok(())
+}
+
+/// Whether this is a file that [`write`] can replace, and neither a mount nor a link to one.
+pub(crate) fn is_replaceable(path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|found| found.is_file())
+        && !mounts::is_mount_point(path)
+        && writable(parent(path)).is_ok()
 }
 
 /// The sorted names in a directory. Names that are not UTF-8 are left out.

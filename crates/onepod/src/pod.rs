@@ -87,11 +87,10 @@ impl Pod {
                 .into_iter()
                 .chain(redaction::of_volume(&paths)),
         );
-        own::install(&log);
+        own::install(&log, settings.log_level());
         for warning in redaction::warnings(settings)
-            .iter()
-            .map(String::as_str)
-            .chain(settings.warning())
+            .into_iter()
+            .chain(settings.warnings().map(str::to_owned))
         {
             tracing::warn!("{warning}");
         }

@@ -24,6 +24,8 @@ mod migrate;
 mod remotes;
 pub mod render;
 pub(crate) mod restore;
+#[cfg(test)]
+mod saved_files;
 pub(crate) mod ssh;
 
 pub use crate::database::lock::{Guard, LeaseState};

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::log::Format;
+use crate::log::{Format, Severity};
 
 pub(crate) mod advertised;
 pub(crate) mod backup;
@@ -23,6 +23,7 @@ pub(crate) mod identity;
 mod load;
 mod metrics;
 pub(crate) mod overrides;
+mod pem;
 mod raw;
 pub(crate) mod reference;
 mod resolve;
@@ -31,6 +32,7 @@ mod secret;
 mod service_environment;
 pub(crate) mod ssh_key;
 pub(crate) mod table;
+pub(crate) mod text;
 pub(crate) mod tls;
 mod values;
 pub(crate) mod vendor;
@@ -51,7 +53,7 @@ pub use secret::Secret;
 pub(crate) use service_environment::ServiceEnvironment;
 pub use ssh_key::{SshKey, SshKeyError};
 pub(crate) use tls::Tls;
-pub(crate) use values::is_host_name;
+pub(crate) use values::{is_host_name, switch};
 
 /// The settings of one start.
 #[derive(Debug, Clone)]
@@ -70,6 +72,7 @@ pub struct Settings {
     listen: SocketAddr,
     any_address: IpAddr,
     log_format: Format,
+    log_level: Severity,
     keep_dumps: usize,
     lease_duration: Option<Duration>,
     has_standby: bool,
@@ -204,6 +207,11 @@ impl Settings {
 
     pub(crate) fn log_format(&self) -> Format {
         self.log_format
+    }
+
+    /// The least severity of onepod's own records.
+    pub(crate) fn log_level(&self) -> Severity {
+        self.log_level
     }
 
     /// Whether tables in `utf8mb3` are converted.
@@ -343,12 +351,16 @@ impl Settings {
         &self.secret_files
     }
 
-    /// A warning about valid settings.
-    pub(crate) fn warning(&self) -> Option<&'static str> {
-        match &self.database {
+    /// Warnings about valid settings.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = &'static str> {
+        let database = match &self.database {
             Database::Sqlite => None,
             Database::MySql(server) => values::database_password_warning(server.password().expose()),
-        }
+        };
+        let password = self.oneadmin_password.as_ref().map(Secret::expose);
+        database
+            .into_iter()
+            .chain(password.and_then(values::oneadmin_password_warning))
     }
 
     /// The same with its secrets hidden, to show OpenNebula's files.

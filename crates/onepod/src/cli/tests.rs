@@ -116,3 +116,43 @@ fn documented_commands_are_valid() {
     }
     assert!(found > 30, "{found}");
 }
+
+/// The tests of the chart have the other entries.
+#[test]
+fn the_commands_and_the_status_of_53ab896_are_whole() {
+    fn has_field(value: &serde_json::Value, path: &[&str]) -> bool {
+        let [name, rest @ ..] = path else { return true };
+        match name.strip_suffix("[]") {
+            Some(name) => value[name]
+                .as_array()
+                .is_some_and(|items| items.iter().any(|item| has_field(item, rest))),
+            None => value.get(name).is_some_and(|value| has_field(value, rest)),
+        }
+    }
+    let status: crate::status::view::Status =
+        serde_json::from_str(include_str!("../../tests/data/status.json")).unwrap();
+    let (status, root) = (serde_json::to_value(status).unwrap(), command());
+    let has_command = |words: &str| {
+        let found = words.split(' ').try_fold(&root, |command, word| {
+            let mut flags = command.get_arguments().flat_map(|flag| {
+                let long = flag
+                    .get_long()
+                    .into_iter()
+                    .chain(flag.get_all_aliases().unwrap_or_default());
+                long.map(|name| format!("--{name}"))
+                    .chain(flag.get_short().map(|letter| format!("-{letter}")))
+            });
+            command
+                .find_subcommand(word)
+                .or(flags.any(|flag| flag == word).then_some(command))
+        });
+        found.is_some()
+    };
+    let is_gone = |line: &&str| match line.split_once(' ') {
+        Some(("command", words)) => !has_command(words),
+        Some(("status", path)) => !has_field(&status, &path.split('.').skip(1).collect::<Vec<_>>()),
+        _ => false,
+    };
+    let list = include_str!("../../../../tests/chart/interface-53ab896.txt");
+    assert_eq!(list.lines().filter(is_gone).collect::<Vec<_>>(), [""; 0]);
+}

@@ -2,6 +2,8 @@
 //!
 //! The event loop is checked on a request for `/livez`, at most once a second, so that an idle pod sleeps.
 
+use std::fs;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -54,7 +56,8 @@ impl EventLoop {
 
     /// How long the event loop has not responded, if that is longer than allowed.
     pub(crate) fn stalled(&self) -> Option<Duration> {
-        self.stalled_at(self.shared.start.elapsed())
+        let since = self.stalled_at(self.shared.start.elapsed())?;
+        (!waits_for_storage(Path::new("/proc/self/stat"))).then_some(since)
     }
 
     fn stalled_at(&self, now: Duration) -> Option<Duration> {
@@ -75,9 +78,30 @@ impl EventLoop {
     }
 }
 
+/// Whether the main thread, which runs the event loop, is in uninterruptible sleep (state D in `proc_pid_stat(5)`), as on NFS during
+/// a failover. A restart would stop oned, which goes on meanwhile, and then wait for the same volume.
+fn waits_for_storage(stat: &Path) -> bool {
+    let stat = fs::read_to_string(stat).unwrap_or_default();
+    stat.rsplit_once(") ")
+        .is_some_and(|(_, fields)| fields.starts_with('D'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_wait_for_storage_excuses_a_stall() {
+        let stat = tempfile::NamedTempFile::new().unwrap();
+        for (line, waits) in [
+            ("1 (onepod) D 0 1", true),
+            ("1 (a) D (b) S 0 1", false),
+            ("1 (onepod) R 0 1", false),
+        ] {
+            fs::write(&stat, line).unwrap();
+            assert_eq!(waits_for_storage(stat.path()), waits, "{line}");
+        }
+    }
 
     #[tokio::test]
     async fn detects_a_stall_and_its_end() {

@@ -146,7 +146,8 @@ fn processes() -> HashMap<u32, Stat> {
 }
 
 fn stat(process: &Path) -> Option<Stat> {
-    parse(&fs::read_to_string(process.join("stat")).ok()?)
+    // A name can have any bytes, and the kernel cuts a long one within a character.
+    parse(&String::from_utf8_lossy(&fs::read(process.join("stat")).ok()?))
 }
 
 /// Fields 4 (ppid), 5 (pgrp), 14 to 17 (times) and 24 (rss).
@@ -224,6 +225,14 @@ mod tests {
             })
         );
         assert_eq!(parse("7 (cut"), None);
+    }
+
+    #[test]
+    fn reads_a_process_whose_name_is_not_utf8() {
+        let process = tempfile::TempDir::new().unwrap();
+        let line = b"7 (caf\xc3) S 3 5 5 0 -1 0 1 2 3 4 100 20 3 1 20 0 1 0 99 1234 640 0 1 1 0";
+        fs::write(process.path().join("stat"), line).unwrap();
+        assert_eq!(stat(process.path()).map(|stat| stat.pages), Some(640));
     }
 
     #[test]

@@ -14,8 +14,9 @@ use super::source::Source;
 use crate::backup::BackupError;
 use crate::files;
 use crate::paths::Paths;
-use crate::settings::Overrides;
+use crate::prepare::render::read_yaml;
 use crate::settings::vendor::{self, FILES, File, Grammar};
+use crate::settings::{Overrides, text};
 
 /// The key that tells vectors of the same name apart, such as those of `VM_MAD`.
 const SELECTOR: &str = "NAME";
@@ -46,11 +47,16 @@ pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> R
             return Ok(text);
         }
     };
-    let mut text = String::new();
+    changes(old, &defaults)
+}
+
+/// The same for two directories.
+pub(crate) fn changes(old: &Path, defaults: &Path) -> Result<String, BackupError> {
+    let (mut text, mut others) = (String::new(), String::new());
     for file in FILES {
         let (Some(own), Some(default)) = (
-            files::read_text(&old.join(file.path))?,
-            files::read_text(&defaults.join(file.path))?,
+            read_text(&old.join(file.path))?,
+            read_text(&defaults.join(file.path))?,
         ) else {
             continue;
         };
@@ -59,7 +65,9 @@ pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> R
                 .map_err(|problem| BackupError::new(format!("the imported {}: {problem}", file.path)))
         };
         let (own, default) = (read(&own)?, read(&default)?);
-        let section = section(file, &differences(&own, &default));
+        let mut changes = differences(&own, &default);
+        others.push_str(&take_chart_values(file, &mut changes));
+        let section = section(file, &changes);
         if !section.is_empty() {
             let _ = write!(text, "  {}:\n{section}", file.section);
         }
@@ -67,7 +75,8 @@ pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> R
     if !text.is_empty() {
         text.insert_str(0, "config:\n");
     }
-    for path in other_changes(old, &defaults)? {
+    text.push_str(&others);
+    for path in other_changes(old, defaults)? {
         let _ = writeln!(
             text,
             "# {path} was changed, and has no values: put yours into `files`"
@@ -76,11 +85,31 @@ pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> R
     Ok(text)
 }
 
+/// With a line feed at its end, without which a last comment would be an error.
+fn read_text(path: &Path) -> Result<Option<String>, BackupError> {
+    let bytes = files::read(path)?.map(text::of_any_file);
+    Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned() + "\n"))
+}
+
+/// Takes out the changes that the chart has values of its own for, and returns those.
+fn take_chart_values(file: &File, changes: &mut Values) -> String {
+    let (name, value) = match file.section {
+        "sunstone" => ("max_upload_file_size", "uploads:\n  maxSize"),
+        "monitord" => ("NETWORK/PORT", "monitord:\n  port"),
+        _ => return String::new(),
+    };
+    match changes.remove(name) {
+        Some(Value::Number(bytes)) => format!("{value}: \"{bytes}\"\n"),
+        Some(Value::String(digits)) if digits.parse::<u64>().is_ok() => format!("{value}: {digits}\n"),
+        _ => String::new(),
+    }
+}
+
 /// All values of a file. A vector that has a name is one value, a map.
 fn read(file: &File, text: &str) -> Result<Values, String> {
     let mut values = Values::new();
     if file.grammar != Grammar::Attributes {
-        let content: Value = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+        let content = read_yaml(text).map_err(|error| error.to_string())?;
         add_yaml(&content, "", &mut values);
         return Ok(values);
     }
@@ -187,7 +216,7 @@ fn other_changes(old: &Path, defaults: &Path) -> Result<BTreeSet<String>, Backup
             if old.join(&path).is_dir() {
                 pending.push(format!("{path}/"));
             } else if FILES.iter().all(|file| file.path != path)
-                && files::read(&old.join(&path))? != files::read(&defaults.join(&path))?
+                && read_text(&old.join(&path))? != read_text(&defaults.join(&path))?
             {
                 changed.insert(path);
             }
@@ -227,6 +256,27 @@ mod tests {
     "VM_RESTRICTED_ATTR": ["A"]
 "#;
         assert_eq!(format!("\n{}", changes("oned", default, own)), expected);
+    }
+
+    #[test]
+    fn keys_that_the_chart_sets_become_its_values() {
+        for (section, own, expected) in [
+            (
+                "sunstone",
+                "max_upload_file_size: 53687091200",
+                "uploads:\n  maxSize: \"53687091200\"\n",
+            ),
+            (
+                "monitord",
+                "NETWORK = [ PORT = 4200 ]",
+                "monitord:\n  port: 4200\n",
+            ),
+        ] {
+            let file = File::of_section(section).unwrap();
+            let mut changes = read(file, own).unwrap();
+            assert_eq!(take_chart_values(file, &mut changes), expected);
+            assert!(changes.is_empty(), "{changes:?}");
+        }
     }
 
     #[test]

@@ -311,6 +311,9 @@ pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Settings {
     let directory = paths.run_mysqld();
     let obstacle = if super::render::is_fixed(&paths.etc_one().join("oned.conf"), &paths.etc_one()) {
         "oned.conf is mounted".to_owned()
+    } else if mounts::is_mount_point(&directory) {
+        // A server beside the pod's container may put its own socket there later.
+        format!("{} is mounted", directory.display())
     } else if files::directory(&directory, 0o755).is_err() || !mounts::is_writable(&directory) {
         format!("{} cannot be written", directory.display())
     } else if UnixStream::connect(paths.database_socket()).is_ok() {
@@ -525,9 +528,14 @@ mod tests {
                 looks.tick().await;
             }
         };
+        let waited = async {
+            time::timeout(Duration::from_mins(1), named).await.unwrap();
+            time::pause();
+            time::sleep(Duration::from_mins(5)).await;
+        };
         tokio::select! {
             _ = client.connect(server, request) => panic!("the wait ended without a server"),
-            named = time::timeout(Duration::from_mins(1), named) => named.unwrap(),
+            () = waited => {}
         }
     }
 }

@@ -14,7 +14,7 @@ use oned_conf::{EditError, ParseError};
 use self::known::KnownKeys;
 use crate::files::{self, FileError, mounts};
 use crate::paths::Paths;
-use crate::settings::overrides::{Override, Section};
+use crate::settings::overrides::{Operation, Override};
 use crate::settings::vendor::{FILES, File, Grammar};
 use crate::settings::{ConfigError, ConfigErrors, Database, Settings};
 
@@ -24,11 +24,13 @@ mod dropped;
 mod external_auth;
 pub(super) mod extra_files;
 mod known;
+mod lists;
 mod own;
 mod yaml;
 
 pub(crate) use conflicts::check_bootstrap;
 pub use yaml::YamlError;
+pub(crate) use yaml::read_any as read_yaml;
 
 /// A configuration file cannot get the values of the settings.
 #[derive(Debug, thiserror::Error)]
@@ -232,17 +234,20 @@ pub(crate) fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -
         let mut edits = own::edits(file, settings, release, &old, is_fixed).map_err(failed)?;
         if let Some(section) = section {
             let keys = KnownKeys::read(file, &old).map_err(failed)?;
-            let (values, wrong) = typed(&keys, section);
-            errors.extend(wrong);
+            let resolved = lists::resolve(file, &section.values, &old);
+            let (values, wrong) = typed(&keys, file, resolved.values);
+            errors.extend(resolved.errors.into_iter().chain(wrong));
+            plan.warnings.extend(resolved.warnings);
             let unknown = values.iter().filter_map(|one| keys.warning(one, release));
             plan.warnings.extend(unknown);
-            plan.warnings.extend(dropped::warnings(file, &values, &old));
+            plan.warnings
+                .extend(dropped::warnings(file, &section.values, &old));
             plan.warnings.extend(conflicts::without_effect(section, settings));
             plan.warnings.extend(conflicts::fireedge_logins(section, release));
             // A value of the user's takes precedence.
             edits.retain(|edit| values.iter().all(|one| one.place != edit.value.place));
             edits.extend(values.into_iter().map(|value| Edit {
-                setting: format!("ONEPOD_CONFIG, {}: {}", file.section, value.place),
+                setting: format!("ONEPOD_CONFIG, {}: {value}", file.section),
                 value,
             }));
         }
@@ -273,12 +278,13 @@ pub(crate) fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -
 }
 
 /// The values of a section as the file writes them, and an error for each that has a wrong type.
-fn typed(keys: &KnownKeys, section: &Section) -> (Vec<Override>, Vec<String>) {
+fn typed(keys: &KnownKeys, file: &File, given: Vec<Override>) -> (Vec<Override>, Vec<String>) {
     let (mut values, mut errors) = (Vec::new(), Vec::new());
-    for one in &section.values {
-        match keys.typed(one) {
+    for one in given {
+        match keys.typed(&one) {
+            _ if one.operation == Operation::Remove => values.push(one),
             Ok(one) => values.push(one),
-            Err(problem) => errors.push(format!("{}: {problem}", section.file.section)),
+            Err(problem) => errors.push(format!("{}: {problem}", file.section)),
         }
     }
     (values, errors)

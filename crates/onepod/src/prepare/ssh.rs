@@ -80,7 +80,13 @@ fn kept_keys(directory: &Path, note: Note<'_>) -> Result<(Vec<SshKey>, bool), Ss
         files::close(&path, 0o600)?;
         has_files = true;
         match SshKey::parse(&text) {
-            Ok(key) if key.file_name() == name => keys.push(key),
+            Ok(key) if key.file_name() == name => {
+                // OpenSSH cannot load it with other line ends.
+                if text != key.pem().expose() && files::is_replaceable(&path) {
+                    files::write(&path, key.pem().expose().as_bytes(), 0o600)?;
+                }
+                keys.push(key);
+            }
             Ok(_) => note(&format!(
                 "{} contains a key of another type than its name says",
                 path.display()

@@ -71,8 +71,8 @@ fn members_in(proc: &Path, group: Pid, process: &str) -> Vec<Pid> {
         .filter_map(Result::ok)
         .filter_map(|entry| {
             let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-            let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
-            (name_and_group(&stat)? == (process, group)).then_some(pid)
+            let stat = fs::read(entry.path().join("stat")).ok()?;
+            (name_and_group(&String::from_utf8_lossy(&stat))? == (process, group)).then_some(pid)
         })
         .collect()
 }

@@ -27,6 +27,8 @@ pub(crate) enum Schedule {
 #[serde(rename_all = "snake_case")]
 pub(super) enum RawSchedule {
     Cron(String),
+    /// `HH:MM`
+    Daily(String),
     AtSeconds(BTreeSet<i8>),
     EverySeconds(u32),
 }
@@ -39,6 +41,11 @@ impl TryFrom<RawSchedule> for Schedule {
             RawSchedule::Cron(text) => CronSchedule::parse(&text)
                 .map(|schedule| Self::Cron(Box::new(schedule)))
                 .map_err(|problem| format!("cron: {text:?} is not valid: {problem}")),
+            RawSchedule::Daily(time) => {
+                let (hour, minute) = time.split_once(':').unwrap_or_default();
+                Self::try_from(RawSchedule::Cron(format!("{minute} {hour} * * *")))
+                    .map_err(|_| format!("daily: {time:?} is not HH:MM"))
+            }
             RawSchedule::AtSeconds(seconds) => {
                 if seconds.is_empty() || seconds.iter().any(|second| !(0..60).contains(second)) {
                     return Err("at_seconds: must be one or more numbers from 0 to 59".to_owned());

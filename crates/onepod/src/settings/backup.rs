@@ -175,7 +175,7 @@ pub(super) fn schedule(text: &str) -> Result<CronSchedule, InvalidValue> {
 pub(super) fn keep(text: &str) -> Result<Vec<(Period, u16)>, InvalidValue> {
     let option = |part: &str| {
         let (period, number) = part.trim().split_once('=')?;
-        let period = match period {
+        let period = match period.trim() {
             "last" => Period::Last,
             "hourly" => Period::Hourly,
             "daily" => Period::Daily,
@@ -184,7 +184,7 @@ pub(super) fn keep(text: &str) -> Result<Vec<(Period, u16)>, InvalidValue> {
             "yearly" => Period::Yearly,
             _ => return None,
         };
-        Some((period, number.parse().ok().filter(|number| *number > 0)?))
+        Some((period, number.trim().parse().ok().filter(|number| *number > 0)?))
     };
     text.split(',').map(option).collect::<Option<_>>().map_or_else(
         || {

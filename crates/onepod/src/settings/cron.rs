@@ -23,7 +23,7 @@ impl CronSchedule {
         let text = text.trim();
         let (zone, fields) = match text.strip_prefix("CRON_TZ=") {
             Some(rest) => {
-                let (name, fields) = rest.split_once(' ').unwrap_or((rest, ""));
+                let (name, fields) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
                 let zone = TimeZone::get(name).map_err(|_| format!("the time zone {name:?} is unknown"))?;
                 (Some(zone), fields)
             }
@@ -35,7 +35,7 @@ impl CronSchedule {
             .build();
         let schedule = Self {
             text: text.to_owned(),
-            fields: parser.parse(fields).map_err(|error| error.to_string())?,
+            fields: parser.parse(fields.trim()).map_err(|error| error.to_string())?,
             zone,
         };
         if schedule
@@ -72,6 +72,7 @@ mod tests {
         for (text, expected) in [
             ("30 2 * * *", "2026-07-02T02:30:00Z"),
             ("CRON_TZ=Europe/Madrid 30 2 * * *", "2026-07-02T00:30:00Z"),
+            ("CRON_TZ=UTC\t 30  2\t* * *", "2026-07-02T02:30:00Z"),
             ("@daily", "2026-07-02T00:00:00Z"),
             ("0 3 * * SUN", "2026-07-05T03:00:00Z"),
         ] {

@@ -23,9 +23,9 @@ use std::path::{Path, PathBuf};
 use serde_json::{Map, Value, json};
 
 use super::extra_files::ExtraFile;
-use super::overrides::HIDDEN;
-use super::raw;
+use super::overrides::{HIDDEN, document};
 use super::vendor::is_secret;
+use super::{raw, switch, text};
 
 /// The name of the section.
 pub(super) const SECTION: &str = "auth";
@@ -80,14 +80,14 @@ impl ExternalAuth {
     /// Reads the section from the file's text. The error lists everything that is wrong with it, a clause each.
     pub(super) fn parse(yaml: &str) -> Result<Self, Vec<String>> {
         // What is wrong with the other sections is reported by `Overrides::parse`.
-        let file: Map<String, Value> = serde_saphyr::from_str(yaml).unwrap_or_default();
+        let file = document::read(yaml).unwrap_or_default();
         let mut errors = Errors::default();
         let Some(section) = errors.map("auth", file.get(SECTION)) else {
             return errors.or(Self::default());
         };
         errors.expect_keys("auth", &section, &["default", "ldap", "saml"]);
-        let ldap = errors.map("auth.ldap", section.get("ldap"));
-        let saml = errors.map("auth.saml", section.get("saml"));
+        let ldap = errors.keys("auth.ldap", section.get("ldap"));
+        let saml = errors.keys("auth.saml", section.get("saml"));
         let mut auth = Self::default();
         auth.drivers
             .extend(ldap.map(|given| ldap_config(&given, &mut errors)));
@@ -222,6 +222,26 @@ impl Errors {
         }
     }
 
+    /// The same for keys of the release's file, which can have the colon of a symbol as they do there.
+    fn keys(&mut self, place: &str, value: Option<&Value>) -> Option<Map<String, Value>> {
+        let mut keys = Map::new();
+        for (name, value) in self.map(place, value)? {
+            let name = name.trim().trim_matches(':');
+            if name.is_empty()
+                || !name
+                    .chars()
+                    .all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.'))
+            {
+                self.add(format!(
+                    "{place} has the invalid key {name:?}: use letters, digits and underscores"
+                ));
+            } else if keys.insert(name.to_owned(), value).is_some() {
+                self.add(format!("{place}.{name} is given twice"));
+            }
+        }
+        Some(keys)
+    }
+
     fn expect_keys(&mut self, place: &str, map: &Map<String, Value>, known: &[&str]) {
         for name in map.keys().filter(|name| !known.contains(&name.as_str())) {
             self.add(format!(
@@ -263,7 +283,7 @@ impl Errors {
                     "{place} has the invalid name {name:?}: use letters and digits"
                 ));
             }
-            match self.map(&format!("{place}.{name}"), Some(value)) {
+            match self.keys(&format!("{place}.{name}"), Some(value)) {
                 Some(entry) => drop(found.insert(name.clone(), entry)),
                 None => self.add(format!("{place}.{name} is empty")),
             }
@@ -371,7 +391,10 @@ fn ldap_server(name: &str, server: &mut Map<String, Value>, errors: &mut Errors)
         server.entry("port").or_insert(port.into());
         // The driver does not verify the server unless it gets the options of the library behind it (net-ldap).
         let mut tls = Map::new();
-        let verifies = verify != Some(Value::Bool(false));
+        let verifies = verify.as_ref().map_or(Some(true), as_switch).unwrap_or_else(|| {
+            errors.add(format!("{place}.verify must be true or false"));
+            true
+        });
         // OpenSSL's VERIFY_PEER and VERIFY_NONE.
         tls.insert("verify_mode".to_owned(), i32::from(verifies).into());
         tls.extend(ca_file.map(|path| ("ca_file".to_owned(), path)));
@@ -388,7 +411,10 @@ fn ldap_server(name: &str, server: &mut Map<String, Value>, errors: &mut Errors)
     // As in the release's file; without this key, the driver refuses users without a mapped group.
     match server.get("mapping_default") {
         None => drop(server.insert("mapping_default".to_owned(), 1.into())),
-        Some(Value::Bool(false)) => drop(server.remove("mapping_default")),
+        // 0 is a group.
+        Some(value) if value != "0" && as_switch(value) == Some(false) => {
+            drop(server.remove("mapping_default"));
+        }
         Some(_) => {}
     }
     check_mapping(&place, server, errors);
@@ -415,10 +441,14 @@ fn ldap_server(name: &str, server: &mut Map<String, Value>, errors: &mut Errors)
     path
 }
 
+fn as_switch(value: &Value) -> Option<bool> {
+    value.as_bool().or_else(|| switch(value.as_str()?))
+}
+
 fn password(path: &Path) -> Result<String, String> {
     let bytes = raw::read_limited(path).map_err(|error| error.to_string())?;
-    let text = String::from_utf8(bytes).map_err(|_| "the file is not UTF-8 text".to_owned())?;
-    let text = text.trim_end_matches(['\n', '\r']);
+    let text = text::decode(&bytes).ok_or("the file is not UTF-8 text")?;
+    let text = text::without_blank_lines(&text);
     if text.is_empty() || text.contains(char::is_control) {
         return Err("the file must hold only a password".to_owned());
     }

@@ -13,14 +13,17 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::error::{ConfigError, Origin};
-use super::raw;
 use super::values::{InvalidValue, invalid};
 use super::vendor::{FILES, is_secret};
+use super::{raw, text};
 
 const SETTING: &str = "ONEPOD_FILES";
 
 /// More files and directories than anybody needs: a wrong path may name a whole file system.
 const MAX_ENTRIES: usize = 1000;
+
+/// Extensions of scripts for guests, which need their line ends and encoding.
+const FOR_WINDOWS: [&str; 4] = ["bat", "cmd", "ps1", "reg"];
 
 const CONFIGURATION: &str = "etc/one";
 const REMOTES: &str = "var/lib/one/remotes";
@@ -103,8 +106,30 @@ fn collect_secrets(content: &Value, secrets: &mut Vec<String>) {
     }
 }
 
+/// Reads the files of directories that have colons between them.
+pub(super) fn read_all(directories: &str) -> Result<Vec<ExtraFile>, Vec<ConfigError>> {
+    if Path::new(directories).is_dir() {
+        return read(Path::new(directories));
+    }
+    let (mut all, mut errors): (Vec<ExtraFile>, _) = (Vec::new(), Vec::new());
+    for directory in directories.split(':') {
+        let files = read(Path::new(directory)).unwrap_or_else(|found| {
+            errors.extend(found);
+            Vec::new()
+        });
+        for file in files {
+            if let Some(other) = all.iter().find(|other| other.place == file.place) {
+                let problem = format!("{} is for the same place", other.origin.display());
+                errors.push(file.error(problem, "Remove one of them."));
+            }
+            all.push(file);
+        }
+    }
+    if errors.is_empty() { Ok(all) } else { Err(errors) }
+}
+
 /// Reads all files below a directory, sorted by path, or finds all errors.
-pub(super) fn read(root: &Path) -> Result<Vec<ExtraFile>, Vec<ConfigError>> {
+fn read(root: &Path) -> Result<Vec<ExtraFile>, Vec<ConfigError>> {
     let (mut extra, mut errors) = (Vec::new(), Vec::new());
     let refused = |path: &Path, problem: String, advice: &str| {
         ConfigError::new(SETTING, Origin::file(SETTING, path), problem, advice)
@@ -124,11 +149,25 @@ pub(super) fn read(root: &Path) -> Result<Vec<ExtraFile>, Vec<ConfigError>> {
             }
         };
         let mode = fs::metadata(&origin).map(|found| found.permissions().mode());
-        match raw::read_limited(&origin).and_then(|content| Ok((content, mode?))) {
+        let is_for_windows = FOR_WINDOWS.iter().any(|name| {
+            origin
+                .extension()
+                .is_some_and(|end| end.eq_ignore_ascii_case(name))
+        });
+        let content = raw::read_limited(&origin).map(|bytes| {
+            if is_for_windows {
+                bytes
+            } else {
+                text::of_any_file(bytes)
+            }
+        });
+        match content.and_then(|content| Ok((content, mode?))) {
             Ok((content, mode)) => extra.push(ExtraFile {
                 place,
                 // A ConfigMap keeps no permissions.
-                is_executable: mode & 0o100 != 0 || content.starts_with(b"#!"),
+                is_executable: mode & 0o100 != 0
+                    || content.starts_with(b"#!")
+                    || content.starts_with(b"\x7fELF"),
                 content,
                 origin,
             }),

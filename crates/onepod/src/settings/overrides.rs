@@ -7,6 +7,7 @@
 //!   VM_MAD[NAME=kvm]/ARGUMENTS: "-t 15 -r 0 kvm"
 //!   VM_MAD[NAME=dummy]: { EXECUTABLE: one_vmm_dummy, TYPE: xml }
 //!   USER_ENCRYPTED_ATTR: [SSH_PRIVATE_KEY, SSH_PASSPHRASE]
+//!   VM_RESTRICTED_ATTR+: [VC_POLICY]
 //! oneflow:
 //!   wait_timeout: 60
 //!   log: { level: 3 }
@@ -19,10 +20,11 @@ use std::fmt;
 
 use serde_json::{Map, Number, Value};
 
+pub(super) mod document;
 pub(crate) mod mask;
 mod place;
 
-pub(crate) use place::{Place, is_yaml_keyword};
+pub(crate) use place::{Operation, Place, is_yaml_keyword};
 
 use super::external_auth;
 use super::table::nearest_of;
@@ -48,6 +50,7 @@ pub(crate) struct Override {
     pub(crate) place: Place,
     /// Text, a number, true or false, or a list of these.
     pub(crate) value: Value,
+    pub(crate) operation: Operation,
     /// Whether the selected vector is created where the file does not have it.
     pub(crate) creates_vector: bool,
 }
@@ -57,6 +60,7 @@ impl Override {
         Self {
             place: Place::new(path),
             value: value.into(),
+            operation: Operation::Set,
             creates_vector: false,
         }
     }
@@ -89,6 +93,13 @@ impl Override {
     }
 }
 
+/// The name as the user writes it.
+impl fmt::Display for Override {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.place, self.operation.suffix())
+    }
+}
+
 /// Without the value, which may be a secret.
 impl fmt::Debug for Override {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -106,12 +117,7 @@ impl fmt::Debug for Overrides {
 impl Overrides {
     /// Reads the file's text. The error lists everything that is wrong with it, a clause each.
     pub(crate) fn parse(yaml: &str) -> Result<Self, Vec<String>> {
-        let mut lines = yaml.lines().map(str::trim);
-        if lines.all(|line| line.is_empty() || line.starts_with('#')) {
-            return Ok(Self::default());
-        }
-        let given: Map<String, Value> =
-            serde_saphyr::from_str(yaml).map_err(|error| vec![yaml_error(&error.to_string())])?;
+        let given = document::read(yaml).map_err(|problem| vec![problem])?;
         let mut errors = Vec::new();
         let mut sections = Vec::new();
         for file in FILES {
@@ -146,7 +152,7 @@ impl Overrides {
     /// The value of `NAME` or `VECTOR/KEY` in a file of OpenNebula's own grammar.
     pub(crate) fn text(&self, section: &str, name: &str) -> Option<String> {
         let mut values = self.section(section)?.values.iter();
-        let one = values.find(|one| one.place.name() == name)?;
+        let one = values.find(|one| one.operation == Operation::Set && one.place.name() == name)?;
         Some(one.texts(Grammar::Attributes).join(","))
     }
 
@@ -155,7 +161,7 @@ impl Overrides {
         let rows = self.sections.iter().flat_map(|Section { file, values }| {
             values.iter().map(move |one| {
                 let value = one.masked().texts(file.grammar).join(", ");
-                (format!("{} {}", file.name(), one.place), value)
+                (format!("{} {one}", file.name()), value)
             })
         });
         rows.collect()
@@ -195,15 +201,17 @@ impl Overrides {
 impl Section {
     fn read(&mut self, above: &Place, given: &Map<String, Value>, errors: &mut Vec<String>) {
         for (name, value) in given {
-            let read = match (above.below(self.file.grammar, name), value) {
+            let (stem, operation) = Operation::split(name);
+            let read = match (above.below(self.file.grammar, stem), value) {
                 (None, _) => Err(invalid_name(self.file.grammar, name)),
-                (Some(place), Value::Object(keys)) if !keys.is_empty() => {
+                (Some(place), Value::Object(keys)) if !keys.is_empty() && operation == Operation::Set => {
                     self.read(&place, keys, errors);
                     continue;
                 }
-                (Some(place), value) => self.check(&place, value).map(|value| Override {
+                (Some(place), value) => self.check(&place, operation, value).map(|value| Override {
                     place,
                     value,
+                    operation,
                     creates_vector: above.is_selected_vector(),
                 }),
             };
@@ -215,7 +223,7 @@ impl Section {
     }
 
     /// The value in the form in which it is kept.
-    fn check(&self, place: &Place, given: &Value) -> Result<Value, String> {
+    fn check(&self, place: &Place, operation: Operation, given: &Value) -> Result<Value, String> {
         if let Some(reason) = self.file.decided(&place.name()) {
             return Err(format!("{place} cannot be set here: {reason}"));
         }
@@ -224,7 +232,10 @@ impl Section {
                 "{place} is a vector: give it a map of its keys, {{KEY: value}}, or write {place}/KEY for one of them"
             ));
         }
-        let values = self.values.iter();
+        let values = self
+            .values
+            .iter()
+            .filter(|one| !(one.place == *place && operation.complements(one.operation)));
         if let Some(other) = values.map(|one| &one.place).find(|other| other.overlaps(place)) {
             return Err(if other == place {
                 format!("{place} is given twice")
@@ -236,7 +247,9 @@ impl Section {
         let is_valid = match &value {
             // An attribute that is not repeated has no form for an empty list.
             Value::Array(items) if items.is_empty() => {
-                self.file.grammar != Grammar::Attributes || vendor::is_repeated(&place.name())
+                self.file.grammar != Grammar::Attributes
+                    || vendor::is_repeated(&place.name())
+                    || operation != Operation::Set
             }
             Value::Array(items) => items.iter().all(|item| self.can_hold(item)),
             value => self.can_hold(value),
@@ -250,6 +263,11 @@ impl Section {
             for text in Override::new(&[], value.clone()).texts(self.file.grammar) {
                 oned_conf::check_value(&text)
                     .map_err(|reason| format!("{place} cannot be written: {reason}"))?;
+                if place.name() == vendor::UMASK && !vendor::is_umask(&text) {
+                    return Err(format!(
+                        "{place} must be up to three octal digits in quotes, such as \"077\", and it is {text}"
+                    ));
+                }
             }
         }
         Ok(value)
@@ -318,19 +336,6 @@ fn unknown_section(name: &str) -> String {
         None => format!("the sections are {}", sections().collect::<Vec<_>>().join(", ")),
     };
     format!("there is no section {name:?}; {advice}")
-}
-
-/// The parser's message without what is meant for programmers. Its first line says what is wrong and where, the others quote
-/// the text, which may hold secrets.
-fn yaml_error(message: &str) -> String {
-    let line = message.lines().next().unwrap_or_default();
-    let line = line.strip_prefix("error: ").unwrap_or(line);
-    let line = line.split(", set DuplicateKeyPolicy").next().unwrap_or(line);
-    line.replace("expected mapping start", "must be a map, {NAME: value}")
-        .replace(
-            "cannot deserialize null into string; use Option<String>",
-            "a name is missing, or must be in quotes if it is null",
-        )
 }
 
 #[cfg(test)]

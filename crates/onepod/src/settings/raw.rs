@@ -8,8 +8,8 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use super::error::{ConfigError, Origin};
-use super::service_environment;
 use super::table::{self, Form, Setting, TABLE};
+use super::{pem, service_environment, text};
 use crate::files::regular;
 
 const SERVICE_LINK_ADVICE: &str = "Kubernetes sets such variables for every Service of the namespace: set \
@@ -103,7 +103,7 @@ pub(super) fn read(
     raw
 }
 
-/// Reads a setting's file. One line feed at its end is not part of the value. An empty file means "not given", except for a
+/// Reads a setting's file. An empty file means "not given", except for a
 /// secret, which has been lost on its way.
 pub(super) fn from_file(setting: &Setting, path: &Path) -> Result<Option<Given>, ConfigError> {
     let origin = Origin::file(format!("{}_FILE", setting.name), path);
@@ -116,28 +116,35 @@ pub(super) fn from_file(setting: &Setting, path: &Path) -> Result<Option<Given>,
     }
     let bytes = read_limited(path)
         .map_err(|cause| error(&format!("the file cannot be read: {cause}"), file_advice(&cause)))?;
-    let is_empty = bytes.is_empty();
-    let Ok(text) = String::from_utf8(bytes) else {
+    let Some(text) = value(setting, &bytes) else {
         return Err(error(
             "the file is not UTF-8 text",
-            "Write only the value into the file.",
+            "Write only the value into the file, and save it as UTF-8.",
         ));
     };
-    let text = match setting.form {
-        Form::Line => text.trim(),
-        _ => text.strip_suffix('\n').unwrap_or(&text),
-    };
     if !text.is_empty() {
-        let text = text.to_owned();
         return Ok(Some(Given { text, origin }));
     }
-    if setting.form == Form::Line || (setting.form == Form::Text && is_empty) {
+    if matches!(setting.form, Form::Line | Form::Text) {
         return Ok(None);
     }
     Err(error(
         "the file is empty",
         "Write the value into it, or remove the variable.",
     ))
+}
+
+/// The value in a file or variable, without what editors put around it.
+fn value(setting: &Setting, bytes: &[u8]) -> Option<String> {
+    let text = pem::decode(bytes)?;
+    let value = match (setting.name, setting.form) {
+        // No other value can begin or end with a blank.
+        ("DB_PASSWORD", _) => text::without_blank_lines(&text),
+        // Errors name the number of a line.
+        (_, Form::Text) => text.trim_end(),
+        _ => text.trim(),
+    };
+    Some(value.to_owned())
 }
 
 /// Reads a regular file of limited size: a wrong path can lead to a file without an end.
@@ -165,7 +172,12 @@ fn from_environment(setting: &Setting, text: &OsStr) -> Result<Option<Given>, Co
             advice,
         ))
     };
-    let Some(text) = text.to_str() else {
+    let text = match setting.name {
+        // Each counts once, so that one with another line end would count again.
+        "ONEPOD_RESTORE_TOKEN" | "ONEPOD_START_EMPTY" => text.to_str().map(str::to_owned),
+        _ => value(setting, text.as_encoded_bytes()),
+    };
+    let Some(text) = text else {
         return error("the value is not UTF-8 text", "Give it as UTF-8.");
     };
     let is_service_link = text.starts_with("tcp://") || text.starts_with("udp://");
@@ -179,7 +191,7 @@ fn from_environment(setting: &Setting, text: &OsStr) -> Result<Option<Given>, Co
             error(&format!("\"{text}\" is a service link"), SERVICE_LINK_ADVICE)
         }
         _ => Ok(Some(Given {
-            text: text.to_owned(),
+            text,
             origin: Origin::Environment,
         })),
     }

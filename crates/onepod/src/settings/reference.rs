@@ -32,6 +32,11 @@ volume and as any user.
 ";
 
 const CONFIG: &str = "
+Switches take `yes`, `true`, `on` and `1`, or their opposites, in any case. Seconds can be times such as `90s` or `5m`.
+
+Texts may be saved with CRLF, a byte order mark, blank lines around them, or as UTF-16 with a byte order mark. Blanks around a
+value are ignored, except in the passwords of the database and of LDAP. Certificates may be joined, indented, or in binary form.
+
 Of the container's other variables, services get `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY`, `NO_PROXY` (also in lower case),
 `SSL_CERT_FILE`, `SSL_CERT_DIR`, `NODE_EXTRA_CA_CERTS`, `REQUESTS_CA_BUNDLE`, `CURL_CA_BUNDLE`, `AWS_CA_BUNDLE`, `TZ`, `LANG`,
 `LANGUAGE`, `LC_ALL` and `LC_CTYPE`. With a proxy, `localhost`, `127.0.0.1` and `::1` are added to `NO_PROXY`. The log names the
@@ -69,9 +74,29 @@ with the password of a server, and `ca_file` one with its certificate authority.
 release's.
 
 - The start ends with exit code 64 if a path cannot be used, or if a YAML file of the release gets other content than YAML.
-- Files that begin with `#!` are executable.
+- Files that begin with `#!`, and programs, are executable.
+- Texts get line feeds and lose a byte order mark, except `.bat`, `.cmd`, `.ps1` and `.reg`. Binary files stay as they are.
 - A file that was at this place on the volume, and that you had changed there, is moved to `/var/lib/one/.onepod/replaced`.
 - `onepod status` lists the files.
+
+### Change a list
+
+A name that ends with `+` adds entries, and one with `-` removes some. The release's other entries stay.
+
+```yaml
+oned:
+  VM_RESTRICTED_ATTR+: [VC_POLICY]     # a repeated attribute
+  AUTH_MAD/AUTHN-: [x509]              # words between commas
+  TM_MAD/ARGUMENTS+: -d linstor        # the list of a driver's option
+  VM_MAD-: [lxc]                       # vectors, by their NAME
+onegate:
+  restricted_attrs+: [MY_ATTRIBUTE]
+```
+
+### Limits
+
+The file has at most 256 KiB and 1000 values, where each item of a list counts. A name has at most 128 bytes, and a text 8 KiB.
+Every other file has at most 1 MiB, and a directory of `ONEPOD_FILES` 1000 entries.
 
 ### Find a key
 
@@ -92,8 +117,7 @@ An unknown key is written too, with a warning that names the most similar one.
   `VM_MAD[NAME=dummy]: {EXECUTABLE: one_vmm_dummy, TYPE: xml}`.
 - In the other files, which are YAML, keys are nested or written as paths: `log: {level: 3}` or `log/level: 3`. The colons of
   Ruby's symbols can be left out.
-- A list replaces the vendor's, and so does a driver's `ARGUMENTS`: repeat the entries to keep. A warning names every entry
-  that is removed.
+- A list replaces the vendor's, and so does a driver's `ARGUMENTS`. A warning names every entry that is removed.
 - onepod never writes to a file that is mounted below `/etc/one`. It uses the file if it has the values of the settings, and
   otherwise refuses it and names the keys.
 

@@ -25,7 +25,7 @@ use super::ssh_key::{SshKey, SshKeyError};
 use super::table::{self, Form, Setting, TABLE};
 use super::tls::{self, Pem, Tls, Verification};
 use super::values::{self, Backend, InvalidValue};
-use super::{Database, MySql, Row, Settings};
+use super::{Database, MySql, Row, Settings, pem, text};
 
 /// Typed settings, or all errors: `errors` has those of the reading.
 pub(super) fn resolve(
@@ -114,6 +114,7 @@ impl Resolver<'_> {
         let listen = self.value_or_default("ONEPOD_LISTEN", values::listen);
         let any_address = source.pod.any_address;
         let log_format = self.value_or_default("ONEPOD_LOG_FORMAT", values::log_format);
+        let log_level = self.value_or_default("ONEPOD_LOG_LEVEL", values::log_level);
         let lease_duration = self.value("ONEPOD_LEASE_DURATION", values::lease_duration);
         let keep_dumps = self.value_or_default("ONEPOD_KEEP_DUMPS", values::keep_dumps);
         let has_standby = self.has_standby(database.as_ref());
@@ -142,12 +143,7 @@ impl Resolver<'_> {
             self.errors.extend(errors);
             ServiceEnvironment::default()
         });
-        let mut extra_files = self.extra_files();
-        if let Some(check) = external_auth.saml_check()
-            && !extra_files.iter().any(|file| file.place == check.place)
-        {
-            extra_files.push(check);
-        }
+        let extra_files = self.extra_files(&external_auth);
         let hostname = hostname?;
         Some(Settings {
             rows: TABLE
@@ -167,6 +163,7 @@ impl Resolver<'_> {
             listen: available(listen?, any_address),
             any_address,
             log_format: log_format?,
+            log_level: log_level?,
             keep_dumps: keep_dumps?,
             lease_duration,
             has_standby: has_standby?,
@@ -322,9 +319,8 @@ impl Resolver<'_> {
 
     fn database_tls(&mut self) -> Option<Tls> {
         let mode = self.value_or_default("DB_TLS", tls::mode);
-        let mut pem = |name: &str, rule: fn(&str) -> Result<(), InvalidValue>| {
-            self.value(name, rule)?;
-            self.raw.get(name).map(Pem::new)
+        let mut pem = |name: &str, rule: fn(&str) -> Result<String, InvalidValue>| {
+            Some(Pem::new(self.value(name, rule)?, self.raw.get(name)?))
         };
         let authorities = pem("DB_TLS_CA", tls::certificates);
         let (certificate, key) = (pem("DB_TLS_CERT", tls::certificates), pem("DB_TLS_KEY", tls::key));
@@ -422,19 +418,18 @@ impl Resolver<'_> {
 
     fn start_empty(&self) -> Option<String> {
         let word = &self.raw.get("ONEPOD_START_EMPTY")?.text;
-        let is_off = ["no", "false", "off", "0"].contains(&word.to_lowercase().as_str());
+        let is_off = word.trim().is_empty() || values::switch(word) == Some(false);
         (!is_off).then(|| word.clone())
     }
 
     fn restore(&mut self, overrides: &Overrides) -> Option<Restore> {
         let is_clone = self.value_or_default("ONEPOD_RESTORE_CLONE", values::yes_or_no);
         let is_volume_only = self.value_or_default("ONEPOD_RESTORE_VOLUME_ONLY", values::yes_or_no);
-        let is_federated = |(place, value): &(String, String)| {
-            place.ends_with("FEDERATION.MODE") && !value.to_uppercase().contains("STANDALONE")
-        };
-        if is_clone == Some(true) && overrides.rows().iter().any(is_federated) {
+        let mode = overrides.text("oned", "FEDERATION/MODE");
+        let is_federated = mode.is_some_and(|mode| !mode.trim().eq_ignore_ascii_case("STANDALONE"));
+        if is_clone == Some(true) && is_federated {
             let problem =
-                "a clone with FEDERATION.MODE would take the place of its original in the federation";
+                "a clone with FEDERATION/MODE would take the place of its original in the federation";
             self.refuse(
                 "ONEPOD_RESTORE_CLONE",
                 problem,
@@ -475,7 +470,7 @@ impl Resolver<'_> {
         };
         let path = Path::new(&given.text);
         let text = raw::read_limited(path)
-            .and_then(|bytes| String::from_utf8(bytes).map_err(|_| io::Error::other("it is not UTF-8 text")));
+            .and_then(|bytes| text::decode(&bytes).ok_or_else(|| io::Error::other("it is not UTF-8 text")));
         let errors = match text.map(|text| (Overrides::parse(&text), ExternalAuth::parse(&text))) {
             Ok((Ok(overrides), Ok(auth))) => return (Some(path.to_owned()), overrides, auth),
             Ok((overrides, auth)) => {
@@ -510,13 +505,16 @@ impl Resolver<'_> {
         // Hidden entries belong to the kubelet.
         for name in names.iter().filter(|name| !name.starts_with('.')) {
             let path = directory.join(name);
-            let text = raw::read_limited(&path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-            match text {
-                Ok(text) if text.contains("-----BEGIN CERTIFICATE-----") && !text.contains("PRIVATE KEY") => {
-                    certificates.extend([text.trim(), "\n"]);
-                }
-                Ok(_) => {
-                    let problem = format!("{} must hold only certificates in PEM format", path.display());
+            // Comments can have any encoding.
+            let decode = |bytes: Vec<u8>| {
+                pem::decode(&bytes).unwrap_or_else(|| String::from_utf8_lossy(&bytes).into_owned())
+            };
+            match raw::read_limited(&path).map(|bytes| tls::certificates(&decode(bytes))) {
+                Ok(Ok(text)) if !text.contains("PRIVATE KEY") => certificates.push_str(&text),
+                Ok(found) => {
+                    let cause =
+                        found.map_or_else(|error| error.problem, |_| "it has a private key".to_owned());
+                    let problem = format!("{} must hold only certificates: {cause}", path.display());
                     self.refuse(SETTING, problem, "Correct the file, or remove it.");
                 }
                 Err(error) => {
@@ -528,13 +526,20 @@ impl Resolver<'_> {
         Some(certificates)
     }
 
-    fn extra_files(&mut self) -> Vec<ExtraFile> {
-        let Some(given) = self.raw.get("ONEPOD_FILES") else {
-            return Vec::new();
-        };
-        extra_files::read(Path::new(&given.text)).unwrap_or_else(|errors| {
+    fn extra_files(&mut self, auth: &ExternalAuth) -> Vec<ExtraFile> {
+        let found = self
+            .raw
+            .get("ONEPOD_FILES")
+            .map(|given| extra_files::read_all(&given.text));
+        let mut files = found.unwrap_or(Ok(Vec::new())).unwrap_or_else(|errors| {
             self.errors.extend(errors);
             Vec::new()
-        })
+        });
+        if let Some(check) = auth.saml_check()
+            && !files.iter().any(|file| file.place == check.place)
+        {
+            files.push(check);
+        }
+        files
     }
 }

@@ -46,15 +46,33 @@ fn section(file: &File) -> Value {
         // No value equals the text, and validators show it; `not` would leave the reason out.
         let refused = json!({"const": format!("(cannot be set here: {reason})")});
         if let Some((group, name)) = key.split_once('/') {
-            if schema["properties"][group].is_null() {
-                schema["properties"][group] = group_of(file.grammar);
+            let group = &mut schema["patternProperties"][spellings(file.grammar, group)];
+            if group.is_null() {
+                *group = group_of(file.grammar);
             }
-            schema["properties"][group]["properties"][name] = refused.clone();
+            group["patternProperties"][spellings(file.grammar, name)] = refused.clone();
         }
-        schema["properties"][*key] = refused;
+        schema["patternProperties"][spellings(file.grammar, key)] = refused;
     }
     schema["type"] = json!(["object", "null"]);
     schema
+}
+
+/// A pattern for a key in any case, or with the colons of symbols.
+fn spellings(grammar: Grammar, key: &str) -> String {
+    if grammar != Grammar::Attributes {
+        return format!("^:?{}$", key.replace('/', "/:?"));
+    }
+    let letters = key
+        .chars()
+        .flat_map(|letter| ['[', letter, letter.to_ascii_lowercase(), ']']);
+    format!(
+        "^{}$",
+        letters
+            .collect::<String>()
+            .replace("[//]", "/")
+            .replace("[__]", "_")
+    )
 }
 
 /// Letters, digits and underscores, and the selection of one of several vectors.
@@ -73,7 +91,8 @@ fn names(grammar: Grammar) -> Value {
         "additionalProperties": false,
         "patternProperties": {
             format!("^{NAME}$"): any,
-            format!("^{NAME}({SELECTION})?/{NAME}$"): single,
+            format!("^{NAME}({SELECTION})?/{NAME}[-+]?$"): single,
+            format!("^{NAME}[-+]$"): single,
             format!("^{NAME}{SELECTION}$"): group_of(grammar),
         },
     })
@@ -85,7 +104,7 @@ fn group_of(grammar: Grammar) -> Value {
     if grammar == Grammar::Attributes {
         schema["additionalProperties"] = json!(false);
         schema["patternProperties"] = json!({
-            format!("^{NAME}$"): {"type": ["string", "number", "boolean", "array"], "minItems": 1},
+            format!("^{NAME}[-+]?$"): {"type": ["string", "number", "boolean", "array"], "minItems": 1},
         });
     }
     schema
@@ -108,6 +127,7 @@ mod tests {
         let valid = [
             json!({}),
             json!({"oned": null}),
+            json!({"oned": {"A_ATTR+": ["a"], "VM_MAD-": "lxc", "TM_MAD": {"ARGUMENTS+": "-d a"}, "B/C-": 1}}),
             json!({"oned": {"DB": {"CONNECTIONS": 10}, "RPC_LOG": true}}),
             json!({"oned": {"VM_MAD[NAME=kvm]": {"TYPE": "kvm", "NEW": "x"}}}),
             json!({"oned": {"VM_MAD[NAME=kvm]/TYPE": "kvm"}}),
@@ -116,6 +136,8 @@ mod tests {
         ];
         let not_valid = [
             json!({"oned": {"DB/PASSWD": "x"}}),
+            json!({"oned": {"db": {"Passwd": "x"}}}),
+            json!({"oneflow": {":log/:system": "syslog"}}),
             json!({"oned": {"DB": {"PASSWD": "x"}}}),
             json!({"oned": {"VM_MAD[NAME=kvm]": "kvm"}}),
             json!({"oned": {"VM_MAD[NAME=kvm]": {}}}),
@@ -123,6 +145,7 @@ mod tests {
             json!({"oned": {"VM_MAD/A/B": 1}}),
             json!({"oned": {"TWO WORDS": 1}}),
             json!({"oned": []}),
+            json!({"oned": {"DB+": {"A": 1}}}),
             json!({"fireedge": {"port": 80}}),
             json!({"oneks": {"server": {"port": 80}}}),
             json!({"sunston": {}}),

@@ -1,5 +1,6 @@
 //! oneadmin's SSH key: reads a given or kept key, and generates a new one. `prepare::ssh` has the files.
 
+mod rsa;
 mod short;
 
 use rand::TryRng as _;
@@ -8,6 +9,7 @@ use sha2::{Digest as _, Sha256};
 use ssh_key::private::{Ed25519Keypair, Ed25519PrivateKey};
 use ssh_key::{Algorithm, LineEnding, PrivateKey, PublicKey};
 
+use super::pem;
 use super::secret::Secret;
 
 /// Comment of generated keys.
@@ -39,12 +41,20 @@ pub enum SshKeyError {
 }
 
 impl SshKey {
-    /// Reads a private key (`-----BEGIN OPENSSH PRIVATE KEY-----`).
-    pub fn parse(pem: &str) -> Result<Self, SshKeyError> {
+    /// Reads a private key (`-----BEGIN OPENSSH PRIVATE KEY-----`, or RSA in the formats of OpenSSL).
+    pub fn parse(text: &str) -> Result<Self, SshKeyError> {
+        if text.contains("Proc-Type: 4,ENCRYPTED") || text.contains("BEGIN ENCRYPTED PRIVATE KEY") {
+            return Err(SshKeyError::Passphrase);
+        }
+        let blocks = pem::blocks(text).unwrap_or_default();
+        let [block] = blocks.as_slice() else {
+            return Err(SshKeyError::Format(ssh_key::Error::FormatEncoding));
+        };
+        let pem = &block.text();
         match PrivateKey::from_openssh(pem) {
             Ok(key) if key.is_encrypted() => Err(SshKeyError::Passphrase),
             Ok(key) => Self::new(key.public_key(), pem),
-            Err(error) => match short::public_key(pem) {
+            Err(error) => match short::public_key(pem).or_else(|| rsa::public_key(block)) {
                 Some(public) => Self::new(&public, pem),
                 None => Err(SshKeyError::Format(error)),
             },

@@ -35,7 +35,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEADMIN_PASSWORD",
         default: "the kept one_auth, else generated",
-        description: "Password of oneadmin: 1 to 256 visible ASCII characters. A change is applied in OpenNebula, also while the front-end runs.",
+        description: "Password of oneadmin: 1 to 256 bytes without blanks, preferably ASCII. A change is applied in OpenNebula, also while the front-end runs.",
         form: Form::Secret,
     },
     Setting {
@@ -59,7 +59,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "SSH_PRIVATE_KEY",
         default: "the kept key in ~/.ssh, else a generated ed25519 key",
-        description: "oneadmin's key for the hypervisors: OpenSSH format, without a passphrase.",
+        description: "oneadmin's key for the hypervisors: in OpenSSH's format, or RSA in PEM format, without a passphrase.",
         form: Form::Secret,
     },
     Setting {
@@ -180,6 +180,12 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEPOD_LOG_FORMAT",
         default: "text",
         description: "Format of the log lines on standard output: text or json.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_LOG_LEVEL",
+        default: "info",
+        description: "Least severity of onepod's own log lines: error, warn, info or debug. OpenNebula's services have their levels in their files.",
         form: Form::Plain,
     },
     Setting {
@@ -359,7 +365,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEPOD_FILES",
         default: "none",
-        description: "Directory with files of your own, each at its path in the pod: below etc/one and var/lib/one/remotes, and var/lib/one/.ssh/config.",
+        description: "Directory with files of your own, each at its path in the pod: below etc/one and var/lib/one/remotes, and var/lib/one/.ssh/config. Several have colons between them.",
         form: Form::Plain,
     },
 ];
@@ -372,6 +378,7 @@ pub(crate) fn find(name: &str) -> Option<&'static Setting> {
 pub(crate) fn nearest_of<S: AsRef<str>>(given: &str, names: impl IntoIterator<Item = S>) -> Option<S> {
     names
         .into_iter()
+        .filter(|name| name.as_ref().len().abs_diff(given.len()) <= 3)
         .map(|name| (strsim::levenshtein(given, name.as_ref()), name))
         .min_by_key(|(edits, _)| *edits)
         .filter(|(edits, name)| *edits <= 3 && edits * 3 < name.as_ref().len())

@@ -103,15 +103,47 @@ fn defaults_of_a_database_server() {
 }
 
 #[test]
-fn a_secret_file_loses_exactly_one_line_feed() {
+fn a_password_with_a_second_line_is_refused() {
     let dir = TempDir::new().unwrap();
-    for (content, secret) in [("pa:ss\n", "pa:ss"), ("pa:ss", "pa:ss")] {
-        let path = file(&dir, "password", content.as_bytes());
-        let settings = load_test(&[("ONEADMIN_PASSWORD_FILE", &path)]).unwrap();
-        assert_eq!(settings.oneadmin_password().unwrap().expose(), secret);
-    }
-    let path = file(&dir, "password", b"pass\n\n");
+    let path = file(&dir, "password", b"pass\r\nword\r\n");
     assert!(errors(&[("ONEADMIN_PASSWORD_FILE", &path)]).contains("line break"));
+}
+
+#[test]
+fn a_password_outside_of_ascii_is_a_warning() {
+    let settings = load_test(&[("ONEADMIN_PASSWORD", "contraseña")]).unwrap();
+    assert!(
+        settings
+            .warnings()
+            .any(|warning| warning.contains("outside of ASCII"))
+    );
+}
+
+#[test]
+fn variables_lose_their_line_ends_unless_they_count_once() {
+    let backup = [
+        ("ONEPOD_BACKUP_REPOSITORY", "/backup\r"),
+        ("ONEPOD_BACKUP_PASSWORD", PASSWORD),
+    ];
+    let restore = [
+        ("ONEPOD_RESTORE_SNAPSHOT", "latest\r"),
+        ("ONEPOD_RESTORE_TOKEN", "a\r"),
+        ("ONEPOD_START_EMPTY", "No\r"),
+    ];
+    let settings = load_test(&[&backup[..], &restore].concat()).unwrap();
+    assert_eq!(settings.backup().unwrap().repository.expose(), "/backup");
+    assert_eq!(
+        (settings.restore().unwrap().token.as_str(), settings.start_empty()),
+        ("a\r", None)
+    );
+}
+
+#[test]
+fn a_clone_cannot_join_a_federation() {
+    let dir = TempDir::new().unwrap();
+    let config = file(&dir, "config.yaml", b"oned: {federation: {mode: slave}}");
+    let text = errors(&[("ONEPOD_CONFIG", &config), ("ONEPOD_RESTORE_CLONE", "True")]);
+    assert!(text.contains("would take the place of its original"), "{text}");
 }
 
 #[test]

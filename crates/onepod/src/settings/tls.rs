@@ -5,12 +5,12 @@
 use std::io;
 use std::path::PathBuf;
 
+use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::raw::{Given, read_limited};
 use super::values::{InvalidValue, invalid};
-use super::{Origin, Secret};
+use super::{Origin, Secret, pem};
 
 /// How the connection to the database server is encrypted.
 #[derive(Debug, Clone)]
@@ -33,7 +33,7 @@ pub(crate) enum Verification {
     Host,
 }
 
-/// Certificates or a key, as they were given.
+/// Certificates or a key.
 #[derive(Debug, Clone)]
 pub(crate) struct Pem {
     text: Secret,
@@ -41,9 +41,9 @@ pub(crate) struct Pem {
 }
 
 impl Pem {
-    pub(super) fn new(given: &Given) -> Self {
+    pub(super) fn new(text: String, given: &Given) -> Self {
         Self {
-            text: Secret::new(given.text.as_str()),
+            text: Secret::new(text),
             file: match &given.origin {
                 Origin::File { path, .. } => Some(path.clone()),
                 _ => None,
@@ -60,6 +60,11 @@ impl Pem {
     pub(crate) fn read(&self) -> io::Result<Vec<u8>> {
         match &self.file {
             Some(path) => read_limited(path)
+                .map(|bytes| {
+                    pem::decode(&bytes)
+                        .and_then(|text| rewritten(&text))
+                        .map_or(bytes, String::into_bytes)
+                })
                 .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display()))),
             None => Ok(self.text.expose().as_bytes().to_vec()),
         }
@@ -80,20 +85,27 @@ pub(super) fn mode(text: &str) -> Result<Option<Verification>, InvalidValue> {
     }
 }
 
-pub(super) fn certificates(text: &str) -> Result<(), InvalidValue> {
-    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
-    match certificates {
-        Ok(found) if !found.is_empty() => Ok(()),
-        _ => invalid(
-            "it must be one or more certificates in PEM format",
-            "Give the whole file, beginning with -----BEGIN CERTIFICATE-----.",
-        ),
-    }
+fn rewritten(text: &str) -> Option<String> {
+    Some(pem::blocks(text).ok()?.iter().map(pem::Block::text).collect())
 }
 
-pub(super) fn key(text: &str) -> Result<(), InvalidValue> {
-    if PrivateKeyDer::from_pem_slice(text.as_bytes()).is_ok() {
-        return Ok(());
+pub(super) fn certificates(text: &str) -> Result<String, InvalidValue> {
+    let problem = match pem::blocks(text) {
+        Ok(blocks) if blocks.iter().any(pem::Block::is_certificate) => {
+            return Ok(blocks.iter().map(pem::Block::text).collect());
+        }
+        Ok(_) => "it must be one or more certificates in PEM format".to_owned(),
+        Err(problem) => problem,
+    };
+    invalid(
+        problem,
+        "Give the whole file, beginning with -----BEGIN CERTIFICATE-----.",
+    )
+}
+
+pub(super) fn key(text: &str) -> Result<String, InvalidValue> {
+    if let Some(key) = rewritten(text).filter(|key| PrivateKeyDer::from_pem_slice(key.as_bytes()).is_ok()) {
+        return Ok(key);
     }
     invalid(
         "it must be a private key in PEM format, without a passphrase",

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use jiff::SignedDuration;
 use ssh_key::PublicKey;
 
-use crate::log::Format;
+use crate::log::{Format, Severity};
 
 /// What is wrong with a value (a clause) and what to do about it (a sentence).
 #[derive(Debug, PartialEq, Eq)]
@@ -28,21 +29,23 @@ pub(super) fn invalid<T>(problem: impl Into<String>, advice: impl Into<String>) 
     })
 }
 
-/// oned refuses blanks (`User::INVALID_PASS_CHARS`), only the first line of `one_auth` counts, XML has no control characters,
-/// and HTTP's basic authentication, which clients of OneFlow use, does not define the encoding of characters outside of ASCII
-/// (RFC 7617). A colon is valid, because the line is split at the first one, which ends the name.
+/// oned refuses blanks (`User::INVALID_PASS_CHARS`), only the first line of `one_auth` counts, and XML has no control characters.
+/// A colon is valid, because the line is split at the first one, which ends the name.
 pub(super) fn oneadmin_password(text: &str) -> Result<String, InvalidValue> {
-    if let Some(char) = text.chars().find(|char| !char.is_ascii_graphic()) {
+    let is_invisible = |char: &char| {
+        char.is_whitespace() || char.is_control() || matches!(char, '\u{feff}' | '\u{fffe}' | '\u{ffff}')
+    };
+    if let Some(char) = text.chars().find(is_invisible) {
         let what = match char {
             ' ' => "a blank, which OpenNebula refuses",
             char if char.is_control() => {
                 "a line break, tab or other control character, which OpenNebula refuses"
             }
-            _ => "a character outside of ASCII, with which some clients cannot log in",
+            _ => "an invisible character",
         };
         return invalid(
             format!("the password has {what}"),
-            "Use letters without accents, digits and punctuation.",
+            "Use letters, digits and punctuation.",
         );
     }
     if text.len() > MAX_PASSWORD_BYTES {
@@ -55,6 +58,13 @@ pub(super) fn oneadmin_password(text: &str) -> Result<String, InvalidValue> {
         );
     }
     Ok(text.to_owned())
+}
+
+/// HTTP's basic authentication, which clients of OneFlow use, does not define the encoding of other characters (RFC 7617).
+pub(super) fn oneadmin_password_warning(text: &str) -> Option<&'static str> {
+    (!text.is_ascii()).then_some(
+        "ONEADMIN_PASSWORD has a character outside of ASCII, with which some clients cannot log in",
+    )
 }
 
 pub(super) fn one_key(text: &str) -> Result<String, InvalidValue> {
@@ -122,8 +132,8 @@ pub(super) fn known_hosts(text: &str) -> Result<String, InvalidValue> {
 }
 
 pub(super) fn lease_duration(text: &str) -> Result<Duration, InvalidValue> {
-    match text.strip_suffix('s').unwrap_or(text).parse() {
-        Ok(seconds @ 5..=300) => Ok(Duration::from_secs(seconds)),
+    match whole_seconds(text) {
+        Some(seconds @ 5..=300) => Ok(Duration::from_secs(seconds)),
         _ => invalid(
             format!("\"{text}\" is not a valid duration of the lease"),
             "Give seconds from 5 to 300.",
@@ -160,12 +170,20 @@ pub(super) fn service_url(text: &str) -> Result<one_xmlrpc::Endpoint, InvalidVal
     })
 }
 
-pub(super) fn yes_or_no(text: &str) -> Result<bool, InvalidValue> {
-    match text {
-        "yes" => Ok(true),
-        "no" => Ok(false),
-        _ => invalid(format!("\"{text}\" is neither yes nor no"), "Write yes or no."),
+/// The words that people write for a switch, in any case.
+pub(crate) fn switch(text: &str) -> Option<bool> {
+    match text.trim().to_ascii_lowercase().as_str() {
+        "yes" | "true" | "on" | "1" => Some(true),
+        "no" | "false" | "off" | "0" => Some(false),
+        _ => None,
     }
+}
+
+pub(super) fn yes_or_no(text: &str) -> Result<bool, InvalidValue> {
+    switch(text).map_or_else(
+        || invalid(format!("\"{text}\" is neither yes nor no"), "Write yes or no."),
+        Ok,
+    )
 }
 
 pub(super) fn stop_timeout(text: &str) -> Result<Duration, InvalidValue> {
@@ -176,13 +194,23 @@ pub(super) fn metrics_interval(text: &str) -> Result<Duration, InvalidValue> {
     seconds(text, 10)
 }
 
+/// A number, or a time such as `90s` or `1m30s`.
+fn whole_seconds(text: &str) -> Option<u64> {
+    text.parse().ok().or_else(|| {
+        let time: SignedDuration = text.parse().ok()?;
+        u64::try_from(time.as_secs())
+            .ok()
+            .filter(|_| time.subsec_nanos() == 0)
+    })
+}
+
 /// At most a day.
 fn seconds(text: &str, least: u64) -> Result<Duration, InvalidValue> {
-    match text.parse() {
-        Ok(seconds) if (least..=86_400).contains(&seconds) => Ok(Duration::from_secs(seconds)),
+    match whole_seconds(text) {
+        Some(seconds) if (least..=86_400).contains(&seconds) => Ok(Duration::from_secs(seconds)),
         _ => invalid(
             format!("\"{text}\" is not a valid number of seconds"),
-            format!("Give a whole number from {least} to 86400."),
+            format!("Give a whole number from {least} to 86400, or a time such as 90s or 5m."),
         ),
     }
 }
@@ -192,7 +220,7 @@ pub(super) fn database_password(text: &str) -> Result<String, InvalidValue> {
     if text.chars().any(char::is_control) {
         return invalid(
             "the password has a line break or another control character",
-            "Write only the password, with at most one line feed after it.",
+            "Write only the password.",
         );
     }
     if text.len() > MAX_DATABASE_PASSWORD_BYTES {
@@ -353,12 +381,25 @@ pub(super) fn listen(text: &str) -> Result<SocketAddr, InvalidValue> {
 }
 
 pub(super) fn log_format(text: &str) -> Result<Format, InvalidValue> {
-    match text {
+    match text.to_ascii_lowercase().as_str() {
         "text" => Ok(Format::Text),
         "json" => Ok(Format::Json),
         _ => invalid(
             format!("\"{text}\" is not a valid log format"),
             "Write text or json.",
+        ),
+    }
+}
+
+pub(super) fn log_level(text: &str) -> Result<Severity, InvalidValue> {
+    match text.to_ascii_lowercase().as_str() {
+        "error" => Ok(Severity::Error),
+        "warn" | "warning" => Ok(Severity::Warning),
+        "info" => Ok(Severity::Info),
+        "debug" => Ok(Severity::Debug),
+        _ => invalid(
+            format!("\"{text}\" is not a valid log level"),
+            "Write error, warn, info or debug.",
         ),
     }
 }
@@ -415,8 +456,8 @@ mod tests {
         let rows: [(Rule, &str, &str); 16] = [
             (
                 |text| oneadmin_password(text).is_ok(),
-                &format!("a:b:c|{most}"),
-                &format!("a b|a\nb|a\tb| a|a\0b|a\u{7f}|ä|a\u{a0}b|a\u{feff}|{more}"),
+                &format!("a:b:c|ä|{most}"),
+                &format!("a b|a\nb|a\tb| a|a\0b|a\u{7f}|a\u{a0}b|a\u{feff}|{more}"),
             ),
             (
                 |text| one_key(text).is_ok(),
@@ -460,11 +501,15 @@ mod tests {
                 "0.0.0.0:8080|[::]:8080",
                 "8080|:8080|0.0.0.0|0.0.0.0:0|localhost:8080",
             ),
-            (|text| lease_duration(text).is_ok(), "5|30s|300", "4|301|1m||s"),
+            (|text| lease_duration(text).is_ok(), "5|30s|1m|300", "4|301|6m||s"),
             (|text| keep_dumps(text).is_ok(), "1|1000", "0|-1|1001||all|3 "),
-            (|text| yes_or_no(text).is_ok(), "yes|no", "|true|Yes|1"),
-            (|text| stop_timeout(text).is_ok(), "5|3595", "|4|86401|25s|-1|1.5"),
-            (|text| metrics_interval(text).is_ok(), "10|86400", "|9|1m"),
+            (|text| yes_or_no(text).is_ok(), "yes|NO|True|on|0", "|maybe|2"),
+            (
+                |text| stop_timeout(text).is_ok(),
+                "5|3595|90s|1m30s",
+                "|4|86401|-1|1.5|5500ms|-9s",
+            ),
+            (|text| metrics_interval(text).is_ok(), "10|86400|1m", "|9|25h"),
         ];
         for (accepts, valid, not_valid) in rows {
             for text in valid.split('|') {
@@ -509,7 +554,9 @@ mod tests {
         #[test]
         fn accepted_passwords_are_read_back(text in prop_oneof!["\\PC{1,40}", "[ -~]{1,260}", "[!-~]{1,256}"]) {
             let visible = text.bytes().all(|byte| (b'!'..=b'~').contains(&byte));
-            prop_assert_eq!(oneadmin_password(&text).is_ok(), visible && text.len() <= MAX_PASSWORD_BYTES);
+            if text.is_ascii() {
+                prop_assert_eq!(oneadmin_password(&text).is_ok(), visible && text.len() <= MAX_PASSWORD_BYTES);
+            }
             if oneadmin_password(&text).is_ok() {
                 let login = Login::parse(&format!("oneadmin:{text}\n"));
                 prop_assert!(login.is_some() && login == Login::new("oneadmin", &text));

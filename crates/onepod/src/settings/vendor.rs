@@ -172,6 +172,13 @@ pub(crate) fn is_repeated(attribute: &str) -> bool {
     attribute.ends_with("_ATTR") || attribute == "QUOTA_VM_ATTRIBUTE"
 }
 
+/// The attribute of oned.conf whose digits are octal (`src/nebula/Nebula.cc`, 7.4.0).
+pub(crate) const UMASK: &str = "DEFAULT_UMASK";
+
+pub(crate) fn is_umask(text: &str) -> bool {
+    u32::from_str_radix(text, 8).is_ok_and(|mask| mask <= 0o777)
+}
+
 /// Whether the value of a key of that name is never shown.
 pub(crate) fn is_secret(name: &str) -> bool {
     const MARKS: [&str; 10] = [

@@ -60,7 +60,7 @@ impl CommandTools {
                 .into_iter()
                 .chain(redaction::of_volume(paths)),
         );
-        own::install(&log);
+        own::install(&log, settings.log_level());
         let mut inherited = Inherited::of(environment);
         if let Some(file) = trust::write(&settings, paths)? {
             inherited.trust(&file);

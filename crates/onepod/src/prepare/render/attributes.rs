@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use oned_conf::{Content, Document, EditError};
 
 use super::{Edit, Edited, Problem, conflicts};
-use crate::settings::overrides::{Override, Place};
+use crate::settings::overrides::{Operation, Override, Place};
 use crate::settings::vendor::{Grammar, is_repeated};
 
 pub(super) fn edit(text: &str, edits: &[Edit]) -> Result<Edited, Problem> {
@@ -41,6 +41,9 @@ fn write(document: &mut Document, group: &[Edit]) -> Result<(), EditError> {
     let texts = one.texts(Grammar::Attributes);
     let text = texts.join(",");
     match (one.place.path.as_slice(), &one.place.selection) {
+        ([vector], _) if one.operation == Operation::Remove => texts
+            .iter()
+            .try_for_each(|name| document.remove_where(vector, "NAME", name).map(drop)),
         ([vector, _], Some(selection)) if one.creates_vector => {
             let keys: Vec<(&str, String)> = group
                 .iter()
@@ -81,6 +84,9 @@ pub(super) fn read<'a>(document: &'a Document, place: &Place) -> Option<Cow<'a, 
 fn has_value(document: &Document, one: &Override) -> bool {
     let mut wanted = one.texts(Grammar::Attributes);
     match one.place.path.as_slice() {
+        [vector] if one.operation == Operation::Remove => wanted
+            .iter()
+            .all(|name| document.get_in_where(vector, "NAME", name, "NAME").is_none()),
         [name] if is_repeated(name) => {
             let mut found: Vec<_> = document.get_all(name).collect();
             found.sort();

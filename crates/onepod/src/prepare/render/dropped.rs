@@ -6,25 +6,24 @@ use std::collections::BTreeMap;
 use oned_conf::Document;
 use serde_json::Value;
 
+use super::lists::{is_option, items};
 use super::{attributes, yaml};
-use crate::settings::overrides::Override;
+use crate::settings::overrides::{Operation, Override};
 use crate::settings::vendor::{File, Grammar, is_repeated};
 
 /// A sentence for each value that removes entries of a list in the vendor's text.
 pub(super) fn warnings(file: &File, values: &[Override], text: &str) -> Vec<String> {
+    let values = values.iter().filter(|one| one.operation == Operation::Set);
     let lists: Vec<(String, [Vec<String>; 2])> = if file.grammar == Grammar::Attributes {
         let Ok(document) = Document::parse(text) else {
             return Vec::new();
         };
-        values
-            .iter()
-            .flat_map(|one| in_attributes(&document, one))
-            .collect()
+        values.flat_map(|one| in_attributes(&document, one)).collect()
     } else {
         let Ok(content) = yaml::read(text) else {
             return Vec::new();
         };
-        values.iter().filter_map(|one| in_yaml(&content, one)).collect()
+        values.filter_map(|one| in_yaml(&content, one)).collect()
     };
     let sentence = |(place, [old, new]): (String, [Vec<String>; 2])| {
         let removed: Vec<&str> = old
@@ -35,8 +34,8 @@ pub(super) fn warnings(file: &File, values: &[Override], text: &str) -> Vec<Stri
         let verb = if removed.len() == 1 { "is" } else { "are" };
         (!removed.is_empty()).then(|| {
             format!(
-                "{place} of {} is replaced (ONEPOD_CONFIG, {}): {} of its {} entries {verb} removed: {}; repeat the entries to \
-                 keep",
+                "{place} of {} is replaced (ONEPOD_CONFIG, {}): {} of its {} entries {verb} removed: {}; a name that ends with + \
+                 adds entries and keeps these",
                 file.name(),
                 file.section,
                 removed.len(),
@@ -76,15 +75,7 @@ fn in_attributes(document: &Document, one: &Override) -> Vec<(String, [Vec<Strin
 
 /// The words between commas: of the whole value, `a,b, c`, or of each option in a driver's arguments, `-t 15 -d a,b -s c`.
 fn lists(value: &str) -> BTreeMap<String, Vec<String>> {
-    let items = |text: &str| -> Vec<String> {
-        let items = text.split(',').map(|item| item.trim().to_owned());
-        items.filter(|item| !item.is_empty()).collect()
-    };
     let words: Vec<&str> = value.split_ascii_whitespace().collect();
-    let is_option = |word: &str| {
-        let name = word.strip_prefix('-').and_then(|rest| rest.chars().next());
-        name.is_some_and(|first| first.is_ascii_alphabetic() || first == '-')
-    };
     if !words.iter().any(|word| is_option(word)) {
         return BTreeMap::from([(String::new(), items(value))]);
     }
@@ -128,13 +119,13 @@ mod tests {
             of(overrides, ONED),
             [
                 "AUTH_MAD/AUTHN of oned.conf is replaced (ONEPOD_CONFIG, oned): 2 of its 5 entries are removed: x509, saml; \
-                 repeat the entries to keep",
+                 a name that ends with + adds entries and keeps these",
                 "DATASTORE_MAD/ARGUMENTS (-d) of oned.conf is replaced (ONEPOD_CONFIG, oned): 1 of its 3 entries is removed: \
-                 rbd; repeat the entries to keep",
+                 rbd; a name that ends with + adds entries and keeps these",
                 "DATASTORE_MAD/ARGUMENTS (-s) of oned.conf is replaced (ONEPOD_CONFIG, oned): 2 of its 2 entries are \
-                 removed: shared, ssh; repeat the entries to keep",
+                 removed: shared, ssh; a name that ends with + adds entries and keeps these",
                 "VM_RESTRICTED_ATTR of oned.conf is replaced (ONEPOD_CONFIG, oned): 2 of its 3 entries are removed: \
-                 CONTEXT/FILES, RANK; repeat the entries to keep",
+                 CONTEXT/FILES, RANK; a name that ends with + adds entries and keeps these",
             ]
         );
     }
@@ -155,7 +146,7 @@ mod tests {
             ),
             [
                 "restricted_attrs of onegate-server.conf is replaced (ONEPOD_CONFIG, onegate): 1 of its 2 entries is removed: \
-                 A; repeat the entries to keep"
+                 A; a name that ends with + adds entries and keeps these"
             ]
         );
     }

@@ -86,13 +86,14 @@ pub(super) fn plan(
             }
         };
         let keys = KnownKeys::of_entries(file, &old).map_err(failed)?;
-        for (name, entry) in &config.entries {
+        let mut config = config.clone();
+        for (name, entry) in &mut config.entries {
             let (warnings, wrong) = check(&keys, entry, release);
             let place = |text: String| format!("auth.{driver}, {name}: {text}");
             plan.warnings.extend(warnings.into_iter().map(place));
             errors.extend(wrong.into_iter().map(place));
         }
-        let new = text(config);
+        let new = text(&config);
         if new != old {
             plan.changes.push(Change { file, old, new });
         }
@@ -100,20 +101,20 @@ pub(super) fn plan(
     Ok(errors)
 }
 
-/// Warnings about keys that the release does not have, and errors about values of a wrong type.
-fn check(keys: &KnownKeys, entry: &Map<String, Value>, release: &str) -> (Vec<String>, Vec<String>) {
+/// Gives the values the types of the release's: to Ruby, the text "false" is true. Returns warnings about keys that the release does
+/// not have, and errors about values of a wrong type.
+fn check(keys: &KnownKeys, entry: &mut Map<String, Value>, release: &str) -> (Vec<String>, Vec<String>) {
+    let (mut warnings, mut errors) = (Vec::new(), Vec::new());
     // `settings/external_auth.rs` made this one.
-    let given = entry.iter().filter(|(name, _)| *name != "encryption");
-    let given: Vec<Override> = given
-        .map(|(name, value)| Override::new(&[name], value.clone()))
-        .collect();
-    (
-        given
-            .iter()
-            .filter_map(|one| keys.warning(one, release))
-            .collect(),
-        given.iter().filter_map(|one| keys.typed(one).err()).collect(),
-    )
+    for (name, value) in entry.iter_mut().filter(|(name, _)| *name != "encryption") {
+        let one = Override::new(&[name], value.clone());
+        warnings.extend(keys.warning(&one, release));
+        match keys.typed(&one) {
+            Ok(typed) => *value = typed.value,
+            Err(problem) => errors.push(problem),
+        }
+    }
+    (warnings, errors)
 }
 
 /// The file's content.

@@ -3,7 +3,9 @@
 
 use std::path::Path;
 
-use super::yaml;
+use serde_json::Value;
+
+use super::{YamlError, yaml};
 use crate::files::{self, FileError, mounts};
 use crate::paths::Paths;
 use crate::settings::extra_files::{ExtraFile, Place};
@@ -59,19 +61,26 @@ fn problem(file: &ExtraFile, paths: &Paths) -> Option<ConfigError> {
 
 /// What is wrong with a file that must be YAML: by its name, or because that of the release is.
 fn yaml_problem(file: &ExtraFile, shipped: &Path) -> Option<String> {
-    let is_map =
-        |text: &str| yaml::read(text).is_ok_and(|map| map.as_object().is_some_and(|map| !map.is_empty()));
-    let is_yaml = shipped
-        .extension()
-        .is_some_and(|extension| extension == "yaml" || extension == "yml")
-        || matches!(files::read_text(shipped), Ok(Some(text)) if is_map(&text));
-    if !is_yaml {
+    let is_map = |content: &Value| content.as_object().is_some_and(|map| !map.is_empty());
+    let of_release = files::read_text(shipped).ok().flatten();
+    let must_be_map =
+        of_release.is_some_and(|text| yaml::read_any(&text).is_ok_and(|content| is_map(&content)));
+    if !must_be_map
+        && !shipped
+            .extension()
+            .is_some_and(|end| end == "yaml" || end == "yml")
+    {
         return None;
     }
     let Ok(text) = std::str::from_utf8(&file.content) else {
         return Some("the file is not UTF-8 text".to_owned());
     };
-    yaml::read(text).err().map(|error| error.to_string())
+    match yaml::read_any(text) {
+        Ok(content) if must_be_map && !content.is_object() && !content.is_null() => {
+            Some(YamlError::Invalid("it must be a map".to_owned()).to_string())
+        }
+        other => other.err().map(|error| error.to_string()),
+    }
 }
 
 /// The files with their places, for `/status`.
@@ -91,7 +100,7 @@ pub(in crate::prepare) fn views(extra: &[ExtraFile], paths: &Paths) -> Vec<FileV
 }
 
 /// Writes the files below `/etc/one`.
-pub(super) fn write_configuration(extra: &[ExtraFile], paths: &Paths) -> Result<(), FileError> {
+pub(in crate::prepare) fn write_configuration(extra: &[ExtraFile], paths: &Paths) -> Result<(), FileError> {
     for file in extra {
         if let Place::Configuration(below) = &file.place {
             let path = paths.etc_one().join(below);
@@ -149,6 +158,11 @@ mod tests {
             ),
             ("etc/one/vmm_exec/vmm_execrc", "LIVE_RESCHEDS=1 # a: b: c\n"),
             ("etc/one/new/file", "anything"),
+            (
+                "etc/one/fireedge/sunstone/tab-manifest.yaml",
+                "- title: Dashboard\n- title: Instances\n",
+            ),
+            ("etc/one/auth/ldap_auth.conf", "a:\n  :port: 1\n  :port: 2\n"),
         ] {
             let root = start(path, content).unwrap();
             assert_eq!(fs::read_to_string(root.paths.root().join(path)).unwrap(), content);

@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use super::{Problem, yaml};
 use crate::settings::overrides::{HIDDEN, Override, decimal, mask};
+use crate::settings::switch;
 use crate::settings::table::nearest_of;
 use crate::settings::vendor::{self, File, Grammar};
 
@@ -146,11 +147,8 @@ impl<'a> Kind<'a> {
         let is_yaml = grammar != Grammar::Attributes;
         match (self, given) {
             (Self::Switch, Value::Bool(_)) | (Self::Text(_), Value::String(_)) => Some(given.clone()),
-            (Self::Switch, Value::String(text)) if is_yes_or_no(text) => Some(if is_yaml {
-                Value::Bool(text.eq_ignore_ascii_case("yes"))
-            } else {
-                given.clone()
-            }),
+            (Self::Switch, Value::String(text)) if !is_yaml && is_yes_or_no(text) => Some(given.clone()),
+            (Self::Switch, Value::String(text)) => switch(text).map(Value::Bool),
             (Self::Number { is_whole }, Value::Number(number)) => {
                 (!is_whole || !number.is_f64()).then(|| given.clone())
             }
@@ -410,6 +408,8 @@ AUTH_MAD = [ AUTHN = \"ssh,ldap\", ARGUMENTS = \"-t 15 -d a,b\" ]\nVM_RESTRICTED
             ("DB: 5", "DB must be a map, {KEY: value}"),
             ("DEFAULT_COST: {CPU_COST: 0.5}", "0.5"),
             ("RPC_LOG: true", "true"),
+            ("RPC_LOG: 'True'", "true"),
+            ("MAX_CONN: 010", r#""010""#),
             (
                 "RPC_LOG: maybe",
                 r#"RPC_LOG must be YES or NO, and it is "maybe""#,

@@ -5,6 +5,7 @@
 //! colon, which Ruby then reads as text instead of symbols, and do not put new keys beside their commented-out samples.
 
 use serde_json::{Map, Value};
+use serde_saphyr::options::DuplicateKeyPolicy;
 
 use super::{Edit, Edited, Problem};
 use crate::settings::vendor::Grammar;
@@ -32,44 +33,72 @@ pub enum YamlError {
 }
 
 pub(super) fn edit(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Problem> {
-    let (mut text, mut keys) = (text.to_owned(), Vec::new());
-    for Edit { setting, value } in edits {
-        let new = set(&text, grammar, &value.place.path, &value.value).map_err(|reason| Problem::Yaml {
-            setting: setting.clone(),
-            reason,
-        })?;
-        if new != text {
-            keys.push(value.place.to_string());
-            text = new;
+    // Reading the result of each edit takes long, and is only needed to find the one that failed.
+    set_all(text, grammar, edits).or_else(|_| {
+        let mut edited = set_all(text, grammar, &[])?;
+        for edit in edits {
+            let next = set_all(&edited.text, grammar, std::slice::from_ref(edit))?;
+            edited.text = next.text;
+            edited.keys.extend(next.keys);
         }
+        Ok(edited)
+    })
+}
+
+/// The text with these values: texts, numbers, switches, and lists of them.
+fn set_all(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Problem> {
+    let (mut text, mut keys) = (text.to_owned(), Vec::new());
+    let Some(last) = edits.last() else {
+        return Ok(Edited { text, keys });
+    };
+    let failed = |edit: &Edit, reason| Problem::Yaml {
+        setting: edit.setting.clone(),
+        reason,
+    };
+    let mut content = read(&text).map_err(|reason| failed(last, reason))?;
+    let interferes = |edit: &Edit, content: &Value| {
+        failed(
+            edit,
+            YamlError::Interferes(spelled(content, grammar, &edit.value.place.path).join("/")),
+        )
+    };
+    for edit in edits {
+        let (path, value) = (
+            spelled(&content, grammar, &edit.value.place.path),
+            &edit.value.value,
+        );
+        if get(&content, &path) == Some(value) {
+            continue;
+        }
+        text = write(&text, &content, &path, value).map_err(|reason| failed(edit, reason))?;
+        if !put(&mut content, &path, value) {
+            return Err(interferes(edit, &content));
+        }
+        keys.push(edit.value.place.to_string());
+    }
+    if !keys.is_empty() && read(&text).ok().as_ref() != Some(&content) {
+        return Err(interferes(last, &content));
     }
     Ok(Edited { text, keys })
 }
 
-/// The text with one value: text, a number or a switch, or a list of them. The path has no colons of Ruby's symbols.
-fn set(text: &str, grammar: Grammar, path: &[String], value: &Value) -> Result<String, YamlError> {
-    let mut content = read(text)?;
-    let path = spelled(&content, grammar, path);
-    if get(&content, &path) == Some(value) {
-        return Ok(text.to_owned());
-    }
-    let new = write(text, &content, &path, value)?;
-    if !put(&mut content, &path, value) || read(&new).ok().as_ref() != Some(&content) {
-        return Err(YamlError::Interferes(path.join("/")));
-    }
-    Ok(new)
-}
-
 /// The content: a map, which is empty if the file has only comments.
 pub(super) fn read(text: &str) -> Result<Value, YamlError> {
-    let content: Value = serde_saphyr::from_str(text).map_err(|error| {
-        YamlError::Invalid(error.to_string().lines().next().unwrap_or_default().to_owned())
-    })?;
-    match content {
+    match serde_saphyr::from_str(text).map_err(|error| invalid(&error))? {
         Value::Null => Ok(Value::Object(Map::new())),
-        Value::Object(_) => Ok(content),
+        content @ Value::Object(_) => Ok(content),
         _ => Err(YamlError::Invalid("it must be a map".to_owned())),
     }
+}
+
+/// The content of a file that is not edited, as Ruby reads it: of any form, and with the last value of a repeated key.
+pub(crate) fn read_any(text: &str) -> Result<Value, YamlError> {
+    let options = serde_saphyr::options! { duplicate_keys: DuplicateKeyPolicy::LastWins };
+    serde_saphyr::from_str_with_options(text, options).map_err(|error| invalid(&error))
+}
+
+fn invalid(error: &serde_saphyr::Error) -> YamlError {
+    YamlError::Invalid(error.to_string().lines().next().unwrap_or_default().to_owned())
 }
 
 /// The value of a key, written with or without a colon in front.

@@ -198,3 +198,12 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn daily_is_a_cron_schedule() {
+    let daily = |time: &str| {
+        Schedule::try_from(RawSchedule::Daily(time.to_owned())).map(|schedule| schedule.describe())
+    };
+    assert_eq!(daily("03:30").as_deref(), Ok("30 03 * * *"));
+    assert!(daily("24:00").is_err() && daily("3").is_err());
+}

@@ -34,6 +34,20 @@ fn completes_servers_with_safe_defaults() {
 }
 
 #[test]
+fn keys_may_be_spelled_as_in_the_vendors_file() {
+    let entry = |keys| ExternalAuth::parse(&server(keys)).map(|auth| auth.drivers[0].entries["main"].clone());
+    assert_eq!(
+        entry("':group': cn=cloud, ':encryption': ':simple_tls', ':verify': 'False', mapping_default: 'no'"),
+        entry("group: cn=cloud, encryption: simple_tls, verify: false, mapping_default: false")
+    );
+    assert_eq!(
+        entry("':group': a, group: b").unwrap_err(),
+        ["auth.ldap.servers.main.group is given twice"]
+    );
+    assert_eq!(entry("mapping_default: '0'").unwrap()["mapping_default"], "0");
+}
+
+#[test]
 fn reads_passwords_again() {
     let root = Scratch::new();
     let path = root.paths.root().join("password");

@@ -21,6 +21,39 @@ pub(crate) struct Selection {
     pub(crate) value: String,
 }
 
+/// What a value does to the one in the file: a name with `+` at its end adds entries to a list, and one with `-` removes some.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Operation {
+    Set,
+    Add,
+    Remove,
+}
+
+impl Operation {
+    /// The name without its suffix, and what that stands for.
+    pub(super) fn split(name: &str) -> (&str, Self) {
+        let mut changes = [Self::Add, Self::Remove].into_iter();
+        let found = changes.find_map(|change| Some((name.strip_suffix(change.suffix())?, change)));
+        found.unwrap_or((name, Self::Set))
+    }
+
+    pub(super) fn suffix(self) -> &'static str {
+        match self {
+            Self::Set => "",
+            Self::Add => "+",
+            Self::Remove => "-",
+        }
+    }
+
+    /// Whether one list can have both.
+    pub(super) fn complements(self, other: Self) -> bool {
+        matches!(
+            (self, other),
+            (Self::Add, Self::Remove) | (Self::Remove, Self::Add)
+        )
+    }
+}
+
 /// The deepest nesting of YAML keys; the vendor's files have three.
 const MAX_DEPTH: usize = 8;
 

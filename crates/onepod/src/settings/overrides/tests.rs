@@ -91,6 +91,52 @@ fn numbers_have_no_exponent() {
 }
 
 #[test]
+fn a_umask_keeps_its_digits_or_is_refused() {
+    for digits in ["077", "0022", "177"] {
+        assert_eq!(
+            rows(&format!("oned:\n  DEFAULT_UMASK: {digits}\n")),
+            [format!("oned.conf DEFAULT_UMASK = {digits}")]
+        );
+    }
+    for value in ["0o77", "0x3f", "18", "1777", "u=rwx"] {
+        let errors = errors(&format!("oned: {{default_umask: {value}}}"));
+        assert!(
+            errors[0].contains("DEFAULT_UMASK must be up to three octal digits"),
+            "{errors:?}"
+        );
+    }
+}
+
+#[test]
+fn refuses_input_beyond_the_limits() {
+    let keys =
+        |count: usize| (0..count).fold("oned:\n".to_owned(), |text, key| text + &format!(" K{key}: 1\n"));
+    assert_eq!(rows(&keys(document::MAX_VALUES)).len(), document::MAX_VALUES);
+    for (yaml, part) in [
+        (keys(document::MAX_VALUES + 1), "more than 1000 values"),
+        (
+            format!("oned:\n A_ATTR: [{}]\n", "a,".repeat(60_000)),
+            "more than 1000 values",
+        ),
+        (
+            format!("oned:\n ? {}\n : 1\n", "K".repeat(900_000)),
+            "the limit is 262144",
+        ),
+        (
+            format!("oned:\n ? {}\n : 1\n", "K".repeat(90_000)),
+            "has more than 128 bytes",
+        ),
+        (
+            format!("oned:\n A: {}\n", "a".repeat(9000)),
+            "A has a text of more than 8192 bytes",
+        ),
+    ] {
+        let errors = errors(&yaml).concat();
+        assert!(errors.contains(part) && errors.len() < 200, "{errors:.200}");
+    }
+}
+
+#[test]
 fn lists_all_errors() {
     let yaml = "oned:\n  HOSTNAME: front\n  DB: {PASSWD: secret}\n  TWO WORDS: 1\n  A: \"x]]>\"\n  port: 2634\n  B: 1\n  b: 2\n  \
                 C: 1\n  C/D: 1\n  E[N=x]: text\n  E[N=y]: {}\n  F: [[1]]\n  G: null\n  H: []\n  \

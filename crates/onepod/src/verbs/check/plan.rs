@@ -36,7 +36,7 @@ pub(super) fn plan(settings: &Settings, config: &Config, paths: &Paths) -> Resul
         aligned(&writes(settings, paths, rendered.as_ref())),
     );
     let mut warnings = redaction::warnings(settings);
-    warnings.extend(settings.warning().map(str::to_owned));
+    warnings.extend(settings.warnings().map(str::to_owned));
     warnings.extend(rendered.into_iter().flat_map(|plan| plan.warnings));
     if !warnings.is_empty() {
         text.push_str("\nWarnings:\n\n");

@@ -4,10 +4,21 @@ use proptest::prelude::*;
 use serde_json::json;
 
 use super::*;
+use crate::settings::overrides::Override;
 use crate::settings::vendor::FILES;
 
 fn path(name: &str) -> Vec<String> {
     name.split('/').map(str::to_owned).collect()
+}
+
+fn set(text: &str, grammar: Grammar, path: &[String], value: &Value) -> Result<String, YamlError> {
+    let path: Vec<&str> = path.iter().map(String::as_str).collect();
+    let (setting, value) = (String::new(), Override::new(&path, value.clone()));
+    match edit(text, grammar, &[Edit { setting, value }]) {
+        Ok(edited) => Ok(edited.text),
+        Err(Problem::Yaml { reason, .. }) => Err(reason),
+        Err(other) => panic!("{other}"),
+    }
 }
 
 fn set_in(text: &str, grammar: Grammar, name: &str, value: &Value) -> Result<String, YamlError> {
