@@ -41,10 +41,11 @@ ARG ONE_REPOSITORY
 ARG ONE_REPOSITORY_FINGERPRINT
 # The latest time stamp of files, in seconds since 1970.
 ARG SOURCE_DATE_EPOCH=1751328000
-# The optional secret "apt" is an apt.conf, for networks with a proxy; "ca" is the certificate authority of a private mirror.
+# The optional secret "apt" is an apt.conf, for networks with a proxy; "ca" is the certificate authority of a private mirror;
+# "auth" has logins for repositories.
 RUN --mount=type=bind,from=key,target=/mnt/key --mount=type=bind,source=image/install.sh,target=/mnt/install.sh \
     --mount=type=bind,source=image/packages,target=/mnt/packages --mount=type=secret,id=apt --mount=type=secret,id=ca \
-    --mount=type=bind,source=image/check.sh,target=/mnt/check.sh \
+    --mount=type=bind,source=image/check.sh,target=/mnt/check.sh --mount=type=secret,id=auth \
     bash /mnt/install.sh && bash /mnt/check.sh
 COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
 COPY --chmod=0644 image/services.toml /usr/share/onepod/services.toml

@@ -67,6 +67,12 @@ if [[ -s /run/secrets/ca ]]; then
   cat /etc/ssl/certs/ca-certificates.crt /run/secrets/ca >/etc/apt/opennebula-ca.crt
   echo 'Acquire::https::CaInfo "/etc/apt/opennebula-ca.crt";' >/etc/apt/apt.conf.d/opennebula-ca
 fi
+if [[ -s /run/secrets/auth ]]; then
+  scaffold+=(/etc/apt/auth.conf.d/opennebula.conf)
+  ln -sf /run/secrets/auth /etc/apt/auth.conf.d/opennebula.conf
+fi
+[[ ! $ONE_REPOSITORY =~ ://[^/]*@ ]] ||
+  echo "install.sh: the login in ONE_REPOSITORY stays in the image's history: give it as the secret auth instead" >&2
 echo "deb [signed-by=$signed_by] $ONE_REPOSITORY stable opennebula" >/etc/apt/sources.list.d/opennebula.list
 apt-get update -q --error-on=any ||
   die "cannot read the repository of OpenNebula: check ONE_REPOSITORY and its key, and give a private certificate authority as the secret ca"

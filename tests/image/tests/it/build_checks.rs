@@ -88,7 +88,7 @@ fn unreachable_repositories_are_errors() -> Result<()> {
     })
 }
 
-fn in_copy<T: Copy>(test: T, body: impl FnOnce(&Unpacked, &Image) -> Result<()>) -> Result<()> {
+pub(crate) fn in_copy<T: Copy>(test: T, body: impl FnOnce(&Unpacked, &Image) -> Result<()>) -> Result<()> {
     let unpacked = Unpacked::from_environment()?;
     namespaces::isolated(test, env!("CARGO_TARGET_TMPDIR"), TIMEOUT, |dir| {
         let image = Image::mount(&unpacked.rootfs, dir)?;
@@ -100,7 +100,7 @@ fn in_copy<T: Copy>(test: T, body: impl FnOnce(&Unpacked, &Image) -> Result<()>)
     })
 }
 
-fn run(image: &Image, script: &str, settings: &[(&str, &str)]) -> Result<Output> {
+pub(crate) fn run(image: &Image, script: &str, settings: &[(&str, &str)]) -> Result<Output> {
     process::output(
         Command::new("chroot")
             .arg(image.root())

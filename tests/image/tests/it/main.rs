@@ -10,6 +10,7 @@
 //! Some tests read the files of the unpacked image. The others run it, each in namespaces of its own, under runc with `SQLite`, no
 //! setting and no Secret.
 
+mod addons;
 mod build_checks;
 mod compose;
 mod configuration;
