@@ -42,7 +42,7 @@ image:
 # Labels for all objects of this chart. The dependency has its own.
 # @schema labels
 commonLabels: {}
-# Annotations for all objects of this chart.
+# Annotations for all objects and pods of this chart.
 # @schema stringMap
 commonAnnotations: {}
 
@@ -102,7 +102,8 @@ secretsJob:
   # Timeout in seconds, including the image pull.
   # @schema {"minimum": 60}
   activeDeadlineSeconds: 600
-  # Also for the test pod and the init container that waits for the load balancer's address.
+  # Also for the other small containers: the Jobs before an upgrade, the test, and those beside the front-end. For a restore, this Job's
+  # memory limit is 1Gi unless you set another one.
   # @schema resources
   resources:
     requests:
@@ -111,6 +112,19 @@ secretsJob:
       ephemeral-storage: 16Mi
     limits:
       memory: 128Mi
+
+# For the pods of all Jobs and of `helm test`. They also have hostAliases, nodeSelector, tolerations and the other values for all pods.
+jobs:
+  # Such as {linkerd.io/inject: disabled}: a Job does not end while the sidecar of a mesh runs. Helm renders templates in the values.
+  # @schema stringMap
+  podAnnotations: {}
+  # @schema stringMap
+  podLabels: {}
+  # Your own ServiceAccount, which must exist before the installation. Only the Job above gets its token.
+  # @schema dnsName
+  serviceAccountName: ""
+  # @schema tplObjects
+  extraEnv: []
 
 # Web interface (Sunstone) and console proxy.
 fireedge:
@@ -154,11 +168,13 @@ monitord:
 # token. In oned, monitord and rank, a name is an attribute ("LOG_CALL_FORMAT"), an attribute of a vector ("DB/CONNECTIONS"), or an
 # attribute of one of several vectors ("VM_MAD[NAME=kvm]/ARGUMENTS"). A map sets a whole vector ("VM_MAD[NAME=dummy]"), and adds it if
 # the release does not have it, for example an additional driver. The other files take nested keys or paths ("log/level").
+# A name that ends with + adds entries to a list, and one with - removes some. Put digits in quotes where they are not a plain number: "077".
 # @schema config
 config:
   oned: {}
   #  MONITORING_INTERVAL_DATASTORE: 60
   #  DB/CONNECTIONS: 50
+  #  VM_RESTRICTED_ATTR+: [VC_POLICY]
   #  VM_MAD[NAME=dummy]: {EXECUTABLE: one_vmm_dummy, SUNSTONE_NAME: Testing, TYPE: xml}
   monitord: {}
   #  IM_MAD[NAME=dummy]: {EXECUTABLE: one_im_sh, ARGUMENTS: "-r 3 -t 15 -w 90 dummy", THREADS: 0}
@@ -235,18 +251,23 @@ auth:
     providers: {}
     #  okta: {issuer: "http://www.okta.com/exk1", idp_cert: "-----BEGIN CERTIFICATE-----…", group_field: groups}
 
-# Your own files below /etc/one and /var/lib/one/remotes, and /var/lib/one/.ssh/config, in the place of those of the release. Each has a
-# text, or names a key of a ConfigMap or Secret; if that changes, restart the front-end. For single values use config.
+# Your own files below /etc/one, /var/lib/one/remotes and /usr/lib/one/fireedge/dist/client/assets, and /var/lib/one/.ssh/config, in the place
+# of those of the release. Each has a text (content) or Base64 (binaryContent), or names a key of a ConfigMap or Secret. A directory gets all
+# keys of one (configMapRef, secretRef). If those change, restart the front-end. For single values use config.
 # @schema files
 files: {}
 #  /etc/one/vmm_exec/vmm_execrc: {content: "…"}
 #  /etc/one/auth/x509_auth.conf: {secretKeyRef: {name: my-auth, key: x509_auth.conf}}
 #  /var/lib/one/remotes/hooks/alert.sh: {configMapKeyRef: {name: my-hooks, key: alert.sh}}
+#  /var/lib/one/remotes/tm/linstor: {configMapRef: {name: linstor-tm}}
 
 log:
   # text or json.
   # @schema {"enum": ["text", "json"]}
   format: text
+  # Least severity of onepod's own lines: error, warn, info or debug.
+  # @schema {"enum": ["error", "warn", "info", "debug"]}
+  level: info
 
 # Debug log level for oned, monitord and the scheduler (LOG/DEBUG_LEVEL 5), unless config sets another one.
 debug: false
@@ -452,10 +473,10 @@ backup:
     # @schema optionalSecretKey
     repository: ""
   # MINUTE HOUR DAY MONTH WEEKDAY, as for cron. CRON_TZ=Europe/Madrid in front selects a time zone.
-  # @schema {"pattern": "^(CRON_TZ=[^ ]+ )?(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[^ ]+( [^ ]+){4})$"}
+  # @schema {"pattern": "^\\s*(CRON_TZ=\\S+\\s+)?(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})\\s*$"}
   schedule: "0 2 * * *"
   # How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly. All stay for 3 days, manual ones for 90.
-  # @schema {"pattern": "^(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*(,(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*)*$"}
+  # @schema {"pattern": "^(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*(, *(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*)*$"}
   keep: daily=7,weekly=5,monthly=12
   # Also back up datastores (images) or vms (logs and files of virtual machines).
   # @schema strings
@@ -463,7 +484,7 @@ backup:
   # Restores the last backup on trial, into a database that exists only in the pod of this CronJob. Alerts report failed drills.
   drill:
     # Empty: no drills.
-    # @schema {"pattern": "^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[^ ]+( [^ ]+){4})?$"}
+    # @schema {"pattern": "^\\s*(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})?\\s*$"}
     schedule: "0 6 * * SUN"
     # @schema notEmpty
     databaseImage: docker.io/library/mariadb:11.8
@@ -477,8 +498,10 @@ backup:
 # Restores a backup. Requires backup.existingSecret. Each request counts once, so these values can stay.
 restore:
   # latest, an id of `onepod backup list`, or a time such as "2026-12-24 18:00". Empty: no restore.
+  # @schema {"type": ["string", "integer"]}
   snapshot: ""
   # Set a new word to restore again.
+  # @schema {"type": ["string", "integer"]}
   token: ""
   # Name of a database that may be replaced although it is not empty.
   overwrite: ""
@@ -491,6 +514,9 @@ restore:
   startEmpty: false
 
 upgrade:
+  # Before each installation and upgrade, the new image checks the new values, files and Secrets. If it would refuse them, nothing is
+  # changed. Not without Helm's hooks (secretsJob.hook).
+  preflight: true
   # Before each `helm upgrade`, migrate a copy of the database with the new image and values, and start oned on it. If that fails, nothing
   # is changed. The copy comes from the last backup, or else from the running database. A large one requires a longer --timeout.
   rehearse: false
@@ -500,12 +526,14 @@ upgrade:
   quiesce:
     enabled: true
     # How long to wait, in seconds, and then fail. It must be less than helm's --timeout.
+    # @schema seconds
     # @schema {"minimum": 0, "maximum": 86400}
     timeout: 240
     # After that time, continue nevertheless.
     force: false
     # How long changes stay refused after the last operation, in seconds, unless the pod is replaced sooner. An upgrade that is rejected
     # refuses them for that long too.
+    # @schema seconds
     # @schema {"minimum": 0, "maximum": 86400}
     hold: 0
 
@@ -729,6 +757,7 @@ tolerations: []
 priorityClassName: ""
 runtimeClassName: ""
 schedulerName: ""
+# For all pods.
 # @schema objects
 hostAliases: []
 #  - {ip: 192.0.2.11, hostnames: [kvm-1]}
@@ -755,11 +784,12 @@ probes:
     periodSeconds: 1
     timeoutSeconds: 2
     failureThreshold: 2147483647
+  # Each second, so that Services lead to the front-end again as soon as its database answers.
   # @schema probe
   readiness:
-    periodSeconds: 5
+    periodSeconds: 1
     timeoutSeconds: 3
-    failureThreshold: 2
+    failureThreshold: 10
   # Checks only the event loop of PID 1, never the database.
   # @schema probe
   liveness:
@@ -804,6 +834,7 @@ metrics:
   opennebula:
     enabled: false
     # Seconds between two readings.
+    # @schema seconds
     # @schema {"minimum": 10, "maximum": 86400}
     interval: 60
     # Another port than 8080, where the state of the pod and its other metrics are.

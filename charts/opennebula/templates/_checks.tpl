@@ -64,11 +64,12 @@ image.tag is {{ .Values.image.tag | quote }}: must contain only letters, digits,
 {{- end -}}
 {{- $chosen := list -}}
 {{- $fireedge := $config.fireedge | default dict -}}
-{{- $guacd := index $fireedge "guacd/port" | default (dig "guacd" "port" 4822 $fireedge) | int -}}
+{{- $guacd := index $fireedge "guacd/port" | default 4822 | int -}}
 {{- $chosen = append $chosen (dict "port" $guacd "name" (ternary "the port of guacd" "config.fireedge.guacd.port" (eq $guacd 4822))) -}}
 {{- $monitord := dict "port" (int (include "opennebula.monitord.port" .)) "name" "monitord.port" -}}
 {{- /* Blame the port that the user chose. */ -}}
 {{- $chosen = ternary (prepend $chosen $monitord) (append $chosen $monitord) (eq (int .Values.monitord.port) 4124) -}}
+{{- with include "opennebula.objectMetricsPort" . }}{{ $chosen = append $chosen (dict "port" (int .) "name" "metrics.opennebula.port") }}{{ end -}}
 {{- range include "opennebula.tpl" (dict "root" . "value" .Values.extraContainers) | fromYamlArray -}}
 {{- if kindIs "map" . -}}
 {{- $container := .name -}}
@@ -373,10 +374,13 @@ auth.saml.providers is set, but fireedge.enabled is false: only the web interfac
 {{- with get $sections (trimPrefix "/etc/one/" $path) }}
 files has {{ $path }}: set single values in config.{{ . }} instead, which keeps the rest of this release's file.
 {{- end -}}
-{{- $bytes = add $bytes (len ($file.content | default "")) -}}
+{{- if and (or $file.configMapRef $file.secretRef) (regexMatch "^/usr/|/[.]ssh/config$" $path) }}
+files has a directory at {{ $path }}, where only single files can be. Use configMapKeyRef or secretKeyRef.
+{{- end -}}
+{{- $bytes = add $bytes (len ($file.content | default "")) (len ($file.binaryContent | default "" | nospace | b64dec)) -}}
 {{- end -}}
 {{- if gt $bytes 1000000 }}
-files has {{ $bytes }} bytes of text, but a Secret holds 1 MiB. Put large files on a volume and mount it (extraVolumes, extraVolumeMounts).
+files has {{ $bytes }} bytes of content, but a Secret holds 1 MiB. Put large files on a volume and mount it (extraVolumes, extraVolumeMounts).
 {{- end -}}
 {{- end -}}
 

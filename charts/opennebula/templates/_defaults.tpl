@@ -10,6 +10,7 @@ values.yaml, under "cleared": lists, maps and optional keys of a Secret, which n
 {{- $_ := set . "defaultsAreFilled" true -}}
 {{- $file := .Files.Get "files/defaults.json" | fromJson -}}
 {{- include "opennebula.fill" (dict "values" .Values "defaults" $file.values "cleared" $file.cleared "path" "") -}}
+{{- include "opennebula.respell" . -}}
 {{- end -}}
 {{- end -}}
 

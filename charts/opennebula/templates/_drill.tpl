@@ -1,10 +1,3 @@
-{{/* Annotations of objects that exist only during a rehearsal. Call with a dict: weight. */}}
-{{- define "opennebula.rehearsalHook" -}}
-helm.sh/hook: pre-upgrade
-helm.sh/hook-weight: {{ .weight | quote }}
-helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-{{- end -}}
-
 {{- define "opennebula.drill.selectorLabels" -}}
 app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
@@ -44,10 +37,15 @@ The pod that restores the last backup into a database of its own, and starts one
 it takes a dump of the running database, and the files of the front-end's volume. Call with a dict: root, arguments of onepod, and config: the
 name of the ConfigMap or Secret with overrides, if they matter. A rehearsal also has the user's files.
 */}}
+{{- define "opennebula.drill.pod" -}}
+{{- $pod := dict "root" .root "component" "drill" "spec" (include "opennebula.drill.podSpec" .) -}}
+{{- include "opennebula.jobPod" (merge $pod (include "opennebula.repository.identity" .root | fromYaml)) -}}
+{{- end -}}
+
 {{- define "opennebula.drill.podSpec" -}}
 {{- $arguments := .arguments -}}
 {{- $config := .config -}}
-{{- $files := and .rehearsal .root.Values.files -}}
+{{- $files := ternary (include "opennebula.files.access" (dict "root" .root "name" "rehearsal-files") | fromYaml) dict (not (empty .rehearsal)) -}}
 {{- $isHook := .rehearsal -}}
 {{- with .root -}}
 {{- $oneKey := .Values.opennebula.existingSecretKeys.oneKey -}}
@@ -58,16 +56,9 @@ name of the ConfigMap or Secret with overrides, if they matter. A rehearsal also
 {{- $access := and $hasBackups (include "opennebula.repository.access" . | fromYaml) -}}
 {{- $shared := ternary (splitList " " (include "opennebula.sharedFolders" .)) list .Values.persistence.shared.enabled -}}
 {{- with (.Values.global | default dict).imageRegistry }}{{ $image = printf "%s/%s" . (regexReplaceAll "^[^/]*[.:][^/]*/" $image "") }}{{ end -}}
-automountServiceAccountToken: false
-restartPolicy: Never
 {{- /* The account of an upgrade that renames it does not exist yet. */}}
 {{- if and $hasBackups (or (not $isHook) (include "opennebula.repository.usesIdentity" .)) }}
 serviceAccountName: {{ include "opennebula.serviceAccountName" . | quote }}
-{{- end }}
-{{- include "opennebula.podBasics" . | nindent 0 }}
-{{- with .Values.hostAliases }}
-hostAliases:
-  {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- if or .Values.backup.volume $volume }}
 # Most volumes can only be mounted on one node at a time.
@@ -85,7 +76,6 @@ affinity:
 initContainers:
   - name: database
     image: {{ $image | quote }}
-    imagePullPolicy: {{ .Values.image.pullPolicy }}
     # Runs beside the drill, and ends with it.
     restartPolicy: Always
     args: [--bind-address=127.0.0.1, --character-set-server=utf8mb4]
@@ -110,8 +100,6 @@ initContainers:
       failureThreshold: 150
     resources:
       {{- toYaml .Values.backup.drill.resources | nindent 6 }}
-    securityContext:
-      {{- include "opennebula.containerSecurityContext" . | nindent 6 }}
     volumeMounts:
       - name: database
         mountPath: /var/lib/mysql
@@ -121,19 +109,12 @@ initContainers:
         mountPath: /tmp
   {{- if not $hasBackups }}
   - name: dump
-    image: {{ include "opennebula.image" . | quote }}
-    imagePullPolicy: {{ .Values.image.pullPolicy }}
     args: [dump, /import/opennebula.sql]
-    terminationMessagePolicy: FallbackToLogsOnError
     envFrom:
       - configMapRef:
           name: {{ include "opennebula.fullname" . | quote }}
     env:
       {{- include "opennebula.database.env" . | trim | nindent 6 }}
-    resources:
-      {{- toYaml .Values.secretsJob.resources | nindent 6 }}
-    securityContext:
-      {{- include "opennebula.containerSecurityContext" . | nindent 6 }}
     volumeMounts:
       - name: import
         mountPath: /import
@@ -145,10 +126,7 @@ initContainers:
   {{- end }}
 containers:
   - name: drill
-    image: {{ include "opennebula.image" . | quote }}
-    imagePullPolicy: {{ .Values.image.pullPolicy }}
     args: {{ $arguments | toJson }}
-    terminationMessagePolicy: FallbackToLogsOnError
     {{- with and $access $access.envFrom }}
     envFrom:
       {{- toYaml . | nindent 6 }}
@@ -173,14 +151,11 @@ containers:
       - name: ONEPOD_CONFIG
         value: /etc/onepod/config.yaml
       {{- end }}
-      {{- if $files }}
-      - name: ONEPOD_FILES
-        value: /run/config/files
+      {{- with $files.env }}
+      {{- toYaml . | nindent 6 }}
       {{- end }}
     resources:
       {{- toYaml .Values.backup.drill.resources | nindent 6 }}
-    securityContext:
-      {{- include "opennebula.containerSecurityContext" . | nindent 6 }}
     volumeMounts:
       {{- if $hasBackups }}
       {{- toYaml $access.volumeMounts | nindent 6 }}
@@ -201,10 +176,8 @@ containers:
       {{- if $config }}
       {{- include "opennebula.config.mounts" . | nindent 6 }}
       {{- end }}
-      {{- if $files }}
-      - name: files
-        mountPath: /run/config/files
-        readOnly: true
+      {{- with $files.volumeMounts }}
+      {{- toYaml . | nindent 6 }}
       {{- end }}
       {{- range $name, $path := dict "data" "/var/lib/one" "etc" "/etc/one" "run" "/run" "log" "/var/log/one" "tmp" "/tmp" "var-tmp" "/var/tmp" }}
       - name: {{ $name }}
@@ -239,10 +212,8 @@ volumes:
   {{- if $config }}
   {{- include "opennebula.config.volumes" (dict "root" . "name" $config) | nindent 2 }}
   {{- end }}
-  {{- if $files }}
-  - name: files
-    projected:
-      {{- include "opennebula.files.projected" (dict "root" . "name" "rehearsal-files") | nindent 6 }}
+  {{- with $files.volumes }}
+  {{- toYaml . | nindent 2 }}
   {{- end }}
   {{- range list "data" "database" "database-run" "etc" "log" "run" "tmp" "var-tmp" }}
   - name: {{ . }}

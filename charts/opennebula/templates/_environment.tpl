@@ -27,7 +27,13 @@ ONEPOD_OWN_VOLUME: "yes"
 {{- end }}
 {{- end }}
 ONEPOD_LOG_FORMAT: {{ .Values.log.format | quote }}
+{{- /* Earlier images refuse these two, so their defaults are left out. */}}
+{{- if ne .Values.log.level "info" }}
+ONEPOD_LOG_LEVEL: {{ .Values.log.level | quote }}
+{{- end }}
+{{- if ne (int .Values.terminationGracePeriodSeconds) 30 }}
 ONEPOD_STOP_TIMEOUT: {{ sub (int .Values.terminationGracePeriodSeconds) 5 | quote }}
+{{- end }}
 {{- with .Values.metrics.opennebula }}
 {{- if .enabled }}
 ONEPOD_METRICS_INTERVAL: {{ .interval | int | quote }}
@@ -82,16 +88,16 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{/* Overrides of OpenNebula's configuration as a file; empty without overrides. */}}
 {{- define "opennebula.configFile" -}}
 {{- $file := dict -}}
-{{- $detail := ternary (dict "LOG/DEBUG_LEVEL" 5) (dict) .Values.debug -}}
-{{- $monitord := merge (deepCopy (.Values.config.monitord | default dict)) $detail -}}
 {{- $port := int (include "opennebula.monitord.port" .) -}}
-{{- if ne $port 4124 }}{{ $_ := set $monitord "NETWORK/PORT" $port }}{{ end -}}
-{{- with merge (deepCopy (.Values.config.oned | default dict)) $detail }}{{ $_ := set $file "oned" . }}{{ end -}}
-{{- with $monitord }}{{ $_ := set $file "monitord" . }}{{ end -}}
-{{- with merge (deepCopy (.Values.config.rank | default dict)) $detail }}{{ $_ := set $file "rank" . }}{{ end -}}
+{{- range $name := list "oned" "monitord" "rank" -}}
+{{- $values := deepCopy (get $.Values.config $name | default dict) -}}
+{{- if and $.Values.debug (not (hasKey $values "LOG/DEBUG_LEVEL")) }}{{ $_ := set $values "LOG/DEBUG_LEVEL" 5 }}{{ end -}}
+{{- if and (eq $name "monitord") (ne $port 4124) }}{{ $_ := set $values "NETWORK/PORT" $port }}{{ end -}}
+{{- with $values }}{{ $_ := set $file $name . }}{{ end -}}
+{{- end -}}
 {{- $sunstone := deepCopy (.Values.config.sunstone | default dict) -}}
-{{- $mebibytes := include "opennebula.mebibytes" .Values.uploads.maxSize | int64 -}}
-{{- if ne $mebibytes 10240 }}{{ $_ := set $sunstone "max_upload_file_size" (mul $mebibytes 1048576) }}{{ end -}}
+{{- $bytes := include "opennebula.bytes" .Values.uploads.maxSize | int64 -}}
+{{- if ne $bytes 10737418240 }}{{ $_ := set $sunstone "max_upload_file_size" $bytes }}{{ end -}}
 {{- with $sunstone }}{{ $_ := set $file "sunstone" . }}{{ end -}}
 {{- range $name, $values := omit .Values.config "oned" "monitord" "rank" "sunstone" -}}
 {{- with $values }}{{ $_ := set $file $name . }}{{ end -}}

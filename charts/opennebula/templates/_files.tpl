@@ -1,10 +1,11 @@
 {{/* The user's own files (files) for onepod, which copies them to their places: it reads a volume with the same paths. */}}
 
-{{/* Those with a text, as the data of a Secret, because a text may contain a password. Empty without any. */}}
+{{/* Those with their content, as the data of a Secret, because a text may contain a password. Empty without any. */}}
 {{- define "opennebula.files.contents" -}}
 {{- $contents := dict -}}
 {{- range $path, $file := .Values.files -}}
 {{- if hasKey $file "content" }}{{ $_ := set $contents (include "opennebula.files.key" $path) (b64enc $file.content) }}{{ end -}}
+{{- if hasKey $file "binaryContent" }}{{ $_ := set $contents (include "opennebula.files.key" $path) (nospace $file.binaryContent) }}{{ end -}}
 {{- end -}}
 {{- with $contents }}{{ toYaml . }}{{ end -}}
 {{- end -}}
@@ -27,18 +28,38 @@ data:
 {{- end }}
 {{- end -}}
 
-{{/* All files, as a projected volume. Call with a dict: root, name (the end of the Secret's). */}}
-{{- define "opennebula.files.projected" -}}
+{{/*
+As YAML: env, volumeMounts and volumes. A directory has a volume of its own, because its keys are not known here. FireEdge's images are on the
+read-only root file system, so they are mounted at their places. Call with a dict: root, name (the end of the Secret's).
+*/}}
+{{- define "opennebula.files.access" -}}
 {{- $secret := printf "%s-%s" (include "opennebula.fullname" .root) .name -}}
-defaultMode: 288 # 0440, in decimal: YAML 1.2 has no such octal numbers
-sources:
-  {{- range $path, $file := .root.Values.files }}
-  {{- $own := dict "name" $secret "key" (include "opennebula.files.key" $path) }}
-  {{- $source := $file.configMapKeyRef | default $file.secretKeyRef | default $own }}
-  - {{ ternary "configMap" "secret" (hasKey $file "configMapKeyRef") }}:
-      name: {{ $source.name | quote }}
-      items:
-        - key: {{ $source.key | quote }}
-          path: {{ trimPrefix "/" $path | quote }}
-  {{- end }}
+{{- $sources := dict -}}
+{{- $mounts := list -}}
+{{- $roots := list -}}
+{{- range $path, $file := .root.Values.files -}}
+{{- $volume := "files" -}}
+{{- $kind := ternary "configMap" "secret" (or (hasKey $file "configMapKeyRef") (hasKey $file "configMapRef")) -}}
+{{- $source := $file.configMapRef | default $file.secretRef -}}
+{{- if $source -}}
+{{- $volume = printf "files-%s" (sha256sum $path | trunc 8) -}}
+{{- $roots = append $roots (print "/run/config/" $volume) -}}
+{{- $mounts = append $mounts (dict "name" $volume "mountPath" (print "/run/config/" $volume $path) "readOnly" true) -}}
+{{- else -}}
+{{- $key := $file.configMapKeyRef | default $file.secretKeyRef | default (dict "name" $secret "key" (include "opennebula.files.key" $path)) -}}
+{{- $source = dict "name" $key.name "items" (list (dict "key" $key.key "path" (trimPrefix "/" $path))) -}}
+{{- if hasPrefix "/usr/" $path -}}
+{{- $volume = "files-assets" -}}
+{{- $mounts = append $mounts (dict "name" $volume "mountPath" $path "subPath" (trimPrefix "/" $path) "readOnly" true) -}}
+{{- else -}}
+{{- $roots = append $roots "/run/config/files" -}}
+{{- $mounts = append $mounts (dict "name" $volume "mountPath" "/run/config/files" "readOnly" true) -}}
+{{- end -}}
+{{- end -}}
+{{- $_ := set $sources $volume (append (get $sources $volume | default list) (dict $kind $source)) -}}
+{{- end -}}
+{{- $volumes := list -}}
+{{- range $name, $list := $sources }}{{ $volumes = append $volumes (dict "name" $name "projected" (dict "defaultMode" 0o440 "sources" $list)) }}{{ end -}}
+{{- $env := ternary list (list (dict "name" "ONEPOD_FILES" "value" (uniq $roots | join ":"))) (empty $roots) -}}
+{{- dict "env" $env "volumeMounts" (uniq $mounts) "volumes" $volumes | toYaml -}}
 {{- end -}}

@@ -49,12 +49,6 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: front-end
 {{- end -}}
 
-{{/* Labels of a pod without a Service. Call with a dict: root, component. */}}
-{{- define "opennebula.podLabels" -}}
-{{- $own := dict "app.kubernetes.io/name" (include "opennebula.name" .root) "app.kubernetes.io/instance" .root.Release.Name "app.kubernetes.io/component" .component -}}
-{{- toYaml (merge $own (.root.Values.commonLabels | default dict)) -}}
-{{- end -}}
-
 {{/* Call with a dict: root, component. */}}
 {{- define "opennebula.labels" -}}
 {{- with .root -}}
@@ -128,13 +122,11 @@ OpenNebula {{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end -}}
 {{- end -}}
 
-{{/* A quantity of bytes in MiB, rounded up. Call with the quantity. */}}
-{{- define "opennebula.mebibytes" -}}
-{{- $text := toString . -}}
-{{- $number := regexFind "^[0-9]+(\\.[0-9]+)?" $text | float64 -}}
-{{- $factors := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 -}}
-{{- $factor := get $factors (regexFind "[A-Za-z]*$" $text) | default 1 | float64 -}}
-{{- divf (mulf $number $factor) 1048576 | ceil | int64 -}}
+{{/* A quantity as a number of bytes. Call with the quantity. */}}
+{{- define "opennebula.bytes" -}}
+{{- $unit := ternary (regexFind "[A-Za-z]*$" (toString .)) "" (kindIs "string" .) -}}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 1024 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 -}}
+{{- mulf (toString . | trimSuffix $unit | float64) (get $factors $unit) | ceil | int64 -}}
 {{- end -}}
 
 {{/* Resources of the front-end, plus the disk space for uploads, without which the kubelet could evict the pod. */}}
@@ -144,8 +136,8 @@ OpenNebula {{ .Values.image.tag | default .Chart.AppVersion }}
 {{- range $kind := list "requests" "limits" -}}
 {{- $amounts := get $resources $kind | default dict -}}
 {{- if and $uploads (hasKey $amounts "ephemeral-storage") -}}
-{{- $all := add (include "opennebula.mebibytes" (get $amounts "ephemeral-storage") | int64) (include "opennebula.mebibytes" $.Values.uploads.maxSize | int64) -}}
-{{- $_ := set $amounts "ephemeral-storage" (printf "%dMi" $all) -}}
+{{- $all := add (include "opennebula.bytes" (get $amounts "ephemeral-storage")) (include "opennebula.bytes" $.Values.uploads.maxSize) -}}
+{{- $_ := set $amounts "ephemeral-storage" (printf "%dMi" (divf $all 1048576 | ceil | int64)) -}}
 {{- end -}}
 {{- end -}}
 {{- with $resources }}{{ toYaml . }}{{ end -}}
@@ -164,7 +156,7 @@ OpenNebula {{ .Values.image.tag | default .Chart.AppVersion }}
 {{- toYaml $selector -}}
 {{- end -}}
 
-{{/* Security context, scheduling and pull secrets of all pods. */}}
+{{/* Security context, scheduling, name resolution and pull secrets of all pods. */}}
 {{- define "opennebula.podBasics" -}}
 enableServiceLinks: false
 {{- with (.Values.global | default dict).imagePullSecrets }}
@@ -190,8 +182,12 @@ runtimeClassName: {{ . | quote }}
 {{- with .Values.schedulerName }}
 schedulerName: {{ . | quote }}
 {{- end }}
+{{- with .Values.hostAliases }}
+hostAliases:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
 {{- with .Values.dnsPolicy }}
-dnsPolicy: {{ . }}
+dnsPolicy: {{ . | quote }}
 {{- end }}
 {{- with .Values.dnsConfig }}
 dnsConfig:

@@ -19,7 +19,7 @@ onegate: [/, /service, /vm, /vms, /vnet, /vrouter]
 
 {{/* One path. Call with a dict: root, name (of the service), path, pathType. */}}
 {{- define "opennebula.ingress.path" -}}
-- path: {{ .path }}
+- path: {{ .path | quote }}
   pathType: {{ .pathType }}
   backend:
     service:

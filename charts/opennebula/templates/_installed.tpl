@@ -23,6 +23,14 @@ What Kubernetes refuses to change in an existing installation. This is the only 
 {{- if or (ne $wasShared $persistence.shared.enabled) (ne $hadOwn (and $persistence.shared.enabled $persistence.enabled)) }}
 persistence.enabled is {{ $persistence.enabled }} and persistence.shared.enabled is {{ $persistence.shared.enabled }}, but StatefulSet {{ $fullname }} has other volumes, which stay where they are with the images on them. Copy what you need, delete the StatefulSet (kubectl --namespace {{ $.Release.Namespace }} delete statefulset {{ $fullname }}), which keeps its volumes, and repeat the upgrade: {{ $page }}
 {{- end -}}
+{{- /* Other objects of the release may be the claim. */ -}}
+{{- if and $.Chart.IsRoot (not $.Values.extraObjects) -}}
+{{- range $name, $claim := dict "persistence.existingClaim" $persistence.existingClaim "persistence.shared.existingClaim" $persistence.shared.existingClaim -}}
+{{- if and $claim (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim)) }}
+{{ $name }} is {{ $claim | quote }}, but there is no such claim: the new pod would not start. Create it first, or correct the name.
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- if eq (include "opennebula.hypervisors.type" .) "NodePort" -}}
 {{- /* Helm creates a new Service before it deletes the old one. */ -}}

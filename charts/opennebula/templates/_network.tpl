@@ -126,8 +126,10 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 - to:
     {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
   ports:
-    - port: 22
+    {{- range splitList " " (include "opennebula.sshPorts" $) }}
+    - port: {{ . }}
       protocol: TCP
+    {{- end }}
     {{- if $.Values.fireedge.enabled }}
     - port: 3389
       protocol: TCP
@@ -156,14 +158,15 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 {{- end }}
 {{- end -}}
 
-{{/* The rule for the proxy; empty without one. */}}
+{{/* The rules for proxies; empty without one. */}}
 {{- define "opennebula.egress.proxy" -}}
-{{- with .Values.proxy.url -}}
-{{- $address := urlParse . -}}
-{{- $port := regexFind ":[0-9]+$" $address.host | trimPrefix ":" | default "80" -}}
-{{- $host := regexReplaceAll ":[0-9]+$" $address.host "" | trimAll "[]" -}}
-# The proxy
-{{ include "opennebula.egress.server" (dict "host" $host "port" $port) }}
+{{- $addresses := list .Values.proxy.url -}}
+{{- range include "opennebula.proxyVariables" . | fromYamlArray }}{{ $addresses = append $addresses .value }}{{ end -}}
+{{- range compact $addresses | uniq -}}
+{{- with include "opennebula.server" (toString .) | fromYaml }}
+# A proxy
+{{ include "opennebula.egress.server" . }}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 

@@ -10,11 +10,11 @@ the objects of the release exist, so Secrets and ConfigMaps of the user are opti
 {{- end -}}
 {{- end -}}
 
-{{/* Labels and annotations of the pod; of the front-end's, those that give it an identity. Call with a dict: root, component. */}}
-{{- define "opennebula.repository.podMetadata" -}}
-{{- $metadata := dict "labels" (include "opennebula.podLabels" . | fromYaml) -}}
-{{- range $kind, $values := dict "labels" .root.Values.podLabels "annotations" .root.Values.podAnnotations -}}
-{{- range $name, $value := include "opennebula.tpl" (dict "root" $.root "value" $values) | fromYaml -}}
+{{/* As YAML: the labels and annotations of the front-end's pod that give it an identity. */}}
+{{- define "opennebula.repository.identity" -}}
+{{- $metadata := dict -}}
+{{- range $kind, $values := dict "labels" .Values.podLabels "annotations" .Values.podAnnotations -}}
+{{- range $name, $value := include "opennebula.tpl" (dict "root" $ "value" $values) | fromYaml -}}
 {{- if regexMatch "^(azure\\.workload\\.identity|(eks|iam)\\.amazonaws\\.com|iam\\.gke\\.io)/" $name -}}
 {{- $metadata = merge $metadata (dict $kind (dict $name $value)) -}}
 {{- end -}}

@@ -59,7 +59,9 @@ What the Job makes, as YAML: Secret: {key: kind}. Empty when every Secret comes 
 {{/* The Job's account. An account of the user has the identity for the repository, and exists before the hook; the chart's own does not. */}}
 {{- define "opennebula.secretsAccount" -}}
 {{- $isOfUser := and (not .Values.serviceAccount.create) .Values.serviceAccount.name -}}
-{{- if and $isOfUser .Values.restore.snapshot .Values.secretsJob.hook (include "opennebula.repository.usesIdentity" .) -}}
+{{- if .Values.jobs.serviceAccountName -}}
+{{- .Values.jobs.serviceAccountName -}}
+{{- else if and $isOfUser .Values.restore.snapshot .Values.secretsJob.hook (include "opennebula.repository.usesIdentity" .) -}}
 {{- .Values.serviceAccount.name -}}
 {{- else -}}
 {{- include "opennebula.fullname" . }}-secrets
@@ -101,11 +103,7 @@ sources:
 
 {{/* Hook annotations of the Job and its RBAC objects. Call with a dict: root, weight. */}}
 {{- define "opennebula.secretsHook" -}}
-{{- if .root.Values.secretsJob.hook -}}
-helm.sh/hook: pre-install,pre-upgrade
-helm.sh/hook-weight: {{ .weight | quote }}
-helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-{{- end -}}
+{{- if .root.Values.secretsJob.hook }}{{ include "opennebula.hook" (dict "events" "pre-install,pre-upgrade" "weight" .weight) }}{{ end -}}
 {{- end -}}
 
 {{/*
@@ -142,81 +140,69 @@ activeDeadlineSeconds: {{ int .Values.secretsJob.activeDeadlineSeconds }}
 # A day, for those who look for it afterwards. A plain Job stays: one that is gone would be out of sync.
 ttlSecondsAfterFinished: 86400
 {{- end }}
+{{- $pod := dict "root" . "component" "secrets" "spec" (include "opennebula.secrets.podSpec" $) }}
+{{- if .Values.restore.snapshot }}{{ $pod = merge $pod (include "opennebula.repository.identity" . | fromYaml) }}{{ end }}
 template:
-  metadata:
-    {{- if .Values.restore.snapshot }}
-    {{- include "opennebula.repository.podMetadata" (dict "root" . "component" "secrets") | nindent 4 }}
-    {{- else }}
-    labels:
-      {{- include "opennebula.podLabels" (dict "root" . "component" "secrets") | nindent 6 }}
+  {{- include "opennebula.jobPod" $pod | nindent 2 }}
+{{- end -}}
+{{- end -}}
+
+{{- define "opennebula.secrets.podSpec" -}}
+{{- with .root -}}
+serviceAccountName: {{ include "opennebula.secretsAccount" . | quote }}
+# The one pod that changes something in Kubernetes.
+automountServiceAccountToken: true
+containers:
+  - name: secrets
+    {{- if not (include "opennebula.made" .) }}
+    # It only checks the request to restore. An image that cannot do that rejects the arguments (64).
+    command: [/bin/sh, -c, '/usr/local/bin/onepod "$@" || test $? = 64', onepod]
     {{- end }}
-  spec:
-    serviceAccountName: {{ include "opennebula.secretsAccount" . }}
-    # The one pod that changes something in Kubernetes.
-    automountServiceAccountToken: true
-    restartPolicy: Never
-    {{- include "opennebula.podBasics" . | nindent 4 }}
-    containers:
-      - name: secrets
-        image: {{ include "opennebula.image" . | quote }}
-        imagePullPolicy: {{ .Values.image.pullPolicy }}
-        {{- if not (include "opennebula.made" .) }}
-        # It only checks the request to restore. An image that cannot do that rejects the arguments (64).
-        command: [/bin/sh, -c, '/usr/local/bin/onepod "$@" || test $? = 64', onepod]
-        {{- end }}
-        args:
-          {{- toYaml $.arguments | nindent 10 }}
-        # Why it failed is then in `kubectl describe pod`.
-        terminationMessagePolicy: FallbackToLogsOnError
-        {{- $resources := deepCopy .Values.secretsJob.resources }}
-        {{- /* restic needs more memory, depending on the size of the repository. */}}
-        {{- if and .Values.restore.snapshot $resources.limits }}{{ $_ := set $resources "limits" (omit $resources.limits "memory") }}{{ end }}
-        resources:
-          {{- toYaml $resources | nindent 10 }}
-        securityContext:
-          {{- include "opennebula.containerSecurityContext" . | nindent 10 }}
-        {{- if .Values.restore.snapshot }}
-        {{- $access := include "opennebula.repository.access" . | fromYaml }}
-        {{- with $access.envFrom }}
-        envFrom:
-          {{- toYaml . | nindent 10 }}
-        {{- end }}
-        {{- $request := include "opennebula.restore.env" . | fromYamlArray }}
-        {{- /* With another name the front-end keeps its database, which then needs its keys. */}}
-        {{- if ne .Values.restore.overwrite (include "opennebula.database" . | fromYaml).name }}
-        {{- $request = without $request (dict "name" "ONEPOD_RESTORE_OVERWRITE" "value" .Values.restore.overwrite) }}
-        {{- end }}
-        # Missing keys come from the backup, because generated ones could not read its database.
-        env:
-          {{- concat $access.env $request | toYaml | nindent 10 }}
-        volumeMounts:
-          {{- toYaml $access.volumeMounts | nindent 10 }}
-          - name: run
-            mountPath: /run/onepod
-          - name: tmp
-            mountPath: /tmp
-    {{- with .Values.hostAliases }}
-    hostAliases:
+    args:
+      {{- toYaml $.arguments | nindent 6 }}
+    {{- $resources := deepCopy .Values.secretsJob.resources }}
+    {{- /* restic needs more than the chart's own limit. */}}
+    {{- if and .Values.restore.snapshot (eq (dig "limits" "memory" "" $resources | toString) "128Mi") }}{{ $_ := set $resources.limits "memory" "1Gi" }}{{ end }}
+    resources:
+      {{- toYaml $resources | nindent 6 }}
+    {{- if .Values.restore.snapshot }}
+    {{- $access := include "opennebula.repository.access" . | fromYaml }}
+    {{- with $access.envFrom }}
+    envFrom:
       {{- toYaml . | nindent 6 }}
     {{- end }}
-    {{- if .Values.backup.volume }}
-    # Most volumes can only be mounted on one node at a time.
-    affinity:
-      podAffinity:
-        preferredDuringSchedulingIgnoredDuringExecution:
-          - weight: 100
-            podAffinityTerm:
-              topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels:
-                  {{- include "opennebula.selectorLabels" . | nindent 18 }}
+    {{- $request := include "opennebula.restore.env" . | fromYamlArray }}
+    {{- /* With another name the front-end keeps its database, which then needs its keys. */}}
+    {{- if ne .Values.restore.overwrite (include "opennebula.database" . | fromYaml).name }}
+    {{- $request = without $request (dict "name" "ONEPOD_RESTORE_OVERWRITE" "value" .Values.restore.overwrite) }}
     {{- end }}
-    volumes:
-      {{- toYaml $access.volumes | nindent 6 }}
+    # Missing keys come from the backup, because generated ones could not read its database.
+    env:
+      {{- concat $access.env $request | toYaml | nindent 6 }}
+    volumeMounts:
+      {{- toYaml $access.volumeMounts | nindent 6 }}
       - name: run
-        emptyDir: {}
+        mountPath: /run/onepod
       - name: tmp
-        emptyDir: {}
-        {{- end }}
+        mountPath: /tmp
+{{- if .Values.backup.volume }}
+# Most volumes can only be mounted on one node at a time.
+affinity:
+  podAffinity:
+    preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: kubernetes.io/hostname
+          labelSelector:
+            matchLabels:
+              {{- include "opennebula.selectorLabels" . | nindent 14 }}
+{{- end }}
+volumes:
+  {{- toYaml $access.volumes | nindent 2 }}
+  - name: run
+    emptyDir: {}
+  - name: tmp
+    emptyDir: {}
+    {{- end }}
 {{- end -}}
 {{- end -}}

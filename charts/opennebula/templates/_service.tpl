@@ -40,7 +40,7 @@ metadata:
 spec:
   type: {{ $type }}
   {{- with $values.clusterIP }}
-  clusterIP: {{ . }}
+  clusterIP: {{ . | quote }}
   {{- end }}
   {{- /* Not every load balancer accepts a Service with addresses of both kinds. */}}
   {{- $bothKinds := not (or (eq $type "LoadBalancer") $values.ipFamilies) }}
@@ -58,10 +58,10 @@ spec:
   {{- end }}
   {{- if eq $type "LoadBalancer" }}
   {{- with $values.loadBalancerClass }}
-  loadBalancerClass: {{ . }}
+  loadBalancerClass: {{ . | quote }}
   {{- end }}
   {{- with $values.loadBalancerIP }}
-  loadBalancerIP: {{ . }}
+  loadBalancerIP: {{ . | quote }}
   {{- end }}
   {{- with $values.loadBalancerSourceRanges }}
   loadBalancerSourceRanges:

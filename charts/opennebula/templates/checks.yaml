@@ -10,7 +10,8 @@ Rejects contradictory values and renamed values of chart 0.2.6, all in one error
 {{- range splitList "." .old -}}
 {{- $value = ternary (get (ternary $value dict (kindIs "map" $value)) .) nil (and (kindIs "map" $value) (hasKey (ternary $value dict (kindIs "map" $value)) .)) -}}
 {{- end -}}
-{{- /* Empty defaults of 0.2.6 are accepted. */ -}}
+{{- range without (splitList "." (.when | default "")) "" }}{{ if kindIs "map" $value }}{{ $value = get $value . }}{{ end }}{{ end -}}
+{{- /* Defaults of 0.2.6 are accepted: they are empty, or leave the feature off. */ -}}
 {{- if $value -}}
 {{- if .new -}}
 {{- $errors = append $errors (printf "%s was renamed to %s." $entry.old $entry.new) -}}
@@ -124,8 +125,9 @@ Rejects contradictory values and renamed values of chart 0.2.6, all in one error
 {{- end -}}
 
 {{- /* Other text would break the pod's YAML. */ -}}
-{{- range $name := list "extraEnv" "extraEnvFrom" "extraVolumes" "extraVolumeMounts" "extraInitContainers" "extraContainers" -}}
-{{- with get $.Values $name -}}
+{{- $lists := pick .Values "extraEnv" "extraEnvFrom" "extraVolumes" "extraVolumeMounts" "extraInitContainers" "extraContainers" -}}
+{{- range $name, $list := set $lists "jobs.extraEnv" .Values.jobs.extraEnv -}}
+{{- with $list -}}
 {{- $noMaps := list -}}
 {{- range include "opennebula.tpl" (dict "root" $ "value" .) | fromYamlArray -}}
 {{- if not (kindIs "map" .) }}{{ $noMaps = append $noMaps . }}{{ end -}}
@@ -136,10 +138,8 @@ Rejects contradictory values and renamed values of chart 0.2.6, all in one error
 {{- end -}}
 {{- end -}}
 
-{{- range $name, $_ := .Values.config.monitord -}}
-{{- if eq (upper $name) "NETWORK/PORT" -}}
-{{- $errors = append $errors (printf "config.monitord has %s: set monitord.port instead, which also configures the Service." $name) -}}
-{{- end -}}
+{{- if hasKey (.Values.config.monitord | default dict) "NETWORK/PORT" -}}
+{{- $errors = append $errors "config.monitord has NETWORK/PORT: set monitord.port instead, which also configures the Service." -}}
 {{- end -}}
 
 {{- if hasKey (.Values.config.sunstone | default dict) "max_upload_file_size" -}}

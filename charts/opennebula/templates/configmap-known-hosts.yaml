@@ -5,6 +5,5 @@ kind: ConfigMap
 metadata:
   {{- include "opennebula.metadata" (dict "root" $ "name" (printf "%s-known-hosts" (include "opennebula.fullname" $)) "component" "front-end") | nindent 2 }}
 data:
-  known_hosts: |
-    {{- . | trim | nindent 4 }}
+  {{- dict "known_hosts" (printf "%s\n" (trim .)) | toYaml | nindent 2 }}
 {{- end }}

@@ -15,8 +15,5 @@ spec:
       backoffLimit: 0
       activeDeadlineSeconds: 43200
       template:
-        metadata:
-          {{- include "opennebula.repository.podMetadata" (dict "root" . "component" "drill") | nindent 10 }}
-        spec:
-          {{- include "opennebula.drill.podSpec" (dict "root" . "arguments" (list "drill")) | nindent 10 }}
+        {{- include "opennebula.drill.pod" (dict "root" . "arguments" (list "drill")) | nindent 8 }}
 {{- end }}

@@ -60,7 +60,7 @@ spec:
   mariaDbRef:
     name: {{ $name }}
   databases:
-    - {{ $.Values.mariadbOperator.database }}
+    - {{ $.Values.mariadbOperator.database | quote }}
   schedule:
     cron: {{ .schedule | quote }}
   maxRetention: {{ .maxRetention }}

@@ -78,14 +78,15 @@ spec:
       ports:
         - port: 2633
           protocol: TCP
-    {{- range $name, $server := $.Values.auth.ldap.servers }}
-    # The LDAP server {{ $name }}
-    {{- $port := .port | default (ternary 636 389 (eq (toString .encryption) "simple_tls")) }}
-    {{- include "opennebula.egress.server" (dict "host" .host "port" $port) | nindent 4 }}
+    {{- range include "opennebula.destinations" $ | fromYamlArray }}
+    {{- if not (include "opennebula.isWebsite" .) }}
+    # For {{ .name | quote }}
+    {{- include "opennebula.egress.server" . | nindent 4 }}
+    {{- end }}
     {{- end }}
     {{- include "opennebula.egress.hypervisors" $ | trim | nindent 4 }}
     {{- include "opennebula.egress.web" $ | trim | nindent 4 }}
-    {{- include "opennebula.egress.proxy" $ | nindent 4 }}
+    {{- include "opennebula.egress.proxy" $ | trim | nindent 4 }}
     {{- if or (include "opennebula.hasStandby" $) (eq (include "opennebula.address" $ | fromYaml).from "loadBalancer") }}
     # The Kubernetes API, for the address of the load balancer or the label of the active pod.
     {{- include "opennebula.egress.kubernetes" $ | nindent 4 }}

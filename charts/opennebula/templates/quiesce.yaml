@@ -1,10 +1,6 @@
 {{- include "opennebula.defaults" . -}}
 {{- if and .Values.upgrade.quiesce.enabled .Values.secretsJob.hook }}
-{{- $fullname := include "opennebula.fullname" . -}}
-{{- $password := include "opennebula.password" . | fromYaml -}}
-{{- $database := include "opennebula.database" . | fromYaml -}}
-{{- /* Maintenance and a restore over the database are the ways back from a newer schema. */ -}}
-{{- $asksDatabase := not (or .Values.maintenance.enabled .Values.restore.overwrite) }}
+{{- $fullname := include "opennebula.fullname" . }}
 # Asks the running OpenNebula, or else its database, whether it can be replaced by this release, and lets it finish what it does. Helm ends
 # the upgrade or the rollback if this fails.
 apiVersion: batch/v1
@@ -16,72 +12,66 @@ spec:
   backoffLimit: 0
   activeDeadlineSeconds: {{ add .Values.upgrade.quiesce.timeout 120 }}
   template:
-    metadata:
-      labels:
-        {{- include "opennebula.podLabels" (dict "root" . "component" "verify") | nindent 8 }}
-        opennebula-job: quiesce
-    spec:
-      automountServiceAccountToken: false
-      restartPolicy: Never
-      {{- include "opennebula.podBasics" . | nindent 6 }}
-      containers:
-        - name: quiesce
-          image: {{ include "opennebula.image" . | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args:
-            - quiesce
-            - --before-upgrade
-            - --api=http://{{ $fullname }}-api:2633/RPC2
-            - --timeout={{ int .Values.upgrade.quiesce.timeout }}
-            {{- if .Values.upgrade.quiesce.force }}
-            - --force
-            {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          env:
-            - name: ONEADMIN_PASSWORD_FILE
-              value: /run/secrets/opennebula/oneadmin-password
-            # Not an argument, which earlier images would reject.
-            - name: ONEPOD_QUIESCE_HOLD
-              value: {{ int .Values.upgrade.quiesce.hold | quote }}
-            {{- if $asksDatabase }}
-            {{- range $name, $value := pick (include "opennebula.environment" . | fromYaml) "DB_BACKEND" "DB_HOST" "DB_PORT" "DB_NAME" "DB_USER" "DB_TLS" }}
-            - name: {{ $name }}
-              value: {{ $value | quote }}
-            {{- end }}
-            {{- include "opennebula.database.env" . | trim | nindent 12 }}
-            {{- end }}
-          resources:
-            {{- toYaml .Values.secretsJob.resources | nindent 12 }}
-          securityContext:
-            {{- include "opennebula.containerSecurityContext" . | nindent 12 }}
-          volumeMounts:
-            - name: secrets
-              mountPath: /run/secrets/opennebula
-              readOnly: true
-            {{- if $asksDatabase }}
-            - name: database-secret
-              mountPath: /run/secrets/database
-              readOnly: true
-            - name: tmp
-              mountPath: /tmp
-            {{- end }}
-      volumes:
-        - name: secrets
-          secret:
-            secretName: {{ $password.secret | quote }}
-            # Argo CD runs this hook before the first installation too.
-            optional: true
-            defaultMode: 288
-            items:
-              - key: {{ $password.key | quote }}
-                path: oneadmin-password
-        {{- if $asksDatabase }}
-        - name: database-secret
-          projected:
-            {{- $projected := include "opennebula.projected" $database.files | fromYaml }}
-            {{- range $projected.sources }}{{ $_ := set .secret "optional" true }}{{ end }}
-            {{- toYaml $projected | nindent 12 }}
-        - name: tmp
-          emptyDir: {}
-        {{- end }}
+    {{- include "opennebula.jobPod" (dict "root" . "component" "verify" "labels" (dict "opennebula-job" "quiesce") "spec" (include "opennebula.quiesce.podSpec" .)) | nindent 4 }}
+{{- end }}
+
+{{- define "opennebula.quiesce.podSpec" -}}
+{{- $fullname := include "opennebula.fullname" . -}}
+{{- $password := include "opennebula.password" . | fromYaml -}}
+{{- $database := include "opennebula.database" . | fromYaml -}}
+{{- /* Maintenance and a restore over the database are the ways back from a newer schema. */ -}}
+{{- $asksDatabase := not (or .Values.maintenance.enabled .Values.restore.overwrite) }}
+containers:
+  - name: quiesce
+    args:
+      - quiesce
+      - --before-upgrade
+      - --api=http://{{ $fullname }}-api:2633/RPC2
+      - --timeout={{ int .Values.upgrade.quiesce.timeout }}
+      {{- if .Values.upgrade.quiesce.force }}
+      - --force
+      {{- end }}
+    env:
+      - name: ONEADMIN_PASSWORD_FILE
+        value: /run/secrets/opennebula/oneadmin-password
+      # Not an argument, which earlier images would reject.
+      - name: ONEPOD_QUIESCE_HOLD
+        value: {{ int .Values.upgrade.quiesce.hold | quote }}
+      {{- if $asksDatabase }}
+      {{- range $name, $value := pick (include "opennebula.environment" . | fromYaml) "DB_BACKEND" "DB_HOST" "DB_PORT" "DB_NAME" "DB_USER" "DB_TLS" }}
+      - name: {{ $name }}
+        value: {{ $value | quote }}
+      {{- end }}
+      {{- include "opennebula.database.env" . | trim | nindent 6 }}
+      {{- end }}
+    volumeMounts:
+      - name: secrets
+        mountPath: /run/secrets/opennebula
+        readOnly: true
+      {{- if $asksDatabase }}
+      - name: database-secret
+        mountPath: /run/secrets/database
+        readOnly: true
+      - name: tmp
+        mountPath: /tmp
+      {{- end }}
+volumes:
+  - name: secrets
+    secret:
+      secretName: {{ $password.secret | quote }}
+      # Argo CD runs this hook before the first installation too.
+      optional: true
+      defaultMode: 288
+      items:
+        - key: {{ $password.key | quote }}
+          path: oneadmin-password
+  {{- if $asksDatabase }}
+  - name: database-secret
+    projected:
+      {{- $projected := include "opennebula.projected" $database.files | fromYaml }}
+      {{- range $projected.sources }}{{ $_ := set .secret "optional" true }}{{ end }}
+      {{- toYaml $projected | nindent 6 }}
+  - name: tmp
+    emptyDir: {}
+  {{- end }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- include "opennebula.defaults" . -}}
 {{- if .Values.upgrade.rehearse }}
 {{- $config := and (include "opennebula.configFile" .) (printf "%s-rehearsal" (include "opennebula.fullname" .)) }}
-{{- $hook := include "opennebula.rehearsalHook" (dict "weight" "0") | fromYaml }}
+{{- $hook := include "opennebula.hook" (dict "events" "pre-upgrade" "weight" "0") | fromYaml }}
 {{- /* The Job comes before the front-end's own overrides and policies are changed. */}}
 {{- include "opennebula.overrides" (dict "root" . "name" "rehearsal" "annotations" $hook) }}
 ---
@@ -33,15 +33,12 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- $annotations := include "opennebula.rehearsalHook" (dict "weight" "5") | fromYaml }}
+  {{- $annotations := include "opennebula.hook" (dict "events" "pre-upgrade" "weight" "5") | fromYaml }}
   {{- /* Helm prints the report. */}}
   {{- $_ := set $annotations "helm.sh/hook-output-log-policy" "hook-succeeded,hook-failed" }}
   {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-rehearsal" (include "opennebula.fullname" .)) "component" "drill" "annotations" $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0
   template:
-    metadata:
-      {{- include "opennebula.repository.podMetadata" (dict "root" . "component" "drill") | nindent 6 }}
-    spec:
-      {{- include "opennebula.drill.podSpec" (dict "root" . "arguments" (ternary (list "drill" "--rehearsal") (list "drill" "--rehearsal" "--from=/import") (ne (include "opennebula.backup.enabled" .) "")) "config" $config "rehearsal" true) | nindent 6 }}
+    {{- include "opennebula.drill.pod" (dict "root" . "arguments" (ternary (list "drill" "--rehearsal") (list "drill" "--rehearsal" "--from=/import") (ne (include "opennebula.backup.enabled" .) "")) "config" $config "rehearsal" true) | nindent 4 }}
 {{- end }}

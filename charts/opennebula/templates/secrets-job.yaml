@@ -7,6 +7,8 @@
 {{- end }}
 {{- range $secret, $keys := include "opennebula.made" . | fromYaml }}
 {{- range $key, $kind := $keys }}
+{{- /* What follows the colon is for a restore, and the first images refuse it. */}}
+{{- if not $.Values.restore.snapshot }}{{ $kind = splitList ":" $kind | first }}{{ end }}
 {{- $arguments = append $arguments (printf "--key=%s/%s=%s" $secret $key $kind) }}
 {{- end }}
 {{- end }}

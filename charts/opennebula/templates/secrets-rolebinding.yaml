@@ -11,6 +11,6 @@ roleRef:
   name: {{ $name }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "opennebula.secretsAccount" . }}
+    name: {{ include "opennebula.secretsAccount" . | quote }}
     namespace: {{ .Release.Namespace | quote }}
 {{- end }}

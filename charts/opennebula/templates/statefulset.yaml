@@ -3,6 +3,7 @@
 {{- $files := include "opennebula.secretFiles" . | fromYamlArray -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
 {{- $overrides := include "opennebula.configFile" . -}}
+{{- $ownFiles := include "opennebula.files.access" (dict "root" . "name" "files") | fromYaml -}}
 {{- $address := include "opennebula.address" . | fromYaml -}}
 {{- $hasStandby := not (empty (include "opennebula.hasStandby" .)) -}}
 {{- $innerMounts := include "opennebula.innerMounts" . -}}
@@ -52,10 +53,6 @@ spec:
       {{- end }}
       {{- with include "opennebula.topologySpread" . | fromYamlArray }}
       topologySpreadConstraints:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.hostAliases }}
-      hostAliases:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       # Running operations may use this time; an idle front-end stops in about 8 s.
@@ -169,9 +166,8 @@ spec:
             - name: ONEPOD_CONFIG
               value: /etc/onepod/config.yaml
             {{- end }}
-            {{- if .Values.files }}
-            - name: ONEPOD_FILES
-              value: /run/config/files
+            {{- with $ownFiles.env }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
             {{- with .Values.extraEnv }}
             {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 12 }}
@@ -290,10 +286,8 @@ spec:
             {{- with include "opennebula.site.mounts" . }}
             {{- . | trim | nindent 12 }}
             {{- end }}
-            {{- if .Values.files }}
-            - name: files
-              mountPath: /run/config/files
-              readOnly: true
+            {{- with $ownFiles.volumeMounts }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 12 }}
@@ -393,10 +387,8 @@ spec:
         {{- with include "opennebula.site.volumes" . }}
         {{- . | trim | nindent 8 }}
         {{- end }}
-        {{- if .Values.files }}
-        - name: files
-          projected:
-            {{- include "opennebula.files.projected" (dict "root" . "name" "files") | nindent 12 }}
+        {{- with $ownFiles.volumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 8 }}

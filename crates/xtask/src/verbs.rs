@@ -9,6 +9,7 @@ mod down;
 mod e2e;
 mod failover;
 mod faults;
+mod forge;
 mod image;
 mod manifests;
 mod push;
@@ -102,6 +103,9 @@ pub(crate) enum Verb {
     /// What only the workflows call
     #[command(subcommand)]
     Ci(ci::Ci),
+    /// What the first workflows called
+    #[command(subcommand, hide = true)]
+    Forge(forge::Forge),
 }
 
 impl Verb {
@@ -127,6 +131,7 @@ impl Verb {
             Self::Manifests(manifests) => manifests.run(&repo),
             Self::Workflows => workflows::run(&repo),
             Self::Ci(ci) => ci.run(&repo).map(|()| ExitCode::SUCCESS),
+            Self::Forge(forge) => forge.run(&repo),
         }
     }
 
@@ -171,6 +176,8 @@ mod tests {
             "image reproduce --repository file:///srv/one",
             "image report --repository file:///srv/one --repository-key /srv/one.asc",
             "ci matrix --kubernetes all",
+            "forge matrix --kubernetes all",
+            "forge output plan -- release plan",
         ] {
             check(words).unwrap();
         }

@@ -154,6 +154,11 @@ affinity: {}
 # @schema objects
 topologySpreadConstraints: []
 priorityClassName: ""
+# Your own ServiceAccount; its token is not mounted. Empty: the namespace's default.
+# @schema dnsName
+serviceAccountName: ""
+# @schema objects
+hostAliases: []
 # Time to write the buffer pool to disk; otherwise the next start has to recover it slowly.
 # @schema {"minimum": 1}
 terminationGracePeriodSeconds: 120

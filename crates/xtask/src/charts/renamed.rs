@@ -20,13 +20,16 @@ struct Raw {
     old: String,
     new: Option<String>,
     why: Option<String>,
+    /// For the template.
+    #[serde(rename = "when")]
+    _when: Option<String>,
 }
 
 pub(super) fn parse(file: &str, text: &str) -> Result<Vec<Renamed>> {
     let raw: Vec<Raw> = serde_saphyr::from_str(text).with_context(|| file.to_owned())?;
     let mut seen = BTreeSet::new();
     let mut all: Vec<Renamed> = Vec::new();
-    for Raw { old, new, why } in raw {
+    for Raw { old, new, why, .. } in raw {
         if old.is_empty() || old.split('.').any(str::is_empty) {
             bail!("{file}: {old:?} is not a valid path of a value");
         }

@@ -20,9 +20,11 @@ const ACCESS_MODES: [&str; 4] = [
     "ReadOnlyMany",
 ];
 const SERVICE_TYPES: [&str; 3] = ["ClusterIP", "NodePort", "LoadBalancer"];
-/// Kubernetes' format without signs and exponents, and greater than zero: the API server rejects a claim of size 0.
+/// Greater than zero: the API server rejects a claim of size 0.
+const AMOUNT: &str = "([0-9]*[1-9][0-9]*(\\.[0-9]+)?|0+\\.[0-9]*[1-9][0-9]*)";
+/// Kubernetes' format without signs and exponents. `512m` would be half a byte; kubectl prints 1.2Gi as 1288490188800m.
 const QUANTITY: &str =
-    "([0-9]*[1-9][0-9]*(\\.[0-9]+)?|0+\\.[0-9]*[1-9][0-9]*)(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?";
+    "(([0-9]*[1-9][0-9]*(\\.[0-9]+)?|0+\\.[0-9]*[1-9][0-9]*)(k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?|[0-9]{10,}m)";
 const IP_ADDRESS: &str = "^([0-9]{1,3}(\\.[0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:.]*)?$";
 /// Go's format.
 const DURATION: &str = "([0-9]+(\\.[0-9]+)?(ms|s|m|h))+";
@@ -68,9 +70,10 @@ pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
         "optionalQuantity" => ("quantity", quantity(&format!("^({QUANTITY})?$"))),
         "duration" => ("duration", text(&format!("^{DURATION}$"))),
         "optionalDuration" => ("duration", text(&format!("^({DURATION})?$"))),
+        "seconds" => ("seconds, or a time such as 90s", quantity("^([0-9]+[smh])+$")),
         "cron" => (
             "cron schedule",
-            text("^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[^ ]+( [^ ]+){4})$"),
+            text("^\\s*(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})\\s*$"),
         ),
         "intOrPercent" => (
             "number or percentage",
@@ -191,6 +194,7 @@ fn pull_secrets() -> Value {
 fn resources() -> Value {
     let amounts = json!({
         "type": "object", "additionalProperties": {"type": ["string", "number"], "pattern": format!("^{QUANTITY}$")},
+        "properties": {"cpu": {"type": ["string", "number"], "pattern": format!("^{AMOUNT}m?$")}},
     });
     closed(
         &json!({"requests": amounts, "limits": amounts, "claims": {"type": "array", "items": {"type": "object"}}}),
@@ -209,12 +213,19 @@ fn probe() -> Value {
     }))
 }
 
-/// Files for the pod by their paths. `ONEPOD_FILES` allows the same places.
+/// Files for the pod by their paths: the places of `ONEPOD_FILES`, and the images of `FireEdge`.
 fn files() -> Value {
     let name = "[-A-Za-z0-9_][-A-Za-z0-9._]*";
-    let path = format!("^/(etc/one|var/lib/one/remotes)(/{name})+$|^/var/lib/one/\\.ssh/config$");
+    let path = format!(
+        "^/(etc/one|var/lib/one/remotes|usr/lib/one/fireedge/dist/client/assets)(/{name})+$|^/var/lib/one/\\.ssh/config$"
+    );
     let key = key_ref();
-    let file = one_of(&json!({"content": {"type": "string"}, "configMapKeyRef": key, "secretKeyRef": key}));
+    let mut object = closed(&json!({"name": short_text(DNS_SUBDOMAIN, 253)}));
+    object["required"] = json!(["name"]);
+    let file = one_of(&json!({
+        "content": {"type": "string"}, "binaryContent": text("^[A-Za-z0-9+/=\\s]*$"),
+        "configMapKeyRef": key, "secretKeyRef": key, "configMapRef": object, "secretRef": object,
+    }));
     json!({"type": "object", "propertyNames": {"pattern": path}, "additionalProperties": file})
 }
 
@@ -243,12 +254,14 @@ fn key_ref() -> Value {
     key
 }
 
-/// Servers of a login driver by name. onepod compares their keys with those of the release.
+/// Servers of a login driver by name. onepod compares their keys with those of the release, which has a colon before each.
 fn login_servers(required: &[&str]) -> Value {
+    let either = |key: &&str| json!({"if": {"required": [format!(":{key}")]}, "else": {"required": [key]}});
+    let required: Vec<Value> = required.iter().map(either).collect();
     json!({
         "type": "object",
         "propertyNames": {"pattern": "^[A-Za-z0-9][-A-Za-z0-9_.]*$"},
-        "additionalProperties": {"type": "object", "required": required},
+        "additionalProperties": {"type": "object", "allOf": required},
     })
 }
 
@@ -257,8 +270,8 @@ fn ldap_servers() -> Value {
     let mut password = closed(&json!({"secretKeyRef": key_ref()}));
     password["required"] = json!(["secretKeyRef"]);
     let mut servers = login_servers(&["host", "base"]);
-    servers["additionalProperties"]["properties"] =
-        json!({"password": password, "port": {"type": "integer"}});
+    servers["additionalProperties"]["patternProperties"] =
+        json!({"^:*password:*$": password, "^:*port:*$": quantity("^[1-9][0-9]*$")});
     servers
 }
 
@@ -353,6 +366,7 @@ mod tests {
             ("nodePort", json!(0), json!(65536)),
             ("quantity", json!("20Gi"), json!("20 GB")),
             ("quantity", json!(1024), json!("")),
+            ("quantity", json!("1288490188800m"), json!("512m")),
             ("quantity", json!("0.5Gi"), json!("0")),
             ("quantity", json!("10Gi"), json!("0.0Gi")),
             ("optionalQuantity", json!(""), json!("Gi")),

@@ -61,6 +61,7 @@ pub fn endpoint(place: Place, objects: &[Object]) -> Result<Endpoint, Error> {
         Place::Drill => find("CronJob", "drill").or_else(|_| find("Job", "drill"))?,
         Place::Verify => find("Pod", "verify")?,
         Place::Quiesce => find("Job", "verify")?,
+        Place::Preflight => find("Job", "preflight")?,
         Place::OperatorDatabase => {
             // The operator labels its pods by the name of the resource (mariadb-operator, `pkg/builder/labels`).
             let resource = find("MariaDB", "")?;

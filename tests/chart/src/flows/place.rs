@@ -12,6 +12,7 @@ pub enum Place {
     Drill,
     Verify,
     Quiesce,
+    Preflight,
     OwnNode,
     Neighbour,
     OtherFrontEnd,
@@ -41,7 +42,7 @@ pub enum Place {
 }
 
 /// Names of the places in docs/maintainers/network-flows.md.
-const TITLES: [(Place, &str); 34] = [
+const TITLES: [(Place, &str); 35] = [
     (Place::FrontEnd, "front-end"),
     (Place::OwnService, "front-end behind its own Service"),
     (Place::Database, "database"),
@@ -50,6 +51,7 @@ const TITLES: [(Place, &str); 34] = [
     (Place::Drill, "drill of a backup"),
     (Place::Verify, "`helm test`"),
     (Place::Quiesce, "Job before upgrades"),
+    (Place::Preflight, "preflight"),
     (Place::OwnNode, "the pod's node"),
     (Place::Neighbour, "other pod in the namespace"),
     (Place::OtherFrontEnd, "front-end of another release"),

@@ -55,14 +55,19 @@ fn objects_keep_their_names() {
     for name in &mut names {
         if name.starts_with("Job/opennebula-secrets-") {
             *name = "Job/opennebula-secrets-…".to_owned();
+        } else if name.starts_with("ConfigMap/opennebula-preflight-") {
+            *name = "ConfigMap/opennebula-preflight-…".to_owned();
         }
     }
     let expected = "
         ConfigMap/opennebula
+        ConfigMap/opennebula-preflight-…
+        Job/opennebula-preflight
         Job/opennebula-quiesce
         Job/opennebula-secrets-…
         NetworkPolicy/opennebula
         NetworkPolicy/opennebula-mariadb
+        NetworkPolicy/opennebula-preflight
         NetworkPolicy/opennebula-quiesce
         NetworkPolicy/opennebula-secrets
         NetworkPolicy/opennebula-verify

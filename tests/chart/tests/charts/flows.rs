@@ -132,6 +132,7 @@ fn workloads(objects: &[Object]) -> Vec<(Place, &Object)> {
         ("StatefulSet", "front-end") => Place::FrontEnd,
         ("StatefulSet", "database") => Place::Database,
         ("Job", "secrets") => Place::SecretsJob,
+        ("Job", "preflight") => Place::Preflight,
         ("CronJob" | "Job", "drill") => Place::Drill,
         ("Pod" | "Job", "verify") => Place::Verify,
         other => panic!("{other:?} is not a place of the table"),

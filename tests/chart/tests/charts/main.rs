@@ -19,6 +19,7 @@ mod earlier;
 mod examples;
 mod flows;
 mod hypervisors;
+mod interface;
 mod monitoring;
 mod network;
 mod notes;
@@ -26,8 +27,10 @@ mod nulls;
 mod operations;
 mod packaging;
 mod pods;
+mod preflight;
 mod secrets;
 mod settings;
+mod spelling;
 mod standby;
 mod validation;
 

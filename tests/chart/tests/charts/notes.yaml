@@ -18,3 +18,6 @@
 - [{service: {hypervisors: {type: NodePort}}}, "port 30124 (TCP and UDP), 30022 (ssh), 30030 (OneGate).", "hypervisors.md\n\nAfter"]
 - [{backup: {repository: "s3:https://s3.example.org/one"}}, "hypervisors.md\n\nKeep a copy"]
 - [{replicas: 2, persistence: {shared: {enabled: true}}}, "not highly available"]
+- [{files: {/etc/one/auth/ldap_auth.conf: {secretKeyRef: {name: a, key: b}}}}, networkPolicy.extraEgress, "the LDAP servers in /etc/one/auth/ldap_auth.conf"]
+- [{config: {oned: {FEDERATION: {MODE: master}}}}, "the other zones of the federation", "port: 2633"]
+- [{config: {oned: {FEDERATION/MASTER_ONED: "https://m.example.org/RPC2"}}, networkPolicy: {web: [192.0.2.0/24]}}, "m.example.org (config.oned.FEDERATION/MASTER_ONED)"]

@@ -75,7 +75,10 @@ fn the_grace_period_is_longer_than_the_stop_of_all_services() {
         .unwrap();
     assert!(grace >= stop + 5, "{grace} s for a stop of {stop} s");
     assert!(stop + 5 <= 30, "checks.yaml accepts 30 s, a stop takes {stop} s");
-    for (grace, stop) in [(30, "25"), (60, "55"), (1800, "1795")] {
+    // The image's own, which an image without the setting would warn of.
+    let objects = render(&json!({"terminationGracePeriodSeconds": 30}));
+    assert_eq!((settings(&objects).get("ONEPOD_STOP_TIMEOUT"), stop), (None, 25));
+    for (grace, stop) in [(60, "55"), (1800, "1795")] {
         let objects = render(&json!({"terminationGracePeriodSeconds": grace}));
         assert_eq!(settings(&objects)["ONEPOD_STOP_TIMEOUT"], stop);
     }

@@ -24,8 +24,8 @@ static PODS: LazyLock<Vec<Object>> = LazyLock::new(|| {
 
 #[test]
 fn every_pod_passes_the_restricted_standard() {
-    // Front-end, database, two Jobs and test; no database with an external one.
-    assert_eq!(PODS.len(), 5 + 5 + 4 + 5 + 5);
+    // Front-end, database, three Jobs and test; no database with an external one.
+    assert_eq!(PODS.len(), 6 + 6 + 5 + 6 + 6);
     for object in &*PODS {
         assert_eq!(
             violations(object.pod().unwrap()),
@@ -241,7 +241,113 @@ fn the_front_end_requests_the_space_of_an_upload() {
     );
     assert_eq!(
         crate::overrides(&objects)["sunstone"]["max_upload_file_size"],
-        50_000_297_984_u64
+        50_000_000_000_u64
     );
     assert_eq!(storage("requests", values), "256Mi");
+}
+
+#[test]
+fn every_job_is_configurable_alike() {
+    let (aliases, zone) = (
+        json!([{"ip": "192.0.2.1", "hostnames": ["a"]}]),
+        json!([{"name": "TZ", "value": "UTC"}]),
+    );
+    let objects = render(&json!({
+        "jobs": {"podAnnotations": {"a": "1"}, "podLabels": {"b": "2"}, "serviceAccountName": "mine", "extraEnv": zone},
+        "commonAnnotations": {"linkerd.io/inject": "disabled"}, "hostAliases": aliases, "extraEnv": zone,
+        "backup": {"repository": "s3:https://s3.example.org/b"}, "upgrade": {"rehearse": true},
+    }));
+    let jobs: Vec<_> = objects
+        .iter()
+        .filter(|object| object.pod().is_some() && object.kind() != "StatefulSet")
+        .collect();
+    assert_eq!(jobs.len(), 6);
+    for job in jobs {
+        let places = [
+            "/spec/jobTemplate/spec/template/metadata",
+            "/spec/template/metadata",
+            "/metadata",
+        ];
+        let metadata = places
+            .iter()
+            .map(|path| job.at(path))
+            .find(|found| found.is_object())
+            .unwrap();
+        let (annotations, pod) = (&metadata["annotations"], job.pod().unwrap());
+        assert_eq!(
+            json!([
+                annotations["a"],
+                annotations["linkerd.io/inject"],
+                metadata["labels"]["b"],
+                pod["serviceAccountName"],
+                pod["hostAliases"]
+            ]),
+            json!(["1", "disabled", "2", "mine", aliases]),
+            "{}",
+            job.name()
+        );
+        for container in job.containers() {
+            assert_eq!(
+                items(&container["env"])
+                    .iter()
+                    .filter(|one| **one == zone[0])
+                    .count(),
+                1,
+                "{}",
+                job.name()
+            );
+        }
+    }
+}
+
+#[test]
+fn a_restore_keeps_the_users_memory_limit() {
+    for (resources, expected) in [
+        (json!({"limits": {"cpu": 1, "memory": "2Gi"}}), "2Gi"),
+        (json!({}), "1Gi"),
+    ] {
+        let objects = render(&json!({
+            "backup": {"repository": "s3:https://s3.example.org/b", "existingSecret": "b"}, "restore": {"snapshot": "latest"},
+            "secretsJob": {"resources": resources},
+        }));
+        let job = of_kind(&objects, "Job")
+            .find(|job| job.name().contains("-secrets-"))
+            .unwrap();
+        assert_eq!(
+            job.pod().unwrap()["containers"][0]["resources"]["limits"]["memory"],
+            expected
+        );
+    }
+}
+
+/// A `ResourceQuota` refuses a pod with a container that lacks one of its amounts.
+#[test]
+fn the_documented_values_for_a_quota_limit_every_container() {
+    let page = crate::text("docs/install.md");
+    let block = page
+        .split_once("ResourceQuota")
+        .unwrap()
+        .1
+        .split("```yaml\n")
+        .nth(1)
+        .unwrap();
+    let mut values: Value = serde_saphyr::from_str(block.split("```").next().unwrap()).unwrap();
+    values["backup"]["repository"] = json!("s3:https://s3.example.org/b");
+    values["mariadb"]["metrics"]["enabled"] = json!(true);
+    values["service"] = json!({"monitord": {"type": "LoadBalancer"}});
+    values["upgrade"] = json!({"rehearse": true});
+    for container in render(&values).iter().flat_map(Object::containers) {
+        for amount in [
+            "/requests/cpu",
+            "/requests/memory",
+            "/limits/cpu",
+            "/limits/memory",
+        ] {
+            assert!(
+                container["resources"].pointer(amount).is_some(),
+                "{amount} of {}",
+                container["name"]
+            );
+        }
+    }
 }

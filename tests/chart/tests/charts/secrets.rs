@@ -187,11 +187,21 @@ fn keys_of_existing_secrets_get_the_names_that_the_programs_read() {
 fn the_job_creates_missing_keys_with_minimal_rights() {
     let own = [
         "opennebula/fireedge-key=alphanumeric32",
+        "opennebula/one-key=hex64",
+        "opennebula/oneadmin-password=password",
+        "opennebula/serveradmin-secret=hex64",
+        "opennebula/ssh-private-key=ed25519",
+    ];
+    // Only a restore takes keys from a backup, and the first image does not know that form.
+    let restore = json!({"backup": {"repository": "/backup", "volume": {"emptyDir": {}}, "existingSecret": "b"}, "restore": {"snapshot": "latest"}});
+    let restoring = render(&restore);
+    for key in [
         "opennebula/one-key=hex64:one-key",
         "opennebula/oneadmin-password=password:oneadmin-password",
-        "opennebula/serveradmin-secret=hex64",
         "opennebula/ssh-private-key=ed25519:ssh-private-key",
-    ];
+    ] {
+        assert!(created_keys(&restoring).contains(&key), "{key}");
+    }
     let database = [
         "opennebula-mariadb/password=password",
         "opennebula-mariadb/root-password=password",

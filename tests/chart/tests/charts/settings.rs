@@ -29,12 +29,12 @@ fn overrides_are_mounted_as_a_file() {
             },
             "monitord": {"DB/CONNECTIONS": 20},
             "rank": {"MEMORY_SYSTEM_DS_SCALE": 0.5},
-            "oneflow": {"log": {"level": 3}},
+            "oneflow": {"log/level": 3},
             "onegate": {"permissions/vm/update": false},
             "onehem": {"concurrency": 20},
             "oneform": {"expire_delta": 60},
             "oneks": {"base_name": "k"},
-            "fireedge": {"guacd": {"port": 4823}, "session_expiration": 60},
+            "fireedge": {"guacd/port": 4823, "session_expiration": 60},
             "sunstone": {"supported_fs": ["xfs"]},
         }),
         // A map of attributes adds a driver.
@@ -298,4 +298,27 @@ fn additional_variables_reach_the_container_unchanged() {
         let name = variable["name"].as_str().unwrap();
         assert_eq!(named(&front_end(&objects)["env"], name), variable);
     }
+}
+
+#[test]
+fn directories_and_images_are_mounted() {
+    let logo = "/usr/lib/one/fireedge/dist/client/assets/images/logos/mine.png";
+    let objects = render(&json!({"files": {
+        "/var/lib/one/remotes/tm/linstor": {"configMapRef": {"name": "driver"}}, logo: {"binaryContent": "iVBO\nRw=="},
+    }}));
+    let container = front_end(&objects);
+    let root = named(&container["env"], "ONEPOD_FILES")["value"]
+        .as_str()
+        .unwrap();
+    let mounts = container["volumeMounts"].to_string();
+    for path in [logo, &format!("{root}/var/lib/one/remotes/tm/linstor")] {
+        assert!(
+            mounts.contains(&format!("\"mountPath\":\"{path}\"")),
+            "{path}: {mounts}"
+        );
+    }
+    let contents = find(&objects, "Secret", "opennebula-files")
+        .at("/data")
+        .to_string();
+    assert!(contents.contains("\"iVBORw==\""), "{contents}");
 }

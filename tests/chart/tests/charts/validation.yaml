@@ -244,7 +244,7 @@
 - [{externalDatabase: {host: db.example.org}, terminationGracePeriodSeconds: 29, ingress: {enabled: true, hostname: ""}}, Two databases, terminationGracePeriodSeconds is 29, ingress.hostname is empty]
 
 # Names of the chart 0.2.6.
-- [{opennebula: {monitorAddress: x}, fireedgeProxy: {enabled: true}}, monitord.advertisedAddress, fireedgeProxy was removed]
+- [{opennebula: {monitorAddress: x}, fireedgeProxy: {publicURL: "https://a"}}, monitord.advertisedAddress, fireedgeProxy was removed]
 # Its values.yaml had these, empty.
 - [{ssh: null, opennebula: {monitorAddress: ""}, vnm: {}, fireedgeProxy: {}, mariadb: {auth: {password: "", rootPassword: ""}}}]
 - [{ssh: {privateKey: "", publicKey: ""}}]

@@ -1,0 +1,64 @@
+#!/bin/sh
+# The Job before installations and upgrades: runs `onepod check` with the variables and files of the new front-end. It is in the chart, and
+# uses nothing else of onepod, so that it works with earlier images too.
+#
+# The arguments name the Secrets, ConfigMaps and keys that must exist. The Nth of them is mounted at $PREFLIGHT/references/N.
+set -eu
+
+refuse() {
+  printf '%s\n' "$1" "The preflight has stopped the release before it changed anything. Correct the values or Secrets, and try again." >&2
+  exit 64
+}
+
+is_there() {
+  [ -f "$1" ] || [ -n "$(ls "$1" 2>/dev/null)" ]
+}
+
+# Before the first installation nothing can be stopped, and the pod waits for Secrets that come later.
+if is_there "$PREFLIGHT/installed"; then
+  number=0 missing=
+  for reference; do
+    number=$((number + 1))
+    is_there "$PREFLIGHT/references/$number" || missing="$missing
+  - $reference"
+  done
+  [ -z "$missing" ] || refuse "The new pod would not start without:$missing"
+fi
+
+# MariaDB's image takes these bytes for a part of the password, and onepod does not.
+if [ -n "${PREFLIGHT_MARIADB_SOURCE:-}" ] && [ -f "${DB_PASSWORD_FILE:-}" ]; then
+  case $(cat "$DB_PASSWORD_FILE") in
+    *[[:cntrl:]]* | "$(printf '\357\273\277')"* | "$(printf '\377\376')"*)
+      refuse "The password in Secret $PREFLIGHT_MARIADB_SOURCE has a carriage return, a blank line or a byte order mark, which MariaDB would take for a part of it."
+      ;;
+  esac
+fi
+
+# Files that come later, or from a volume that this pod does not have, are not checked. Those that are required get a stand-in.
+for variable in $(env | sed -nE 's/^([A-Z_]+_FILE|ONEPOD_CONFIG|ONEPOD_EXTRA_CAS)=.*/\1/p'); do
+  path=$(printenv "$variable") || continue
+  case $path in
+    /run/secrets/opennebula/* | /run/secrets/database/* | /run/secrets/backup/*) [ ! -e "$path" ] || continue ;;
+    *) if [ -e "$path" ] || is_there "${path%/*}"; then continue; fi ;;
+  esac
+  unset "$variable"
+  case $variable in
+    DB_PASSWORD_FILE | ONEPOD_BACKUP_PASSWORD_FILE | ONEPOD_BACKUP_*ACCESS_KEY*) export "${variable%_FILE}=stand-in-of-the-preflight" ;;
+    DB_TLS_CERT_FILE | DB_TLS_KEY_FILE) unset DB_TLS_CERT_FILE DB_TLS_KEY_FILE ;;
+    ONEPOD_BACKUP_REPOSITORY_FILE | ONEPOD_BACKUP_SSH_KEY_FILE)
+      unset ONEPOD_BACKUP_REPOSITORY_FILE
+      export ONEPOD_BACKUP_REPOSITORY=/backup
+      ;;
+  esac
+done
+if [ -f "${ONEPOD_CONFIG:-}" ]; then
+  sed -nE 's|^ *password_file: (/run/secrets/ldap/.*)|\1|p' "$ONEPOD_CONFIG" >"$PREFLIGHT/work/passwords"
+  while read -r path; do
+    [ ! -e "$path" ] || continue
+    sed "s|password_file: $path\$|password: stand-in-of-the-preflight|" "$ONEPOD_CONFIG" >"$PREFLIGHT/work/${path##*/}.yaml"
+    ONEPOD_CONFIG="$PREFLIGHT/work/${path##*/}.yaml"
+  done <"$PREFLIGHT/work/passwords"
+fi
+
+plan=$(/usr/local/bin/onepod check 2>&1) || refuse "$plan"
+printf '%s\n' "$plan" | sed -n '/^Warnings:/,$s/^  /Warning: /p'

@@ -1,0 +1,78 @@
+//! The Job that checks new values: it gets what the front-end will get. `tests/e2e` runs it.
+
+use chart_tests::object::{Object, items};
+use serde_json::{Value, json};
+
+use crate::{find, front_end, named, of_kind, render, try_find};
+
+fn job(objects: &[Object]) -> &Value {
+    find(objects, "Job", "opennebula-preflight").pod().unwrap()
+}
+
+#[test]
+fn it_reads_the_new_settings_from_copies() {
+    let objects = render(&json!({
+        "config": {"oned": {"MANAGER_TIMER": 5}}, "ssh": {"knownHosts": "a b c"}, "opennebula": {"adminPassword": "new"},
+        "files": {"/etc/one/a": {"content": "b"}}, "extraEnv": [{"name": "TZ", "value": "UTC"}],
+    }));
+    let pod = job(&objects).to_string();
+    for (kind, name) in [
+        ("ConfigMap", "opennebula"),
+        ("ConfigMap", "opennebula-overrides"),
+        ("ConfigMap", "opennebula-known-hosts"),
+        ("Secret", "opennebula-files"),
+        ("Secret", "opennebula-admin"),
+    ] {
+        let data = find(&objects, kind, name).at("/data");
+        let copy = of_kind(&objects, kind)
+            .find(|copy| copy.name() != name && copy.at("/data") == data)
+            .unwrap();
+        assert_eq!(
+            copy.text("/metadata/annotations/helm.sh~1hook"),
+            "pre-install,pre-upgrade"
+        );
+        assert!(pod.contains(copy.name()), "{name}: {pod}");
+    }
+    let container = &job(&objects)["containers"][0];
+    for variable in items(&front_end(&objects)["env"]) {
+        assert_eq!(
+            named(&container["env"], variable["name"].as_str().unwrap()),
+            variable
+        );
+    }
+    assert!(!pod.contains("persistentVolumeClaim"), "{pod}");
+}
+
+#[test]
+fn it_requires_what_nothing_in_the_release_makes() {
+    let reference = |name: &str, optional: bool| json!({"secretKeyRef": {"name": name, "key": "k", "optional": optional}});
+    let variables = [("mine", false), ("optional", true), ("of-the-store", false)]
+        .map(|(name, optional)| json!({"name": name, "valueFrom": reference(name, optional)}));
+    let objects = render(&json!({
+        "ssh": {"existingSecret": "key"}, "extraEnv": variables, "files": {"/etc/one/d": {"configMapRef": {"name": "directory"}}},
+        "extraObjects": [{"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "a"}, "spec": {"target": {"name": "of-the-store"}}}],
+    }));
+    assert_eq!(
+        job(&objects)["containers"][0]["args"],
+        json!([
+            "the key k of Secret mine",
+            "the key ssh-privatekey of Secret key",
+            "any key in ConfigMap directory"
+        ])
+    );
+}
+
+#[test]
+fn it_does_not_stand_in_the_way_of_a_stop_or_a_repair() {
+    for values in [
+        json!({"maintenance": {"enabled": true}}),
+        json!({"replicas": 0}),
+        json!({"upgrade": {"preflight": false}}),
+        json!({"secretsJob": {"hook": false}}),
+    ] {
+        assert!(
+            try_find(&render(&values), "Job", "opennebula-preflight").is_none(),
+            "{values}"
+        );
+    }
+}
