@@ -29,6 +29,7 @@
 
 mod apply;
 mod backup;
+mod bad_upgrades;
 mod browser;
 mod cluster;
 mod connections;
@@ -51,3 +52,4 @@ mod standby;
 mod upgrade;
 mod values;
 mod ways_in;
+mod writer;

@@ -1,23 +1,19 @@
 //! Two front-ends: one is active, and the other takes over.
 
-use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, mpsc};
-use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::net::{Ipv4Addr, UdpSocket};
+use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::Api;
 use kube::api::{Patch, PatchParams};
 use serde_json::json;
-use support::opennebula::{Value, call_at};
-use support::wait::pause;
 
 use crate::cluster::until;
-use crate::release::{PASSWORD, Release, scenario};
+use crate::release::{Release, scenario};
+use crate::writer::Writer;
 
 /// The port of the API's Service on every node.
 const API: u16 = 30733;
@@ -110,7 +106,7 @@ fn two_front_ends() -> Result<()> {
         )?;
         release.step("a handover while a client writes and a host reports", hand_over)?;
         release.step("an upgrade while a client writes", |release| {
-            let writer = Writer::start(release)?;
+            let writer = Writer::start(release, API)?;
             release.upgrade(&json!({"log": {"format": "json"}}))?;
             release.wait_ready()?;
             println!("{}", writer.finish()?);
@@ -139,7 +135,7 @@ fn two_front_ends() -> Result<()> {
 fn hand_over(release: &mut Release) -> Result<()> {
     let agent = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
     expect_datagrams(release, &agent)?;
-    let (old, writer) = (release.active()?, Writer::start(release)?);
+    let (old, writer) = (release.active()?, Writer::start(release, API)?);
     release.cluster.delete::<Pod>(&old)?;
     until("another active front-end", Duration::from_mins(1), || {
         // It keeps the entry of connection tracking from expiring.
@@ -181,71 +177,4 @@ fn scale(release: &Release, replicas: u32) -> Result<()> {
     let parameters = PatchParams::default();
     let call = sets.patch_scale("opennebula", &parameters, &patch);
     release.cluster.wait(call).map(drop)
-}
-
-/// Writes to oneadmin's template again and again, through the Service.
-struct Writer {
-    stop: Arc<AtomicBool>,
-    thread: JoinHandle<Result<String>>,
-}
-
-impl Writer {
-    fn start(release: &Release) -> Result<Self> {
-        let api = release.cluster.node(API)?;
-        let session = format!("oneadmin:{}", release.cluster.secret(PASSWORD.0, PASSWORD.1)?);
-        // An earlier writer's attributes would hide a loss.
-        let template = [Value::Int(0), Value::Text("WRITER=new"), Value::Int(0)];
-        until("the API's Service", Duration::from_mins(1), || {
-            call_at(api, &session, "one.user.update", &template)
-        })?;
-        let stop = Arc::new(AtomicBool::new(false));
-        let stopped = Arc::clone(&stop);
-        let thread = thread::spawn(move || {
-            let (mut accepted, mut pauses) = (Vec::new(), Vec::new());
-            let mut last = Instant::now();
-            for number in 0.. {
-                if write(api, &session, number) {
-                    accepted.push(number);
-                    pauses.push(last.elapsed().as_secs_f64());
-                    last = Instant::now();
-                    if stopped.load(Ordering::Relaxed) {
-                        break;
-                    }
-                }
-                ensure!(last.elapsed() < Duration::from_mins(2), "no write for 2 min");
-                // It must not take the processor from the front-ends.
-                pause(Duration::from_millis(50));
-            }
-            let user = call_at(api, &session, "one.user.info", &[Value::Int(0)])?;
-            accepted.retain(|number| !user.contains(&format!("<WRITE_{number}>")));
-            ensure!(accepted.is_empty(), "accepted and lost: {accepted:?}");
-            let total = pauses.len();
-            pauses.retain(|pause| *pause > 1.0);
-            let pauses: Vec<String> = pauses.iter().map(|pause| format!("{pause:.1}")).collect();
-            Ok(format!(
-                "{total} writes, none lost; seconds without writes: {}",
-                pauses.join(" ")
-            ))
-        });
-        Ok(Self { stop, thread })
-    }
-
-    /// Stops after one more write, and returns what clients have noticed.
-    fn finish(self) -> Result<String> {
-        self.stop.store(true, Ordering::Relaxed);
-        self.thread.join().map_err(|_| anyhow!("the writer panicked"))?
-    }
-}
-
-/// Whether a write was accepted within 2 s. A connection to a pod that is gone stays silent.
-fn write(api: SocketAddr, session: &str, number: u32) -> bool {
-    let (sender, answer) = mpsc::channel();
-    let session = session.to_owned();
-    thread::spawn(move || {
-        let text = format!("WRITE_{number}=\"1\"");
-        let arguments = [Value::Int(0), Value::Text(&text), Value::Int(1)];
-        // Nobody may wait any more.
-        let _ = sender.send(call_at(api, &session, "one.user.update", &arguments).is_ok());
-    });
-    answer.recv_timeout(Duration::from_secs(2)) == Ok(true)
 }

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use support::certificates::Authority;
 use support::testbed::TestBed;
 use support::wait::until;
 
@@ -87,10 +88,9 @@ fn own_files_are_placed_checked_and_removed() -> Result<()> {
 fn services_get_variables_and_authorities() -> Result<()> {
     fault(services_get_variables_and_authorities, |bed| {
         bed.pod.add_volume("/given")?;
-        let certificate =
-            |word: &str| format!("-----BEGIN CERTIFICATE-----\n{word}\n-----END CERTIFICATE-----\n");
+        let [first, second] = [Authority::new()?.certificate, Authority::new()?.certificate];
         let file = bed.pod.path("-given").join("ca.crt");
-        fs::write(&file, certificate("Rmlyc3Q="))?;
+        fs::write(&file, &first)?;
         for (name, value) in [
             ("ONEPOD_EXTRA_CAS", "/given"),
             ("ONEPOD_ENV_oned__OF_ONED", "1"),
@@ -116,12 +116,12 @@ fn services_get_variables_and_authorities() -> Result<()> {
         let read = || front_end.exec(&[], &["cat", bundle])?.success();
         let found = read()?;
         ensure!(
-            found.contains("Rmlyc3Q=") && found.matches("BEGIN").count() > 1,
+            found.contains(&first) && found.matches("BEGIN").count() > 1,
             "{found}"
         );
-        fs::write(&file, certificate("U2Vjb25k"))?;
+        fs::write(&file, &second)?;
         until("the new certificate", RELOAD_TIMEOUT, || {
-            ensure!(read()?.contains("U2Vjb25k"));
+            ensure!(read()?.contains(&second));
             Ok(())
         })?;
         front_end.stop()

@@ -6,6 +6,7 @@ use std::{fs, thread};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use support::container::Container;
+use support::opennebula::{Value, call_at};
 use support::process;
 use support::testbed::TestBed;
 use support::wait::{pause, until};
@@ -160,5 +161,75 @@ fn a_write_waits_for_space_on_the_database_disk() -> Result<()> {
         })?;
         ensure!(is_stored(bed, &value)?, "an acknowledged write is lost");
         front_end.expect_not_restarted(&oned)
+    })
+}
+
+/// A server in another container may share this directory, so onepod leaves it alone.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn oned_works_without_the_proxy() -> Result<()> {
+    fault(oned_works_without_the_proxy, |bed| {
+        bed.pod.add_volume("/run/mysqld")?;
+        let mut front_end = bed.start_with_data()?;
+        front_end.wait_output("without onepod's proxy")?;
+        bed.database.freeze()?;
+        write_until(bed, "after-a-freeze", |bed| {
+            front_end.wait_unready(&["oned"])?;
+            bed.database.thaw()
+        })?;
+        front_end.wait_ready()?;
+        bed.check_data()
+    })
+}
+
+/// The network fails under a write, and another server answers afterwards. The first one may still execute the write, so it is not sent again.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_write_in_doubt_is_not_repeated() -> Result<()> {
+    const DATABASE: &str = "10.9.0.1";
+    const POD: &str = "10.9.0.6";
+    fault_within(Duration::from_mins(3), a_write_in_doubt_is_not_repeated, |bed| {
+        bed.pod.join_network("pod", POD, DATABASE)?;
+        bed.pod.set("ONEPOD_LISTEN", &format!("{POD}:8080"));
+        bed.pod.write_hosts(POD, DATABASE)?;
+        bed.database.move_to(DATABASE)?;
+        let mut front_end = bed.start()?;
+        front_end.wait_started()?;
+        bed.database.query(
+            "CREATE TRIGGER opennebula.slow BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SET @slept = SLEEP(600)",
+        )?;
+        let (session, api) = (bed.session(), format!("{POD}:2633").parse()?);
+        let template = [Value::Int(0), Value::Text("IN_DOUBT=1"), Value::Int(1)];
+        let writer = thread::spawn(move || call_at(api, &session, "one.user.update", &template));
+        until("the write at the server", TIMEOUT, || {
+            ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
+            Ok(())
+        })?;
+        let link = |state: &str| process::run(Command::new("ip").args(["link", "set", "pod", state]));
+        link("down")?;
+        bed.database.kill();
+        until("the timeout of the write", Duration::from_mins(1), || {
+            ensure!(front_end.output().contains("statements wait"), "not in the log");
+            Ok(())
+        })?;
+        bed.database.start()?;
+        bed.database.query("DROP TRIGGER opennebula.slow")?;
+        link("up")?;
+        front_end.wait_output("the connection of a write has timed out")?;
+        ensure!(
+            writer.join().is_ok_and(|answer| answer.is_err()),
+            "the write was acknowledged"
+        );
+        let user = bed
+            .database
+            .query("SELECT body FROM opennebula.user_pool WHERE oid = 0")?;
+        ensure!(!user.contains("IN_DOUBT"), "the write was sent again");
+        Ok(())
     })
 }

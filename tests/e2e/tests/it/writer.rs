@@ -1,0 +1,99 @@
+//! A client that writes while a scenario does something to the release.
+
+use std::fmt;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, anyhow, ensure};
+use support::opennebula::{Value, call_at};
+use support::wait::pause;
+
+use crate::cluster::until;
+use crate::release::{PASSWORD, Release};
+
+/// What the client has noticed. No accepted write was lost.
+pub(crate) struct Writes {
+    /// Calls that ended with an error.
+    pub(crate) failed: u32,
+    /// The seconds before each accepted write.
+    pauses: Vec<f64>,
+}
+
+impl fmt::Display for Writes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} writes, none lost, {} failed calls; seconds without writes:",
+            self.pauses.len(),
+            self.failed
+        )?;
+        let mut long = self.pauses.iter().filter(|pause| **pause > 1.0);
+        long.try_for_each(|pause| write!(f, " {pause:.1}"))
+    }
+}
+
+/// Writes to oneadmin's template again and again, through the Service.
+pub(crate) struct Writer {
+    stop: Arc<AtomicBool>,
+    thread: JoinHandle<Result<Writes>>,
+}
+
+impl Writer {
+    pub(crate) fn start(release: &Release, node_port: u16) -> Result<Self> {
+        let api = release.cluster.node(node_port)?;
+        let session = format!("oneadmin:{}", release.cluster.secret(PASSWORD.0, PASSWORD.1)?);
+        // An earlier writer's attributes would hide a loss.
+        let template = [Value::Int(0), Value::Text("WRITER=new"), Value::Int(0)];
+        until("the API's Service", Duration::from_mins(1), || {
+            call_at(api, &session, "one.user.update", &template)
+        })?;
+        let stop = Arc::new(AtomicBool::new(false));
+        let stopped = Arc::clone(&stop);
+        let thread = thread::spawn(move || {
+            let (mut accepted, mut pauses, mut failed) = (Vec::new(), Vec::new(), 0);
+            let mut last = Instant::now();
+            for number in 0.. {
+                let answer = write(api, &session, number);
+                failed += u32::from(answer == Some(false));
+                if answer == Some(true) {
+                    accepted.push(number);
+                    pauses.push(last.elapsed().as_secs_f64());
+                    last = Instant::now();
+                    if stopped.load(Ordering::Relaxed) {
+                        break;
+                    }
+                }
+                ensure!(last.elapsed() < Duration::from_mins(2), "no write for 2 min");
+                // It must not take the processor from the front-ends.
+                pause(Duration::from_millis(50));
+            }
+            let user = call_at(api, &session, "one.user.info", &[Value::Int(0)])?;
+            accepted.retain(|number| !user.contains(&format!("<WRITE_{number}>")));
+            ensure!(accepted.is_empty(), "accepted and lost: {accepted:?}");
+            Ok(Writes { failed, pauses })
+        });
+        Ok(Self { stop, thread })
+    }
+
+    /// Stops after one more write, and returns what clients have noticed.
+    pub(crate) fn finish(self) -> Result<Writes> {
+        self.stop.store(true, Ordering::Relaxed);
+        self.thread.join().map_err(|_| anyhow!("the writer panicked"))?
+    }
+}
+
+/// Whether a write was accepted; `None` without an answer within 2 s. A connection to a pod that is gone stays silent.
+fn write(api: SocketAddr, session: &str, number: u32) -> Option<bool> {
+    let (sender, answer) = mpsc::channel();
+    let session = session.to_owned();
+    thread::spawn(move || {
+        let text = format!("WRITE_{number}=\"1\"");
+        let arguments = [Value::Int(0), Value::Text(&text), Value::Int(1)];
+        // Nobody may wait any more.
+        let _ = sender.send(call_at(api, &session, "one.user.update", &arguments).is_ok());
+    });
+    answer.recv_timeout(Duration::from_secs(2)).ok()
+}
