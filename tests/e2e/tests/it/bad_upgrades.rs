@@ -113,7 +113,8 @@ fn addons(release: &mut Release) -> Result<()> {
         attributes(release)?.trim().parse::<u32>()? == before + 1,
         "the release's entries are lost"
     );
-    ensure!(release.config("DEFAULT_UMASK")? == "077");
+    // pyone makes a list of it.
+    ensure!(release.config("DEFAULT_UMASK")? == "['077']");
     ensure!(!release.hypervisors()?.contains(&"lxc".to_owned()));
     ensure!(release.exec(&["/var/lib/one/remotes/tm/mine/clone"])? == "cloned\n");
     ensure!(release.exec(&["base64", LOGO])? == "iVBORw0KGgo=\n");
