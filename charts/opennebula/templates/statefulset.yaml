@@ -137,6 +137,13 @@ spec:
             - name: SSH_KNOWN_HOSTS_FILE
               value: /run/config/ssh/known_hosts
             {{- end }}
+            {{- $uid := int64 (.Values.securityContext.runAsUser | default .Values.podSecurityContext.runAsUser | default 9869) }}
+            {{- if and (ne $uid 9869) (not .Values.maintenance.enabled) }}
+            # For `kubectl exec`: ssh needs a name for the uid. onepod writes these files.
+            - {name: LD_PRELOAD, value: libnss_wrapper.so}
+            - {name: NSS_WRAPPER_PASSWD, value: /run/onepod/passwd}
+            - {name: NSS_WRAPPER_GROUP, value: /run/onepod/group}
+            {{- end }}
             {{- include "opennebula.database.env" . | trim | nindent 12 }}
             {{- if include "opennebula.backup.enabled" . }}
             {{- include "opennebula.backup.env" . | trim | nindent 12 }}

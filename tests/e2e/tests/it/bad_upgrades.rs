@@ -83,7 +83,7 @@ fn refuse_all(release: &mut Release) -> Result<()> {
 /// The pod is not ready meanwhile, and clients must not wait much longer than the stall for its Service to return.
 fn stall(release: &mut Release) -> Result<()> {
     let (before, writer) = (release.running()?, Writer::start(release, API)?);
-    let sql = "mariadb --user=root --password=\"$(cat /run/secrets/mariadb/root-password)\" --execute='FLUSH TABLES WITH READ LOCK; DO SLEEP(15)'";
+    let sql = "mariadb --user=root --password=\"$(cat /run/secrets/mariadb/root-password)\" --execute='FLUSH TABLES WITH READ LOCK; DO SLEEP(20)'";
     release
         .cluster
         .exec("opennebula-mariadb-0", "mariadb", &["sh", "-c", sql])?

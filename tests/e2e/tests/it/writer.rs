@@ -70,7 +70,10 @@ impl Writer {
                 // It must not take the processor from the front-ends.
                 pause(Duration::from_millis(50));
             }
-            let user = call_at(api, &session, "one.user.info", &[Value::Int(0)])?;
+            // The kubelet may report only now that the pod was not ready.
+            let user = until("the API's Service", Duration::from_mins(1), || {
+                call_at(api, &session, "one.user.info", &[Value::Int(0)])
+            })?;
             accepted.retain(|number| !user.contains(&format!("<WRITE_{number}>")));
             ensure!(accepted.is_empty(), "accepted and lost: {accepted:?}");
             Ok(Writes { failed, pauses })
