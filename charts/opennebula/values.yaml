@@ -253,7 +253,8 @@ auth:
 
 # Your own files below /etc/one, /var/lib/one/remotes and /usr/lib/one/fireedge/dist/client/assets, and /var/lib/one/.ssh/config, in the place
 # of those of the release. Each has a text (content) or Base64 (binaryContent), or names a key of a ConfigMap or Secret. A directory gets all
-# keys of one (configMapRef, secretRef). If those change, restart the front-end. For single values use config.
+# keys of one (configMapRef, secretRef). If those change, restart the front-end. Names have letters, digits and `._-`. For single values
+# use config.
 # @schema files
 files: {}
 #  /etc/one/vmm_exec/vmm_execrc: {content: "…"}

@@ -51,7 +51,7 @@ release's ConfigMaps and Secrets by KIND/NAME), later (names that may not exist 
 {{- /* A parent chart may make any of them. */ -}}
 {{- if and (not $reference.optional) (or $object (and $.root.Chart.IsRoot (not (hasKey $.later $name)))) -}}
 {{- range $reference.items | default (list (dict "key" $reference.key)) -}}
-{{- if or .key (not $object) -}}
+{{- if or .key (not (or $object (include "opennebula.installed.has" (dict "root" $.root "kind" $kind "name" $name)))) -}}
 {{- $_ := set $ "required" (append $.required (dict "kind" $kind "name" $name "source" $source "key" .key) | uniq) -}}
 {{- end -}}
 {{- end -}}
@@ -83,8 +83,8 @@ release's ConfigMaps and Secrets by KIND/NAME), later (names that may not exist 
 {{- $source := dict "name" .source "optional" true -}}
 {{- with .key }}{{ $_ := set $source "items" (list (dict "key" . "path" "key")) }}{{ end -}}
 {{- $_ := set $own (printf "references/%d" (add1 $index)) (dict "projected" (dict "sources" (list (dict (untitle .kind) $source)))) -}}
-{{- $what := ternary (printf "the key %v of" .key) "any key in" (not (empty .key)) -}}
-{{- $arguments = append $arguments (printf "%s %s %s" $what .kind .name) -}}
+{{- $what := ternary (printf "the key %v of " .key) "" (not (empty .key)) -}}
+{{- $arguments = append $arguments (printf "%s%s %s" $what .kind .name) -}}
 {{- end -}}
 {{- range $path, $volume := $own -}}
 {{- $name := printf "preflight-%s" (replace "/" "-" $path) -}}

@@ -169,4 +169,6 @@ paths! {
     services = "usr/share/onepod/services.toml"
     /// The SSH client configuration that the packages recommend for oneadmin.
     vendor_ssh_config = "usr/share/one/ssh/config"
+    /// Where oned and monitord look for the programs of their drivers.
+    drivers = "usr/lib/one/mads"
 }

@@ -190,6 +190,7 @@ pub(crate) fn preview(settings: &Settings, paths: &Paths) -> Result<Option<Plan>
         return Ok(None);
     }
     extra_files::check(settings.extra_files(), paths)?;
+    conflicts::check_drivers(settings, &paths.drivers())?;
     let plan = plan(settings, &release(paths), &etc, &paths.etc_one())?;
     // The tables of a server are looked at in the stage database.
     if matches!(settings.database(), Database::Sqlite)
@@ -244,6 +245,7 @@ pub(crate) fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -
                 .extend(dropped::warnings(file, &section.values, &old));
             plan.warnings.extend(conflicts::without_effect(section, settings));
             plan.warnings.extend(conflicts::fireedge_logins(section, release));
+            plan.warnings.extend(conflicts::local_api(section));
             // A value of the user's takes precedence.
             edits.retain(|edit| values.iter().all(|one| one.place != edit.value.place));
             edits.extend(values.into_iter().map(|value| Edit {

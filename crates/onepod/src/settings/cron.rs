@@ -35,7 +35,9 @@ impl CronSchedule {
             .build();
         let schedule = Self {
             text: text.to_owned(),
-            fields: parser.parse(fields.trim()).map_err(|error| error.to_string())?,
+            fields: parser
+                .parse(fields.trim())
+                .map_err(|error| error.to_string().trim_end_matches('.').to_owned())?,
             zone,
         };
         if schedule

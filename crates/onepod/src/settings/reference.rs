@@ -32,7 +32,8 @@ volume and as any user.
 ";
 
 const CONFIG: &str = "
-Switches take `yes`, `true`, `on` and `1`, or their opposites, in any case. Seconds can be times such as `90s` or `5m`.
+Switches take `yes`, `true`, `on` and `1`, or their opposites, in any case. Seconds can be times such as `90s` or `5m`,
+except in OpenNebula's own keys below.
 
 Texts may be saved with CRLF, a byte order mark, blank lines around them, or as UTF-16 with a byte order mark. Blanks around a
 value are ignored, except in the passwords of the database and of LDAP. Certificates may be joined, indented, or in binary form.
@@ -77,7 +78,7 @@ release's.
 - Files that begin with `#!`, and programs, are executable.
 - Texts get line feeds and lose a byte order mark, except `.bat`, `.cmd`, `.ps1` and `.reg`. Binary files stay as they are.
 - A file that was at this place on the volume, and that you had changed there, is moved to `/var/lib/one/.onepod/replaced`.
-- `onepod status` lists the files.
+- `onepod status` lists the files. [Logos](addons.md#a-logo) are not among them: the chart mounts those.
 
 ### Change a list
 

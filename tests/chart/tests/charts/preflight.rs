@@ -57,7 +57,7 @@ fn it_requires_what_nothing_in_the_release_makes() {
         json!([
             "the key k of Secret mine",
             "the key ssh-privatekey of Secret key",
-            "any key in ConfigMap directory"
+            "ConfigMap directory"
         ])
     );
 }

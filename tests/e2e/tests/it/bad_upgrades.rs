@@ -24,7 +24,7 @@ fn bad_upgrades() -> Result<()> {
         release.step("install", |release| {
             release.install_with_vm(&json!({"service": {"api": {"type": "NodePort", "nodePort": API}}}))
         })?;
-        release.step("ten bad upgrades while a client writes", refuse_all)?;
+        release.step("bad upgrades while a client writes", refuse_all)?;
         release.step("the database stalls", stall)?;
         release.step("a good upgrade", addons)
     })
@@ -44,6 +44,14 @@ fn refuse_all(release: &mut Release) -> Result<()> {
         (
             json!({"config": {"oned": {"MAX_CONN": "many"}}}),
             "MAX_CONN must be a whole number",
+        ),
+        (
+            json!({"config": {"oned": {"VM_MAD[NAME=kvm]/EXECUTABLE": "one_vmm_exe"}}}),
+            "which is not in /usr/lib/one/mads",
+        ),
+        (
+            json!({"serviceAccount": {"create": false, "name": "mien"}}),
+            "there is no such ServiceAccount",
         ),
         (
             json!({"config": {"oned": {"AUTH_MAD/AUTHN-": "server_cipher"}}}),
@@ -95,6 +103,9 @@ fn stall(release: &mut Release) -> Result<()> {
 fn addons(release: &mut Release) -> Result<()> {
     let driver = json!({"metadata": {"name": "driver"}, "data": {"clone": "#!/bin/sh\r\necho cloned\r\n"}});
     release.cluster.create::<ConfigMap>(driver)?;
+    release
+        .cluster
+        .create::<ConfigMap>(json!({"metadata": {"name": "empty"}}))?;
     let attributes =
         |release: &Release| release.exec(&["grep", "-c", "^VM_RESTRICTED_ATTR", "/etc/one/oned.conf"]);
     let before: u32 = attributes(release)?.trim().parse()?;
@@ -105,6 +116,7 @@ fn addons(release: &mut Release) -> Result<()> {
                 "LOG": {"DEBUG_LEVEL": 2}, "DEFAULT_UMASK": "077", "VM_RESTRICTED_ATTR+": ["VC_POLICY"], "TM_MAD/ARGUMENTS+": "-d mine", "VM_MAD-": ["lxc"],
             }},
             "files": {"/var/lib/one/remotes/tm/mine": {"configMapRef": {"name": "driver"}}, LOGO: {"binaryContent": "iVBORw0KGgo="}},
+            "extraVolumes": [{"name": "empty", "configMap": {"name": "empty"}}],
             // As OpenShift assigns them.
             "podSecurityContext": {"runAsUser": 1_000_690_000, "runAsGroup": 0, "fsGroup": 1_000_690_000},
         }))

@@ -2,11 +2,14 @@
 //!
 //! Sources: `src/nebula/Nebula.cc` (what oned refuses at its start), `src/um/UserPool.cc` (who authenticates whom), 7.0.2.
 
+use std::net::IpAddr;
+use std::path::Path;
+
 use oned_conf::Document;
 
 use super::{Problem, RenderError};
 use crate::settings::overrides::Section;
-use crate::settings::{Database, Settings};
+use crate::settings::{ConfigError, ConfigErrors, Database, Settings};
 
 /// The first value of the edited file that cannot work, independent of the database.
 pub(super) fn find(document: &Document) -> Option<Problem> {
@@ -90,6 +93,50 @@ pub(super) fn fireedge_logins(section: &Section, release: &str) -> Option<String
     Some(format!("auth (ONEPOD_CONFIG, fireedge) {problem}"))
 }
 
+/// A warning about an API that only the pod itself reaches, which is where onepod probes it.
+pub(super) fn local_api(section: &Section) -> Option<String> {
+    let mut values = section.values.iter();
+    let given = values.find(|one| section.file.section == "oned" && one.place.name() == "LISTEN_ADDRESS")?;
+    let address: IpAddr = given.value.as_str()?.parse().ok()?;
+    address.is_loopback().then(|| {
+        format!("LISTEN_ADDRESS (ONEPOD_CONFIG, oned) is {address}: the pod will be ready, but no Service or other client reaches the API")
+    })
+}
+
+/// Refuses drivers whose program is not in `directory`: oned and monitord end then (`DriverManager.h`). An absolute path may be on a
+/// volume that is not mounted yet.
+pub(super) fn check_drivers(settings: &Settings, directory: &Path) -> Result<(), ConfigErrors> {
+    let Some(config) = settings.config().filter(|_| directory.is_dir()) else {
+        return Ok(());
+    };
+    let mut errors = Vec::new();
+    for section in ["oned", "monitord"]
+        .iter()
+        .filter_map(|name| settings.overrides().section(name))
+    {
+        for one in section
+            .values
+            .iter()
+            .filter(|one| one.place.name().ends_with("_MAD/EXECUTABLE"))
+        {
+            let program = one.value.as_str().filter(|program| !program.starts_with('/'));
+            if let Some(program) = program.filter(|program| !directory.join(program).exists()) {
+                let (section, directory) = (section.file.section, directory.display());
+                let problem = format!(
+                    "{section}: {} is {program:?}, which is not in {directory}",
+                    one.place
+                );
+                errors.push(ConfigError::in_overrides(config, &problem));
+            }
+        }
+    }
+    if errors.is_empty() {
+        Ok(())
+    } else {
+        Err(ConfigErrors::new(errors))
+    }
+}
+
 /// Refuses values with which oned does not bootstrap an empty database.
 pub(crate) fn check_bootstrap(settings: &Settings) -> Result<(), RenderError> {
     for (key, required) in [("FEDERATION/SERVER_ID", "-1"), ("FEDERATION/MODE", "STANDALONE")] {
@@ -120,6 +167,45 @@ mod tests {
             assert!(
                 found.contains(part) && found.is_empty() == part.is_empty(),
                 "{auth}: {found}"
+            );
+        }
+    }
+
+    #[test]
+    fn warns_of_an_api_that_no_client_reaches() {
+        for (address, is_local) in [("127.0.0.1", true), ("::1", true), ("0.0.0.0", false)] {
+            let overrides = Overrides::parse(&format!("oned: {{LISTEN_ADDRESS: '{address}'}}")).unwrap();
+            assert_eq!(
+                local_api(overrides.section("oned").unwrap()).is_some(),
+                is_local,
+                "{address}"
+            );
+        }
+    }
+
+    #[test]
+    fn refuses_a_driver_that_the_image_does_not_have() {
+        let directory = tempfile::tempdir().unwrap();
+        let config = directory.path().join("config");
+        std::fs::write(directory.path().join("one_vmm_dummy"), "").unwrap();
+        for (program, is_refused) in [
+            ("one_vmm_dummy", false),
+            ("/on/a/volume", false),
+            ("one_vmm_dumy", true),
+        ] {
+            std::fs::write(
+                &config,
+                format!("oned:\n  VM_MAD[NAME=a]: {{EXECUTABLE: {program}}}"),
+            )
+            .unwrap();
+            let settings = crate::scratch::settings(&[("ONEPOD_CONFIG", config.to_str().unwrap())]);
+            let error = check_drivers(&settings, directory.path())
+                .err()
+                .map(|error| error.to_string());
+            let words = format!("VM_MAD[NAME=a]/EXECUTABLE is \"{program}\", which is not in");
+            assert_eq!(
+                error.map(|error| error.contains(&words)),
+                is_refused.then_some(true)
             );
         }
     }
