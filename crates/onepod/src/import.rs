@@ -25,7 +25,7 @@ use crate::process::tool::Tools;
 use crate::settings::{Database, Secret, Settings};
 use crate::status::{Stage, StatusBoard};
 
-pub(crate) mod configuration;
+mod configuration;
 mod dump;
 mod feed;
 mod kind;

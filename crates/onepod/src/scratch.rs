@@ -40,3 +40,21 @@ pub(crate) fn settings(pairs: &[(&str, &str)]) -> Settings {
     let pairs = host.iter().chain(pairs);
     settings::load(pairs.map(|(name, value)| (name.into(), value.into()))).unwrap()
 }
+
+/// The ways in which people save a text: the name of each, and the bytes.
+pub(crate) fn ways(text: &str) -> [(&'static str, Vec<u8>); 9] {
+    let crlf = text.replace('\n', "\r\n");
+    let marked = format!("\u{feff}{crlf}");
+    let utf16 = |order: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(order).collect();
+    [
+        ("LF", text.into()),
+        ("CRLF", crlf.into()),
+        ("CR", text.replace('\n', "\r").into()),
+        ("no last line end", text.trim_end().into()),
+        ("blank lines around", format!("\n \n{text}\n\n").into()),
+        ("byte order mark", format!("\u{feff}{text}").into()),
+        ("UTF-16 LE", utf16(u16::to_le_bytes)),
+        ("UTF-16 BE", utf16(u16::to_be_bytes)),
+        ("byte order mark and CRLF", marked.into()),
+    ]
+}

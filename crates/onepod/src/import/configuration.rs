@@ -51,7 +51,7 @@ pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> R
 }
 
 /// The same for two directories.
-pub(crate) fn changes(old: &Path, defaults: &Path) -> Result<String, BackupError> {
+fn changes(old: &Path, defaults: &Path) -> Result<String, BackupError> {
     let (mut text, mut others) = (String::new(), String::new());
     for file in FILES {
         let (Some(own), Some(default)) = (
@@ -256,6 +256,23 @@ mod tests {
     "VM_RESTRICTED_ATTR": ["A"]
 "#;
         assert_eq!(format!("\n{}", changes("oned", default, own)), expected);
+    }
+
+    #[test]
+    fn files_are_read_however_they_were_saved() {
+        let [old, defaults] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        std::fs::write(defaults.path().join("oned.conf"), "DEFAULT_UMASK = 177\n").unwrap();
+        for (way, bytes) in crate::scratch::ways("DEFAULT_UMASK = 077\nLOG = [\n  DEBUG_LEVEL = 2 ]\n# end\n")
+        {
+            std::fs::write(old.path().join("oned.conf"), bytes).unwrap();
+            let expected =
+                "config:\n  oned:\n    \"DEFAULT_UMASK\": \"077\"\n    \"LOG/DEBUG_LEVEL\": \"2\"\n";
+            assert_eq!(
+                super::changes(old.path(), defaults.path()).unwrap(),
+                expected,
+                "{way}"
+            );
+        }
     }
 
     #[test]

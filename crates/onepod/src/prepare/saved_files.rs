@@ -9,27 +9,9 @@ use std::process::Command;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, KeyPair};
 
 use super::{render, ssh};
-use crate::scratch::{self, Scratch};
+use crate::scratch::{self, Scratch, ways};
 use crate::settings::{self, Database, Overrides, Settings};
 use crate::{files, trust};
-
-/// The name of each way, and the bytes.
-fn ways(text: &str) -> [(&'static str, Vec<u8>); 9] {
-    let crlf = text.replace('\n', "\r\n");
-    let marked = format!("\u{feff}{crlf}");
-    let utf16 = |order: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(order).collect();
-    [
-        ("LF", text.into()),
-        ("CRLF", crlf.into()),
-        ("CR", text.replace('\n', "\r").into()),
-        ("no last line end", text.trim_end().into()),
-        ("blank lines around", format!("\n \n{text}\n\n").into()),
-        ("byte order mark", format!("\u{feff}{text}").into()),
-        ("UTF-16 LE", utf16(u16::to_le_bytes)),
-        ("UTF-16 BE", utf16(u16::to_be_bytes)),
-        ("byte order mark and CRLF", marked.into()),
-    ]
-}
 
 fn save(root: &Scratch, name: &str, bytes: &[u8]) -> PathBuf {
     let path = root.paths.root().join(name);
@@ -248,19 +230,5 @@ fn overrides() {
     for (way, bytes) in ways(text) {
         let settings = load("ONEPOD_CONFIG", &save(&root, "config", &bytes));
         assert_eq!(settings.overrides(), &Overrides::parse(text).unwrap(), "{way}");
-    }
-}
-
-#[test]
-fn imported_configuration() {
-    for (way, bytes) in ways("DEFAULT_UMASK = 077\nLOG = [\n  DEBUG_LEVEL = 2 ]\n# end\n") {
-        let root = Scratch::new();
-        let (old, defaults) = (
-            save(&root, "old/oned.conf", &bytes),
-            save(&root, "new/oned.conf", b"DEFAULT_UMASK = 177\n"),
-        );
-        let values = crate::import::configuration::changes(old.parent().unwrap(), defaults.parent().unwrap());
-        let expected = "config:\n  oned:\n    \"DEFAULT_UMASK\": \"077\"\n    \"LOG/DEBUG_LEVEL\": \"2\"\n";
-        assert_eq!(values.unwrap(), expected, "{way}");
     }
 }
