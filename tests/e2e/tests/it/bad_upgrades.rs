@@ -42,8 +42,8 @@ fn refuse_all(release: &mut Release) -> Result<()> {
         (backup("schedule", json!("0 25 * * *")), "is not a valid schedule"),
         (backup("include", json!(["images"])), "cannot be included"),
         (
-            json!({"config": {"oned": {"MAX_CONN": "many"}}}),
-            "MAX_CONN must be a whole number",
+            json!({"config": {"oned": {"MONITORING_INTERVAL_DATASTORE": "long"}}}),
+            "MONITORING_INTERVAL_DATASTORE must be a whole number",
         ),
         (
             json!({"config": {"oned": {"VM_MAD[NAME=kvm]/EXECUTABLE": "one_vmm_exe"}}}),

@@ -81,12 +81,13 @@ fn grow(release: &mut Release) -> Result<()> {
     release.check_vm()
 }
 
-/// The pod exits with 64 and names all errors; the next upgrade corrects them.
+/// The preflight names all errors. Without it the pod does, and exits with 64; the next upgrade corrects them.
 fn invalid_settings(release: &mut Release) -> Result<()> {
     let invalid = [("DB_PORT", "many"), ("ONEPOD_LITSEN", "0.0.0.0:8080")];
     let environment = invalid.map(|(name, value)| json!({"name": name, "value": value}));
     let old = release.front_end()?.metadata.uid;
-    release.upgrade(&json!({"extraEnv": environment}))?;
+    release.refuses(&json!({"extraEnv": environment}), &invalid.map(|(name, _)| name))?;
+    release.upgrade(&json!({"extraEnv": environment, "upgrade": {"preflight": false}}))?;
     let pod = until("exit code 64", Duration::from_mins(3), || {
         let pod = release.front_end()?;
         let exited =
@@ -103,7 +104,8 @@ fn invalid_settings(release: &mut Release) -> Result<()> {
         Ok(())
     })?;
     expect_no_leaks(release)?;
-    release.replace_pod(|release| release.upgrade(&json!({"extraEnv": []})))?;
+    release
+        .replace_pod(|release| release.upgrade(&json!({"extraEnv": [], "upgrade": {"preflight": true}})))?;
     release.check_vm()
 }
 
