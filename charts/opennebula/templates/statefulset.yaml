@@ -138,7 +138,8 @@ spec:
               value: /run/config/ssh/known_hosts
             {{- end }}
             {{- $uid := int64 (.Values.securityContext.runAsUser | default .Values.podSecurityContext.runAsUser | default 9869) }}
-            {{- if and (ne $uid 9869) (not .Values.maintenance.enabled) }}
+            {{- $hasOwn := regexMatch "LD_PRELOAD|NSS_WRAPPER_" (toJson .Values.extraEnv) }}
+            {{- if and (ne $uid 9869) (not $hasOwn) (not .Values.maintenance.enabled) }}
             # For `kubectl exec`: ssh needs a name for the uid. onepod writes these files.
             - {name: LD_PRELOAD, value: libnss_wrapper.so}
             - {name: NSS_WRAPPER_PASSWD, value: /run/onepod/passwd}

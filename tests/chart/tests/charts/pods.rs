@@ -176,6 +176,19 @@ fn probes_never_kill_a_start_that_waits_or_migrates() {
     );
 }
 
+/// Server-side apply refuses a variable that is there twice.
+#[test]
+fn another_uid_gets_a_name_unless_the_values_preload_a_library() {
+    let own = json!([{"name": "LD_PRELOAD", "value": "mine.so"}]);
+    for (variables, expected) in [(json!([]), "libnss_wrapper.so"), (own, "mine.so")] {
+        let objects = render(&json!({"podSecurityContext": {"runAsUser": 1234}, "extraEnv": variables}));
+        let all = items(&front_end(&objects)["env"]).iter();
+        let preloads = all.filter(|variable| variable["name"] == "LD_PRELOAD");
+        let found: Vec<_> = preloads.map(|variable| &variable["value"]).collect();
+        assert_eq!(found, [expected]);
+    }
+}
+
 #[test]
 fn a_digest_replaces_the_tag() {
     let digest = format!("sha256:{}", "0".repeat(64));
