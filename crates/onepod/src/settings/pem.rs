@@ -1,4 +1,4 @@
-//! Certificates and keys in PEM format (RFC 7468), however they were joined, indented or pasted. They are written anew, because
+//! Certificates and keys in PEM format (RFC 7468), however they were joined, indented or pasted. They are rewritten, because
 //! OpenSSL loads nothing of a file in which one line is out of place.
 
 use base64::Engine as _;
