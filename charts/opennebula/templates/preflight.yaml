@@ -4,6 +4,8 @@ The new image checks the new settings, files and Secrets before anything is chan
 checks whatever the front-end gets. Hooks run before the release's ConfigMaps and Secrets are changed, so it has copies of those.
 */}}
 {{- $isWanted := and .Values.upgrade.preflight .Values.secretsJob.hook .Values.replicas (not .Values.maintenance.enabled) }}
+{{- /* It mounts no storage, so it would refuse a driver that is on a volume. */}}
+{{- $isWanted = and $isWanted (not (contains "/usr/lib/one/mads" (toJson .Values.extraVolumeMounts))) }}
 {{- $pod := and $isWanted (include (print .Template.BasePath "/statefulset.yaml") . | fromYaml | dig "spec" "template" "spec" dict) }}
 {{- if $pod }}
 {{- $name := printf "%s-preflight" (include "opennebula.fullname" .) }}

@@ -63,6 +63,17 @@ fn it_requires_what_nothing_in_the_release_makes() {
 }
 
 #[test]
+fn it_does_not_refuse_a_driver_that_it_cannot_see() {
+    for (path, runs) in [("/usr/lib/one/mads/mine", false), ("/opt/mine", true)] {
+        let objects = render(&json!({
+            "extraVolumes": [{"name": "mine", "emptyDir": {}}], "extraVolumeMounts": [{"name": "mine", "mountPath": path}],
+        }));
+        let job = try_find(&objects, "Job", "opennebula-preflight");
+        assert_eq!(job.is_some(), runs, "{path}");
+    }
+}
+
+#[test]
 fn it_does_not_stand_in_the_way_of_a_stop_or_a_repair() {
     for values in [
         json!({"maintenance": {"enabled": true}}),
