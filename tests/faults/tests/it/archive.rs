@@ -15,10 +15,8 @@ use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::backup::{back_up, configure, lose_everything, restart, set_secret};
-use crate::fault_within;
+use crate::fault;
 use crate::repository::{give, restic};
-
-const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Replaces `ssh`: notes whom it was to reach.
 const RECORDING_SSH: &str = "#!/bin/bash\necho \"$*\" >>/tmp/ssh-calls\nexit 255\n";
@@ -30,7 +28,7 @@ const RECORDING_SSH: &str = "#!/bin/bash\necho \"$*\" >>/tmp/ssh-calls\nexit 255
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn only_own_expired_backups_are_removed() -> Result<()> {
-    fault_within(TIMEOUT, only_own_expired_backups_are_removed, |bed| {
+    fault(only_own_expired_backups_are_removed, |bed| {
         configure(bed)?;
         bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
         let front_end = bed.start_with_data()?;
@@ -79,7 +77,7 @@ fn only_own_expired_backups_are_removed() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn a_successor_adopts_backups() -> Result<()> {
-    fault_within(TIMEOUT, a_successor_adopts_backups, |bed| {
+    fault(a_successor_adopts_backups, |bed| {
         configure(bed)?;
         let mut front_end = bed.start_with_data()?;
         let (original, first) = (installation(&front_end)?, back_up(&front_end)?);
@@ -137,7 +135,7 @@ fn a_successor_adopts_backups() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn a_clone_leaves_its_original_alone() -> Result<()> {
-    fault_within(TIMEOUT, a_clone_leaves_its_original_alone, |bed| {
+    fault(a_clone_leaves_its_original_alone, |bed| {
         configure(bed)?;
         let key = bed.pod.path("key");
         process::run(
@@ -262,7 +260,7 @@ fn a_backup_of_an_earlier_release_is_restored() -> Result<()> {
         ("onepod", "usr/local/bin/onepod"),
         ("services.toml", "usr/share/onepod/services.toml"),
     ];
-    fault_within(TIMEOUT, a_backup_of_an_earlier_release_is_restored, |bed| {
+    fault(a_backup_of_an_earlier_release_is_restored, |bed| {
         configure(bed)?;
         let earlier = std::env::var_os("TEST_EARLIER_RELEASE").map(PathBuf::from);
         let install = |bed: &TestBed, from: &Path| {

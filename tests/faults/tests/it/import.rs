@@ -16,7 +16,7 @@ use support::wait::until;
 
 use crate::backup::lose_everything;
 use crate::repository::kill_half_way;
-use crate::{fault, fault_within, volume};
+use crate::{fault, volume};
 
 /// What the chart runs in maintenance mode.
 const MAINTENANCE: [&str; 3] = [
@@ -49,9 +49,7 @@ fi
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn machine_with_packages_moves_in() -> Result<()> {
-    fault_within(Duration::from_mins(4), machine_with_packages_moves_in, |bed| {
-        move_in(bed, "mysql")
-    })
+    fault(machine_with_packages_moves_in, |bed| move_in(bed, "mysql"))
 }
 
 /// The same with the vendor's default database.
@@ -61,9 +59,7 @@ fn machine_with_packages_moves_in() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn machine_with_sqlite_moves_in() -> Result<()> {
-    fault_within(Duration::from_mins(4), machine_with_sqlite_moves_in, |bed| {
-        move_in(bed, "sqlite")
-    })
+    fault(machine_with_sqlite_moves_in, |bed| move_in(bed, "sqlite"))
 }
 
 fn move_in(bed: &mut TestBed, backend: &str) -> Result<()> {
@@ -144,7 +140,7 @@ fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn unusable_import_changes_nothing() -> Result<()> {
-    fault_within(Duration::from_mins(4), unusable_import_changes_nothing, |bed| {
+    fault(unusable_import_changes_nothing, |bed| {
         bed.create_stopped()?;
         let archive = leave_machine(bed)?;
         lose_everything(bed)?;
@@ -280,7 +276,7 @@ fn outside_link(root: &Path) -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn import_into_a_database_in_use() -> Result<()> {
-    fault_within(Duration::from_mins(4), import_into_a_database_in_use, |bed| {
+    fault(import_into_a_database_in_use, |bed| {
         bed.create_stopped()?;
         let archive = leave_machine(bed)?;
         let archived = bed.pod.path("tmp/opennebula.tar.gz");
@@ -335,7 +331,7 @@ fn import_into_a_database_in_use() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn import_into_sqlite_in_use() -> Result<()> {
-    fault_within(Duration::from_mins(4), import_into_sqlite_in_use, |bed| {
+    fault(import_into_sqlite_in_use, |bed| {
         bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
         bed.pod.set("DB_BACKEND", "sqlite");
         bed.create_stopped()?;

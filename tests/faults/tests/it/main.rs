@@ -56,8 +56,8 @@ use anyhow::{Context as _, Result};
 use support::testbed::TestBed;
 use support::{image, mariadb, namespaces, wait};
 
-/// Most take 10 to 40 s.
-const TIMEOUT: Duration = Duration::from_mins(2);
+/// Only ends a test that hangs: each wait has a deadline of its own, and a busy machine needs several times as long for a whole test.
+const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Runs a test on a front-end of its own, in namespaces of its own. `test` is the test function, which names them.
 fn fault<T: Copy>(test: T, body: impl FnOnce(&mut TestBed) -> Result<()>) -> Result<()> {

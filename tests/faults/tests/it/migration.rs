@@ -15,7 +15,7 @@ use support::wait::until;
 
 use crate::pods::add_second;
 use crate::repository::kill_half_way;
-use crate::{fault, fault_within, volume};
+use crate::{fault, volume};
 
 /// Replaces `onedb`: `upgrade` creates a file when it begins, and fails when it is told to. All other verbs work.
 const BROKEN_ONEDB: &str = r#"#!/bin/bash
@@ -74,7 +74,7 @@ fn failed_migration_is_undone() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn killed_migration_is_repeated() -> Result<()> {
-    fault_within(Duration::from_mins(3), killed_migration_is_repeated, |bed| {
+    fault(killed_migration_is_repeated, |bed| {
         let version = create_older(bed)?;
         for step in ["mysqldump", "onedb", "mysql"] {
             bed.database.set_schema(&version, OLDER)?;

@@ -12,9 +12,7 @@ use support::random::word;
 use support::testbed::TestBed;
 use support::wait::until;
 
-use crate::{backup, fault_within};
-
-const TIMEOUT: Duration = Duration::from_mins(6);
+use crate::{backup, fault};
 
 /// It takes the port and the socket of the bed's own server, so that [`TestBed::database`] queries it.
 struct Mysql {
@@ -118,7 +116,7 @@ fn journey(bed: &mut TestBed, plugin: &str, tls: &str) -> Result<()> {
 #[test]
 #[ignore = "needs TEST_IMAGE and TEST_MYSQL: `cargo xtask faults mysql::` prepares them"]
 fn caching_sha2_without_encryption() -> Result<()> {
-    fault_within(TIMEOUT, caching_sha2_without_encryption, |bed| {
+    fault(caching_sha2_without_encryption, |bed| {
         journey(bed, "caching_sha2_password", "disabled")
     })
 }
@@ -126,7 +124,7 @@ fn caching_sha2_without_encryption() -> Result<()> {
 #[test]
 #[ignore = "needs TEST_IMAGE and TEST_MYSQL: `cargo xtask faults mysql::` prepares them"]
 fn caching_sha2_with_encryption() -> Result<()> {
-    fault_within(TIMEOUT, caching_sha2_with_encryption, |bed| {
+    fault(caching_sha2_with_encryption, |bed| {
         journey(bed, "caching_sha2_password", "require")
     })
 }
@@ -134,7 +132,7 @@ fn caching_sha2_with_encryption() -> Result<()> {
 #[test]
 #[ignore = "needs TEST_IMAGE and TEST_MYSQL: `cargo xtask faults mysql::` prepares them"]
 fn sha256_without_encryption() -> Result<()> {
-    fault_within(TIMEOUT, sha256_without_encryption, |bed| {
+    fault(sha256_without_encryption, |bed| {
         journey(bed, "sha256_password", "disabled")
     })
 }
@@ -142,7 +140,7 @@ fn sha256_without_encryption() -> Result<()> {
 #[test]
 #[ignore = "needs TEST_IMAGE and TEST_MYSQL: `cargo xtask faults mysql::` prepares them"]
 fn sha256_with_encryption() -> Result<()> {
-    fault_within(TIMEOUT, sha256_with_encryption, |bed| {
+    fault(sha256_with_encryption, |bed| {
         journey(bed, "sha256_password", "require")
     })
 }

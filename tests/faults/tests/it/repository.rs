@@ -20,7 +20,7 @@ use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::backup::{back_up, configure, lose_everything, set_secret};
-use crate::{fault, fault_within};
+use crate::fault;
 
 /// The program that onepod calls.
 pub(crate) const RESTIC: &str = "usr/share/onepod/data/remotes/datastore/restic/restic";
@@ -51,7 +51,7 @@ exec "$0.image" "$@"
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn killed_backup_harms_no_other() -> Result<()> {
-    fault_within(Duration::from_mins(4), killed_backup_harms_no_other, |bed| {
+    fault(killed_backup_harms_no_other, |bed| {
         configure(bed)?;
         bed.image.replace_program(RESTIC, STOPPING_RESTIC)?;
         let mut front_end = bed.start_with_data()?;
@@ -190,7 +190,7 @@ pub(crate) fn give(path: &Path) -> Result<()> {
 )]
 fn useless_repository_is_explained() -> Result<()> {
     // restic tries a refused connection again and again.
-    fault_within(Duration::from_mins(4), useless_repository_is_explained, |bed| {
+    fault(useless_repository_is_explained, |bed| {
         configure(bed)?;
         namespaces::mount_memory(&bed.pod.path("-backup"), "size=1m,mode=2777,uid=0,gid=9869")?;
         let mut front_end = bed.start_with_data()?;

@@ -13,12 +13,10 @@ use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::backup::{STUCK_MYSQL, back_up, configure, drill, lose_everything, notes, restart};
-use crate::fault_within;
+use crate::fault;
 use crate::import::start_maintenance;
 use crate::pods::add_second;
 use crate::repository::{RESTIC, kill_half_way};
-
-const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// After one restore over the database, nothing rewinds it: no mistyped id, removed token, refused import or earlier value.
 #[test]
@@ -27,7 +25,7 @@ const TIMEOUT: Duration = Duration::from_mins(5);
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn a_request_counts_once() -> Result<()> {
-    fault_within(TIMEOUT, a_request_counts_once, |bed| {
+    fault(a_request_counts_once, |bed| {
         configure(bed)?;
         let front_end = bed.start_with_data()?;
         back_up(&front_end)?;
@@ -93,7 +91,7 @@ fn a_request_counts_once() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn a_loss_is_not_hidden() -> Result<()> {
-    fault_within(TIMEOUT, a_loss_is_not_hidden, |bed| {
+    fault(a_loss_is_not_hidden, |bed| {
         configure(bed)?;
         let mut front_end = bed.start_with_data()?;
         let old = back_up(&front_end)?;
@@ -135,97 +133,93 @@ pub(crate) fn expect_wait(bed: &mut TestBed, words: &[&str]) -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn mounted_datastores_and_a_lost_volume_are_restored() -> Result<()> {
-    fault_within(
-        TIMEOUT,
-        mounted_datastores_and_a_lost_volume_are_restored,
-        |bed| {
-            configure(bed)?;
-            let shared = [
-                "/var/lib/one/datastores",
-                "/var/lib/one/oneform",
-                "/var/lib/one/oneks",
-            ];
-            shared.iter().try_for_each(|mount| bed.pod.add_volume(mount))?;
-            let [image, state] = ["datastores/1/saved", "oneform/state"]
-                .map(|file| bed.pod.path(&format!("-var-lib-one-{file}")));
-            let lose_shared = |bed: &TestBed| {
-                let folders = shared.map(|mount| bed.pod.path(&mount.replace('/', "-")));
-                process::run(
-                    Command::new("find")
-                        .args(folders)
-                        .args(["-mindepth", "1", "-delete"]),
-                )
-            };
-            let mut front_end = bed.start_with_data()?;
-            let absent = allocate_image(bed, &front_end)?;
-            for file in [&image, &state] {
-                fs::write(file, "saved")?;
-            }
-            let expect_files = || {
-                ensure!(
-                    [&image, &state]
-                        .iter()
-                        .all(|file| fs::read(file).is_ok_and(|text| text == b"saved")),
-                    "files are missing"
-                );
-                Ok(())
-            };
-            back_up(&front_end)?;
-            front_end.stop()?;
-            drop(front_end);
-            lose_shared(bed)?;
-            drill(bed, &["drill"], 0)?;
-            expect_files().context("after the drill")?;
+    fault(mounted_datastores_and_a_lost_volume_are_restored, |bed| {
+        configure(bed)?;
+        let shared = [
+            "/var/lib/one/datastores",
+            "/var/lib/one/oneform",
+            "/var/lib/one/oneks",
+        ];
+        shared.iter().try_for_each(|mount| bed.pod.add_volume(mount))?;
+        let [image, state] =
+            ["datastores/1/saved", "oneform/state"].map(|file| bed.pod.path(&format!("-var-lib-one-{file}")));
+        let lose_shared = |bed: &TestBed| {
+            let folders = shared.map(|mount| bed.pod.path(&mount.replace('/', "-")));
+            process::run(
+                Command::new("find")
+                    .args(folders)
+                    .args(["-mindepth", "1", "-delete"]),
+            )
+        };
+        let mut front_end = bed.start_with_data()?;
+        let absent = allocate_image(bed, &front_end)?;
+        for file in [&image, &state] {
+            fs::write(file, "saved")?;
+        }
+        let expect_files = || {
+            ensure!(
+                [&image, &state]
+                    .iter()
+                    .all(|file| fs::read(file).is_ok_and(|text| text == b"saved")),
+                "files are missing"
+            );
+            Ok(())
+        };
+        back_up(&front_end)?;
+        front_end.stop()?;
+        drop(front_end);
+        lose_shared(bed)?;
+        drill(bed, &["drill"], 0)?;
+        expect_files().context("after the drill")?;
 
-            lose_everything(bed)?;
-            lose_shared(bed)?;
-            bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-            let mut front_end = bed.start()?;
-            front_end.wait_started()?;
-            expect_files()?;
-            let said = notes(&front_end)?;
-            ensure!(
-                said.contains(&format!("the files of 1 image are absent: {absent} (lost)")),
-                "{said}"
-            );
-            let newer = bed.call(
-                "one.host.allocate",
-                &[
-                    Value::Text("newer.invalid"),
-                    Value::Text("kvm"),
-                    Value::Text("kvm"),
-                    Value::Int(-1),
-                ],
-            )?;
-            front_end.stop()?;
-            drop(front_end);
+        lose_everything(bed)?;
+        lose_shared(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        let mut front_end = bed.start()?;
+        front_end.wait_started()?;
+        expect_files()?;
+        let said = notes(&front_end)?;
+        ensure!(
+            said.contains(&format!("the files of 1 image are absent: {absent} (lost)")),
+            "{said}"
+        );
+        let newer = bed.call(
+            "one.host.allocate",
+            &[
+                Value::Text("newer.invalid"),
+                Value::Text("kvm"),
+                Value::Text("kvm"),
+                Value::Int(-1),
+            ],
+        )?;
+        front_end.stop()?;
+        drop(front_end);
 
-            bed.pod.replace_volume()?;
-            fs::write(&image, "newer")?;
-            let mut front_end = bed.start()?;
-            front_end.wait_started()?;
-            ensure!(
-                notes(&front_end)?.contains("ONEPOD_RESTORE_VOLUME_ONLY"),
-                "the loss of the volume is hidden"
-            );
-            front_end.stop()?;
-            drop(front_end);
-            bed.pod.set("ONEPOD_RESTORE_VOLUME_ONLY", "yes");
-            let mut front_end = bed.start()?;
-            front_end.wait_started()?;
-            bed.login()?;
-            bed.call("one.host.info", &[Value::Int(newer.parse()?)])?;
-            ensure!(
-                bed.pod.volume().join("remotes/hooks/kept").exists(),
-                "the volume was not restored"
-            );
-            ensure!(
-                fs::read(&image)? == b"newer",
-                "an image of the database was rewound"
-            );
-            front_end.stop()
-        },
-    )
+        bed.pod.replace_volume()?;
+        fs::write(&image, "newer")?;
+        let mut front_end = bed.start()?;
+        front_end.wait_started()?;
+        ensure!(
+            notes(&front_end)?.contains("ONEPOD_RESTORE_VOLUME_ONLY"),
+            "the loss of the volume is hidden"
+        );
+        front_end.stop()?;
+        drop(front_end);
+        bed.pod.set("ONEPOD_RESTORE_VOLUME_ONLY", "yes");
+        let mut front_end = bed.start()?;
+        front_end.wait_started()?;
+        bed.login()?;
+        bed.call("one.host.info", &[Value::Int(newer.parse()?)])?;
+        ensure!(
+            bed.pod.volume().join("remotes/hooks/kept").exists(),
+            "the volume was not restored"
+        );
+        ensure!(
+            fs::read(&image)? == b"newer",
+            "an image of the database was rewound"
+        );
+        front_end.stop()
+    })
 }
 
 /// Creates an image, and removes its file. Returns its id.
@@ -263,43 +257,39 @@ fn a_locked_read_only_repository_is_restored_and_replaced() -> Result<()> {
           until [[ $(ls /backup/locks | grep -v tmp) ]] || ! kill -0 $!; do :; done
           kill -KILL $!; wait
         done; chmod -R a-w /backup/*"#;
-    fault_within(
-        TIMEOUT,
-        a_locked_read_only_repository_is_restored_and_replaced,
-        |bed| {
-            configure(bed)?;
-            let mut front_end = bed.start_with_data()?;
-            back_up(&front_end)?;
-            front_end
-                .exec(&[], &["bash", "-c", KILLED_CHECK, &format!("/{RESTIC}")])?
-                .success()?;
-            front_end.stop()?;
-            drop(front_end);
-            lose_everything(bed)?;
-            bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-            let mut front_end = bed.start_again()?;
-            front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
+    fault(a_locked_read_only_repository_is_restored_and_replaced, |bed| {
+        configure(bed)?;
+        let mut front_end = bed.start_with_data()?;
+        back_up(&front_end)?;
+        front_end
+            .exec(&[], &["bash", "-c", KILLED_CHECK, &format!("/{RESTIC}")])?
+            .success()?;
+        front_end.stop()?;
+        drop(front_end);
+        lose_everything(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        let mut front_end = bed.start_again()?;
+        front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
 
-            bed.pod.add_volume("/second")?;
-            for repository in ["/second/a", "/second/b"] {
-                process::run(
-                    Command::new("install")
-                        .args(["-d", "-m", "777"])
-                        .arg(bed.pod.path(&repository.replacen('/', "-", 1))),
-                )?;
-                bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
-                front_end = restart(bed, front_end)?;
-                back_up(&front_end)?;
-            }
-            front_end.stop()?;
-            drop(front_end);
-            bed.pod.add_volume("/third")?;
-            bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/third");
-            let output = drill(bed, &["drill", "--rehearsal"], 0)?;
-            ensure!(output.contains("your data was not tried"), "{output}");
-            Ok(())
-        },
-    )
+        bed.pod.add_volume("/second")?;
+        for repository in ["/second/a", "/second/b"] {
+            process::run(
+                Command::new("install")
+                    .args(["-d", "-m", "777"])
+                    .arg(bed.pod.path(&repository.replacen('/', "-", 1))),
+            )?;
+            bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
+            front_end = restart(bed, front_end)?;
+            back_up(&front_end)?;
+        }
+        front_end.stop()?;
+        drop(front_end);
+        bed.pod.add_volume("/third")?;
+        bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/third");
+        let output = drill(bed, &["drill", "--rehearsal"], 0)?;
+        ensure!(output.contains("your data was not tried"), "{output}");
+        Ok(())
+    })
 }
 
 /// One of two front-ends is killed while it restores. The other one restores, and the first one does not do it again.
@@ -309,7 +299,7 @@ fn a_locked_read_only_repository_is_restored_and_replaced() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn two_front_ends_restore_once() -> Result<()> {
-    fault_within(TIMEOUT, two_front_ends_restore_once, |bed| {
+    fault(two_front_ends_restore_once, |bed| {
         configure(bed)?;
         let mut second = add_second(bed)?;
         second.add_volume("/backup")?;

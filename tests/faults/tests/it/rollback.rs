@@ -10,9 +10,9 @@ use support::container::Container;
 use support::testbed::TestBed;
 use support::wait::until;
 
+use crate::fault;
 use crate::migration::{OLDER, create_older, start_broken};
 use crate::quiesce::{SCHEMA, expect_quiesced};
-use crate::{fault, fault_within};
 
 /// Stands for the Service of the API, which refuses connections while no pod is ready.
 const SERVICE: &str = "127.0.0.1:2699";
@@ -26,7 +26,7 @@ const SERVICE: &str = "127.0.0.1:2699";
 )]
 fn migration_is_undone_until_changes_are_accepted() -> Result<()> {
     let test = migration_is_undone_until_changes_are_accepted;
-    fault_within(Duration::from_mins(4), test, |bed| {
+    fault(test, |bed| {
         let version = create_older(bed)?;
         let first = start_provisional(bed)?;
         kill(first)?;
@@ -66,7 +66,7 @@ fn migration_is_undone_until_changes_are_accepted() -> Result<()> {
 )]
 fn enabled_zone_confirms_a_migration() -> Result<()> {
     let test = enabled_zone_confirms_a_migration;
-    fault_within(Duration::from_mins(3), test, |bed| {
+    fault(test, |bed| {
         let version = create_older(bed)?;
         kill(start_provisional(bed)?)?;
         bed.database

@@ -11,8 +11,8 @@ use support::process;
 use support::testbed::TestBed;
 use support::wait::{pause, until};
 
+use crate::fault;
 use crate::writes::{is_stored, update};
-use crate::{fault, fault_within};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -48,46 +48,42 @@ fn wait_for_statements(front_end: &Container) -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn oned_is_held_beyond_the_lease_and_continues() -> Result<()> {
-    fault_within(
-        Duration::from_mins(3),
-        oned_is_held_beyond_the_lease_and_continues,
-        |bed| {
-            bed.pod.set("ONEPOD_LEASE_DURATION", "7");
-            let mut front_end = bed.start_with_data()?;
-            let oned = front_end.service("oned")?;
+    fault(oned_is_held_beyond_the_lease_and_continues, |bed| {
+        bed.pod.set("ONEPOD_LEASE_DURATION", "7");
+        let mut front_end = bed.start_with_data()?;
+        let oned = front_end.service("oned")?;
 
-            bed.database.freeze()?;
-            write_until(bed, "after-a-freeze", |bed| {
-                wait_held(&front_end, true)?;
-                front_end.wait_unready(&["oned"])?;
-                bed.database.thaw()
-            })?;
-            bed.database.kill();
-            write_until(bed, "after-a-restart", |bed| {
-                wait_held(&front_end, true)?;
-                bed.database.start()
-            })?;
+        bed.database.freeze()?;
+        write_until(bed, "after-a-freeze", |bed| {
+            wait_held(&front_end, true)?;
+            front_end.wait_unready(&["oned"])?;
+            bed.database.thaw()
+        })?;
+        bed.database.kill();
+        write_until(bed, "after-a-restart", |bed| {
+            wait_held(&front_end, true)?;
+            bed.database.start()
+        })?;
+        bed.database
+            .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS -1; KILL USER oneadmin")?;
+        write_until(bed, "after-a-refusal", |bed| {
+            wait_held(&front_end, true)?;
             bed.database
-                .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS -1; KILL USER oneadmin")?;
-            write_until(bed, "after-a-refusal", |bed| {
-                wait_held(&front_end, true)?;
-                bed.database
-                    .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 0")
-                    .map(drop)
-            })?;
-            wait_held(&front_end, false)?;
-            front_end.wait_ready()?;
-            front_end.expect_not_restarted(&oned)?;
-            bed.check_data()?;
+                .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 0")
+                .map(drop)
+        })?;
+        wait_held(&front_end, false)?;
+        front_end.wait_ready()?;
+        front_end.expect_not_restarted(&oned)?;
+        bed.check_data()?;
 
-            // A held oned must not continue on a database that has come back empty.
-            bed.database
-                .query("ALTER USER oneadmin ACCOUNT LOCK; KILL USER oneadmin")?;
-            bed.database.clear()?;
-            bed.database.query("ALTER USER oneadmin ACCOUNT UNLOCK")?;
-            bed.expect_exit(&mut front_end, 1, &["was emptied or replaced"])
-        },
-    )
+        // A held oned must not continue on a database that has come back empty.
+        bed.database
+            .query("ALTER USER oneadmin ACCOUNT LOCK; KILL USER oneadmin")?;
+        bed.database.clear()?;
+        bed.database.query("ALTER USER oneadmin ACCOUNT UNLOCK")?;
+        bed.expect_exit(&mut front_end, 1, &["was emptied or replaced"])
+    })
 }
 
 #[test]
@@ -194,7 +190,7 @@ fn oned_works_without_the_proxy() -> Result<()> {
 fn a_write_in_doubt_is_not_repeated() -> Result<()> {
     const DATABASE: &str = "10.9.0.1";
     const POD: &str = "10.9.0.6";
-    fault_within(Duration::from_mins(3), a_write_in_doubt_is_not_repeated, |bed| {
+    fault(a_write_in_doubt_is_not_repeated, |bed| {
         bed.pod.join_network("pod", POD, DATABASE)?;
         bed.pod.set("ONEPOD_LISTEN", &format!("{POD}:8080"));
         bed.pod.write_hosts(POD, DATABASE)?;

@@ -9,7 +9,7 @@ use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::backup::lose_everything;
-use crate::fault_within;
+use crate::fault;
 
 /// The schema of each line of releases that the image can migrate; that of the image itself comes last.
 const LINES: [&str; 4] = ["6.10.0", "7.0.0", "7.2.0", "7.4.0"];
@@ -25,7 +25,7 @@ const DRIVER: &str = "remotes/etc/vnm/OpenNebulaNetwork.conf";
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn upgrades_from_every_line() -> Result<()> {
-    fault_within(Duration::from_mins(5), upgrades_from_every_line, |bed| {
+    fault(upgrades_from_every_line, |bed| {
         let with_server = bed.pod.environment.clone();
         println!("database  from    to      seconds without changes");
         for backend in ["mysql", "sqlite"] {
