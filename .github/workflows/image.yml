@@ -10,6 +10,7 @@ on:
       - crates/oned-conf/**
       - crates/one-xmlrpc/**
       - crates/onepod/**
+      - crates/onepod-*/**
       - Cargo.toml
       - Cargo.lock
       - rust-toolchain.toml

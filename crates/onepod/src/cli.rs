@@ -1,18 +1,18 @@
-//! The command line: all verbs with their help, examples and exit codes. Arguments and behaviour of a verb are in `verbs/`.
+//! The command line: all commands with their help, examples and exit codes. Arguments and behaviour of a command are in `commands/`.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
+use onepod_os::paths::Paths;
+use onepod_os::wakeups;
+use onepod_settings::schema::schema;
 
-use crate::paths::Paths;
-use crate::settings::schema::schema;
-use crate::verbs::{
-    EXIT_USAGE, VerbResult, backup, check, discover, drill, dump, host, import, layout, logs, print,
+use crate::commands::{
+    CommandResult, EXIT_USAGE, backup, check, discover, drill, dump, host, import, layout, logs, print,
     print_error, probe, proxy, quiesce, recover, render, restart, restore, route, run, secrets, ssh_key,
     status, verify,
 };
-use crate::wakeups;
 
 /// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
 #[derive(Debug, Parser)]
@@ -35,11 +35,11 @@ struct Cli {
     #[arg(long, default_value = "/", hide = true, global = true)]
     root: PathBuf,
     #[command(subcommand)]
-    verb: Verb,
+    command: Command,
 }
 
 #[derive(Debug, Subcommand)]
-enum Verb {
+enum Command {
     /// Prepare the front-end and supervise its services (the image's entrypoint)
     #[command(after_help = "\
 Settings come from environment variables, from the files named by *_FILE variables, and from the YAML file in ONEPOD_CONFIG;
@@ -339,7 +339,7 @@ Examples:
 #[must_use]
 pub fn run() -> ExitCode {
     match Cli::try_parse() {
-        Ok(cli) => dispatch(cli.verb, Paths::new(cli.root)).unwrap_or_else(|failure| {
+        Ok(cli) => dispatch(cli.command, Paths::new(cli.root)).unwrap_or_else(|failure| {
             print_error(&failure.message);
             ExitCode::from(failure.code)
         }),
@@ -355,47 +355,47 @@ pub fn run() -> ExitCode {
     }
 }
 
-fn dispatch(verb: Verb, paths: Paths) -> VerbResult {
-    match verb {
-        Verb::Run => block_on(run::run(None, paths)),
-        Verb::Supervise { services } => block_on(run::run(Some(services), paths)),
-        Verb::Check(args) => check::run(&args, &paths),
-        Verb::Layout => block_on(layout::run(&paths)),
-        Verb::Render => block_on(render::run(&paths)),
-        Verb::Proxy => block_on(proxy::run(&paths)),
-        Verb::Schema => {
+fn dispatch(command: Command, paths: Paths) -> CommandResult {
+    match command {
+        Command::Run => block_on(run::run(None, paths)),
+        Command::Supervise { services } => block_on(run::run(Some(services), paths)),
+        Command::Check(args) => check::run(&args, &paths),
+        Command::Layout => block_on(layout::run(&paths)),
+        Command::Render => block_on(render::run(&paths)),
+        Command::Proxy => block_on(proxy::run(&paths)),
+        Command::Schema => {
             print(&format!("{:#}\n", schema()));
             Ok(ExitCode::SUCCESS)
         }
-        Verb::Probe(args) => block_on(probe::run(args)),
-        Verb::Status(args) => block_on(status::run(args, &paths)),
-        Verb::Restart(args) => block_on(restart::run(args, &paths)),
-        Verb::Logs(args) => block_on(logs::run(args, &paths)),
-        Verb::Backup { command } => block_on(backup::run(command, &paths)),
-        Verb::Quiesce(args) => block_on(quiesce::run(&args, &paths)),
-        Verb::Resume(args) => block_on(quiesce::resume(&args, &paths)),
-        Verb::Recover(args) => block_on(recover::run(&args, &paths)),
-        Verb::Restore(args) => block_on(restore::run(args, &paths)),
-        Verb::Drill(args) => block_on(drill::run(&args, &paths)),
-        Verb::Verify(args) => block_on(verify::run(args)),
-        Verb::Dump(args) => block_on(dump::run(&args, &paths)),
-        Verb::Import(args) => block_on(import::run(&args, &paths)),
-        Verb::Host { command } => block_on(host::run(command, &paths)),
-        Verb::SshKey(args) => ssh_key::run(&args, &paths),
-        Verb::Secrets(args) => block_on(secrets::run(args, &paths)),
-        Verb::Discover(args) => block_on(discover::run(args)),
-        Verb::Route(args) => block_on(route::run(args)),
+        Command::Probe(args) => block_on(probe::run(args)),
+        Command::Status(args) => block_on(status::run(args, &paths)),
+        Command::Restart(args) => block_on(restart::run(args, &paths)),
+        Command::Logs(args) => block_on(logs::run(args, &paths)),
+        Command::Backup { command } => block_on(backup::run(command, &paths)),
+        Command::Quiesce(args) => block_on(quiesce::run(&args, &paths)),
+        Command::Resume(args) => block_on(quiesce::resume(&args, &paths)),
+        Command::Recover(args) => block_on(recover::run(&args, &paths)),
+        Command::Restore(args) => block_on(restore::run(args, &paths)),
+        Command::Drill(args) => block_on(drill::run(&args, &paths)),
+        Command::Verify(args) => block_on(verify::run(args)),
+        Command::Dump(args) => block_on(dump::run(&args, &paths)),
+        Command::Import(args) => block_on(import::run(&args, &paths)),
+        Command::Host { command } => block_on(host::run(command, &paths)),
+        Command::SshKey(args) => ssh_key::run(&args, &paths),
+        Command::Secrets(args) => block_on(secrets::run(args, &paths)),
+        Command::Discover(args) => block_on(discover::run(args)),
+        Command::Route(args) => block_on(route::run(args)),
     }
 }
 
-/// Runs a verb on a single-threaded event loop.
-fn block_on(verb: impl Future<Output = VerbResult>) -> VerbResult {
+/// Runs a command on a single-threaded event loop.
+fn block_on(command: impl Future<Output = CommandResult>) -> CommandResult {
     wakeups::begin();
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(|error| format!("cannot start the event loop: {error}"))?
-        .block_on(verb)
+        .block_on(command)
 }
 
 #[cfg(test)]

@@ -9,18 +9,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use one_xmlrpc::{Client, Endpoint};
-use oned_conf::Document;
-
-use crate::auth::Login;
-use crate::files;
-use crate::format;
-use crate::log::Log;
-use crate::paths::Paths;
-use crate::prepare::{FileError, database};
-use crate::redaction;
-use crate::settings::Settings;
-use crate::status::{ServiceState, StatusBoard};
-use crate::supervisor::handle::Handle;
+use onepod_os::files;
+use onepod_os::format;
+use onepod_os::log::Log;
+use onepod_os::paths::Paths;
+use onepod_prepare::{FileError, database};
+use onepod_settings::Settings;
+use onepod_settings::auth::Login;
+use onepod_settings::federation;
+use onepod_settings::redaction;
+use onepod_status::{ServiceState, StatusBoard};
+use onepod_supervisor::handle::Handle;
 
 mod oneadmin;
 mod serveradmin;
@@ -204,7 +203,7 @@ pub(crate) async fn reconcile(
         paths,
         endpoint,
         auth_files,
-        follows_master: follows_master(paths)?,
+        follows_master: federation::follows_master(paths)?,
         outcome: Outcome::default(),
     };
     let (login, serveradmin) = run.oneadmin().await?;
@@ -220,14 +219,6 @@ struct Run<'a> {
     /// The users belong to the master of a federation, to which oned would forward a change.
     follows_master: bool,
     outcome: Outcome,
-}
-
-fn follows_master(paths: &Paths) -> Result<bool, FileError> {
-    let document = files::read(&paths.oned_conf())?.and_then(|text| Document::parse(text).ok());
-    let mode = document
-        .as_ref()
-        .and_then(|document| document.get_in("FEDERATION", "MODE"));
-    Ok(mode.is_some_and(|mode| ["SLAVE", "CACHE"].contains(&mode.trim().to_uppercase().as_str())))
 }
 
 impl Run<'_> {

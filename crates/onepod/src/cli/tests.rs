@@ -22,17 +22,23 @@ fn the_command_line_is_consistent() {
 fn every_verb_documents_examples_and_exit_codes() {
     let mut command = command();
     command.build();
-    for verb in command.get_subcommands_mut().filter(|verb| !verb.is_hide_set()) {
-        let name = verb.get_name().to_owned();
+    for subcommand in command
+        .get_subcommands_mut()
+        .filter(|subcommand| !subcommand.is_hide_set())
+    {
+        let name = subcommand.get_name().to_owned();
         if name == "help" {
             continue;
         }
-        let help = verb.render_help().to_string();
+        let help = subcommand.render_help().to_string();
         for part in ["\nExit codes:\n", "\n   0  ", "\nExamples:\n  "] {
             assert!(help.contains(part), "{name}: no {part:?} in\n{help}");
         }
         assert!(help.lines().all(|line| line.len() <= 120), "{name}: {help}");
-        for argument in verb.get_arguments().filter(|argument| !argument.is_hide_set()) {
+        for argument in subcommand
+            .get_arguments()
+            .filter(|argument| !argument.is_hide_set())
+        {
             assert!(argument.get_help().is_some(), "{name}: {argument} has no help");
         }
     }
@@ -67,7 +73,7 @@ fn validates_the_arguments_of_discover() {
     }
 }
 
-/// Checks verbs and options of every `onepod` command in the documentation and the chart's notes.
+/// Checks commands and options of every `onepod` command in the documentation and the chart's notes.
 #[test]
 fn documented_commands_are_valid() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -108,7 +114,7 @@ fn documented_commands_are_valid() {
             }
             found += 1;
             if let Err(error) = Cli::try_parse_from([&["onepod"], &words[..]].concat()) {
-                // A verb that is only mentioned has no arguments.
+                // A subcommand that is only mentioned has no arguments.
                 let mentioned = words.len() == 1 && error.kind() == ErrorKind::MissingRequiredArgument;
                 assert!(mentioned, "{}: {line}: {error}", page.display());
             }
@@ -129,7 +135,7 @@ fn the_commands_and_the_status_of_53ab896_are_whole() {
             None => value.get(name).is_some_and(|value| has_field(value, rest)),
         }
     }
-    let status: crate::status::view::Status =
+    let status: onepod_status::view::Status =
         serde_json::from_str(include_str!("../../tests/data/status.json")).unwrap();
     let (status, root) = (serde_json::to_value(status).unwrap(), command());
     let has_command = |words: &str| {

@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use one_xmlrpc::Endpoint;
+use onepod_backup::create::Backups;
+use onepod_backup::report;
+use onepod_cloud::hosts::sync::HostSync;
+use onepod_cloud::settle::Settle;
+use onepod_cloud::{datastores, uploads};
+use onepod_os::paths::Paths;
+use onepod_settings::Settings;
+use onepod_status::StatusBoard;
+use onepod_supervisor::SupervisorContext;
+use onepod_supervisor::services::builtin::{Builtins, WAIT_FOR_OPERATIONS};
 
 use super::resume::Resume;
-use crate::backup::create::Backups;
-use crate::backup::report;
-use crate::hosts::sync::HostSync;
-use crate::paths::Paths;
-use crate::services::builtin::{Builtins, WAIT_FOR_OPERATIONS};
-use crate::settings::Settings;
-use crate::settle::Settle;
-use crate::status::StatusBoard;
-use crate::supervisor::SupervisorContext;
-use crate::{datastores, uploads};
 
 #[derive(Clone)]
 struct Cloud {

@@ -4,11 +4,10 @@ use std::future;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use onepod_prepare::{LeaseState, Prepared};
+use onepod_status::{Phase, StatusBoard};
+use onepod_supervisor::handle::Handle;
 use tokio::time;
-
-use crate::prepare::{LeaseState, Prepared};
-use crate::status::{Phase, StatusBoard};
-use crate::supervisor::handle::Handle;
 
 /// How soon a held oned is killed when the pod stops.
 const STOP_INTERVAL: Duration = Duration::from_millis(200);

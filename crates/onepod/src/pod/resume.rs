@@ -6,16 +6,16 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use one_xmlrpc::{Client, Endpoint, Zone};
+use onepod_cloud::quiesce::{self, Until};
+use onepod_os::paths::Paths;
+use onepod_prepare::provisional;
+use onepod_settings::auth;
+use onepod_settings::{Database, Settings};
+use onepod_status::StatusBoard;
+use onepod_supervisor::SupervisorContext;
 use tokio::net::{self, TcpStream};
 use tokio::sync::Mutex;
 use tokio::time::{self, Instant};
-
-use crate::paths::Paths;
-use crate::prepare::provisional;
-use crate::quiesce::{self, Until};
-use crate::settings::{Database, Settings};
-use crate::status::StatusBoard;
-use crate::supervisor::SupervisorContext;
 
 /// Clients get errors for this long after the pod has become ready.
 const SERVICE_POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -133,7 +133,7 @@ impl Resume {
     }
 
     async fn end(&self, is_selected: impl FnOnce(Until) -> bool) -> Result<(), String> {
-        let client = quiesce::log_in(&self.oned, None, &self.paths).await?;
+        let client = auth::log_in(&self.oned, None, &self.paths).await?;
         let ended = quiesce::end(&client, is_selected).await;
         if ended.map_err(|error| error.to_string())? {
             self.board.replace_quiesced(None);
@@ -149,7 +149,7 @@ impl Resume {
             let zone = client.zone(id).await;
             (client, zone)
         } else {
-            let client = quiesce::log_in(&self.oned, None, &self.paths).await?;
+            let client = auth::log_in(&self.oned, None, &self.paths).await?;
             let zone = client.own_zone().await;
             (client, zone)
         };

@@ -3,11 +3,10 @@
 use std::io::Write as _;
 use std::path::Path;
 
+use onepod_os::files::regular;
+use onepod_os::files::regular::Links;
+use onepod_os::log::visible::visible;
 use rustix::fs::OFlags;
-
-use crate::files::regular;
-use crate::files::regular::Links;
-use crate::log::visible::visible;
 
 /// Kubernetes' default `terminationMessagePath`.
 const TERMINATION_LOG: &str = "dev/termination-log";

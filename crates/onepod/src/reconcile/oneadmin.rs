@@ -4,9 +4,9 @@
 //! `one_auth` is written. Whichever step was the last, the next run finds the valid password in one of the two files.
 
 use one_xmlrpc::{Error, User, UserRef};
+use onepod_settings::auth::{self, Login};
 
 use super::{ReconcileError, Run};
-use crate::auth::{self, Login};
 
 /// The id of the first user, which oned creates from `one_auth`.
 const ONEADMIN: i32 = 0;

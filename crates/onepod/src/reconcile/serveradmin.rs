@@ -7,13 +7,13 @@
 use std::collections::BTreeSet;
 
 use one_xmlrpc::User;
+use onepod_os::files;
+use onepod_os::format::hexadecimal;
+use onepod_settings::Secret;
+use onepod_settings::auth::{self, Login};
 use sha2::{Digest as _, Sha256};
 
 use super::{ReconcileError, Run};
-use crate::auth::{self, Login};
-use crate::files;
-use crate::format::hexadecimal;
-use crate::settings::Secret;
 
 /// The authentication driver of a secret that services share.
 const SERVER_CIPHER: &str = "server_cipher";

@@ -3,15 +3,15 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 
+use onepod_os::log::Format;
+use onepod_settings::Database;
+use onepod_supervisor::handle;
+use scratch;
 use tempfile::TempDir;
 
 use self::fake_oned::{FakeOned, State, digest};
 use super::watch::Watch;
 use super::*;
-use crate::log::Format;
-use crate::scratch;
-use crate::settings::Database;
-use crate::supervisor::handle;
 
 mod fake_oned;
 

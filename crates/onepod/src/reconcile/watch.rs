@@ -7,16 +7,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use onepod_os::wakeups;
+use onepod_prepare::{credentials, database, ssh};
+use onepod_render as render;
+use onepod_settings::auth;
+use onepod_settings::redaction;
+use onepod_settings::trust;
+use onepod_settings::{Database, Secret, Settings};
+use onepod_status::StatusBoard;
 use tokio::time::sleep_until;
 
 use super::{Reconciler, SOURCE};
-use crate::auth;
-use crate::prepare::{credentials, database, render, ssh};
-use crate::redaction;
-use crate::settings::{Database, Secret, Settings};
-use crate::status::StatusBoard;
-use crate::trust;
-use crate::wakeups;
 
 /// The time between two looks at the files: 8.2 s.
 const INTERVAL: Duration = wakeups::BEAT.saturating_mul(2);

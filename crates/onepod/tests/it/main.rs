@@ -13,7 +13,6 @@ mod endings;
 mod endpoint;
 mod environment;
 mod logs;
-mod modules;
 mod order;
 mod orphans;
 mod pod;

@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use crate::pod::{Process, until};
 
-const PROGRAM: &str = include_str!("../../src/settings/external_auth/saml-authenticate");
+const PROGRAM: &str = include_str!("../../../onepod-settings/src/external_auth/saml-authenticate");
 const DRIVER: &str = "/usr/share/onepod/data/remotes/auth/saml/authenticate";
 /// What the recording driver exits with.
 const DRIVER_CODE: i32 = 7;

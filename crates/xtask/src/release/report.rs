@@ -17,9 +17,9 @@ packages/ image/packages: what a new dependency brings, and whether a part of it
 .timer image/services.toml: schedule
 .service charts/opennebula/values.yaml: whether a new service needs a port and a switch
 .service crates/onesim/src/package/contents.rs: the simulated package
-etc/one/ crates/onepod/src/settings/vendor.rs: renamed keys that onepod sets
-database_schema.rb crates/onepod/src/prepare/migrate.rs: the upgrade of a dump, and the way back
-tmpfiles.d/ crates/onepod/src/prepare/layout.rs: directories that systemd-tmpfiles would make";
+etc/one/ crates/onepod-settings/src/vendor.rs: renamed keys that onepod sets
+database_schema.rb crates/onepod-prepare/src/migrate.rs: the upgrade of a dump, and the way back
+tmpfiles.d/ crates/onepod-prepare/src/layout.rs: directories that systemd-tmpfiles would make";
 /// The files whose content is compared. Left out: pages of the web interface, and columns of the command line.
 const TEXTS: [&str; 8] = [
     "packages",

@@ -5,11 +5,10 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use one_xmlrpc::Endpoint;
+use onepod_os::format::hexadecimal;
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
-
-use crate::format::hexadecimal;
 
 #[derive(Debug)]
 pub(super) struct User {

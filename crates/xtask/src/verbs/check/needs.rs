@@ -10,8 +10,7 @@ use crate::tools::{HELM, HELM3, PROMTOOL};
 
 const ROOT: &str =
     "binary_id(onepod::it) & test(/^(ssh|prepare::mounts)::|refuses_a_volume_of_another_user/)";
-const PID_NAMESPACES: &str =
-    "binary_id(onepod::it) & not test(/^(modules|saml|prepare::(volume|database))::/)";
+const PID_NAMESPACES: &str = "binary_id(onepod::it) & not test(/^(saml|prepare::(volume|database))::/)";
 const RECORDINGS: &str =
     "(package(one-xmlrpc) & test(/::recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
 
@@ -33,7 +32,7 @@ const PACKAGES: [(&[&str], &str); 8] = [
     (&["python3-venv"], "binary_id(onesim::it) & test(/^pyone::/)"),
     (
         &["openssh-server", "openssh-client", "rsync", "iproute2"],
-        "package(onepod) & test(/^(prepare::)?ssh::/)",
+        "(package(onepod) | package(onepod-prepare)) & test(/^ssh::/)",
     ),
     (
         &["dpkg", "apt-utils", "gnupg", "gpgv"],

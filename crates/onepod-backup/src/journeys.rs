@@ -1,0 +1,335 @@
+//! Random journeys of installations that share a repository: nothing that somebody may need is removed, a request counts once, and no
+//! loss is hidden.
+//!
+//! The world executes what the pure functions decide. It knows by itself who wrote each backup and what each user has asked for.
+
+use std::collections::BTreeSet;
+
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
+use onepod_settings::Restore;
+use onepod_settings::backup::Period;
+use proptest::prelude::*;
+use proptest::test_runner::{Config, RngSeed};
+
+use super::decision::{self, Content, Decision, Facts, Plan};
+use super::installation::Installation;
+use super::list::{self, Entry};
+use super::requests::Standing;
+use super::restic::Snapshot;
+use super::retention::{self, PROTECTED, RECENT};
+use super::select::Reader;
+
+const CLOUD: &str = "cloud";
+const DATABASE: &str = "opennebula";
+const SITES: usize = 3;
+
+#[derive(Debug, Clone, Default)]
+struct Values {
+    snapshot: Option<String>,
+    token: Option<String>,
+    overwrite: bool,
+    is_clone: bool,
+    is_volume_only: bool,
+    start_empty: Option<String>,
+}
+
+#[derive(Debug, Clone)]
+enum Step {
+    Wait(i64),
+    Backup {
+        is_manual: bool,
+    },
+    /// Asks for `latest`, for a backup, or for a mistyped one.
+    Request {
+        backup: Option<usize>,
+        has_token: bool,
+        overwrite: bool,
+        is_clone: bool,
+        is_volume_only: bool,
+    },
+    RemoveValue(u8),
+    StartEmpty,
+    Rollback(usize),
+    Restart {
+        is_repository_down: bool,
+    },
+    LoseDatabase,
+    LoseVolume,
+    LoseBoth,
+}
+
+#[derive(Debug, Default)]
+struct Site {
+    /// The values of each revision.
+    history: Vec<Values>,
+    /// A database with a cloud has the row of its installation.
+    database: Option<Installation>,
+    volume: Option<Installation>,
+    is_running: bool,
+    /// Changes when both volumes are lost: what follows has not written what was before.
+    life: usize,
+    /// The backups that this life has written.
+    written: BTreeSet<String>,
+}
+
+struct World {
+    now: Timestamp,
+    backups: Vec<Entry>,
+    sites: [Site; SITES],
+    ids: u32,
+}
+
+impl World {
+    fn id(&mut self) -> String {
+        self.ids += 1;
+        format!("{:08x}", self.ids)
+    }
+
+    fn step(&mut self, site: usize, step: &Step) {
+        self.now += SignedDuration::from_mins(1);
+        let mut values = self.sites[site].history.last().cloned().unwrap_or_default();
+        let own = &mut self.sites[site];
+        let (mut is_intended, mut is_down) = (false, false);
+        match *step {
+            Step::Wait(hours) => return self.now += SignedDuration::from_hours(hours),
+            Step::Backup { is_manual } => return self.back_up(site, is_manual),
+            Step::Request {
+                backup,
+                has_token,
+                overwrite,
+                is_clone,
+                is_volume_only,
+            } => {
+                let id = |index: usize| {
+                    self.backups
+                        .get(index)
+                        .map_or("ffffffff", |entry| &entry.id)
+                        .to_owned()
+                };
+                let snapshot = Some(backup.map_or_else(|| "latest".to_owned(), id));
+                let token = has_token.then(|| self.id());
+                values = Values {
+                    snapshot,
+                    token,
+                    overwrite,
+                    is_clone,
+                    is_volume_only,
+                    ..values
+                };
+                is_intended = true;
+            }
+            Step::RemoveValue(0) => values.token = None,
+            Step::RemoveValue(1) => values.is_clone = false,
+            Step::RemoveValue(2) => values.is_volume_only = false,
+            Step::RemoveValue(3) => values.overwrite = false,
+            Step::RemoveValue(_) => values = Values::default(),
+            Step::StartEmpty => {
+                values.start_empty = Some(self.id());
+                is_intended = true;
+            }
+            Step::Rollback(revision) => values = own.history.get(revision).cloned().unwrap_or(values),
+            Step::Restart { is_repository_down } => is_down = is_repository_down,
+            Step::LoseDatabase => own.database = None,
+            Step::LoseVolume => own.volume = None,
+            Step::LoseBoth => (own.database, own.volume) = (None, None),
+        }
+        self.sites[site].history.push(values.clone());
+        self.start(site, &values, is_intended, is_down);
+    }
+
+    fn start(&mut self, site: usize, values: &Values, is_intended: bool, is_down: bool) {
+        let (name, id) = (format!("site-{}", site.min(1)), self.id());
+        let own = &mut self.sites[site];
+        if own.database.is_none() && own.volume.is_none() && own.is_running {
+            own.life += 1;
+            own.written.clear();
+        }
+        let known = own.database.clone().or(own.volume.clone());
+        let request = values.snapshot.as_deref().map(|snapshot| Restore {
+            overwrite: values.overwrite.then(|| DATABASE.to_owned()),
+            is_clone: values.is_clone,
+            is_volume_only: values.is_volume_only,
+            ..Restore::new(snapshot, values.token.as_deref()).unwrap()
+        });
+        let facts = Facts {
+            content: if own.database.is_some() {
+                Content::Cloud
+            } else {
+                Content::Nothing
+            },
+            database: DATABASE,
+            reader: Reader {
+                cloud: Some(CLOUD),
+                name: Some(&name),
+                installation: known.as_ref(),
+            },
+            request: request.as_ref(),
+            start_empty: values.start_empty.as_deref(),
+        };
+        let listing = if is_down || !facts.needs_backups() {
+            Err("no answer")
+        } else {
+            Ok(&self.backups[..])
+        };
+        let before = known.clone().unwrap_or_default();
+        let (mut next, standing) = match decision::decide(&facts, listing) {
+            Decision::Keep(standing, _) => (before, standing),
+            Decision::Restore(_) if values.is_volume_only => (before, Standing::Done),
+            Decision::Restore(plan) => {
+                self.check_restore(site, values, &plan, is_intended);
+                (
+                    before.successor(id, Some(&plan.backup), plan.is_clone, self.now),
+                    Standing::Done,
+                )
+            }
+            Decision::Bootstrap(note) => {
+                let was_cloud = known.is_some() || !self.backups.is_empty();
+                assert!(!was_cloud || note.is_some(), "an empty cloud hides a loss");
+                assert!(
+                    !was_cloud || values.start_empty.is_some() || (is_down && known.is_none()),
+                    "nobody wanted an empty cloud"
+                );
+                let is_old = |word| {
+                    own.is_running
+                        && known.is_some()
+                        && own.history.iter().rev().nth(1).unwrap().start_empty == word
+                };
+                assert!(
+                    !is_old(values.start_empty.clone()),
+                    "a value that was left in has emptied the cloud"
+                );
+                (decision::of_empty_cloud(&facts, id), Standing::Done)
+            }
+            Decision::Wait(reason) | Decision::Fail(reason) => {
+                assert!(own.database.is_none(), "a cloud does not start: {reason}");
+                own.is_running = false;
+                // These values never take effect, so to return to them would be a new request.
+                own.history.pop();
+                return;
+            }
+        };
+        decision::settle(&mut next, &facts, standing);
+        next.name = Some(name.clone());
+        let own = &mut self.sites[site];
+        (own.database, own.volume, own.is_running) = (Some(next.clone()), Some(next), true);
+    }
+
+    fn check_restore(&self, site: usize, values: &Values, plan: &Plan, is_intended: bool) {
+        let own = &self.sites[site];
+        let is_remembered = own.life == 0;
+        if own.database.is_some() {
+            assert!(values.overwrite, "a cloud was replaced without permission");
+            assert!(is_intended || !is_remembered, "a cloud was rewound by {values:?}");
+        }
+        let newer = self
+            .backups
+            .iter()
+            .any(|other| other.time > plan.backup.time && !other.is_clone);
+        assert_eq!(plan.newer.is_some(), newer, "newer backups are not named");
+        if newer
+            && !plan.is_clone
+            && values.snapshot.as_deref() != Some("latest")
+            && own.volume.is_some()
+            && is_remembered
+        {
+            assert!(
+                is_intended,
+                "an id that was left in has passed over newer backups"
+            );
+        }
+        if own.volume.as_ref().is_some_and(|known| known.is_clone) && is_remembered && !is_intended {
+            assert!(plan.is_clone, "a clone has become the original");
+        }
+        if values.snapshot.as_deref() == Some("latest") && !own.written.contains(&plan.backup.id) {
+            let mut others = self.backups.iter();
+            assert!(
+                !plan.backup.is_clone || others.all(|other| other.is_clone),
+                "a clone's backup is the latest"
+            );
+        }
+    }
+
+    fn back_up(&mut self, site: usize, is_manual: bool) {
+        let id = self.id();
+        let own = &mut self.sites[site];
+        let Some(installation) = own.database.clone().filter(|_| own.is_running) else {
+            return;
+        };
+        let mut tags = [list::TAG, "cloud=cloud", "release=7.4.0", "dump=0"]
+            .map(str::to_owned)
+            .to_vec();
+        tags.extend(list::tags_of(&installation));
+        tags.extend(is_manual.then(|| list::MANUAL_TAG.to_owned()));
+        own.written.insert(id.clone());
+        self.backups.push(
+            Snapshot {
+                id,
+                time: self.now,
+                tags,
+            }
+            .entry()
+            .unwrap(),
+        );
+        let now = self.now.to_zoned_datetime(TimeZone::UTC);
+        let all = self.backups.clone();
+        for expired in retention::expired(&all, &installation, &[(Period::Last, 1)], &now) {
+            let age = self.now.duration_since(expired.time);
+            assert!(
+                own.written.contains(&expired.id),
+                "the backup of another one was removed"
+            );
+            assert!(
+                age >= if expired.is_manual { PROTECTED } else { RECENT },
+                "a young backup was removed"
+            );
+            let is_followed =
+                |other: &Entry| other.installation == expired.installation && other.time > expired.time;
+            assert!(
+                all.iter().any(is_followed),
+                "the last backup of an installation was removed"
+            );
+            self.backups.retain(|entry| entry != expired);
+        }
+    }
+}
+
+fn step() -> impl Strategy<Value = Step> {
+    let rarely = || prop::bool::weighted(0.2);
+    let request = (
+        prop::option::of(0..8_usize),
+        any::<bool>(),
+        any::<bool>(),
+        rarely(),
+        rarely(),
+    );
+    prop_oneof![
+        3 => prop_oneof![1..100_i64, 2000..2500_i64].prop_map(Step::Wait),
+        6 => rarely().prop_map(|is_manual| Step::Backup { is_manual }),
+        4 => request.prop_map(|(backup, has_token, overwrite, is_clone, is_volume_only)| {
+            Step::Request { backup, has_token, overwrite, is_clone, is_volume_only }
+        }),
+        3 => (0..5_u8).prop_map(Step::RemoveValue),
+        1 => Just(Step::StartEmpty),
+        2 => (0..12_usize).prop_map(Step::Rollback),
+        2 => rarely().prop_map(|is_repository_down| Step::Restart { is_repository_down }),
+        1 => Just(Step::LoseDatabase),
+        1 => Just(Step::LoseVolume),
+        1 => Just(Step::LoseBoth),
+    ]
+}
+
+proptest! {
+    #![proptest_config(Config { cases: 1500, rng_seed: RngSeed::Fixed(33), failure_persistence: None, ..Config::default() })]
+
+    /// The second and third site have the same name, as two clusters can.
+    #[test]
+    fn no_journey_costs_data(steps in prop::collection::vec((prop_oneof![4 => Just(0), 1 => 1..SITES], step()), 1..60)) {
+        let now = "2026-01-01T00:00:00Z".parse().unwrap();
+        let mut world = World { now, backups: Vec::new(), sites: Default::default(), ids: 0 };
+        world.step(0, &Step::Restart { is_repository_down: false });
+        for (site, step) in &steps {
+            world.step(*site, step);
+        }
+    }
+}

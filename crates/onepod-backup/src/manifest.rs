@@ -1,0 +1,99 @@
+//! What a backup says about itself: enough to judge it before anything is restored, and to check the result.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use onepod_database::objects::Objects;
+use onepod_os::files::versioned::Versioned;
+use serde::{Deserialize, Serialize};
+
+/// Its path in the snapshot, and below the volume.
+pub(super) const PATH: &str = ".onepod/backup/manifest.json";
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Manifest {
+    /// The release of OpenNebula.
+    pub(super) release: String,
+    /// Version of the database's schema.
+    pub(super) schema: String,
+    /// `mysql` or `sqlite`. One cannot read the other's dump.
+    pub(super) backend: String,
+    /// See [`super::cloud_id`].
+    pub(super) cloud: String,
+    /// The snapshot with the dump.
+    pub(super) dump: String,
+    pub(super) started: Timestamp,
+    /// Objects of each pool: the smaller and the larger number of those before and after the dump.
+    pub(super) objects: BTreeMap<String, (i64, i64)>,
+}
+
+impl Versioned for Manifest {
+    const NAME: &'static str = "the manifest of the backup";
+    const VERSION: u32 = 1;
+}
+
+/// Numbers from before and after the dump. The dump has one in between.
+pub(super) fn ranges(before: &Objects, after: &Objects) -> BTreeMap<String, (i64, i64)> {
+    let range = |(pool, before): (&String, &i64)| {
+        let after = after.get(pool).unwrap_or(before);
+        (pool.clone(), (*before.min(after), *before.max(after)))
+    };
+    before.iter().map(range).collect()
+}
+
+impl Manifest {
+    /// Pools of a restored database that have another number of objects, for people.
+    pub(super) fn differences(&self, found: &Objects) -> Vec<String> {
+        let pools = self.objects.iter();
+        pools
+            .filter_map(|(pool, (least, most))| {
+                let number = found.get(pool).copied().unwrap_or(0);
+                let name = pool.trim_end_matches("_pool");
+                let expected = if least == most {
+                    least.to_string()
+                } else {
+                    format!("{least} to {most}")
+                };
+                (number < *least || number > *most).then(|| format!("{name}: {number} instead of {expected}"))
+            })
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn objects(numbers: &[(&str, i64)]) -> Objects {
+        numbers
+            .iter()
+            .map(|(pool, number)| ((*pool).to_owned(), *number))
+            .collect()
+    }
+
+    #[test]
+    fn names_pools_with_missing_or_additional_objects() {
+        let manifest = Manifest {
+            release: "7.4.0".to_owned(),
+            schema: "7.4.0".to_owned(),
+            backend: "mysql".to_owned(),
+            cloud: "3192be2d".to_owned(),
+            dump: "ec982ed8".to_owned(),
+            started: Timestamp::UNIX_EPOCH,
+            objects: ranges(
+                &objects(&[("vm_pool", 7), ("host_pool", 2), ("user_pool", 3)]),
+                &objects(&[("vm_pool", 5), ("host_pool", 2), ("user_pool", 3)]),
+            ),
+        };
+        let found = objects(&[("vm_pool", 6), ("host_pool", 2), ("user_pool", 3)]);
+        assert_eq!(manifest.differences(&found), Vec::<String>::new());
+        assert_eq!(
+            manifest.differences(&objects(&[("vm_pool", 4), ("host_pool", 3)])),
+            [
+                "host: 3 instead of 2",
+                "user: 0 instead of 3",
+                "vm: 4 instead of 5 to 7"
+            ]
+        );
+    }
+}

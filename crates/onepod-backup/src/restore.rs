@@ -1,0 +1,216 @@
+//! Restores a backup: judges it and fetches its files first, then writes the volume and the database.
+//!
+//! `decision.rs` says whether that may happen.
+
+use std::path::PathBuf;
+
+use onepod_database::schema::Schema;
+use onepod_database::{clone, objects};
+use onepod_os::files::versioned;
+use onepod_os::format;
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::Tools;
+use onepod_settings::{Restore, Settings};
+
+use super::decision::{Content, Facts, Plan};
+use super::installation::Installation;
+use super::list::Entry;
+use super::manifest::{self, Manifest};
+use super::record::Replacement;
+use super::volume::{Existing, Staged};
+use super::{BackupError, Restic, cloud_id, dump};
+
+/// A backup that can be restored here. Nothing that the front-end uses was changed yet.
+pub struct Candidate<'a> {
+    restic: &'a Restic<'a>,
+    plan: &'a Plan,
+    request: &'a Restore,
+    manifest: Manifest,
+    files: Staged,
+    /// Where the database of now is kept, if it is in use.
+    old: Option<PathBuf>,
+}
+
+/// What a restore has to say.
+#[derive(Debug, Default)]
+pub struct Findings {
+    /// What was backed up and has not come back.
+    pub problems: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+/// Reads the manifest, and refuses a backup that this image cannot use.
+pub(crate) async fn manifest(
+    restic: &Restic<'_>,
+    backup: &Entry,
+    paths: &Paths,
+) -> Result<Manifest, BackupError> {
+    let text = restic.read(&backup.id, &format!("/{}", manifest::PATH)).await?;
+    let manifest: Manifest = versioned::parse(text.as_bytes())?;
+    let needed = Schema::installed(paths).map_err(BackupError::new)?;
+    if Schema::parse(&manifest.schema, &manifest.schema).local > needed.local {
+        return Err(BackupError::new(format!(
+            "backup {} is of OpenNebula {}, whose schema {} is newer than {needed} of this image. Use an image of that release or a \
+             newer one",
+            backup.id, manifest.release, manifest.schema
+        )));
+    }
+    Ok(manifest)
+}
+
+impl<'a> Candidate<'a> {
+    /// Refuses a backup that these settings cannot use, or that cannot be read to its end.
+    pub async fn fetch(
+        (restic, plan, request): (&'a Restic<'a>, &'a Plan, &'a Restore),
+        facts: &Facts<'_>,
+        settings: &Settings,
+        paths: &Paths,
+        tools: &Tools,
+    ) -> Result<Self, BackupError> {
+        let id = &plan.backup.id;
+        let manifest = manifest(restic, &plan.backup, paths).await?;
+        let refuse = |reason: String| Err(BackupError::new(format!("backup {id} {reason}")));
+        if settings
+            .one_key()
+            .is_some_and(|key| cloud_id(key.expose()) != manifest.cloud)
+        {
+            return refuse(format!(
+                "was encrypted with another one_key than {}, so passwords in the database could not be read. Set ONE_KEY to the key \
+                 of that cloud, which `onepod backup secret {id} one-key` prints, also in maintenance mode",
+                settings.origin("ONE_KEY")
+            ));
+        }
+        let backend = settings.database().backend();
+        if request.is_volume_only {
+            if facts.reader.cloud.is_some_and(|cloud| cloud != manifest.cloud) {
+                return refuse("is of another cloud than the database, so its keys would not fit".to_owned());
+            }
+        } else if manifest.backend != backend {
+            return refuse(format!(
+                "has a database of {0}, and the settings name one of {backend}: set DB_BACKEND={0}",
+                manifest.backend
+            ));
+        }
+        let existing = match (plan.is_clone, request.is_volume_only) {
+            (true, _) => Existing::OfOriginal,
+            (false, true) => Existing::Newer,
+            (false, false) => Existing::Replaced,
+        };
+        let files = Staged::fetch(restic, id, existing, paths).await?;
+        let old = if facts.content == Content::Cloud && !request.is_volume_only {
+            Some(dump::keep_old(restic, settings, paths, tools, &manifest.dump).await?)
+        } else {
+            None
+        };
+        Ok(Self {
+            restic,
+            plan,
+            request,
+            manifest,
+            files,
+            old,
+        })
+    }
+
+    /// For people: which backup it is, and what it is restored as.
+    pub fn describe(&self) -> String {
+        let role = match (self.request.is_volume_only, self.plan.is_clone) {
+            (true, _) => "only the files of the volume",
+            (false, true) => {
+                "as a clone, which leaves hosts, hooks, scheduled actions and remote datastores of the original alone"
+            }
+            (false, false) => {
+                "as the replacement of the original, which manages its hosts and datastores. Beside an original that still runs, \
+                 restore with ONEPOD_RESTORE_CLONE=yes instead"
+            }
+        };
+        format!(
+            "backup {}, OpenNebula {}, {role}",
+            self.plan.backup.describe(),
+            self.manifest.release
+        )
+    }
+
+    /// Replaces the files on the volume, and unless only they are wanted, the database. Returns the installation afterwards.
+    pub async fn restore(
+        self,
+        installation: Option<Installation>,
+        settings: &Settings,
+        paths: &Paths,
+        tools: &Tools,
+    ) -> Result<(Option<Installation>, Findings), BackupError> {
+        let Plan {
+            backup,
+            is_clone,
+            newer,
+        } = self.plan;
+        if self.request.is_volume_only {
+            let mut findings = self.files.place(paths)?;
+            findings.warnings.extend(absent_images(settings, paths).await?);
+            return Ok((installation, findings));
+        }
+        let replacement =
+            Replacement::begin((&self.request.token, &backup.id), installation, settings, paths).await?;
+        let mut findings = self.files.place(paths)?;
+        let old = self.old.as_deref();
+        findings
+            .warnings
+            .extend(old.map(|old| format!("the database that was replaced is in {}", old.display())));
+        dump::restore(self.restic, settings, paths, tools, &self.manifest.dump, old).await?;
+        let found = objects::count(settings, paths).await.map_err(BackupError::new)?;
+        let differences = self.manifest.differences(&found);
+        if !differences.is_empty() {
+            findings.problems.push(format!(
+                "the restored database has other numbers of objects than the original: {}",
+                differences.join(", ")
+            ));
+        }
+        findings.warnings.extend(absent_images(settings, paths).await?);
+        findings.warnings.extend(newer.clone());
+        if newer.is_some() && !is_clone {
+            findings.warnings.push(
+                "`latest` means that one until the next backup: run `onepod backup now` to keep this state"
+                    .to_owned(),
+            );
+        }
+        if *is_clone {
+            clone::disconnect(settings, paths)
+                .await
+                .map_err(BackupError::new)?;
+        } else if let (Some(there), Some(here)) = (&backup.name, settings.installation_name())
+            && there != here
+        {
+            findings.warnings.push(format!(
+                "{here} now manages the hosts of {there}. If that front-end still runs, stop this one, and restore as a clone"
+            ));
+        }
+        let installation = replacement.finish(Some(backup), *is_clone).await?;
+        Ok((Some(installation), findings))
+    }
+}
+
+/// OpenNebula shows an image as ready whether or not its file is there. The log has all, and the warning the first ones.
+async fn absent_images(settings: &Settings, paths: &Paths) -> Result<Option<String>, BackupError> {
+    let images = objects::local_images(settings, paths)
+        .await
+        .map_err(BackupError::new)?;
+    let is_absent = |source: &str| !paths.root().join(source.trim_start_matches('/')).exists();
+    let mut absent = Vec::new();
+    for image in images.iter().filter(|image| is_absent(&image.source)) {
+        tracing::warn!(
+            "restore: image {} ({}) has no file {}",
+            image.id,
+            image.name,
+            image.source
+        );
+        absent.push(format!("{} ({})", image.id, image.name));
+    }
+    Ok((!absent.is_empty()).then(|| {
+        format!(
+            "the files of {} are absent: {}. Copy them to the paths in the log, or delete the images. Backups have them only with \
+             datastores in ONEPOD_BACKUP_INCLUDE",
+            format::count(absent.len(), "image", "images"),
+            format::list(&absent)
+        )
+    }))
+}

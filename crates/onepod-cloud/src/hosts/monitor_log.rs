@@ -1,0 +1,107 @@
+//! Reads monitord's log. Nothing else shows that a message has arrived, or why a host has failed: monitord never answers, and
+//! passes no reason on to oned (7.4.0, `MonitorDriverProtocol.cc`).
+
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::time::Duration;
+
+use onepod_os::paths::Paths;
+use tokio::time::{Instant, sleep};
+
+use super::Driver;
+
+/// How much of the log's end is read, in bytes.
+const TAIL_LENGTH: u64 = 4 << 20;
+
+/// For a message that was sent already.
+const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// In characters.
+const MAX_REASON_LENGTH: usize = 600;
+
+/// A message that monitord does not know, and therefore logs.
+pub(super) fn unique_message() -> String {
+    format!("onepod-host-check-{:016x}", rand::random::<u64>())
+}
+
+pub(super) async fn has_received(message: &str, paths: &Paths) -> bool {
+    let deadline = Instant::now() + ARRIVAL_TIMEOUT;
+    while !tail(paths).is_ok_and(|text| text.contains(message)) {
+        if Instant::now() >= deadline {
+            return false;
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+    true
+}
+
+/// Why the monitoring of a host has failed last.
+pub(super) fn failure(host: i32, paths: &Paths) -> String {
+    let found = tail(paths).ok().and_then(|text| last_failure(&text, host));
+    found.unwrap_or_else(|| "monitord has logged no reason".to_owned())
+}
+
+fn last_failure(log: &str, host: i32) -> Option<String> {
+    let after = |mark: String| Some(log.rsplit_once(&mark)?.1);
+    // While the driver retries, the reason is only in the record after the failed command.
+    let attempts = [Driver::Kvm, Driver::Qemu].map(|driver| {
+        let command = after(format!("/run_monitord_client {} {host} ", driver.name()))?;
+        Some(command.split_once("[MDP]")?.1.split_once(": ")?.1)
+    });
+    let found = attempts
+        .into_iter()
+        .chain([after(format!(" host {host}: "))])
+        .flatten();
+    let latest = found.filter_map(|rest| Some((rest.len(), record(rest)?))).min();
+    latest.map(|(_, reason)| reason)
+}
+
+/// The rest of the first record, on one line.
+fn record(rest: &str) -> Option<String> {
+    // The output of a probe goes on until the next record, which names the zone.
+    let lines = rest.lines().take_while(|line| !line.contains(" [Z"));
+    let reason = lines
+        .flat_map(str::split_whitespace)
+        .collect::<Vec<_>>()
+        .join(" ");
+    (!reason.is_empty()).then(|| reason.chars().take(MAX_REASON_LENGTH).collect())
+}
+
+fn tail(paths: &Paths) -> io::Result<String> {
+    let mut file = File::open(paths.log().join("monitor.log"))?;
+    file.seek(SeekFrom::Start(
+        file.metadata()?.len().saturating_sub(TAIL_LENGTH),
+    ))?;
+    let mut bytes = Vec::new();
+    file.read_to_end(&mut bytes)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finds_the_last_failure_of_one_host() {
+        let log = "12:00 [Z0][MDP][W]: Start monitor failed for host 1: earlier\n\
+                   12:01 [Z0][MDP][W]: Start monitor failed for host 1: cannot load\n  sqlite3\n\
+                   12:01 [Z0][MDP][W]: Start monitor failed for host 11: \n\
+                   12:01 [Z0][HMM][E]: Unable to monitor host id: 11\n";
+        assert_eq!(last_failure(log, 1).unwrap(), "cannot load sqlite3");
+        assert_eq!(last_failure(log, 11), None);
+        assert_eq!(last_failure(log, 2), None);
+    }
+
+    #[test]
+    fn finds_the_reason_while_the_driver_retries() {
+        let log = "12:00 [Z0][MDP][W]: Start monitor failed for host 2: earlier\n\
+                   12:01 [Z0][MDP][I]: Command execution failed (exit code: 1): /var/tmp/one/im/run_monitord_client qemu 2 b; fi\n\
+                   12:01 [Z0][MDP][I]: Error executing a probe: cannot load sqlite3\n\
+                   12:01 [Z0][MDP][I]: from probe_db.rb\n";
+        assert_eq!(
+            last_failure(log, 2).unwrap(),
+            "Error executing a probe: cannot load sqlite3"
+        );
+    }
+}

@@ -1,0 +1,144 @@
+//! Copies the remotes to the hypervisors after an upgrade, and after a change of the user's own files among them.
+//!
+//! A hypervisor that reports keeps its old copy, because oned only copies the remotes when it starts to monitor it (7.0.2 to 7.4.0,
+//! `src/im_mad/im_exec/one_im_exec.rb`). One that is down therefore gets them when it is back; others are retried here.
+
+use std::error::Error;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures_util::{StreamExt as _, stream};
+use one_xmlrpc::Endpoint;
+use oned_conf::Document;
+use onepod_os::files::{self, FileError};
+use onepod_os::format;
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::{self, Tool, Tools};
+use onepod_settings::Settings;
+use onepod_settings::auth;
+use onepod_settings::extra_files::Place;
+use onepod_settings::onegate_proxy;
+use onepod_status::StatusBoard;
+use sha2::{Digest as _, Sha256};
+
+use super::{Host, HostName, HostState};
+
+const COPY_TIMEOUT: Duration = Duration::from_mins(5);
+
+/// As in the vendor's tool.
+const CONCURRENT_HOSTS: usize = 15;
+
+type SyncError = Box<dyn Error + Send + Sync>;
+
+pub struct HostSync {
+    settings: Settings,
+    oned: Endpoint,
+    paths: Paths,
+    tools: Tools,
+    board: StatusBoard,
+    /// A front-end with another volume may have copied other remotes since this volume's record was written.
+    is_record_stale: AtomicBool,
+}
+
+impl HostSync {
+    pub fn new(settings: Settings, oned: Endpoint, paths: Paths, tools: Tools, board: StatusBoard) -> Self {
+        Self {
+            is_record_stale: (settings.has_standby() && settings.has_own_volume()).into(),
+            settings,
+            oned,
+            paths,
+            tools,
+            board,
+        }
+    }
+
+    pub async fn run(&self) -> Result<(), SyncError> {
+        let (record, revision) = (self.paths.synced_remotes(), self.revision()?);
+        if !self.is_record_stale.load(Ordering::Relaxed)
+            && files::read_text(&record)?.as_ref() == Some(&revision)
+        {
+            if let Some(names) = files::read_text(&self.paths.unsynced_hosts())? {
+                let reports = |host: &Host| matches!(host.state, HostState::Monitored | HostState::Disabled);
+                self.copy(|host| reports(host) && names.lines().any(|name| name == host.name))
+                    .await?;
+            }
+            return Ok(());
+        }
+        // oned is copying to a new host right now.
+        let failed = self
+            .copy(|host| !matches!(host.state, HostState::Init | HostState::Offline))
+            .await?;
+        if !failed.is_empty() {
+            let problem = format!(
+                "the drivers could not be copied to {}: these hosts get them when they can be reached again",
+                format::list(&failed)
+            );
+            tracing::warn!("hosts: {problem}");
+            self.board.error("hosts", &problem);
+        }
+        files::write(&record, revision.as_bytes(), 0o600)?;
+        self.is_record_stale.store(false, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// The release, and a line for each of the user's files.
+    fn revision(&self) -> Result<String, FileError> {
+        let mut lines = vec![files::read_text(&self.paths.release())?.unwrap_or_default()];
+        for file in onegate_proxy::extra_files(&self.settings, &self.paths)? {
+            if let Place::Remote(path) = &file.place {
+                let digest = format::hexadecimal(&Sha256::digest(&file.content));
+                lines.push(format!("{digest} {:o} {}\n", file.mode(), path.display()));
+            }
+        }
+        Ok(lines.concat())
+    }
+
+    /// Copies to the selected hosts, and records and returns the names of those that failed.
+    async fn copy(&self, is_selected: impl Fn(&Host) -> bool) -> Result<Vec<String>, SyncError> {
+        let configuration = Document::parse(files::read(&self.paths.oned_conf())?.unwrap_or_default())?;
+        let directory = configuration
+            .get("SCRIPTS_REMOTE_DIR")
+            .filter(|path| !path.trim_matches('/').is_empty());
+        let directory = &*directory.ok_or("SCRIPTS_REMOTE_DIR in oned.conf must name a directory")?;
+        let client = auth::log_in(&self.oned, None, &self.paths).await?;
+        let mut hosts = super::registered(&client.with_timeout(super::API_TIMEOUT)).await?;
+        hosts.retain(|host| host.driver_name != "dummy" && is_selected(host));
+        let copy =
+            |host: Host| async move { self.rsync(&host, directory).await.is_err().then_some(host.name) };
+        let results: Vec<_> = stream::iter(hosts)
+            .map(copy)
+            .buffer_unordered(CONCURRENT_HOSTS)
+            .collect()
+            .await;
+        let failed: Vec<String> = results.into_iter().flatten().collect();
+        if failed.is_empty() {
+            files::remove(&self.paths.unsynced_hosts())?;
+        } else {
+            files::write(&self.paths.unsynced_hosts(), failed.join("\n").as_bytes(), 0o600)?;
+        }
+        Ok(failed)
+    }
+
+    /// The same copy as that of `onehost sync --force` (`HostSyncManager.rb`), which refuses to run in group 0, as on `OpenShift`.
+    async fn rsync(&self, host: &Host, directory: &str) -> Result<(), SyncError> {
+        let name: HostName = host.name.parse()?;
+        let (source, target) = (
+            format!("{}/", self.paths.remotes().display()),
+            format!("{name}:{directory}/"),
+        );
+        let mut rsync = Tool::new("rsync", "/usr/bin/rsync", COPY_TIMEOUT);
+        let ssh = "--rsh=ssh -oBatchMode=yes -oConnectTimeout=10";
+        rsync.arguments = [
+            "--archive",
+            "--copy-links",
+            "--compress",
+            "--delete",
+            ssh,
+            &source,
+            &target,
+        ]
+        .map(Into::into)
+        .into();
+        Ok(tool::run(&self.tools, rsync).await?.success()?)
+    }
+}

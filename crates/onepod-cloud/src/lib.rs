@@ -1,0 +1,18 @@
+//! What onepod does with a running OpenNebula through its API: zones, operations, hosts, datastores, and their metrics.
+
+#![expect(
+    missing_docs,
+    clippy::must_use_candidate,
+    reason = "public only for the other crates of onepod"
+)]
+
+pub mod datastores;
+pub mod exporter;
+pub mod hosts;
+pub mod leader;
+pub mod operations;
+pub mod quiesce;
+pub mod raft;
+pub mod recover;
+pub mod settle;
+pub mod uploads;

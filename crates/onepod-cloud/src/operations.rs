@@ -1,0 +1,224 @@
+//! The operations of OpenNebula's drivers: which virtual machines and images are in one, by their states.
+
+use jiff::Timestamp;
+use one_xmlrpc::{Client, Error, Object, Pool};
+use onepod_status::{ObjectKind, OperationView};
+
+/// States of virtual machines in which drivers work: those of `enum VmState`, ACTIVE and CLONING.
+const ACTIVE: i32 = 3;
+const CLONING: i32 = 10;
+
+/// Names of `enum LcmState` by their numbers (7.0.2 to 7.4.0, `include/VirtualMachine.h`).
+const LCM_STATES: [&str; 72] = [
+    "LCM_INIT",
+    "PROLOG",
+    "BOOT",
+    "RUNNING",
+    "MIGRATE",
+    "SAVE_STOP",
+    "SAVE_SUSPEND",
+    "SAVE_MIGRATE",
+    "PROLOG_MIGRATE",
+    "PROLOG_RESUME",
+    "EPILOG_STOP",
+    "EPILOG",
+    "SHUTDOWN",
+    "",
+    "",
+    "CLEANUP_RESUBMIT",
+    "UNKNOWN",
+    "HOTPLUG",
+    "SHUTDOWN_POWEROFF",
+    "BOOT_UNKNOWN",
+    "BOOT_POWEROFF",
+    "BOOT_SUSPENDED",
+    "BOOT_STOPPED",
+    "CLEANUP_DELETE",
+    "HOTPLUG_SNAPSHOT",
+    "HOTPLUG_NIC",
+    "HOTPLUG_SAVEAS",
+    "HOTPLUG_SAVEAS_POWEROFF",
+    "HOTPLUG_SAVEAS_SUSPENDED",
+    "SHUTDOWN_UNDEPLOY",
+    "EPILOG_UNDEPLOY",
+    "PROLOG_UNDEPLOY",
+    "BOOT_UNDEPLOY",
+    "HOTPLUG_PROLOG_POWEROFF",
+    "HOTPLUG_EPILOG_POWEROFF",
+    "BOOT_MIGRATE",
+    "BOOT_FAILURE",
+    "BOOT_MIGRATE_FAILURE",
+    "PROLOG_MIGRATE_FAILURE",
+    "PROLOG_FAILURE",
+    "EPILOG_FAILURE",
+    "EPILOG_STOP_FAILURE",
+    "EPILOG_UNDEPLOY_FAILURE",
+    "PROLOG_MIGRATE_POWEROFF",
+    "PROLOG_MIGRATE_POWEROFF_FAILURE",
+    "PROLOG_MIGRATE_SUSPEND",
+    "PROLOG_MIGRATE_SUSPEND_FAILURE",
+    "BOOT_UNDEPLOY_FAILURE",
+    "BOOT_STOPPED_FAILURE",
+    "PROLOG_RESUME_FAILURE",
+    "PROLOG_UNDEPLOY_FAILURE",
+    "DISK_SNAPSHOT_POWEROFF",
+    "DISK_SNAPSHOT_REVERT_POWEROFF",
+    "DISK_SNAPSHOT_DELETE_POWEROFF",
+    "DISK_SNAPSHOT_SUSPENDED",
+    "",
+    "DISK_SNAPSHOT_DELETE_SUSPENDED",
+    "DISK_SNAPSHOT",
+    "",
+    "DISK_SNAPSHOT_DELETE",
+    "PROLOG_MIGRATE_UNKNOWN",
+    "PROLOG_MIGRATE_UNKNOWN_FAILURE",
+    "DISK_RESIZE",
+    "DISK_RESIZE_POWEROFF",
+    "DISK_RESIZE_UNDEPLOYED",
+    "HOTPLUG_NIC_POWEROFF",
+    "HOTPLUG_RESIZE",
+    "HOTPLUG_SAVEAS_UNDEPLOYED",
+    "HOTPLUG_SAVEAS_STOPPED",
+    "BACKUP",
+    "BACKUP_POWEROFF",
+    "RESTORE",
+];
+
+/// States of images in which drivers work, by the numbers of `enum ImageState` (7.0.2 to 7.4.0, `include/Image.h`).
+const IMAGE_OPERATIONS: [(i32, &str); 5] = [
+    (4, "LOCKED"),
+    (6, "CLONE"),
+    (7, "DELETE"),
+    (9, "LOCKED_USED"),
+    (10, "LOCKED_USED_PERS"),
+];
+
+/// What drivers work on, or worked on when they were killed.
+pub async fn all(client: &Client) -> Result<Vec<OperationView>, Error> {
+    let mut found = Vec::new();
+    for state in [ACTIVE, CLONING] {
+        let vms = virtual_machines("one.vmpool.info", state);
+        client.objects(&vms, |vm| found.extend(of_vm(vm))).await?;
+    }
+    client
+        .objects(&IMAGES, |image| found.extend(of_image(image)))
+        .await?;
+    Ok(found)
+}
+
+/// An operation, and what one has to know to continue it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Details {
+    /// The host of a virtual machine; while it moves, the new one.
+    pub host: Option<String>,
+    /// The last time in the history of a virtual machine, or when an image was created. Not all operations leave a time.
+    pub(crate) last_time: Option<Timestamp>,
+    /// An image was complete before the operation.
+    pub(crate) is_complete: bool,
+}
+
+/// Reads the object again; `None` when the operation has ended.
+pub async fn details(client: &Client, operation: &OperationView) -> Result<Option<Details>, Error> {
+    let mut found = None;
+    let mut compare = |now: Option<OperationView>, details: Details| {
+        if now.as_ref() == Some(operation) {
+            found = Some(details);
+        }
+    };
+    match operation.object {
+        ObjectKind::Vm => {
+            const ANY_STATE: i32 = -1;
+            let vms = virtual_machines("one.vmpool.infoextended", ANY_STATE);
+            let visit = |vm: &Object| compare(of_vm(vm), details_of_vm(vm));
+            client.object(&vms, operation.id, visit).await?;
+        }
+        ObjectKind::Image => {
+            let visit = |image: &Object| compare(of_image(image), details_of_image(image));
+            client.object(&IMAGES, operation.id, visit).await?;
+        }
+    }
+    Ok(found)
+}
+
+const fn virtual_machines(method: &'static str, state: i32) -> Pool {
+    Pool {
+        method,
+        state: Some(state),
+        has_pages: true,
+        element: "VM",
+        wanted: &[
+            "ID",
+            "STATE",
+            "LCM_STATE",
+            "HISTORY_RECORDS/HISTORY/HOSTNAME",
+            // The times are only in the extended form.
+            "HISTORY_RECORDS/HISTORY/STIME",
+            "HISTORY_RECORDS/HISTORY/PSTIME",
+            "HISTORY_RECORDS/HISTORY/RSTIME",
+            "HISTORY_RECORDS/HISTORY/ESTIME",
+        ],
+    }
+}
+
+fn of_vm(vm: &Object) -> Option<OperationView> {
+    let state = match vm.parse(1)? {
+        ACTIVE => *LCM_STATES
+            .get(vm.parse::<usize>(2)?)
+            .unwrap_or(&"an unknown state"),
+        CLONING => "CLONING",
+        _ => return None,
+    };
+    (!is_stable(state)).then(|| OperationView::new(ObjectKind::Vm, vm.parse(0).unwrap_or(-1), state))
+}
+
+/// Whether no driver works on a virtual machine in this state.
+fn is_stable(name: &str) -> bool {
+    ["LCM_INIT", "RUNNING", "UNKNOWN"].contains(&name) || name.ends_with("_FAILURE")
+}
+
+fn details_of_vm(vm: &Object) -> Details {
+    let times = (4..=7).filter_map(|wanted| time(vm, wanted));
+    Details {
+        host: vm.get(3).map(str::to_owned),
+        last_time: times.max(),
+        ..Details::default()
+    }
+}
+
+const IMAGES: Pool = Pool {
+    method: "one.imagepool.info",
+    state: None,
+    has_pages: true,
+    element: "IMAGE",
+    wanted: &["ID", "STATE", "SOURCE", "REGTIME"],
+};
+
+fn of_image(image: &Object) -> Option<OperationView> {
+    let name = image_operation(image.parse(1)?)?;
+    Some(OperationView::new(
+        ObjectKind::Image,
+        image.parse(0).unwrap_or(-1),
+        name,
+    ))
+}
+
+/// The name of a state of images in which a driver works.
+pub(crate) fn image_operation(state: i32) -> Option<&'static str> {
+    let found = IMAGE_OPERATIONS.iter().find(|(number, _)| *number == state);
+    found.map(|(_, name)| *name)
+}
+
+fn details_of_image(image: &Object) -> Details {
+    Details {
+        last_time: time(image, 3),
+        // The driver returns the place of the files when it has finished.
+        is_complete: image.get(2).is_some(),
+        ..Details::default()
+    }
+}
+
+/// A time in seconds since 1970; 0 means none.
+fn time(object: &Object, wanted: usize) -> Option<Timestamp> {
+    let seconds: i64 = object.parse(wanted)?;
+    Timestamp::from_second(seconds).ok().filter(|_| seconds > 0)
+}

@@ -1,0 +1,134 @@
+//! Finds the operations that ended with an earlier oned, and follows them until the last one is continued.
+//!
+//! oned sends a request to a driver, and waits for its result. The drivers are processes of oned and end with it, and the next oned does
+//! not repeat the request: the virtual machine or image stays in its state until an administrator decides
+//! (OpenNebula/one#2038; seen with 7.4.0). `advice` says what he can do.
+
+use std::time::Duration;
+
+use jiff::{SignedDuration, Timestamp};
+use one_xmlrpc::{Client, Endpoint};
+use onepod_os::format;
+use onepod_os::paths::Paths;
+use onepod_os::wakeups::{self, BEAT};
+use onepod_settings::auth;
+use onepod_settings::federation;
+use onepod_status::{InterruptedView, ServiceState, ServiceView, StatusBoard};
+use tokio::time::sleep_until;
+
+use crate::operations;
+
+pub mod advice;
+
+/// The time between two looks while something is interrupted: 61 s.
+const INTERVAL: Duration = BEAT.saturating_mul(15);
+
+/// oned answers so long before its probe succeeds. What begins then is not interrupted.
+const PROBE_DELAY: SignedDuration = SignedDuration::from_secs(1);
+
+/// Looks after each start of oned, until it is dropped. Returns at once for one of several servers with OpenNebula's Raft: there, the
+/// drivers of another server may work.
+pub async fn watch(paths: &Paths, oned: &Endpoint, board: &StatusBoard) {
+    if !federation::is_single(paths) {
+        return;
+    }
+    let mut seen = None;
+    loop {
+        if let Some(service) = ready_oned(board).filter(|service| service.pid != seen) {
+            seen = service.pid;
+            follow(&service, paths, oned, board).await;
+        } else {
+            board.services_changed().await;
+        }
+    }
+}
+
+fn ready_oned(board: &StatusBoard) -> Option<ServiceView> {
+    let is_ready = |service: &ServiceView| service.name == "oned" && service.state == ServiceState::Ready;
+    board.services().into_iter().find(is_ready)
+}
+
+/// Follows what was interrupted before the start of this oned. Returns when nothing is left, or when another oned is ready.
+async fn follow(service: &ServiceView, paths: &Paths, oned: &Endpoint, board: &StatusBoard) {
+    let mut interrupted = None;
+    let mut is_reported = false;
+    loop {
+        let result = async {
+            let client = auth::log_in(oned, None, paths).await?;
+            let found = look(&client, service.since, interrupted.as_ref()).await;
+            found.map_err(|error| error.to_string())
+        };
+        match result.await {
+            Ok(found) => {
+                if interrupted.is_none() {
+                    report(&found, board);
+                } else if found.operations.is_empty() {
+                    tracing::info!("recover: no operation is interrupted any more");
+                }
+                board.set_interrupted(found.clone());
+                if found.operations.is_empty() {
+                    return;
+                }
+                interrupted = Some(found);
+            }
+            Err(error) if !is_reported => {
+                tracing::warn!("recover: cannot find out which operations were interrupted: {error}");
+                is_reported = true;
+            }
+            Err(_) => {}
+        }
+        let next = wakeups::next(if interrupted.is_some() { INTERVAL } else { BEAT });
+        tokio::select! {
+            () = sleep_until(next) => {}
+            () = another_is_ready(service, board) => return,
+        }
+    }
+}
+
+async fn another_is_ready(service: &ServiceView, board: &StatusBoard) {
+    while ready_oned(board).is_none_or(|now| now.pid == service.pid) {
+        board.services_changed().await;
+    }
+}
+
+/// The operations that nothing continues: at first all that did not begin after the start of this oned, later those that remain of them.
+async fn look(
+    client: &Client,
+    since: Timestamp,
+    before: Option<&InterruptedView>,
+) -> Result<InterruptedView, one_xmlrpc::Error> {
+    let candidates = match before {
+        Some(before) => before.operations.clone(),
+        None => operations::all(client).await?,
+    };
+    let mut found = Vec::new();
+    for operation in candidates {
+        let details = operations::details(client, &operation).await?;
+        // The clock of another front-end may be ahead.
+        let own = since - PROBE_DELAY..=Timestamp::now();
+        if details.is_some_and(|details| {
+            before.is_some() || details.last_time.is_none_or(|time| !own.contains(&time))
+        }) {
+            found.push(operation);
+        }
+    }
+    Ok(InterruptedView {
+        since,
+        operations: found,
+    })
+}
+
+fn report(found: &InterruptedView, board: &StatusBoard) {
+    let number = found.operations.len();
+    if number == 0 {
+        return;
+    }
+    let names: Vec<String> = found.operations.iter().map(ToString::to_string).collect();
+    let text = format!(
+        "{} interrupted when OpenNebula ended: {}. `onepod recover` shows how to continue",
+        format::count(number, "operation was", "operations were"),
+        format::list(&names)
+    );
+    tracing::warn!("recover: {text}");
+    board.error("recover", &text);
+}

@@ -1,0 +1,175 @@
+//! What an administrator can do about an interrupted operation.
+//!
+//! `onevm recover` has three answers to the question how the operation ended (`LifeCycleManager::recover` and `retry`, the same in 7.0.2 and
+//! 7.4.0). Which one is right depends on what the driver had done, and only the hypervisor or the storage knows that. Two traps:
+//!
+//! - The driver `ssh` deletes the target before it moves disks (`remotes/tm/ssh/mv`). If they had arrived, `--retry` deletes the only copy.
+//! - `--retry` of a shutdown cuts the power, unless the virtual machine was to be terminated.
+
+use onepod_status::{ObjectKind, OperationView};
+use serde::Serialize;
+
+use crate::operations::Details;
+
+/// One way to continue.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Advice {
+    pub command: String,
+    /// When it is the right one, if there are others, and what it does.
+    pub effect: String,
+}
+
+pub fn of(operation: &OperationView, details: &Details) -> Vec<Advice> {
+    let host = details.host.as_deref().unwrap_or("the new host");
+    let choices = match operation.object {
+        ObjectKind::Vm => vm(&operation.state),
+        ObjectKind::Image => image(&operation.state, details.is_complete),
+    };
+    let advice = |(command, effect): &(&str, &str)| Advice {
+        command: command.replace("ID", &operation.id.to_string()),
+        effect: effect.replace("HOST", host),
+    };
+    choices.iter().map(advice).collect()
+}
+
+type Choices = &'static [(&'static str, &'static str)];
+
+const FAILURE: &str = "onevm recover --failure ID";
+const RETRY: &str = "onevm recover --retry ID";
+const SUCCESS: &str = "onevm recover --success ID";
+
+fn vm(state: &str) -> Choices {
+    match state {
+        "PROLOG" | "PROLOG_MIGRATE_UNKNOWN" => &[(RETRY, "copies its disks again, and starts it")],
+        "PROLOG_MIGRATE"
+        | "PROLOG_MIGRATE_POWEROFF"
+        | "PROLOG_MIGRATE_SUSPEND"
+        | "PROLOG_RESUME"
+        | "PROLOG_UNDEPLOY"
+        | "EPILOG_STOP"
+        | "EPILOG_UNDEPLOY" => &[
+            (SUCCESS, "if all its disks have arrived: continues with them"),
+            (
+                RETRY,
+                "if they are still at the old place: moves them again. Deletes what has arrived",
+            ),
+        ],
+        "BOOT" | "BOOT_UNKNOWN" | "BOOT_POWEROFF" | "BOOT_SUSPENDED" | "BOOT_STOPPED" | "BOOT_UNDEPLOY"
+        | "BOOT_MIGRATE" => &[(
+            RETRY,
+            "starts it on HOST. If it runs there, OpenNebula notices that by itself",
+        )],
+        "MIGRATE" => &[
+            (SUCCESS, "if it runs on HOST: the migration is complete"),
+            (FAILURE, "if it still runs on the host before: it stays there"),
+        ],
+        "SAVE_STOP" | "SAVE_SUSPEND" | "SAVE_MIGRATE" => &[
+            (SUCCESS, "if its memory is saved: continues"),
+            (RETRY, "if it still runs: saves its memory again"),
+        ],
+        "SHUTDOWN" | "SHUTDOWN_POWEROFF" | "SHUTDOWN_UNDEPLOY" => &[(
+            FAILURE,
+            "if it still runs: shows it as running. Then shut it down again; --retry can cut its power",
+        )],
+        "EPILOG" => &[(RETRY, "saves its persistent disks again, and deletes it")],
+        "HOTPLUG" => &[
+            (SUCCESS, "if the hypervisor shows the disk in it: the disk stays"),
+            (FAILURE, "if not: removes the disk from it"),
+        ],
+        "HOTPLUG_NIC" => &[
+            (
+                SUCCESS,
+                "if the hypervisor shows the network card in it: the card stays",
+            ),
+            (FAILURE, "if not: removes the card from it"),
+        ],
+        "CLEANUP_RESUBMIT" | "CLEANUP_DELETE" => &[(
+            SUCCESS,
+            "continues. Files and a machine may be left on its last host",
+        )],
+        "CLONING" => &[(
+            "onevm recover --delete ID",
+            "deletes it, because it waits for an image that will never be complete. Then delete the image",
+        )],
+        _ => &[(FAILURE, "gives the operation up. Then repeat it")],
+    }
+}
+
+fn image(state: &str, is_complete: bool) -> Choices {
+    match (state, is_complete) {
+        ("DELETE", _) => &[("oneimage delete ID", "deletes it again")],
+        ("CLONE", _) => &[(
+            "oneimage show ID",
+            "it can be used again when its copy is deleted",
+        )],
+        (_, false) => &[(
+            "oneimage delete --force ID",
+            "deletes the incomplete image. Then create it again",
+        )],
+        (_, true) => &[
+            (
+                "onedb change-body image --id ID /IMAGE/STATE 1",
+                "if it was complete before, for example when a snapshot was deleted: it can be used again",
+            ),
+            (
+                "oneimage delete --force ID",
+                "if a disk was being saved to it: deletes it. Then save the disk again",
+            ),
+        ],
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn commands(object: ObjectKind, state: &str, details: &Details) -> Vec<String> {
+        let advice = of(&OperationView::new(object, 7, state), details);
+        advice.into_iter().map(|advice| advice.command).collect()
+    }
+
+    #[test]
+    fn disks_that_have_arrived_are_not_moved_again() {
+        let moves = of(
+            &OperationView::new(ObjectKind::Vm, 7, "PROLOG_MIGRATE"),
+            &Details::default(),
+        );
+        assert_eq!(moves[0].command, "onevm recover --success 7");
+        assert!(moves[0].effect.starts_with("if all its disks have arrived"));
+        assert!(moves[1].effect.contains("Deletes what has arrived"), "{moves:?}");
+    }
+
+    #[test]
+    fn images_with_files_are_not_deleted_at_once() {
+        let locked = |is_complete| {
+            let details = Details {
+                is_complete,
+                ..Details::default()
+            };
+            commands(ObjectKind::Image, "LOCKED", &details)
+        };
+        assert_eq!(locked(false), ["oneimage delete --force 7"]);
+        assert_eq!(locked(true)[0], "onedb change-body image --id 7 /IMAGE/STATE 1");
+    }
+
+    #[test]
+    fn a_shutdown_does_not_cut_the_power() {
+        let details = Details::default();
+        for state in ["SHUTDOWN", "SHUTDOWN_POWEROFF", "SHUTDOWN_UNDEPLOY"] {
+            assert_eq!(
+                commands(ObjectKind::Vm, state, &details),
+                ["onevm recover --failure 7"]
+            );
+        }
+    }
+
+    #[test]
+    fn names_the_host() {
+        let details = Details {
+            host: Some("kvm-2".to_owned()),
+            ..Details::default()
+        };
+        let advice = of(&OperationView::new(ObjectKind::Vm, 7, "MIGRATE"), &details);
+        assert_eq!(advice[0].effect, "if it runs on kvm-2: the migration is complete");
+    }
+}

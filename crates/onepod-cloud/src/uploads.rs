@@ -1,0 +1,168 @@
+//! Removes uploads of the web interface from `/var/tmp`. `FireEdge` stores a file there, oned copies it to a datastore, and neither
+//! removes it (7.4.0, `routes/api/image/functions.js`).
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use jiff::{SignedDuration, Timestamp};
+use one_xmlrpc::{Endpoint, Object, Pool};
+use onepod_os::files::{self, FileError};
+use onepod_os::paths::Paths;
+use onepod_settings::auth;
+
+use crate::operations;
+
+/// An upload that has not become an image stays this long after its last change.
+const ABANDONED_AFTER: SignedDuration = SignedDuration::from_hours(24);
+
+/// ERROR in `enum ImageState`.
+const IMAGE_ERROR: i32 = 5;
+
+const IMAGES: Pool = Pool {
+    method: "one.imagepool.info",
+    state: None,
+    has_pages: true,
+    element: "IMAGE",
+    wanted: &["ID", "STATE", "PATH", "SOURCE", "REGTIME"],
+};
+
+/// What images do with a file; of several, the greatest counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Usage {
+    Unused,
+    Copied,
+    Needed,
+}
+
+#[derive(Debug)]
+struct Upload {
+    /// In seconds since 1970.
+    changed: i64,
+    usage: Usage,
+}
+
+impl Upload {
+    /// Notes an image that was created from this path.
+    fn used_by(&mut self, state: i32, registered: i64) {
+        let usage = match state {
+            _ if operations::image_operation(state).is_some() => Usage::Needed,
+            // An older image is the copy of another file of this name.
+            _ if registered < self.changed => Usage::Unused,
+            IMAGE_ERROR => Usage::Unused,
+            _ => Usage::Copied,
+        };
+        self.usage = self.usage.max(usage);
+    }
+
+    fn reason_to_remove(&self, now: i64) -> Option<&'static str> {
+        match self.usage {
+            Usage::Copied => Some("it is in a datastore"),
+            Usage::Unused if now - self.changed >= ABANDONED_AFTER.as_secs() => {
+                Some("it has not become an image within a day")
+            }
+            Usage::Unused | Usage::Needed => None,
+        }
+    }
+}
+
+pub async fn clean(oned: &Endpoint, paths: &Paths) -> Result<(), String> {
+    let directory = paths.uploads();
+    let mut uploads = blocking(move || find(&directory)).await?;
+    if uploads.is_empty() {
+        return Ok(());
+    }
+    let visit = |image: &Object| {
+        if let Some(upload) = image.get(2).and_then(|path| uploads.get_mut(Path::new(path))) {
+            upload.used_by(image.parse(1).unwrap_or(IMAGE_ERROR), image.parse(4).unwrap_or(0));
+        }
+        // The file is the image itself.
+        if let Some(upload) = image.get(3).and_then(|path| uploads.get_mut(Path::new(path))) {
+            upload.usage = Usage::Needed;
+        }
+    };
+    let client = auth::log_in(oned, None, paths).await?;
+    client
+        .objects(&IMAGES, visit)
+        .await
+        .map_err(|error| error.to_string())?;
+    for (path, upload) in uploads {
+        if let Some(reason) = upload.reason_to_remove(Timestamp::now().as_second()) {
+            tracing::info!("uploads: removing {}: {reason}", path.display());
+            blocking(move || files::remove(&path)).await?;
+        }
+    }
+    Ok(())
+}
+
+/// The directory may be on a network, and removing a large file takes seconds.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, FileError> + Send + 'static,
+) -> Result<T, String> {
+    let result = tokio::task::spawn_blocking(work)
+        .await
+        .map_err(|error| error.to_string())?;
+    result.map_err(|error| error.to_string())
+}
+
+/// The files with a name as `FireEdge` gives it: 32 hexadecimal digits.
+fn find(directory: &Path) -> Result<BTreeMap<PathBuf, Upload>, FileError> {
+    let is_upload = |name: &String| {
+        name.len() == 32 && name.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+    };
+    let upload = |name: String| {
+        let path = directory.join(name);
+        let changed = path
+            .symlink_metadata()
+            .ok()
+            .filter(std::fs::Metadata::is_file)?
+            .ctime();
+        Some((
+            path,
+            Upload {
+                changed,
+                usage: Usage::Unused,
+            },
+        ))
+    };
+    Ok(files::names(directory)?
+        .into_iter()
+        .filter(is_upload)
+        .filter_map(upload)
+        .collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_upload_stays_while_somebody_may_need_it() {
+        const READY: i32 = 1;
+        const LOCKED: i32 = 4;
+        const DAY: i64 = 86_400;
+        let cases = [
+            (&[(READY, 0)][..], 1, true),
+            (&[(READY, -1)], 1, false),
+            (&[(LOCKED, 0), (READY, 0)], DAY, false),
+            (&[(IMAGE_ERROR, 0)], 1, false),
+            (&[(IMAGE_ERROR, 0)], DAY, true),
+            (&[], DAY - 1, false),
+            (&[], DAY, true),
+        ];
+        for (images, now, is_removed) in cases {
+            let mut upload = Upload {
+                changed: 0,
+                usage: Usage::Unused,
+            };
+            for (state, registered) in images {
+                upload.used_by(*state, *registered);
+            }
+            assert_eq!(
+                upload.reason_to_remove(now).is_some(),
+                is_removed,
+                "{images:?} at {now}"
+            );
+        }
+    }
+}

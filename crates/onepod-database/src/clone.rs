@@ -1,0 +1,44 @@
+//! Changes a copy of a database so that oned acts on nothing outside of it: for clones and drills.
+//!
+//! Sources, 7.0.2 to 7.4.0: `include/Host.h`, `src/sam/ScheduledActionPool.cc`, `src/datastore_mad/one_datastore.rb`.
+
+use onepod_os::paths::Paths;
+use onepod_settings::Settings;
+
+use super::{objects, query};
+
+/// Begins the name of a driver that does not exist. oned monitors a datastore in every state, and `dummy` would report success.
+const NO_DRIVER: &str = "clone-of-";
+
+/// Sets all hosts offline, removes the hooks, ends the scheduled actions, and takes the drivers from datastores on other machines.
+pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String> {
+    let mut statements = vec![offline_statement(), "DELETE FROM hook_pool".to_owned()];
+    let tables = query::tables(settings, paths).await?;
+    if tables.iter().any(|table| table == "schedaction_pool") {
+        // oned runs those with `time > done`. Virtual machines refer to the rows, so they stay.
+        statements.push("UPDATE schedaction_pool SET done = time".to_owned());
+    }
+    let body = ["DS_MAD", "TM_MAD"]
+        .iter()
+        .fold("body".to_owned(), |body, driver| {
+            format!("REPLACE({body}, '<{driver}><![CDATA[', '<{driver}><![CDATA[{NO_DRIVER}')")
+        });
+    for (id, datastore) in objects::datastores(settings, paths).await? {
+        if !objects::is_local(&datastore) && !datastore.contains(NO_DRIVER) {
+            statements.push(format!(
+                "UPDATE datastore_pool SET body = {body} WHERE oid = {id}"
+            ));
+        }
+    }
+    let statements: Vec<&str> = statements.iter().map(String::as_str).collect();
+    query::execute(&statements, settings, paths).await
+}
+
+/// oned neither monitors nor uses a host in this state, which is in a column and in the XML.
+fn offline_statement() -> String {
+    const OFFLINE: u8 = 8;
+    let body = (0..OFFLINE).fold("body".to_owned(), |body, state| {
+        format!("REPLACE({body}, '<STATE>{state}</STATE>', '<STATE>{OFFLINE}</STATE>')")
+    });
+    format!("UPDATE host_pool SET state = {OFFLINE}, body = {body}")
+}

@@ -1,0 +1,47 @@
+//! `OpenNebula`'s database: clients for MariaDB and sqlite, what a database contains and which schema it has, and the locks
+//! that keep a second front-end out.
+//!
+//! The stage `prepare::database` decides when to ask, and what follows from an answer.
+
+#![expect(
+    missing_docs,
+    clippy::must_use_candidate,
+    reason = "public only for the other crates of onepod"
+)]
+
+use onepod_os::paths::Paths;
+use onepod_settings::{Database, Settings};
+
+pub mod bootstrap;
+pub mod clone;
+pub mod contents;
+pub mod dump;
+pub mod encryption;
+pub mod installation;
+pub mod lock;
+pub mod migration;
+pub mod mysql;
+pub mod objects;
+pub mod proxy;
+mod query;
+pub mod raft_log;
+pub mod restored;
+pub mod schema;
+pub mod sqlite;
+pub mod state;
+mod thread;
+mod tls;
+pub mod zone;
+
+/// Whether onepod of any release has made the table. It describes the database that it is in, and not a copy of it.
+pub fn is_onepods(table: &str) -> bool {
+    table.starts_with("onepod_")
+}
+
+/// The database as messages name it.
+pub fn describe(settings: &Settings, paths: &Paths) -> String {
+    match settings.database() {
+        Database::Sqlite => paths.sqlite().display().to_string(),
+        Database::MySql(server) => mysql::describe(server),
+    }
+}

@@ -1,0 +1,196 @@
+//! One front-end at a time: a lease in the database, and a file lock on the volume.
+//!
+//! Two oned on one database corrupt it, and `OpenNebula` has no lock of its own against that. Both locks fail closed: a
+//! front-end that cannot take or keep them does not write. Out of scope: choosing who should have the database. Whoever
+//! holds it keeps it.
+//!
+//! # The lease
+//!
+//! One row in the database names the holder and until when it is valid. The terms are those of Kubernetes' leader election.
+//!
+//! ```text
+//!  0 s       3 s       6 s       9 s  10 s             15 s             by default, alone
+//!  0 s       1 s       2 s       3 s  4 s              7 s              by default, with a standby
+//!  ├─────────┼─────────┼─────────┼────┼────────────────┼──────────────►
+//!  last      renewals that fail  …    deadline:        duration:
+//!  successful                         the lease is     another front-end
+//!  renewal                            suspended        may take the lease
+//! ```
+//!
+//! While the lease is suspended, `proxy` holds oned. It continues with the next renewal, and is killed if the lease is lost. `machine` has
+//! the decisions.
+//!
+//! Why two front-ends cannot write at the same time:
+//!
+//! 1. Every change of the row is one `UPDATE` that succeeds only if nobody has changed the row since it was read. Of two
+//!    front-ends that claim it, one fails. A Galera cluster certifies that on all of its nodes. A renewal succeeds only with the holder's
+//!    token, so an oned that continues has had no successor.
+//! 2. The holder counts the deadline on its own monotonic clock, from *before* it sent the last successful renewal. The server
+//!    counts the duration from when it executed that renewal, which is later. So the holder has stopped some seconds before
+//!    another one may begin, whatever the network and the two clocks' settings do.
+//! 3. A statement can be on its way for longer, and a machine's clock can stand still. So a successor first ends the former holder's
+//!    sessions. The proxy marks them (`sessions`), and lets their first command pass only after a renewal that was sent after that: either
+//!    the renewal fails, or the successor finds the session. It cannot find sessions on another server of a cluster, so the proxy also
+//!    passes nothing on after the deadline. That leaves a holder there whose clock stood still too, or that stopped between this check and
+//!    the next system call.
+//!    A single front-end whose oned.conf is mounted has no proxy. It kills oned at the deadline, and its successor begins only when no
+//!    session has come back from its address for 5 s.
+//! 4. A server whose clock was set back never reports an expired lease. A row that has not changed for twice the duration on the
+//!    waiting front-end's own clock counts as expired too.
+//!
+//! The next front-end need not wait for the end of the lease in two cases: the holder released it after its services had stopped,
+//! or it had the same place. That is a lock on the volume, which the kernel releases only with the process, or a pod, whose
+//! containers never run at the same time.
+//!
+//! A dump that locks all tables also blocks renewals. On a single server the holder then keeps the database by a named lock
+//! of its connection (`named`).
+
+use std::fmt;
+
+use jiff::Timestamp;
+use tokio::sync::watch;
+
+pub mod acquire;
+pub mod drift;
+mod lease;
+mod machine;
+mod named;
+pub mod renew;
+pub(super) mod sessions;
+mod token;
+pub mod volume;
+
+use renew::LeaseKeeper;
+pub use renew::LeaseState;
+pub use renew::Proof;
+use volume::VolumeLock;
+
+/// The table of the lease.
+pub(crate) const LEASE_TABLE: &str = "onepod_lease";
+
+/// Keeps other front-ends away from the database and the volume until it is dropped.
+#[derive(Debug)]
+pub struct Guard {
+    lease: Option<LeaseKeeper>,
+    _volume: Option<VolumeLock>,
+}
+
+impl Guard {
+    pub fn of_server(lease: LeaseKeeper, volume: Option<VolumeLock>) -> Self {
+        Self {
+            lease: Some(lease),
+            _volume: volume,
+        }
+    }
+
+    pub fn of_file(volume: Option<VolumeLock>) -> Self {
+        Self {
+            lease: None,
+            _volume: volume,
+        }
+    }
+
+    /// `None` for a database that has no lease.
+    pub fn proof(&self) -> Option<Proof> {
+        self.lease.as_ref().map(LeaseKeeper::proof)
+    }
+
+    /// The state of the lease, with every change; `None` for sqlite, which has no lease.
+    #[must_use]
+    pub fn lease_state(&self) -> Option<watch::Receiver<LeaseState>> {
+        self.lease.as_ref().map(LeaseKeeper::state)
+    }
+
+    /// Waits until this front-end may no longer write to the database, and returns the reason.
+    pub async fn lost(&self) -> String {
+        if let Some(mut state) = self.lease_state()
+            && let Ok(lost) = state.wait_for(|state| *state != LeaseState::Held).await
+            && let LeaseState::Fenced(reason) | LeaseState::Taken(reason) = &*lost
+        {
+            return reason.clone();
+        }
+        std::future::pending().await
+    }
+
+    /// Releases the lease, so that the next front-end need not wait for its end. Call it only after everything that writes
+    /// to the database has stopped.
+    pub async fn release(self) {
+        if let Some(lease) = self.lease {
+            lease.release().await;
+        }
+    }
+}
+
+/// A front-end that holds a lock or wants it. Fields are empty where they are unknown.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Holder {
+    /// The host name, which is the pod's name in Kubernetes.
+    pub(crate) pod: String,
+    /// The client's address as the database server sees it.
+    pub(crate) address: String,
+    pub(crate) since: String,
+    /// What only one front-end can have at a time: its volume lock, see [`VolumeLock::id`], or its pod.
+    pub(crate) place: String,
+}
+
+impl Holder {
+    /// For `since`.
+    fn now() -> String {
+        format!("{:.0}", Timestamp::now())
+    }
+
+    /// This front-end, from now on. `pod_uid` replaces the volume: containers of a pod never run at the same time.
+    pub fn this_pod(volume: Option<&VolumeLock>, pod_uid: Option<&str>) -> Self {
+        let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
+        // The name becomes part of SQL statements and of a line in a file.
+        let is_plain = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
+        Self {
+            pod: name.chars().filter(is_plain).take(64).collect(),
+            address: String::new(),
+            since: Self::now(),
+            place: pod_uid
+                .map(|uid| format!("pod:{uid}"))
+                .or_else(|| volume.and_then(VolumeLock::id))
+                .unwrap_or_default(),
+        }
+    }
+}
+
+impl fmt::Display for Holder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.pod.as_str() {
+            "" => f.write_str("another front-end")?,
+            pod => write!(f, "pod {pod}")?,
+        }
+        match (self.address.as_str(), self.since.as_str()) {
+            ("", "") => Ok(()),
+            ("", since) => write!(f, " (since {since})"),
+            (address, "") => write!(f, " (from {address})"),
+            (address, since) => write!(f, " (from {address}, since {since})"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_holder_is_described_by_what_is_known() {
+        let holder = |pod: &str, address: &str, since: &str| {
+            Holder {
+                pod: pod.to_owned(),
+                address: address.to_owned(),
+                since: since.to_owned(),
+                place: String::new(),
+            }
+            .to_string()
+        };
+        assert_eq!(holder("", "", ""), "another front-end");
+        assert_eq!(holder("one-0", "", "17:52"), "pod one-0 (since 17:52)");
+        assert_eq!(
+            holder("one-0", "10.42.0.7", "17:52"),
+            "pod one-0 (from 10.42.0.7, since 17:52)"
+        );
+    }
+}

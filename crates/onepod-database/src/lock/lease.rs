@@ -1,0 +1,244 @@
+//! The row of the lease: SQL that reads, claims, renews and releases it. The timeline and the proof are in `lock`.
+
+use std::time::Duration;
+
+use mysql_async::prelude::Queryable as _;
+use mysql_async::{Conn, Error};
+use onepod_os::format;
+use onepod_settings::MySql;
+use onepod_status::{LeaseView, TakeoverReason, TakeoverView};
+
+use super::Holder;
+use super::machine::Timing;
+use super::token::Token;
+use crate::mysql::{MySqlError, code};
+
+/// How long a statement waits for somebody else's lock, such as the `LOCK TABLES` of a dump.
+const LOCK_WAIT_SECONDS: u32 = 1;
+
+/// The end of a lease that nobody has held.
+const NEVER: &str = "2000-01-01";
+
+/// Generation and renewals start again after this number.
+const MAX_COUNT: u64 = 1 << 53;
+
+/// The row as it was read.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Row {
+    /// How often the lease has changed hands.
+    pub(super) generation: u64,
+    /// How often its holder has renewed it.
+    pub(super) renewals: u64,
+    pub(super) token: Token,
+    /// How long it is still valid by the server's clock; zero after its end.
+    pub(super) valid_for: Duration,
+    pub(super) holder: Holder,
+}
+
+impl Row {
+    /// Whether nobody has claimed, renewed or released the lease since `other` was read.
+    pub(super) fn is_unchanged(&self, other: &Self) -> bool {
+        (self.generation, self.renewals, &self.token) == (other.generation, other.renewals, &other.token)
+    }
+
+    /// Whether its last holder has certainly ended, or there was none: `claimant` has the place that the holder had.
+    pub(super) fn is_abandoned(&self, claimant: &Holder) -> bool {
+        let place = &self.holder.place;
+        self.generation == 0 || (!place.is_empty() && *place == claimant.place)
+    }
+
+    /// The lease of its holder, for another front-end.
+    pub(super) fn view(&self, different_settings: Vec<String>) -> LeaseView {
+        LeaseView {
+            pod: self.holder.pod.clone(),
+            since: self.holder.since.parse().ok(),
+            generation: self.generation,
+            takeover: None,
+            different_settings,
+        }
+    }
+
+    /// The lease after `claimant` has claimed it.
+    pub(super) fn claimed_by(&self, claimant: &Holder) -> LeaseView {
+        let reason = if self.generation == 0 {
+            TakeoverReason::New
+        } else if self.is_abandoned(claimant) {
+            TakeoverReason::Restart
+        } else if self.token.is_empty() {
+            TakeoverReason::Released
+        } else {
+            TakeoverReason::Expired
+        };
+        LeaseView {
+            pod: claimant.pod.clone(),
+            since: claimant.since.parse().ok(),
+            generation: self.generation % MAX_COUNT + 1,
+            different_settings: Vec::new(),
+            takeover: Some(TakeoverView {
+                reason,
+                former: self.holder.pod.clone(),
+                downtime_seconds: None,
+            }),
+        }
+    }
+}
+
+/// The lease in one database, for this front-end.
+#[derive(Debug, Clone)]
+pub(super) struct Lease {
+    /// The table with its database, quoted. The settings accept no database name with quotes in it.
+    table: String,
+    database: String,
+    pub(super) token: Token,
+    pub(super) timing: Timing,
+    pub(super) claimant: Holder,
+}
+
+impl Lease {
+    pub(super) fn new(server: &MySql, claimant: Holder, timing: Timing) -> Self {
+        Self {
+            timing,
+            table: format!("`{}`.{}", server.name(), super::LEASE_TABLE),
+            database: server.name().to_owned(),
+            token: Token::new(server.is_proxied(), timing.duration),
+            claimant,
+        }
+    }
+
+    /// Limits how long the lease's statements wait for locks, and how long the session outlives its client.
+    pub(super) async fn set_timeouts(&self, connection: &mut Conn) -> Result<(), MySqlError> {
+        let timeouts = format!(
+            "SET SESSION lock_wait_timeout = {LOCK_WAIT_SECONDS}, innodb_lock_wait_timeout = {LOCK_WAIT_SECONDS}, \
+             wait_timeout = {}",
+            self.timing.session.as_secs()
+        );
+        Ok(connection.query_drop(timeouts).await?)
+    }
+
+    /// Creates table and row if they are missing, and the database, as oned would.
+    pub(super) async fn create(&self, connection: &mut Conn) -> Result<(), MySqlError> {
+        let Self { table, database, .. } = self;
+        let create_table = format!(
+            "CREATE TABLE IF NOT EXISTS {table} (id TINYINT UNSIGNED NOT NULL PRIMARY KEY, generation BIGINT UNSIGNED NOT \
+             NULL, beat BIGINT UNSIGNED NOT NULL, token VARCHAR(32) NOT NULL, pod VARCHAR(64) NOT NULL, place VARCHAR(128) \
+             NOT NULL, address VARCHAR(255) NOT NULL, since VARCHAR(40) NOT NULL, valid_until DATETIME(6) NOT NULL) \
+             ENGINE=InnoDB"
+        );
+        match connection.query_drop(&create_table).await {
+            // CREATE DATABASE comes only now, because it would wait for everybody who has locked a table.
+            Err(Error::Server(error)) if error.code == code::NO_SUCH_DATABASE => {
+                let create_database = format!("CREATE DATABASE IF NOT EXISTS `{database}`");
+                connection.query_drop(create_database).await?;
+                connection.query_drop(create_table).await?;
+            }
+            result => result?,
+        }
+        let insert = format!("INSERT IGNORE INTO {table} VALUES (1, 0, 0, '', '', '', '', '', '{NEVER}')");
+        Ok(connection.query_drop(insert).await?)
+    }
+
+    /// Reads the row; `None` if it is missing.
+    pub(super) async fn read(&self, connection: &mut Conn) -> Result<Option<Row>, MySqlError> {
+        type Columns = (u64, u64, String, String, String, String, String, i64);
+        let row: mysql_async::Result<Option<Columns>> = connection
+            .query_first(format!(
+                "SELECT generation, beat, token, pod, place, address, since, TIMESTAMPDIFF(MICROSECOND, UTC_TIMESTAMP(6), \
+                 valid_until) FROM {} WHERE id = 1",
+                self.table
+            ))
+            .await;
+        let row = match row {
+            Err(Error::Server(error))
+                if matches!(error.code, code::NO_SUCH_TABLE | code::NO_SUCH_DATABASE) =>
+            {
+                None
+            }
+            row => row?,
+        };
+        Ok(row.map(
+            |(generation, renewals, token, pod, place, address, since, microseconds)| Row {
+                generation,
+                renewals,
+                token: Token(token),
+                valid_for: Duration::from_micros(microseconds.try_into().unwrap_or_default()),
+                holder: Holder {
+                    pod,
+                    address,
+                    since,
+                    place,
+                },
+            },
+        ))
+    }
+
+    /// How long no front-end has been ready, as far as the row tells: since its last renewal, or since the time that its holder
+    /// recorded with the release. `None` if it was never held, or released by a version that did not record it.
+    pub(super) async fn vacant(
+        &self,
+        connection: &mut Conn,
+        row: &Row,
+    ) -> Result<Option<Duration>, MySqlError> {
+        let microseconds: Option<i64> = connection
+            .query_first(format!(
+                "SELECT TIMESTAMPDIFF(MICROSECOND, valid_until, UTC_TIMESTAMP(6)) FROM {} WHERE id = 1 AND valid_until > \
+                 '{NEVER}'",
+                self.table
+            ))
+            .await?;
+        // It was valid for this long after the last renewal.
+        let duration = if row.token.is_empty() {
+            Duration::ZERO
+        } else {
+            row.token.duration().unwrap_or(self.timing.duration)
+        };
+        Ok(microseconds
+            .and_then(|expired| expired.checked_add(i64::try_from(duration.as_micros()).ok()?))
+            .and_then(|vacant| vacant.try_into().ok())
+            .map(Duration::from_micros))
+    }
+
+    /// Claims the row unless somebody has changed it since it was read. Returns whether that worked.
+    pub(super) async fn claim(&self, connection: &mut Conn, seen: &Row) -> Result<bool, MySqlError> {
+        let Holder {
+            pod, since, place, ..
+        } = &self.claimant;
+        // Whatever a person has written into the row, it can be claimed: the numbers do not overflow, and the token can be any text.
+        let claim = format!(
+            "UPDATE {} SET generation = generation % {MAX_COUNT} + 1, beat = 0, token = '{}', pod = '{pod}', place = '{place}', \
+             address = SUBSTRING_INDEX(USER(), '@', -1), since = '{since}', valid_until = UTC_TIMESTAMP(6) + INTERVAL {} \
+             SECOND WHERE id = 1 AND generation = {} AND beat = {} AND HEX(CONVERT(token USING utf8mb4)) = '{}'",
+            self.table,
+            self.token,
+            self.timing.duration.as_secs(),
+            seen.generation,
+            seen.renewals,
+            format::hexadecimal(seen.token.0.as_bytes()).to_uppercase(),
+        );
+        connection.query_drop(claim).await?;
+        Ok(connection.affected_rows() == 1)
+    }
+
+    /// Returns whether the row was still this holder's.
+    pub(super) async fn renew(&self, connection: &mut Conn) -> Result<bool, Error> {
+        let renew = format!(
+            "UPDATE {} SET beat = beat % {MAX_COUNT} + 1, valid_until = UTC_TIMESTAMP(6) + INTERVAL {} SECOND WHERE id = 1 AND token = \
+             '{}'",
+            self.table,
+            self.timing.duration.as_secs(),
+            self.token
+        );
+        connection.query_drop(renew).await?;
+        Ok(connection.affected_rows() == 1)
+    }
+
+    /// Releases the lease, so that the next front-end need not wait for its end. `downtime` is how long this one has not been ready.
+    pub(super) async fn release(&self, connection: &mut Conn, downtime: Duration) -> Result<(), MySqlError> {
+        let release = format!(
+            "UPDATE {} SET token = '', valid_until = UTC_TIMESTAMP(6) - INTERVAL {} MICROSECOND WHERE id = 1 AND token = '{}'",
+            self.table,
+            downtime.as_micros(),
+            self.token
+        );
+        Ok(connection.query_drop(release).await?)
+    }
+}

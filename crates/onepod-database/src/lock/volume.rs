@@ -1,0 +1,109 @@
+//! The lock on the volume: two pods on one volume would overwrite each other's files, and with sqlite the database.
+//!
+//! It is a `flock(2)`, which the kernel releases with the process. The locked file names the holder for pods that wait.
+//! Somebody can remove that file, so the volume's own directory is locked too. NFS does that only for one node.
+//! Whether a file system without locks is acceptable depends on the database: the caller decides.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::MetadataExt as _;
+use std::time::Duration;
+
+use onepod_os::files;
+use onepod_os::paths::Paths;
+use onepod_status::Stage;
+use rustix::fs::{FlockOperation, flock};
+use rustix::io::Errno;
+use tokio::time;
+
+use super::Holder;
+
+/// Changes with every start of the machine (Linux, `Documentation/admin-guide/sysctl/kernel.rst`).
+const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The lock, held until it is dropped.
+#[derive(Debug)]
+pub struct VolumeLock {
+    file: File,
+    _directory: Option<File>,
+}
+
+impl Drop for VolumeLock {
+    fn drop(&mut self) {
+        let _ = self.file.set_len(0);
+    }
+}
+
+impl VolumeLock {
+    /// Identifies this lock among all locks of all machines since they booted. Only one process can hold it.
+    pub(super) fn id(&self) -> Option<String> {
+        let boot = fs::read_to_string(BOOT_ID).ok()?;
+        let file = self.file.metadata().ok()?;
+        let boot: String = boot
+            .chars()
+            .filter(|c| c.is_ascii_hexdigit() || *c == '-')
+            .collect();
+        (!boot.is_empty()).then(|| format!("{boot}:{:x}:{:x}", file.dev(), file.ino()))
+    }
+}
+
+/// Takes the lock, and waits while another front-end holds it. The error says why the volume cannot be locked.
+pub async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, String> {
+    let path = paths.own_data().join("volume.lock");
+    for directory in [paths.data(), paths.own_data()] {
+        files::directory(&directory, 0o750).map_err(|error| error.to_string())?;
+    }
+    let mut file = OpenOptions::new()
+        .read(true)
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .open(&path)
+        .map_err(|error| format!("cannot open {}: {error}", path.display()))?;
+    let directory = File::open(paths.data()).ok();
+    let lock_directory = || match directory
+        .as_ref()
+        .map(|directory| flock(directory, FlockOperation::NonBlockingLockExclusive))
+    {
+        Some(Err(Errno::WOULDBLOCK)) => Err(Errno::WOULDBLOCK),
+        _ => Ok(()),
+    };
+    loop {
+        match lock_directory().and_then(|()| flock(&file, FlockOperation::NonBlockingLockExclusive)) {
+            Ok(()) => break,
+            Err(Errno::WOULDBLOCK) => {
+                let text = files::read_text(&path).ok().flatten().unwrap_or_default();
+                let mut words = text.split_whitespace().map(str::to_owned);
+                let holder = Holder {
+                    pod: words.next().unwrap_or_default(),
+                    since: words.next().unwrap_or_default(),
+                    ..Holder::default()
+                };
+                stage.waiting(&format!(
+                    "{holder} uses the volume {}. This front-end continues when that one has ended; if there should be \
+                     only one, look for another release or StatefulSet with the same claim",
+                    paths.data().display()
+                ));
+                time::sleep(RETRY_INTERVAL).await;
+            }
+            Err(Errno::INTR) => {}
+            Err(error) => {
+                return Err(format!(
+                    "the file system of {} does not support file locks: {}",
+                    paths.data().display(),
+                    io::Error::from(error)
+                ));
+            }
+        }
+    }
+    let holder = Holder::this_pod(None, None);
+    // The name only informs pods that wait: the lock does not depend on it.
+    let _ = file.set_len(0);
+    let _ = file.write_all(format!("{} {}\n", holder.pod, holder.since).as_bytes());
+    Ok(VolumeLock {
+        file,
+        _directory: directory,
+    })
+}

@@ -1,0 +1,112 @@
+//! The objects of a database, without oned: their numbers, to compare a restored database with the original, and where their files are.
+
+use std::collections::BTreeMap;
+
+use onepod_os::paths::Paths;
+use onepod_settings::Settings;
+
+use super::query;
+
+/// Rows by table, such as `vm_pool`. Deleted virtual machines count too.
+pub type Objects = BTreeMap<String, i64>;
+
+/// How many objects each pool has.
+pub async fn count(settings: &Settings, paths: &Paths) -> Result<Objects, String> {
+    let tables = query::tables(settings, paths).await?;
+    let counts: Vec<String> = tables
+        .iter()
+        .filter(|table| table.ends_with("_pool"))
+        .map(|pool| format!("SELECT '{pool}', CAST(COUNT(*) AS CHAR) FROM {pool}"))
+        .collect();
+    if counts.is_empty() {
+        return Ok(Objects::new());
+    }
+    let rows = query::pairs(&counts.join(" UNION ALL "), settings, paths).await?;
+    let numbers = rows
+        .into_iter()
+        .filter_map(|(pool, number)| Some((pool, number.parse().ok()?)));
+    Ok(numbers.collect())
+}
+
+/// An image whose file is on the front-end.
+#[derive(Debug)]
+pub struct LocalImage {
+    pub id: String,
+    pub name: String,
+    pub source: String,
+}
+
+pub async fn local_images(settings: &Settings, paths: &Paths) -> Result<Vec<LocalImage>, String> {
+    let datastores = datastores(settings, paths).await?;
+    let local: Vec<i64> = datastores
+        .iter()
+        .filter(|(_, body)| is_local(body))
+        .map(|(id, _)| *id)
+        .collect();
+    let rows = query::pairs("SELECT name, body FROM image_pool ORDER BY oid", settings, paths).await?;
+    let image = |(name, body): (String, String)| {
+        let source = element(&body, "SOURCE").filter(|source| source.starts_with('/'))?;
+        local
+            .contains(&element(&body, "DATASTORE_ID")?.parse().ok()?)
+            .then_some(LocalImage {
+                id: element(&body, "ID")?.to_owned(),
+                name,
+                source: source.to_owned(),
+            })
+    };
+    Ok(rows.into_iter().filter_map(image).collect())
+}
+
+/// Id and XML of each datastore.
+pub(super) async fn datastores(settings: &Settings, paths: &Paths) -> Result<Vec<(i64, String)>, String> {
+    let rows = query::pairs(
+        "SELECT CAST(oid AS CHAR), body FROM datastore_pool",
+        settings,
+        paths,
+    )
+    .await?;
+    Ok(rows
+        .into_iter()
+        .filter_map(|(id, body)| Some((id.parse().ok()?, body)))
+        .collect())
+}
+
+/// Whether the drivers of a datastore work on the front-end's own files, unless a virtual machine is involved.
+pub(super) fn is_local(datastore: &str) -> bool {
+    let is_among = |name: &str, drivers: &[&str]| {
+        element(datastore, name).is_none_or(|driver| drivers.contains(&driver))
+    };
+    is_among("DS_MAD", &["fs", "dummy", "-", ""])
+        && is_among("TM_MAD", &["local", "ssh", "shared", "qcow2", "dummy", "-", ""])
+        && is_among("BRIDGE_LIST", &[""])
+}
+
+/// The text of the first element with this name. oned writes its own elements before those of the template.
+fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
+    let (_, rest) = xml.split_once(&format!("<{name}>"))?;
+    let (text, _) = rest.split_once(&format!("</{name}>"))?;
+    Some(text.trim_start_matches("<![CDATA[").trim_end_matches("]]>"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_datastore_with_a_bridge_or_a_storage_driver_is_not_local() {
+        for (ds, tm, bridges, expected) in [
+            ("fs", "local", "", true),
+            ("-", "shared", "", true),
+            ("fs", "qcow2", "kvm-1 kvm-2", false),
+            ("fs", "fs_lvm_ssh", "", false),
+            ("restic", "-", "", false),
+            ("-", "ceph", "", false),
+        ] {
+            let xml = format!(
+                "<DATASTORE><DS_MAD><![CDATA[{ds}]]></DS_MAD><TM_MAD><![CDATA[{tm}]]></TM_MAD>\
+                 <TEMPLATE><BRIDGE_LIST><![CDATA[{bridges}]]></BRIDGE_LIST></TEMPLATE></DATASTORE>"
+            );
+            assert_eq!(is_local(&xml), expected, "{xml}");
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! The proxy between the programs of the pod and the database server. They connect to its Unix socket.
+//!
+//! It has three jobs:
+//!
+//! * It lets statements pass only while this front-end has the lease, and holds oned while that is in doubt (`hold`).
+//! * It keeps failures of the server from oned (`fail_stop`).
+//! * It encrypts. Neither oned nor `onedb` has options for TLS: `MySQL`'s library, with which the vendor's packages for Ubuntu are
+//!   linked, then uses it if the server offers it, and never checks who the server is.
+//!
+//! A program that knows the password of the settings logs in to the proxy, and the proxy to the server (`upstream`). So it can connect
+//! again without the program, and the program needs no authentication plugin.
+//!
+//! ```text
+//! program              proxy                server
+//!    │ ◄── greeting ──── │ ◄── greeting ──── │    the program sees no offer of TLS
+//!    │ ─── login ──────► │ ◄═══ TLS ═══════► │
+//!    │                   │ ◄═══ login ═════► │
+//!    │ ◄── OK ────────── │ ◄═══ settings ══► │
+//! ```
+
+use std::io::{self, ErrorKind};
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicI32;
+use std::sync::{Arc, Mutex};
+
+use onepod_os::files::{self, FileError, failed};
+use onepod_os::process::reaper::Reaper;
+use onepod_settings::MySql;
+use onepod_status::StatusBoard;
+use rustix::process::{Pid, getpgid};
+use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use tokio::task::{JoinHandle, JoinSet};
+use tokio::time;
+
+use super::lock::{LeaseState, Proof};
+use super::{mysql, thread};
+
+mod auth;
+mod fail_stop;
+mod handshake;
+mod hold;
+mod packet;
+mod relay;
+mod statement;
+mod upstream;
+
+use fail_stop::FailStop;
+use hold::Hold;
+pub(super) use relay::Relay;
+
+/// Where the client libraries connect when the server is [`MySql::SOCKET_HOST`], unless this variable names another socket.
+pub const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";
+
+/// What the proxy of a pod that runs oned needs to recognize it, to let it wait, and to kill it.
+#[derive(Debug)]
+pub struct Supervision {
+    pub proof: Proof,
+    pub lease: watch::Receiver<LeaseState>,
+    pub board: StatusBoard,
+    pub reaper: Reaper,
+}
+
+/// Accepts connections until it is dropped, which also ends those that it has accepted.
+#[derive(Debug)]
+pub struct Proxy {
+    socket: PathBuf,
+    task: JoinHandle<()>,
+}
+
+impl Proxy {
+    /// For one program, on a socket that only this user can use. One that writes while a front-end runs needs the `proof` of its
+    /// lease. `None` if there is nothing to encrypt and no lease to follow.
+    pub fn start(server: &MySql, socket: PathBuf, proof: Option<Proof>) -> Result<Option<Self>, FileError> {
+        if server.tls().is_none() && proof.is_none() {
+            return Ok(None);
+        }
+        let acceptor = Acceptor {
+            listener: listen(&socket)?,
+            port: None,
+            relay: Arc::new(Relay::new(server, proof)),
+            oned: None,
+        };
+        let task = tokio::spawn(acceptor.run());
+        Ok(Some(Self { socket, task }))
+    }
+
+    /// For the pod, also on the server's port: a client of `MariaDB` that gets a port as an argument, as from `onedb`, takes no socket
+    /// (seen with 10.11).
+    pub fn start_for_pod(
+        server: &MySql,
+        socket: PathBuf,
+        supervision: Option<Supervision>,
+    ) -> Result<Self, FileError> {
+        let runtime = supervision
+            .as_ref()
+            .map_or_else(Handle::current, |_| thread::runtime());
+        let _entered = runtime.enter();
+        let listener = listen(&socket)?;
+        if supervision.is_some() {
+            fail_stop::share_with_children(&listener).map_err(failed("listen on", &socket))?;
+        }
+        let proof = supervision.as_ref().map(|supervision| supervision.proof.clone());
+        let relay = Arc::new(Relay::new(server, proof));
+        let acceptor = Acceptor {
+            listener,
+            // Another container of the pod may have the port. Then only `onedb backup` by hand does not work.
+            port: listen_on_port(server).ok(),
+            oned: supervision.map(|supervision| Oned::new(supervision, &relay)),
+            relay,
+        };
+        let task = runtime.spawn(acceptor.run());
+        Ok(Self { socket, task })
+    }
+
+    pub fn socket(&self) -> &Path {
+        &self.socket
+    }
+}
+
+impl Drop for Proxy {
+    fn drop(&mut self) {
+        self.task.abort();
+        let _ = std::fs::remove_file(&self.socket);
+    }
+}
+
+struct Acceptor {
+    listener: UnixListener,
+    port: Option<TcpListener>,
+    relay: Arc<Relay>,
+    oned: Option<Oned>,
+}
+
+impl Acceptor {
+    async fn run(mut self) {
+        let mut sessions = JoinSet::new();
+        loop {
+            let relay = Arc::clone(&self.relay);
+            let accepted = tokio::select! {
+                accepted = self.listener.accept() => accepted.map(|(client, _)| {
+                    match self.oned.as_mut().and_then(|oned| oned.recognize(&client)) {
+                        Some((fail_stop, pid)) => sessions.spawn(fail_stop.serve(pid, client)),
+                        None => sessions.spawn(async move { drop(relay.serve(client).await) }),
+                    };
+                }),
+                accepted = accept(self.port.as_ref()) => accepted.map(|client| {
+                    sessions.spawn(async move { drop(relay.serve(client).await) });
+                }),
+                Some(()) = async { self.oned.as_mut()?.follow_lease().await } => Ok(()),
+                Some(_) = sessions.join_next() => Ok(()),
+            };
+            if accepted.is_err() {
+                // Too many open files: wait until there are fewer.
+                time::sleep(mysql::retry_delay(0)).await;
+            }
+        }
+    }
+}
+
+struct Oned {
+    fail_stop: Arc<FailStop>,
+    lease: watch::Receiver<LeaseState>,
+    hold: Hold,
+}
+
+impl Oned {
+    fn new(supervision: Supervision, relay: &Arc<Relay>) -> Self {
+        let Supervision {
+            proof,
+            mut lease,
+            board,
+            reaper,
+        } = supervision;
+        lease.mark_changed();
+        Self {
+            lease,
+            hold: Hold::new(reaper.clone()),
+            fail_stop: Arc::new(FailStop {
+                relay: Arc::clone(relay),
+                proof,
+                board,
+                reaper,
+                obstacle: Mutex::default(),
+                killed: AtomicI32::default(),
+            }),
+        }
+    }
+
+    /// `None` unless the client is oned itself. monitord, which is in its process group, is held too, but gets its errors.
+    fn recognize(&mut self, client: &UnixStream) -> Option<(Arc<FailStop>, Pid)> {
+        let pid = Pid::from_raw(client.peer_cred().ok()?.pid()?)?;
+        let group = getpgid(Some(pid)).ok()?;
+        let mut services = self.fail_stop.board.services().into_iter();
+        let oned = services.find(|service| service.name == fail_stop::SERVICE)?.pid?;
+        if i64::from(oned) != i64::from(group.as_raw_nonzero().get()) {
+            return None;
+        }
+        self.hold.add(group, pid);
+        (pid == group).then(|| (Arc::clone(&self.fail_stop), pid))
+    }
+
+    /// Waits for one change.
+    async fn follow_lease(&mut self) -> Option<()> {
+        self.lease.changed().await.ok()?;
+        self.hold.set(*self.lease.borrow_and_update() != LeaseState::Held);
+        Some(())
+    }
+}
+
+fn listen_on_port(server: &MySql) -> io::Result<TcpListener> {
+    // It is the server's own, also while that restarts.
+    if [MySql::SOCKET_HOST, "127.0.0.1"].contains(&server.host()) {
+        return Err(ErrorKind::AddrInUse.into());
+    }
+    let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, server.port()))?;
+    listener.set_nonblocking(true)?;
+    TcpListener::from_std(listener)
+}
+
+/// Waits forever without a listener.
+async fn accept(listener: Option<&TcpListener>) -> io::Result<TcpStream> {
+    match listener {
+        Some(listener) => Ok(listener.accept().await?.0),
+        None => std::future::pending().await,
+    }
+}
+
+/// Replaces the socket that a killed process has left behind.
+fn listen(socket: &Path) -> Result<UnixListener, FileError> {
+    match std::fs::remove_file(socket) {
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(failed("replace", socket)(error)),
+        _ => {}
+    }
+    let listener = UnixListener::bind(socket).map_err(failed("listen on", socket))?;
+    files::close(socket, 0o600)?;
+    Ok(listener)
+}

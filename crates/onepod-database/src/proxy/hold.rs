@@ -1,0 +1,41 @@
+//! Stops oned and monitord while the lease is suspended, so that they start nothing on a hypervisor. Drivers are processes of their own,
+//! and finish what they do.
+
+use std::collections::HashSet;
+
+use onepod_os::process::reaper::Reaper;
+use rustix::process::{Pid, Signal, getpgid};
+
+#[derive(Debug)]
+pub(super) struct Hold {
+    reaper: Reaper,
+    /// Those that have had a session, each with its process group.
+    processes: HashSet<(Pid, Pid)>,
+    is_on: bool,
+}
+
+impl Hold {
+    pub(super) fn new(reaper: Reaper) -> Self {
+        Self {
+            reaper,
+            processes: HashSet::new(),
+            is_on: false,
+        }
+    }
+
+    pub(super) fn add(&mut self, group: Pid, pid: Pid) {
+        self.processes
+            .retain(|(group, pid)| getpgid(Some(*pid)).is_ok_and(|of| of == *group));
+        if self.processes.insert((group, pid)) && self.is_on {
+            self.reaper.signal_member(group, pid, Signal::STOP);
+        }
+    }
+
+    pub(super) fn set(&mut self, is_on: bool) {
+        self.is_on = is_on;
+        let signal = if is_on { Signal::STOP } else { Signal::CONT };
+        for (group, pid) in &self.processes {
+            self.reaper.signal_member(*group, *pid, signal);
+        }
+    }
+}

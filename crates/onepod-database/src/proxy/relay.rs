@@ -1,0 +1,180 @@
+//! Sessions of every program but oned: after the login, requests and answers are copied as they are.
+
+use std::io;
+
+use onepod_settings::MySql;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::time;
+
+use super::auth::{CACHING_SHA2, FAST_SUCCESS};
+use super::handshake::{Greeting, Login};
+use super::packet::{CONNECTION_ERROR, ERROR, OK, error_packet, read, write};
+use super::upstream::{BUFFER_SIZE, Stream, Upstream, UpstreamError};
+use crate::lock::Proof;
+use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
+
+/// Connects programs with a server.
+#[derive(Debug)]
+pub(crate) struct Relay {
+    pub(super) upstream: Upstream,
+    /// That of this front-end's lease, if programs may write.
+    proof: Option<Proof>,
+}
+
+impl Relay {
+    pub(crate) fn new(server: &MySql, proof: Option<Proof>) -> Self {
+        Self {
+            upstream: Upstream::new(server),
+            proof,
+        }
+    }
+
+    /// Serves a program until one side closes the connection. The error says why the login has failed; the program gets it too.
+    pub(crate) async fn serve(
+        &self,
+        mut client: impl AsyncRead + AsyncWrite + Unpin + Send,
+    ) -> Result<(), MySqlError> {
+        let mut number = 0;
+        match self.log_in(&mut client, &mut number).await {
+            Ok(server) => {
+                // Either side may close the connection at any time.
+                let _ = copy(client, server, self.proof.as_ref()).await;
+                Ok(())
+            }
+            Err(error) => {
+                let payload = match &error {
+                    UpstreamError::Rejected(payload) => payload.clone(),
+                    UpstreamError::Failed(error) => {
+                        let state = (number > 0).then_some("HY000");
+                        error_packet(CONNECTION_ERROR, state, &error.describe(&self.upstream.server))
+                    }
+                };
+                let _ = write(&mut client, number, &payload).await;
+                Err(error.into())
+            }
+        }
+    }
+
+    /// `number` becomes that of the packet that the client expects next.
+    async fn log_in(
+        &self,
+        client: &mut impl Stream,
+        number: &mut u8,
+    ) -> Result<Box<dyn Stream>, UpstreamError> {
+        let opened = self.upstream.open().await?;
+        let login = greet(client, &opened.greeting).await?;
+        *number = 2;
+        let Some(account) = self.upstream.account(&opened.greeting, &login).await else {
+            let mut server = mysql::within(REQUEST_TIMEOUT, self.upstream.send_login(opened, &login)).await?;
+            copy_login(client, &mut server, number).await?;
+            return Ok(server);
+        };
+        let mut session = self.upstream.log_in(opened, &login, &account).await?;
+        if self.proof.is_some() {
+            session.mark(&account).await?;
+        }
+        accept(client, &login, &session.accepted).await?;
+        Ok(session.stream.into_inner())
+    }
+}
+
+pub(super) async fn greet(client: &mut impl Stream, greeting: &Greeting) -> io::Result<Login> {
+    write(client, 0, &greeting.for_client).await?;
+    Login::parse(&read(client).await?.payload)
+}
+
+/// Ends a client's login with the server's OK packet.
+pub(super) async fn accept(client: &mut impl Stream, login: &Login, accepted: &[u8]) -> io::Result<()> {
+    if login.plugin == CACHING_SHA2 && !login.response.is_empty() {
+        write(client, 2, &FAST_SUCCESS).await?;
+        return write(client, 3, accepted).await;
+    }
+    write(client, 2, accepted).await
+}
+
+/// The login of another account is between the client and the server. With TLS, the server's numbers are one higher.
+async fn copy_login(
+    client: &mut impl Stream,
+    server: &mut impl Stream,
+    number: &mut u8,
+) -> Result<(), UpstreamError> {
+    loop {
+        let challenge = read(server).await?;
+        if challenge.payload.first() == Some(&ERROR) {
+            return Err(UpstreamError::Rejected(challenge.payload));
+        }
+        write(client, *number, &challenge.payload).await?;
+        *number = number.wrapping_add(1);
+        if challenge.payload.first() == Some(&OK) {
+            return Ok(());
+        }
+        if challenge.payload != FAST_SUCCESS {
+            let response = read(client).await?;
+            *number = number.wrapping_add(1);
+            write(server, challenge.number.wrapping_add(1), &response.payload).await?;
+        }
+    }
+}
+
+/// With a `proof`, the first request waits until the lease was renewed after the login: the next front-end ends every session that it
+/// finds, so that none of an old holder can write later. Later requests only pass while the lease is held.
+async fn copy(
+    client: impl AsyncRead + AsyncWrite,
+    server: impl AsyncRead + AsyncWrite,
+    proof: Option<&Proof>,
+) -> io::Result<()> {
+    let (mut from_client, mut to_client) = tokio::io::split(client);
+    let (mut from_server, mut to_server) = tokio::io::split(server);
+    let requests = async {
+        let (mut buffer, mut is_first) = (Vec::with_capacity(2 * BUFFER_SIZE), true);
+        while from_client.read_buf(&mut buffer).await? > 0 {
+            let may_send = match proof {
+                None => true,
+                Some(proof) if is_first => proof.renewed().await,
+                // Not for ever: this session may have locked the table of the lease, as a dump does.
+                Some(proof) => time::timeout(REQUEST_TIMEOUT, proof.held()).await == Ok(true),
+            };
+            if !may_send {
+                break;
+            }
+            to_server.write_all(&buffer).await?;
+            to_server.flush().await?;
+            buffer.clear();
+            is_first = false;
+        }
+        to_server.shutdown().await
+    };
+    tokio::select! {
+        ended = requests => ended,
+        ended = tokio::io::copy(&mut from_server, &mut to_client) => ended.map(drop),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::duplex;
+    use tokio::sync::watch;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn commands_need_the_lease() {
+        for has_lease in [true, false] {
+            let ((mut program, client), (server, mut database)) = (duplex(64), duplex(64));
+            let (proof, mut asked) = Proof::new(watch::channel(time::Instant::now() + REQUEST_TIMEOUT).1);
+            let copying = tokio::spawn(async move { copy(client, server, Some(&proof)).await });
+            write(&mut program, 0, b"\x03DELETE").await.unwrap();
+            let renewed = asked.recv().await.unwrap();
+            if has_lease {
+                renewed.send(()).unwrap();
+                assert_eq!(read(&mut database).await.unwrap().payload, b"\x03DELETE");
+            } else {
+                drop((renewed, asked));
+                copying.await.unwrap().unwrap();
+                let mut received = Vec::new();
+                database.read_to_end(&mut received).await.unwrap();
+                assert_eq!(received, b"");
+            }
+        }
+    }
+}

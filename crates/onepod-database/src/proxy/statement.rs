@@ -1,0 +1,219 @@
+//! What follows when a statement of oned fails. Pure. Numbers are those of the error references of `MariaDB` and `MySQL`.
+
+use mysql_async::ServerError;
+
+use super::packet::{INIT_DB, QUERY};
+use crate::mysql::code;
+
+/// The only errors of a write that reach oned: those that a user's values can cause. With any other, oned would acknowledge a write
+/// that the server could have stored. These are the classes of SQLSTATE for cardinality, data and constraints.
+const VALUE_STATES: [&str; 3] = ["21", "22", "23"];
+const VALUE_ERRORS: [u16; 11] = [
+    1054, // a number such as nan is taken for a column
+    1064, // syntax
+    1118, // the row is too large
+    1153, // the statement is too large
+    1265, // a value is truncated
+    1267, // collations do not fit
+    1300, // an invalid character
+    1301, // a function's result is too large
+    1366, // a value does not fit its column
+    3854, // MySQL: a text cannot be converted
+    3988, // MySQL: a collation cannot be converted
+];
+
+/// States of the server that end by themselves, or by an administrator. A write waits for that without a limit.
+const PASSING_ERRORS: [u16; 19] = [
+    3,    // a file cannot be written
+    1021, // the disk is full
+    1026, // the binary log cannot be written
+    1030, // the storage engine has failed
+    1047, // a node of Galera has no quorum
+    1053, // the server shuts down
+    1114, // the table is full
+    1152, // the connection was aborted
+    1180, // the commit has failed
+    1205, // lock wait timeout
+    1226, // the user's statements per hour
+    1290, // read_only, as on a former primary
+    1317, // the query was killed
+    1792, // transactions are read-only
+    1836, // the storage engine is read-only
+    1927, // the connection was killed
+    1969, // MariaDB: max_statement_time, as behind the lock of a backup
+    3100, // MySQL: group replication has failed
+    4031, // MySQL: the session was idle for too long
+];
+
+/// How often a statement is sent, unless it waits without a limit.
+const MAX_ATTEMPTS: u32 = 4;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Read,
+    /// Changes the session, and is repeated on a new connection.
+    Setting,
+    /// Ties later statements to this connection. oned sends none (7.4.0).
+    Transaction,
+    /// oned checks its result.
+    Schema,
+    Write,
+}
+
+impl Kind {
+    pub(super) fn of(payload: &[u8]) -> Self {
+        let text = match payload {
+            [QUERY, text @ ..] => text.trim_ascii_start(),
+            [INIT_DB, ..] => return Self::Setting,
+            _ => return Self::Read,
+        };
+        let word = text.split(|byte| !byte.is_ascii_alphabetic()).next();
+        match word.unwrap_or_default().to_ascii_uppercase().as_slice() {
+            b"SELECT" | b"SHOW" => Self::Read,
+            b"SET" | b"USE" => Self::Setting,
+            b"BEGIN" | b"START" | b"LOCK" => Self::Transaction,
+            b"CREATE" | b"ALTER" | b"DROP" => Self::Schema,
+            _ => Self::Write,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Failure<'a> {
+    Error(&'a ServerError),
+    /// The connection has ended without an answer.
+    NoAnswer,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Verdict {
+    /// oned gets the failure.
+    Report,
+    /// The statement is sent again, on a new connection.
+    Repeat,
+    Kill,
+}
+
+/// The failures of one statement.
+#[derive(Debug)]
+pub(super) struct Attempts {
+    kind: Kind,
+    failed: u32,
+    /// Failures that count toward the limit.
+    unexplained: u32,
+}
+
+impl Attempts {
+    pub(super) fn new(kind: Kind) -> Self {
+        Self {
+            kind,
+            failed: 0,
+            unexplained: 0,
+        }
+    }
+
+    pub(super) fn judge(&mut self, failure: Failure<'_>) -> Verdict {
+        self.failed = self.failed.saturating_add(1);
+        let error = match failure {
+            Failure::Error(error) => Some(error),
+            Failure::NoAnswer => None,
+        };
+        let is_passing = error.is_none_or(|error| PASSING_ERRORS.contains(&error.code));
+        match (self.kind, error) {
+            (Kind::Write | Kind::Schema, _) if is_passing => Verdict::Repeat,
+            // The row may be that of an earlier attempt, or another one.
+            (Kind::Write, Some(error)) if error.code == code::DUPLICATE_ENTRY && self.failed > 1 => {
+                Verdict::Kill
+            }
+            (Kind::Write, Some(error)) if is_about_values(error) => Verdict::Report,
+            (Kind::Write, _) => self.repeat_or(Verdict::Kill),
+            // Users choose the filters of reads, and a failed read loses nothing.
+            _ if is_passing => self.repeat_or(Verdict::Report),
+            _ => Verdict::Report,
+        }
+    }
+
+    fn repeat_or(&mut self, last: Verdict) -> Verdict {
+        self.unexplained += 1;
+        if self.unexplained < MAX_ATTEMPTS {
+            Verdict::Repeat
+        } else {
+            last
+        }
+    }
+}
+
+fn is_about_values(error: &ServerError) -> bool {
+    VALUE_ERRORS.contains(&error.code) || VALUE_STATES.iter().any(|class| error.state.starts_with(class))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Fails with each of the errors in turn, and then with the last one for ever; 0 is no answer. `None` if it is repeated for ever.
+    fn outcome(statement: &str, errors: &[(u16, &str)]) -> Option<Verdict> {
+        let mut attempts = Attempts::new(Kind::of(&[&[QUERY], statement.as_bytes()].concat()));
+        let errors = errors
+            .iter()
+            .chain(std::iter::repeat_n(errors.last().unwrap(), 20));
+        errors
+            .map(|(code, state)| {
+                let error = ServerError {
+                    code: *code,
+                    message: String::new(),
+                    state: (*state).to_owned(),
+                };
+                attempts.judge(if *code == 0 {
+                    Failure::NoAnswer
+                } else {
+                    Failure::Error(&error)
+                })
+            })
+            .find(|verdict| *verdict != Verdict::Repeat)
+    }
+
+    #[test]
+    fn only_errors_of_values_reach_oned_after_a_write() {
+        for code in 1..=u16::MAX / 8 {
+            let is_reported = outcome("UPDATE t", &[(code, "HY000")]) == Some(Verdict::Report);
+            assert_eq!(is_reported, VALUE_ERRORS.contains(&code), "{code}");
+        }
+        for (error, verdict) in [
+            ((1062, "23000"), Some(Verdict::Report)),
+            ((1406, "22001"), Some(Verdict::Report)),
+            ((1969, "70100"), None),
+            ((1290, "HY000"), None),
+            ((0, ""), None),
+            ((1142, "42000"), Some(Verdict::Kill)),
+            ((1146, "42S02"), Some(Verdict::Kill)),
+            ((1213, "40001"), Some(Verdict::Kill)),
+        ] {
+            assert_eq!(outcome(" replace into t", &[error]), verdict, "{error:?}");
+        }
+    }
+
+    #[test]
+    fn no_read_restarts_oned_or_waits_for_ever() {
+        for code in 0..=u16::MAX / 8 {
+            assert_eq!(
+                outcome("SELECT 1", &[(code, "HY000")]),
+                Some(Verdict::Report),
+                "{code}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_duplicate_after_a_lost_answer_is_an_unknown_outcome() {
+        assert_eq!(
+            outcome("INSERT", &[(0, ""), (1062, "23000")]),
+            Some(Verdict::Kill)
+        );
+    }
+
+    #[test]
+    fn oned_sees_why_it_cannot_create_a_table() {
+        assert_eq!(outcome("CREATE TABLE", &[(1050, "42S01")]), Some(Verdict::Report));
+    }
+}

@@ -1,0 +1,303 @@
+//! The proxy as a client of the server: it connects, encrypts, logs in, and prepares the session.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Waker};
+
+use mysql_async::{Error, ServerError};
+use onepod_settings::MySql;
+use rustls::pki_types::ServerName;
+use tokio::io::{AsyncBufRead as _, AsyncRead, AsyncWrite, BufReader};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+
+use super::auth::{Exchange, FAST_SUCCESS};
+use super::handshake::{Fields, Greeting, Login};
+use super::packet::{self, EOF, ERROR, OK, Packet, QUERY, not_mysql, read, server_error, write};
+use crate::lock::sessions;
+use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
+use crate::thread;
+use crate::tls::{self, Configurations};
+
+/// In bytes, for each of some 40 sessions.
+pub(super) const BUFFER_SIZE: usize = 4096;
+
+/// No plugin needs as many packets.
+const MAX_CHALLENGES: usize = 8;
+
+/// Parts of `sql_mode` that give quotes, backslashes or empty texts another meaning than in the statements of oned and onepod.
+const FOREIGN_MODES: [&str; 9] = [
+    "ANSI",
+    "ANSI_QUOTES",
+    "DB2",
+    "EMPTY_STRING_IS_NULL",
+    "MAXDB",
+    "MSSQL",
+    "NO_BACKSLASH_ESCAPES",
+    "ORACLE",
+    "POSTGRESQL",
+];
+
+pub(super) trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
+
+#[derive(Debug)]
+pub(super) enum UpstreamError {
+    /// With the server's packet.
+    Rejected(Vec<u8>),
+    Failed(MySqlError),
+}
+
+impl From<MySqlError> for UpstreamError {
+    fn from(error: MySqlError) -> Self {
+        Self::Failed(error)
+    }
+}
+
+impl From<io::Error> for UpstreamError {
+    fn from(error: io::Error) -> Self {
+        Self::Failed(error.into())
+    }
+}
+
+impl From<UpstreamError> for MySqlError {
+    fn from(error: UpstreamError) -> Self {
+        match error {
+            UpstreamError::Failed(error) => error,
+            UpstreamError::Rejected(payload) => {
+                server_error(&payload).map_or_else(|| not_mysql().into(), from_server)
+            }
+        }
+    }
+}
+
+pub(super) fn from_server(error: ServerError) -> MySqlError {
+    Error::Server(error).into()
+}
+
+#[derive(Debug)]
+pub(super) struct Upstream {
+    pub(super) server: MySql,
+    tls: Option<Arc<Configurations>>,
+}
+
+/// A connection before its login.
+pub(super) struct Opened {
+    stream: TcpStream,
+    pub(super) greeting: Greeting,
+}
+
+/// A connection after its login.
+pub(super) struct Session {
+    pub(super) stream: BufReader<Box<dyn Stream>>,
+    /// The last OK packet, from which a client learns the state of the session.
+    pub(super) accepted: Vec<u8>,
+    /// `max_allowed_packet`.
+    pub(super) max_request: usize,
+}
+
+impl Upstream {
+    pub(super) fn new(server: &MySql) -> Self {
+        Self {
+            server: server.clone(),
+            tls: server.tls().cloned().map(Configurations::new).map(Arc::new),
+        }
+    }
+
+    pub(super) async fn open(&self) -> Result<Opened, UpstreamError> {
+        let (stream, first) = mysql::within(REQUEST_TIMEOUT, async {
+            let mut stream = mysql::open(&self.server).await?;
+            let first = read(&mut stream).await?;
+            Ok((stream, first))
+        })
+        .await?;
+        let greeting = Greeting::parse(&unless_error(first.payload)?)?;
+        if self.tls.is_some() && !greeting.offers_tls {
+            let text = "the server does not offer TLS; configure a certificate on the server, or set DB_TLS=disabled";
+            return Err(MySqlError::Tls(text.to_owned()).into());
+        }
+        Ok(Opened { stream, greeting })
+    }
+
+    /// The account of the settings, if the client has proven that it knows its password: the first one, or the present one.
+    pub(super) async fn account(&self, greeting: &Greeting, login: &Login) -> Option<MySql> {
+        let fits = |account: &MySql| {
+            let response = self.exchange(account, greeting).first_response();
+            login.user == account.user().as_bytes() && response.is_ok_and(|right| right == login.response)
+        };
+        if fits(&self.server) {
+            return Some(self.server.clone());
+        }
+        Some(mysql::other_password(&self.server, &self.server).await).filter(fits)
+    }
+
+    fn exchange<'a>(&self, account: &'a MySql, greeting: &Greeting) -> Exchange<'a> {
+        Exchange {
+            plugin: greeting.plugin.to_owned(),
+            nonce: greeting.nonce.clone(),
+            password: account.password().expose().as_bytes(),
+            is_encrypted: self.tls.is_some(),
+        }
+    }
+
+    /// Sends a login as it is, encrypted if the settings say so.
+    pub(super) async fn send_login(
+        &self,
+        opened: Opened,
+        login: &Login,
+    ) -> Result<Box<dyn Stream>, MySqlError> {
+        let mut plain = opened.stream;
+        let Some(configurations) = &self.tls else {
+            write(&mut plain, 1, &login.payload(false)).await?;
+            return Ok(Box::new(plain));
+        };
+        let files = Arc::clone(configurations);
+        let config = thread::read_files(move || files.current()).await;
+        let config = config.unwrap_or_else(|| configurations.last());
+        let name = ServerName::try_from(self.server.host().to_owned())
+            .map_err(|error| MySqlError::Tls(format!("DB_HOST cannot be in a certificate: {error}")))?;
+        write(&mut plain, 1, &login.header(true)).await?;
+        let mut encrypted = TlsConnector::from(config.map_err(MySqlError::Tls)?)
+            .connect(name, plain)
+            .await
+            .map_err(|error| MySqlError::Tls(tls::describe(&error, &self.server)))?;
+        write(&mut encrypted, 2, &login.payload(true)).await?;
+        Ok(Box::new(encrypted))
+    }
+
+    /// Logs in to `account`, with the database and the character set that the client wants.
+    pub(super) async fn log_in(
+        &self,
+        opened: Opened,
+        login: &Login,
+        account: &MySql,
+    ) -> Result<Session, UpstreamError> {
+        let mut exchange = self.exchange(account, &opened.greeting);
+        let mut login = login.clone();
+        login.user = account.user().into();
+        (login.plugin, login.response) = (exchange.plugin.clone(), exchange.first_response()?);
+        let (stream, result) = mysql::within(REQUEST_TIMEOUT, async {
+            let mut stream = self.send_login(opened, &login).await?;
+            let result = authenticate(&mut stream, &mut exchange).await?;
+            Ok((stream, result))
+        })
+        .await?;
+        let mut session = Session {
+            stream: BufReader::with_capacity(BUFFER_SIZE, stream),
+            accepted: unless_error(result)?,
+            max_request: usize::MAX,
+        };
+        session.adjust().await?;
+        Ok(session)
+    }
+}
+
+/// Returns the packet that accepts or rejects the login.
+async fn authenticate(stream: &mut impl Stream, exchange: &mut Exchange<'_>) -> Result<Vec<u8>, MySqlError> {
+    for _ in 0..MAX_CHALLENGES {
+        let Packet { number, payload } = read(stream).await?;
+        let response = match payload.as_slice() {
+            [OK | ERROR, ..] => return Ok(payload),
+            [EOF, switch @ ..] => {
+                let mut fields = Fields(switch);
+                exchange.plugin = String::from_utf8_lossy(fields.text()?).into_owned();
+                exchange.nonce = fields.0.to_vec();
+                exchange.first_response()?
+            }
+            challenge if challenge == FAST_SUCCESS => continue,
+            challenge => exchange.next_response(challenge)?,
+        };
+        write(stream, number.wrapping_add(1), &response).await?;
+    }
+    Err(not_mysql().into())
+}
+
+fn unless_error(payload: Vec<u8>) -> Result<Vec<u8>, UpstreamError> {
+    if payload.first() == Some(&ERROR) {
+        Err(UpstreamError::Rejected(payload))
+    } else {
+        Ok(payload)
+    }
+}
+
+impl Session {
+    /// Overrides settings of the server with which oned would fail, or never commit.
+    async fn adjust(&mut self) -> Result<(), UpstreamError> {
+        let values = self
+            .query("SELECT @@sql_mode, @@autocommit, @@max_allowed_packet")
+            .await?;
+        let Ok([modes, autocommit, max_request]) = <[String; 3]>::try_from(values) else {
+            return Err(not_mysql().into());
+        };
+        self.max_request = max_request.parse().unwrap_or(usize::MAX);
+        let (foreign, kept): (Vec<_>, Vec<_>) =
+            modes.split(',').partition(|mode| FOREIGN_MODES.contains(mode));
+        if !foreign.is_empty() || !matches!(autocommit.as_str(), "1" | "ON") {
+            self.query(&format!(
+                "SET SESSION sql_mode = '{}', autocommit = 1",
+                kept.join(",")
+            ))
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// Lets the next holder of the lease recognize this session.
+    pub(super) async fn mark(&mut self, server: &MySql) -> Result<(), UpstreamError> {
+        self.lock(&format!(
+            "GET_LOCK({}, 0)",
+            sessions::mark(server, "CONNECTION_ID()")
+        ))
+        .await
+        .map(drop)
+    }
+
+    /// The value of a function for named locks; `None` for NULL, and where the server has none.
+    pub(super) async fn lock(&mut self, function: &str) -> Result<Option<u64>, UpstreamError> {
+        match self.query(&format!("SELECT {function}")).await {
+            Ok(values) => Ok(values.first().and_then(|value| value.parse().ok())),
+            Err(UpstreamError::Rejected(_)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The values of all rows. NULL is an empty text.
+    pub(super) async fn query(&mut self, statement: &str) -> Result<Vec<String>, UpstreamError> {
+        self.command(&[&[QUERY], statement.as_bytes()].concat()).await
+    }
+
+    pub(super) async fn command(&mut self, payload: &[u8]) -> Result<Vec<String>, UpstreamError> {
+        let answer = mysql::within(REQUEST_TIMEOUT, async {
+            write(&mut self.stream, 0, payload).await?;
+            let (mut answer, mut progress) = (Vec::new(), packet::Answer::default());
+            while !progress.is_complete() {
+                let payload = read(&mut self.stream).await?.payload;
+                answer.push((progress.next(&payload), payload));
+            }
+            Ok(answer)
+        });
+        let mut values = Vec::new();
+        for (part, payload) in answer.await? {
+            match part {
+                packet::Part::Error => return Err(UpstreamError::Rejected(payload)),
+                packet::Part::Ok => self.accepted = payload,
+                packet::Part::Row => {
+                    let mut row = Fields(&payload);
+                    while !row.0.is_empty() {
+                        values.push(String::from_utf8_lossy(row.value()?.unwrap_or_default()).into_owned());
+                    }
+                }
+                packet::Part::Other => {}
+            }
+        }
+        Ok(values)
+    }
+
+    /// Between requests, a server only sends the reason for which it closes the connection.
+    pub(super) fn has_ended(&mut self) -> bool {
+        let mut context = Context::from_waker(Waker::noop());
+        Pin::new(&mut self.stream).poll_fill_buf(&mut context).is_ready()
+    }
+}

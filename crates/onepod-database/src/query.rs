@@ -1,0 +1,47 @@
+//! Short statements on `OpenNebula`'s database, in words that `MariaDB`, `MySQL` and sqlite understand.
+
+use onepod_os::paths::Paths;
+use onepod_settings::{Database, Settings};
+
+use super::{mysql, sqlite};
+
+/// The rows of a query with two columns of text.
+pub(super) async fn pairs(
+    query: &str,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Vec<(String, String)>, String> {
+    match settings.database() {
+        Database::Sqlite => sqlite::pairs(&paths.sqlite(), query),
+        Database::MySql(server) => mysql::with_connection(server, async |connection| {
+            mysql::pairs(connection, server, query).await
+        })
+        .await
+        .map_err(|error| error.describe(server)),
+    }
+}
+
+/// Executes statements that return nothing.
+pub(super) async fn execute(statements: &[&str], settings: &Settings, paths: &Paths) -> Result<(), String> {
+    match settings.database() {
+        Database::Sqlite => sqlite::execute(&paths.sqlite(), statements),
+        Database::MySql(server) => mysql::with_connection(server, async |connection| {
+            mysql::use_database(connection, server).await?;
+            mysql::execute(connection, statements).await
+        })
+        .await
+        .map_err(|error| error.describe(server)),
+    }
+}
+
+/// The names of all tables.
+pub(super) async fn tables(settings: &Settings, paths: &Paths) -> Result<Vec<String>, String> {
+    let query = match settings.database() {
+        Database::Sqlite => "SELECT name, '' FROM sqlite_master WHERE type = 'table' ORDER BY name",
+        Database::MySql(_) => {
+            "SELECT table_name, '' FROM information_schema.tables WHERE table_schema = DATABASE() ORDER BY table_name"
+        }
+    };
+    let rows = pairs(query, settings, paths).await?;
+    Ok(rows.into_iter().map(|(name, _)| name).collect())
+}

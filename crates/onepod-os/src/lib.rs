@@ -1,0 +1,15 @@
+//! What onepod needs from the operating system: paths, files, processes, the log, and a small HTTP client. Nothing here knows the settings.
+
+#![expect(
+    missing_docs,
+    clippy::must_use_candidate,
+    reason = "public only for the other crates of onepod"
+)]
+
+pub mod files;
+pub mod format;
+pub mod http;
+pub mod log;
+pub mod paths;
+pub mod process;
+pub mod wakeups;

@@ -1,0 +1,116 @@
+//! Lets a service finish its work before it gets the stop signal. The work is a process with a given name in the service's
+//! process group. This module sends no signals.
+//!
+//! `OneForm` starts Terraform and learns which machines Terraform created only when that exits (7.4.0,
+//! `src/form/lib/tools/terraform.rb`). If it is stopped earlier, machines remain that cost money and are in no database.
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use rustix::process::Pid;
+use tokio::time::{self, Instant};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Within this time after a process of its work has exited, the service stores the result and starts the next step.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
+
+/// What to wait for, and for how long.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Drain {
+    /// The name of the process in `/proc/PID/comm`.
+    pub process: String,
+    pub timeout: Duration,
+}
+
+/// The result of the wait.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Drained {
+    /// There was no such process.
+    Idle,
+    /// They have exited, and the service has had time to store their result.
+    Finished,
+    /// One is still running.
+    TimedOut,
+}
+
+/// The processes with this name in the process group.
+pub async fn members(group: Pid, process: &str) -> Vec<Pid> {
+    let process = process.to_owned();
+    // With thousands of processes this takes longer than the timeout of a health probe.
+    tokio::task::spawn_blocking(move || members_in(Path::new("/proc"), group, &process))
+        .await
+        .unwrap_or_default()
+}
+
+/// Waits until the process group has had no process with this name for [`SETTLE_TIME`], or until `deadline`. Returns at once if
+/// there is none now.
+pub async fn wait(group: Pid, process: &str, deadline: Instant) -> Drained {
+    if members(group, process).await.is_empty() {
+        return Drained::Idle;
+    }
+    let mut last_busy = Instant::now();
+    while Instant::now() < deadline {
+        time::sleep_until(deadline.min(Instant::now() + POLL_INTERVAL)).await;
+        if !members(group, process).await.is_empty() {
+            last_busy = Instant::now();
+        } else if last_busy.elapsed() >= SETTLE_TIME {
+            return Drained::Finished;
+        }
+    }
+    Drained::TimedOut
+}
+
+fn members_in(proc: &Path, group: Pid, process: &str) -> Vec<Pid> {
+    let group = group.as_raw_nonzero().get();
+    let Ok(directory) = fs::read_dir(proc) else {
+        return Vec::new();
+    };
+    directory
+        .filter_map(Result::ok)
+        .filter_map(|entry| {
+            let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
+            let stat = fs::read(entry.path().join("stat")).ok()?;
+            (name_and_group(&String::from_utf8_lossy(&stat))? == (process, group)).then_some(pid)
+        })
+        .collect()
+}
+
+/// Fields 2 (comm, in parentheses, which may contain any character) and 5 (pgrp) of `/proc/PID/stat`, or `None` for a zombie
+/// (field 3 is Z). See `proc_pid_stat(5)`.
+fn name_and_group(stat: &str) -> Option<(&str, i32)> {
+    let (begin, end) = (stat.find('(')?, stat.rfind(')')?);
+    let mut fields = stat.get(end + 2..)?.split(' ');
+    let state = fields.next()?;
+    let group = fields.nth(1)?.parse().ok()?;
+    (state != "Z").then_some((stat.get(begin + 1..end)?, group))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_stat_with_any_name() {
+        assert_eq!(name_and_group("7 (a) (b) S 3 5 5 0"), Some(("a) (b", 5)));
+        assert_eq!(name_and_group("7 (terraform) Z 3 5 5 0"), None);
+        assert_eq!(name_and_group("7 (cut"), None);
+    }
+
+    #[test]
+    fn finds_processes_of_the_group_only() {
+        let stat = fs::read_to_string("/proc/self/stat").unwrap();
+        let (name, group) = name_and_group(&stat).unwrap();
+        let group = Pid::from_raw(group).unwrap();
+        let proc = Path::new("/proc");
+        assert!(members_in(proc, group, name).contains(&rustix::process::getpid()));
+        for (proc, group, name) in [
+            (proc, group, "terraform"),
+            (proc, Pid::INIT, name),
+            (Path::new("/nowhere"), group, name),
+        ] {
+            assert_eq!(members_in(proc, group, name), []);
+        }
+    }
+}

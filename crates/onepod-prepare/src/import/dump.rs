@@ -1,0 +1,116 @@
+//! The dump of a database, and how it gets into the database of this front-end.
+
+use std::fs::{self, File};
+use std::io::{self, BufRead};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use onepod_backup::BackupError;
+use onepod_database as database;
+use onepod_database::dump::ClientPrograms;
+use onepod_os::files::failed;
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::{self, Ended, Tool, Tools};
+use onepod_settings::{Database, Settings};
+
+use super::feed::feed;
+use super::kind::{Kind, open};
+use super::mysqldump::{self, Selection};
+use super::sqlite;
+
+const SQLITE_TIMEOUT: Duration = Duration::from_hours(6);
+
+#[derive(Debug)]
+pub(super) struct Dump {
+    path: PathBuf,
+    kind: Kind,
+    /// What to take from a dump of mysqldump.
+    selection: Option<Selection>,
+}
+
+impl Dump {
+    /// Refuses a dump of mysqldump that cannot be used, and logs what will be left out.
+    pub(super) async fn inspect(path: PathBuf, kind: Kind) -> Result<Self, BackupError> {
+        let mut selection = None;
+        if kind == Kind::MySql {
+            let input = open(&path).map_err(failed("read", &path))?;
+            // The lease must be renewed meanwhile.
+            let found = tokio::task::spawn_blocking(|| mysqldump::survey(input)).await??;
+            for warning in &found.warnings {
+                tracing::warn!("import: {warning}");
+            }
+            selection = Some(found);
+        }
+        Ok(Self {
+            path,
+            kind,
+            selection,
+        })
+    }
+
+    /// Replaces the content of the database. The file of sqlite gets the name `old`, and `directory` is for temporary files.
+    pub(super) async fn load(
+        &self,
+        old: &Path,
+        settings: &Settings,
+        paths: &Paths,
+        tools: &Tools,
+        directory: &Path,
+    ) -> Result<(), BackupError> {
+        let input = open(&self.path).map_err(failed("read", &self.path))?;
+        if let Some(selection) = &self.selection {
+            let Database::MySql(server) = settings.database() else {
+                return Err(BackupError::new(
+                    "the dump is of MariaDB or MySQL, and this front-end has a database of sqlite: set DB_BACKEND=mysql",
+                ));
+            };
+            let programs = ClientPrograms::new(server, paths, tools)?;
+            return mysqldump::load(input, selection, server, &programs).await;
+        }
+        let file = directory.join("one.db");
+        if self.kind == Kind::SqliteStatements {
+            let mut sqlite3 = Tool::new("sqlite3", "/usr/bin/sqlite3", SQLITE_TIMEOUT);
+            sqlite3.arguments = vec!["-bail".into(), file.clone().into()];
+            feed(
+                |output| sqlite::copy(input, output),
+                async |dump| {
+                    sqlite3.stdin = Some(dump);
+                    Ok(tool::run(tools, sqlite3).await.and_then(Ended::success)?)
+                },
+            )
+            .await?;
+        } else {
+            copy_file(&self.path, input, &file)?;
+        }
+        match settings.database() {
+            Database::Sqlite => {
+                // Opening it undoes an unfinished transaction, whose journal is beside it.
+                database::sqlite::inspect(&paths.sqlite()).map_err(BackupError::new)?;
+                if paths.sqlite().exists() {
+                    fs::rename(paths.sqlite(), old).map_err(failed("move", &paths.sqlite()))?;
+                }
+                fs::rename(&file, paths.sqlite()).map_err(failed("move", &file))?;
+                Ok(())
+            }
+            Database::MySql(server) => {
+                let programs = ClientPrograms::new(server, paths, tools)?;
+                feed(
+                    move |output| sqlite::for_server(&file, output),
+                    async |dump| programs.load(dump).await.map_err(BackupError::new),
+                )
+                .await
+            }
+        }
+    }
+}
+
+/// Copies a file of sqlite, and the journal of an unfinished transaction.
+fn copy_file(path: &Path, mut input: Box<dyn BufRead + Send>, to: &Path) -> Result<(), BackupError> {
+    let mut file = File::create(to).map_err(failed("write", to))?;
+    io::copy(&mut input, &mut file).map_err(failed("write", to))?;
+    let journal = |path: &Path| PathBuf::from(format!("{}-journal", path.display()));
+    if journal(path).exists() {
+        fs::copy(journal(path), journal(to)).map_err(failed("copy", &journal(path)))?;
+    }
+    Ok(())
+}

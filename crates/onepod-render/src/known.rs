@@ -1,0 +1,553 @@
+//! What the file of the installed release says about its keys: which there are, and what type their values have.
+//!
+//! A key is known if the file has it, as a value or as a commented-out sample, or if a comment describes it. The values and
+//! samples show its type: 15 is a number, `YES` a switch, `http://localhost:2633/RPC2` a URL. An empty value shows nothing.
+
+use std::collections::BTreeMap;
+
+use oned_conf::{Content, Document};
+use onepod_settings::overrides::{HIDDEN, Override, decimal, mask};
+use onepod_settings::switch;
+use onepod_settings::table::nearest_of;
+use onepod_settings::vendor::{self, File, Grammar};
+use serde_json::Value;
+
+use super::{Problem, yaml};
+
+pub(super) struct KnownKeys {
+    file: &'static File,
+    /// Values and samples by the name of their key, such as `DB/PORT`. Keys that are only described have none.
+    samples: BTreeMap<String, Vec<Value>>,
+}
+
+impl KnownKeys {
+    pub(super) fn read(file: &'static File, text: &str) -> Result<Self, Problem> {
+        let samples = match file.grammar {
+            Grammar::Attributes => in_attributes(text)?,
+            Grammar::Symbols | Grammar::Yaml => in_yaml(text)?,
+        };
+        Ok(Self { file, samples })
+    }
+
+    /// The keys of the maps in a file of examples, such as a map for each server of LDAP.
+    pub(super) fn of_entries(file: &'static File, text: &str) -> Result<Self, Problem> {
+        let all = Self::read(file, text)?.samples.into_iter();
+        let last = |name: String| name.rsplit('/').next().map(str::to_owned).unwrap_or(name);
+        let samples = all.map(|(name, values)| (last(name), values)).collect();
+        Ok(Self { file, samples })
+    }
+
+    /// A warning about a key that is not known.
+    pub(super) fn warning(&self, one: &Override, release: &str) -> Option<String> {
+        let (name, file) = (one.place.name(), self.file);
+        let is_known = self.samples.contains_key(&name)
+            || self.is_group(&name)
+            || file.is_undocumented(&name)
+            || file.open_map(&name).is_some();
+        if is_known {
+            return None;
+        }
+        let nearest = nearest_of(&name, self.samples.keys());
+        let advice = nearest.map_or_else(String::new, |nearest| format!("; did you mean {nearest}?"));
+        Some(format!(
+            "{} of OpenNebula {release} does not have the key {} (ONEPOD_CONFIG, {}), which is written anyway{advice}",
+            file.name(),
+            one.place,
+            file.section,
+        ))
+    }
+
+    /// The override with its value as the file writes it. The error says which type the value must have.
+    pub(super) fn typed(&self, one: &Override) -> Result<Override, String> {
+        let (name, grammar) = (one.place.name(), self.file.grammar);
+        let is_repeated = grammar == Grammar::Attributes && vendor::is_repeated(&name);
+        let samples = self.samples_of(&name);
+        if samples.is_empty() && self.is_group(&name) {
+            return Err(format!("{} must be a map, {{KEY: value}}", one.place));
+        }
+        let kinds: Vec<Kind<'_>> = samples
+            .iter()
+            .filter_map(|value| Kind::of(value, grammar))
+            .collect();
+        // A hidden value stands for a valid one.
+        if kinds.is_empty() || is_repeated || one.value == HIDDEN {
+            return Ok(one.clone());
+        }
+        match kinds.iter().find_map(|kind| kind.convert(&one.value, grammar)) {
+            Some(value) => Ok(Override { value, ..one.clone() }),
+            None => Err(wrong_type(one, &kinds, grammar)),
+        }
+    }
+
+    /// Whether the name is a vector or a map.
+    fn is_group(&self, name: &str) -> bool {
+        !self.below(name).is_empty()
+    }
+
+    fn below(&self, name: &str) -> Vec<&Value> {
+        let group = format!("{name}/");
+        let keys = self.samples.range(group.clone()..);
+        keys.take_while(|(key, _)| key.starts_with(&group))
+            .flat_map(|(_, values)| values)
+            .collect()
+    }
+
+    /// The values of a key; for a new key in a map of the user's own keys, those of the others.
+    fn samples_of(&self, name: &str) -> Vec<&Value> {
+        match (self.samples.get(name), self.file.open_map(name)) {
+            (Some(values), _) => values.iter().collect(),
+            (None, Some(map)) => self.below(map),
+            (None, None) => Vec::new(),
+        }
+    }
+}
+
+/// The type that a value in the vendor's file shows.
+#[derive(PartialEq)]
+enum Kind<'a> {
+    Switch,
+    /// 0 stands for costs and factors too, which have decimal places.
+    Number {
+        is_whole: bool,
+    },
+    /// The scheme of its URL.
+    Url(&'a str),
+    List,
+    Text(&'a str),
+}
+
+impl<'a> Kind<'a> {
+    fn of(sample: &'a Value, grammar: Grammar) -> Option<Self> {
+        let text = match sample {
+            Value::Bool(_) => return Some(Self::Switch),
+            // Without a value, YAML has a list whose items are commented out.
+            Value::Array(_) | Value::Null => return Some(Self::List),
+            Value::Number(number) => {
+                let is_whole = number.as_i64().is_some_and(|number| number != 0);
+                return Some(Self::Number { is_whole });
+            }
+            Value::String(text) if !text.is_empty() => text,
+            Value::String(_) | Value::Object(_) => return None,
+        };
+        let number = (grammar == Grammar::Attributes)
+            .then(|| text.parse::<f64>().ok())
+            .flatten();
+        Some(match (number, text.split_once("://")) {
+            (Some(number), _) => Self::Number {
+                is_whole: number != 0.0 && !text.contains('.'),
+            },
+            _ if grammar == Grammar::Attributes && is_yes_or_no(text) => Self::Switch,
+            (None, Some((scheme, _))) => Self::Url(scheme),
+            _ => Self::Text(text),
+        })
+    }
+
+    /// The value as the file writes it, if it has this type.
+    fn convert(&self, given: &Value, grammar: Grammar) -> Option<Value> {
+        let is_yaml = grammar != Grammar::Attributes;
+        match (self, given) {
+            (Self::Switch, Value::Bool(_)) | (Self::Text(_), Value::String(_)) => Some(given.clone()),
+            (Self::Switch, Value::String(text)) if !is_yaml && is_yes_or_no(text) => Some(given.clone()),
+            (Self::Switch, Value::String(text)) => switch(text).map(Value::Bool),
+            (Self::Number { is_whole }, Value::Number(number)) => {
+                (!is_whole || !number.is_f64()).then(|| given.clone())
+            }
+            (Self::Number { is_whole }, Value::String(text)) => {
+                let number: Value = match text.parse::<i64>() {
+                    Ok(number) => number.into(),
+                    Err(_) if *is_whole => return None,
+                    Err(_) => text
+                        .parse::<f64>()
+                        .ok()
+                        .filter(|number| number.is_finite())?
+                        .into(),
+                };
+                Some(if is_yaml { number } else { given.clone() })
+            }
+            (Self::Url(scheme), Value::String(text)) => {
+                let (given_scheme, rest) = text.split_once("://")?;
+                let is_same = given_scheme == *scheme || (*scheme == "http" && given_scheme == "https");
+                (is_same && !rest.is_empty() && !rest.contains(char::is_whitespace)).then(|| given.clone())
+            }
+            (Self::List, Value::Array(items)) => {
+                let items = items.iter().map(|item| match item {
+                    Value::Number(number) => Value::String(decimal(number)),
+                    other => other.clone(),
+                });
+                Some(items.collect())
+            }
+            // YAML reads 0x0a and, in some versions, 02:00 as numbers, which are not what was written.
+            (Self::Text(sample), Value::Number(number)) if !begins_with_digit(sample) => {
+                Some(decimal(number).into())
+            }
+            (Self::Text("true" | "false"), Value::Bool(switch)) => Some(switch.to_string().into()),
+            // OpenNebula's own grammar has commas between the words of a list, and options in the arguments of a driver.
+            (Self::Text(sample), Value::Array(items)) if !is_yaml && !sample.starts_with('-') => {
+                let has_comma = |item: &Value| item.as_str().is_some_and(|item| item.contains(','));
+                let one = Override::new(&[], given.clone());
+                (!items.iter().any(has_comma)).then(|| one.texts(grammar).join(",").into())
+            }
+            _ => None,
+        }
+    }
+
+    fn description(&self, grammar: Grammar) -> String {
+        match self {
+            Self::Switch if grammar == Grammar::Attributes => "YES or NO".to_owned(),
+            Self::Switch => "true or false".to_owned(),
+            Self::Number { is_whole: true } => "a whole number".to_owned(),
+            Self::Number { is_whole: false } => "a number".to_owned(),
+            Self::Url(scheme) => format!("a URL that begins with {scheme}://"),
+            Self::List => "a list".to_owned(),
+            Self::Text(_) => "text".to_owned(),
+        }
+    }
+}
+
+fn is_yes_or_no(text: &str) -> bool {
+    text.eq_ignore_ascii_case("yes") || text.eq_ignore_ascii_case("no")
+}
+
+fn begins_with_digit(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_digit())
+}
+
+fn wrong_type(one: &Override, kinds: &[Kind<'_>], grammar: Grammar) -> String {
+    let mut expected: Vec<String> = kinds.iter().map(|kind| kind.description(grammar)).collect();
+    expected.sort();
+    expected.dedup();
+    let name = one.place.name();
+    let given = match &one.value {
+        _ if vendor::is_secret(&name) => "it is not".to_owned(),
+        Value::Array(_) => "it is a list".to_owned(),
+        Value::String(text) => format!("it is {:?}", mask::without_secrets(text)),
+        other => format!("it is {other}"),
+    };
+    let hint = match &one.value {
+        Value::Bool(_) => " (put words such as yes, no, on and off in quotes, or YAML reads a switch)",
+        Value::Number(_) if kinds.iter().any(|kind| matches!(kind, Kind::Text(_))) => {
+            " (put it in quotes, or YAML reads a number)"
+        }
+        _ => "",
+    };
+    format!(
+        "{} must be {}, and {given}{hint}",
+        one.place,
+        expected.join(" or ")
+    )
+}
+
+type Samples = BTreeMap<String, Vec<Value>>;
+
+fn in_attributes(text: &str) -> Result<Samples, Problem> {
+    let mut found = Samples::new();
+    add_attributes(&Document::parse(text)?, &mut found);
+    for sample in commented_out(text) {
+        if let Ok(document) = Document::parse(sample) {
+            add_attributes(&document, &mut found);
+        }
+    }
+    for name in described(text) {
+        found.entry(name).or_default();
+    }
+    Ok(found)
+}
+
+fn add_attributes(document: &Document, found: &mut Samples) {
+    for (name, content) in document.attributes() {
+        let name = name.to_ascii_uppercase();
+        match content {
+            Content::Single(value) => found.entry(name).or_default().push(Value::from(&*value)),
+            Content::Vector(keys) => {
+                for (key, value) in keys {
+                    let key = format!("{name}/{}", key.to_ascii_uppercase());
+                    found.entry(key).or_default().push(Value::from(&*value));
+                }
+            }
+        }
+    }
+}
+
+/// The texts of comments of the form `NAME = value` and `NAME = [ … ]`.
+fn commented_out(text: &str) -> Vec<String> {
+    let mut samples: Vec<String> = Vec::new();
+    let mut is_open = false;
+    for line in text.lines() {
+        let Some(comment) = line.trim_start().strip_prefix('#').map(str::trim) else {
+            is_open = false;
+            continue;
+        };
+        let assigned = comment
+            .split_once('=')
+            .filter(|(name, _)| !name.is_empty() && name.trim() == word(comment));
+        match (assigned, samples.last_mut()) {
+            (_, Some(sample)) if is_open => sample.extend(["\n", comment]),
+            (Some((_, value)), _) => {
+                samples.push(comment.to_owned());
+                is_open = value.trim_start().starts_with('[');
+            }
+            _ => continue,
+        }
+        is_open = is_open && !comment.ends_with(']');
+    }
+    samples
+}
+
+/// Names that a comment describes, `name: text` or `- name`; deeper indentation stands for the keys of a vector.
+fn described(text: &str) -> Vec<String> {
+    let mut above: Vec<(usize, String)> = Vec::new();
+    let mut names = Vec::new();
+    for line in text.lines() {
+        let Some(comment) = line.strip_prefix('#') else {
+            above.clear();
+            continue;
+        };
+        let content = comment.trim_start_matches([' ', '-', '*']);
+        let name = word(content);
+        let rest = content[name.len()..].trim_start();
+        if name.is_empty() || !(rest.is_empty() || rest.starts_with(':')) {
+            continue;
+        }
+        let indent = comment.len() - content.len();
+        above.retain(|(other, _)| *other < indent);
+        above.push((indent, name.to_ascii_uppercase()));
+        let path: Vec<&str> = above.iter().map(|(_, name)| name.as_str()).collect();
+        names.push(path.join("/"));
+    }
+    names
+}
+
+/// The letters, digits and underscores at the beginning.
+fn word(text: &str) -> &str {
+    let end = text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+    &text[..end.unwrap_or(text.len())]
+}
+
+fn in_yaml(text: &str) -> Result<Samples, Problem> {
+    let content = yaml::read(text).map_err(|reason| Problem::Yaml {
+        setting: "the file".to_owned(),
+        reason,
+    })?;
+    let mut found = Samples::new();
+    add_yaml(&content, "", &mut found);
+    for line in text.lines().filter(|line| line.trim_start().starts_with('#')) {
+        let comment = line.trim_start_matches([' ', '#', ':']);
+        let name = word(comment);
+        let Some(value) = comment[name.len()..].strip_prefix(':').map(str::trim) else {
+            continue;
+        };
+        // A value with blanks describes the key.
+        let sample = (!value.contains(' ')).then(|| serde_saphyr::from_str::<Value>(value).ok());
+        found.entry(name.to_owned()).or_insert_with(|| {
+            sample
+                .flatten()
+                .filter(|value| !value.is_null())
+                .into_iter()
+                .collect()
+        });
+    }
+    Ok(found)
+}
+
+fn add_yaml(content: &Value, above: &str, found: &mut Samples) {
+    for (key, value) in content.as_object().into_iter().flatten() {
+        // OpenNebula 7.0 has `fullViewMode::`.
+        let name = format!("{above}{}", key.trim_matches(':'));
+        if value.is_object() {
+            add_yaml(value, &format!("{name}/"), found);
+        } else {
+            found.insert(name, vec![value.clone()]);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use onepod_settings::Overrides;
+
+    use super::*;
+
+    const ONED: &str = "\
+#  MAX_CONN: connections\n#  DB: the database\n#   errors_limit : errors in a row\n\n#   - HOST_ENCRYPTED_ATTR\n\
+#MAX_CONN = 15\n# DB = [ BACKEND = \"mysql\",\n#        CONNECTIONS = 25 ]\n\
+DB = [ BACKEND = \"sqlite\" ]\nPCI_PASSTHROUGH_BUS = \"0x01\"\nDEFAULT_COST = [ CPU_COST = 0 ]\nRPC_LOG = NO\n\
+DEFAULT_AUTH = \"default\"\nONEGATE_ENDPOINT = \"http://169.254.16.9:5030\"\nDEFAULT_IMAGE_PERSISTENT = \"\"\n\
+TM_MAD_CONF = [ NAME = \"a\", ALLOW_ORPHANS = \"YES\" ]\nTM_MAD_CONF = [ NAME = \"b\", ALLOW_ORPHANS = \"FORMAT\" ]\n\
+AUTH_MAD = [ AUTHN = \"ssh,ldap\", ARGUMENTS = \"-t 15 -d a,b\" ]\nVM_RESTRICTED_ATTR = \"NIC/MAC\"\n";
+
+    const SERVER: &str = "\
+:one_xmlrpc: http://localhost:2633/RPC2\n:port: 2474\n:force: false\n#:ssl_server: https://one:1/\n#extended: true\n\
+:log:\n  :level: 2\n  :system: 'file'\n:actions:\n  #- a\n:attrs:\n  - A\n:mode: 'false'\n\
+:permissions:\n  :vm:\n    :show: true\n";
+
+    /// The value that is written, the error, or the warning.
+    fn outcome(section: &str, text: &str, entry: &str) -> String {
+        let overrides = Overrides::parse(&format!("{section}:\n  {entry}\n")).unwrap();
+        let section = overrides.section(section).unwrap();
+        let keys = KnownKeys::read(section.file, text).unwrap();
+        let one = &section.values[0];
+        match (keys.typed(one), keys.warning(one, "7.4.0")) {
+            (Err(error), _) => error,
+            (_, Some(warning)) => warning,
+            (Ok(one), None) => one.value.to_string(),
+        }
+    }
+
+    #[test]
+    fn values_must_have_the_type_of_the_vendors_value() {
+        for (entry, expected) in [
+            (
+                "MAX_CONN: many",
+                r#"MAX_CONN must be a whole number, and it is "many""#,
+            ),
+            ("MAX_CONN: \"20\"", r#""20""#),
+            (
+                "DB/CONNECTIONS: 2.5",
+                "DB/CONNECTIONS must be a whole number, and it is 2.5",
+            ),
+            ("DB/ERRORS_LIMIT: -1", "-1"),
+            ("DB: 5", "DB must be a map, {KEY: value}"),
+            ("DEFAULT_COST: {CPU_COST: 0.5}", "0.5"),
+            ("RPC_LOG: true", "true"),
+            ("RPC_LOG: 'True'", "true"),
+            ("MAX_CONN: 010", r#""010""#),
+            (
+                "RPC_LOG: maybe",
+                r#"RPC_LOG must be YES or NO, and it is "maybe""#,
+            ),
+            ("DEFAULT_IMAGE_PERSISTENT: true", "true"),
+            ("TM_MAD_CONF[NAME=a]/ALLOW_ORPHANS: false", "false"),
+            ("TM_MAD_CONF[NAME=a]/ALLOW_ORPHANS: mixed", r#""mixed""#),
+            (
+                "DEFAULT_AUTH: false",
+                "DEFAULT_AUTH must be text, and it is false (put words such as yes, no, on and off in quotes, or YAML \
+                 reads a switch)",
+            ),
+            (
+                "PCI_PASSTHROUGH_BUS: 0x0a",
+                "PCI_PASSTHROUGH_BUS must be text, and it is 10 (put it in quotes, or YAML reads a number)",
+            ),
+            (
+                "ONEGATE_ENDPOINT: \"htp://u:hunter2@gate.example\"",
+                r#"ONEGATE_ENDPOINT must be a URL that begins with http://, and it is "htp://***@gate.example""#,
+            ),
+            (
+                "ONEGATE_ENDPOINT: https://gate.example",
+                r#""https://gate.example""#,
+            ),
+            ("AUTH_MAD/AUTHN: [ssh, server_cipher]", r#""ssh,server_cipher""#),
+            (
+                "AUTH_MAD/ARGUMENTS: [a, b]",
+                "AUTH_MAD/ARGUMENTS must be text, and it is a list",
+            ),
+            ("VM_RESTRICTED_ATTR: [A, B]", r#"["A","B"]"#),
+            ("HOST_ENCRYPTED_ATTR: [A]", r#"["A"]"#),
+        ] {
+            assert_eq!(outcome("oned", ONED, entry), expected, "{entry}");
+        }
+        for (entry, expected) in [
+            ("log/level: \"3\"", "3"),
+            ("log: 3", "log must be a map, {KEY: value}"),
+            ("force: \"no\"", "false"),
+            ("force: 1", "force must be true or false, and it is 1"),
+            ("mode: true", r#""true""#),
+            ("actions: [a, 1]", r#"["a","1"]"#),
+            ("attrs: A", r#"attrs must be a list, and it is "A""#),
+            (
+                "ssl_server: gate.example",
+                r#"ssl_server must be a URL that begins with https://, and it is "gate.example""#,
+            ),
+            (
+                "extended: often",
+                r#"extended must be true or false, and it is "often""#,
+            ),
+            (
+                "permissions/vm/update: often",
+                r#"permissions/vm/update must be true or false, and it is "often""#,
+            ),
+        ] {
+            assert_eq!(outcome("onegate", SERVER, entry), expected, "{entry}");
+        }
+    }
+
+    #[test]
+    fn unknown_keys_are_warnings_with_the_nearest_name() {
+        for (entry, expected) in [
+            (
+                "MAX_CON: 5",
+                "oned.conf of OpenNebula 7.4.0 does not have the key MAX_CON (ONEPOD_CONFIG, oned), which is written anyway; \
+                 did you mean MAX_CONN?",
+            ),
+            (
+                "SOMETHING_NEW: 5",
+                "oned.conf of OpenNebula 7.4.0 does not have the key SOMETHING_NEW (ONEPOD_CONFIG, oned), which is written \
+                 anyway",
+            ),
+            ("VM_MAD[NAME=kvm]/IMPORTED_VMS_ACTIONS: migrate", r#""migrate""#),
+        ] {
+            assert_eq!(outcome("oned", ONED, entry), expected, "{entry}");
+        }
+        assert!(outcome("onegate", SERVER, "log/levle: 3").ends_with("did you mean log/level?"));
+    }
+
+    /// Reads the files of every release, without our own catalogue of keys to compare with: each value of the file fits itself.
+    #[test]
+    #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
+    fn the_vendors_own_values_have_their_type() {
+        for (release, folder) in fixtures::require_releases() {
+            for file in vendor::FILES {
+                let Ok(text) = std::fs::read_to_string(folder.join(file.name())) else {
+                    continue;
+                };
+                let keys = KnownKeys::read(file, &text).unwrap();
+                assert!(keys.samples.len() > 5, "{} {release}", file.path);
+                for (name, values) in &keys.samples {
+                    let path: Vec<&str> = name.split('/').collect();
+                    for value in values.iter().filter(|value| !value.is_null()) {
+                        let one = Override::new(&path, value.clone());
+                        let is_vector = path.len() == 1 && keys.is_group(name);
+                        assert!(
+                            is_vector || keys.typed(&one).is_ok(),
+                            "{} {release}: {name} = {value}",
+                            file.path
+                        );
+                    }
+                    let shown = ["DB/PASSWD", "token_remote_support"].contains(&name.as_str());
+                    assert_eq!(vendor::is_secret(name), shown, "{} {release}: {name}", file.path);
+                }
+            }
+        }
+    }
+
+    /// Keys that no line of the file sets, as users write them.
+    #[test]
+    #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
+    fn keys_in_comments_of_the_vendors_files_are_known() {
+        for (release, folder) in fixtures::require_releases() {
+            for (section, names) in [
+                (
+                    "oned",
+                    "MANAGER_TIMER MAX_CONN RPC_LOG DB/CONNECTIONS DB/ENCODING DB/ERRORS_LIMIT RAFT_LEADER_HOOK/COMMAND \
+                     IMAGE_ENCRYPTED_ATTR QUOTA_VM_ATTRIBUTE DEFAULT_AUTH ONEGATE_ENDPOINT",
+                ),
+                ("monitord", "MONITORING_INTERVAL_HOST"),
+                ("rank", "DEFAULT_SCHED/RANK"),
+                ("oneflow", "vn_name_template vr_name_template"),
+                ("onegate", "ssl_server permissions/vm/mine"),
+                ("fireedge", "auth_redirect oneks_server"),
+                (
+                    "sunstone",
+                    "proxy token_remote_support use_extended_vmpool currentTimeZone langs/ja",
+                ),
+            ] {
+                let file = File::of_section(section).unwrap();
+                let text = std::fs::read_to_string(folder.join(file.name())).unwrap();
+                let keys = KnownKeys::read(file, &text).unwrap();
+                for name in names.split(' ') {
+                    let path: Vec<&str> = name.split('/').collect();
+                    assert_eq!(keys.warning(&Override::new(&path, "x"), &release), None);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,110 @@
+use std::fs;
+
+use super::*;
+
+const CERTIFICATE: &str = "MIIBAAAA";
+
+fn server(keys: &str) -> String {
+    format!("auth: {{ldap: {{servers: {{main: {{host: ldap.example.org, base: dc=example, {keys}}}}}}}}}")
+}
+
+#[test]
+fn completes_servers_with_safe_defaults() {
+    let auth = ExternalAuth::parse(&server("encryption: simple_tls")).unwrap();
+    assert_eq!(auth.default, Some(Driver::Ldap));
+    let config = &auth.drivers[0];
+    assert_eq!(config.common["order"], json!(["main"]));
+    assert_eq!(
+        Value::Object(config.entries["main"].clone()),
+        json!({
+            "host": "ldap.example.org", "port": 636, "base": "dc=example", "auth_method": "simple",
+            "encryption": {"method": "simple_tls", "tls_options": {"verify_mode": 1}},
+            "mapping_default": 1, "mapping_filename": "ldap_main.yaml"
+        })
+    );
+    let plain = ExternalAuth::parse(&server("mapping_default: false")).unwrap();
+    assert!(!plain.drivers[0].entries["main"].contains_key("mapping_default"));
+    assert!(
+        plain.warnings()[0].contains("clear text"),
+        "{:?}",
+        plain.warnings()
+    );
+    assert_eq!(auth.warnings(), [""; 0]);
+}
+
+#[test]
+fn keys_may_be_spelled_as_in_the_vendors_file() {
+    let entry = |keys| ExternalAuth::parse(&server(keys)).map(|auth| auth.drivers[0].entries["main"].clone());
+    assert_eq!(
+        entry("':group': cn=cloud, ':encryption': ':simple_tls', ':verify': 'False', mapping_default: 'no'"),
+        entry("group: cn=cloud, encryption: simple_tls, verify: false, mapping_default: false")
+    );
+    assert_eq!(
+        entry("':group': a, group: b").unwrap_err(),
+        ["auth.ldap.servers.main.group is given twice"]
+    );
+    assert_eq!(entry("mapping_default: '0'").unwrap()["mapping_default"], "0");
+}
+
+#[test]
+fn reads_passwords_again() {
+    let root = tempfile::tempdir().unwrap();
+    let path = root.path().join("password");
+    fs::write(&path, "first1\n").unwrap();
+    let yaml = server(&format!("user: cn=one, password_file: {}", path.display()));
+    let auth = ExternalAuth::parse(&yaml).unwrap();
+    assert_eq!(auth.secrets(), ["first1"]);
+    assert_eq!(auth.masked().secrets(), [HIDDEN]);
+    fs::write(&path, "").unwrap();
+    let auth = auth.with_reloaded_passwords();
+    assert_eq!(auth.secrets(), ["first1"]);
+    fs::write(&path, "second2").unwrap();
+    assert_eq!(auth.with_reloaded_passwords().secrets(), ["second2"]);
+}
+
+#[test]
+fn explains_errors() {
+    let saml = |keys: &str| {
+        format!(
+            "auth: {{saml: {{sp_entity_id: one, acs_url: https://one.example.org/fireedge/api/auth/acs, providers: {{a: {{{keys}}}}}}}}}"
+        )
+    };
+    for (yaml, part) in [
+        ("auth: 1".to_owned(), "auth must be a map"),
+        ("auth: {ladp: {a: 1}}".to_owned(), "auth has no key \"ladp\""),
+        ("auth: {ldap: {order: [a]}}".to_owned(), "auth.ldap.servers must have at least one entry"),
+        ("auth: {default: saml}".to_owned(), "with a configuration"),
+        (server("encryption: ssl"), "must be simple_tls (ldaps), start_tls or none"),
+        (server("ca_file: /a"), "no effect without encryption"),
+        (server("user: cn=one"), "must have both user and its password"),
+        (server("user: cn=one, password: ''"), "must have both user and its password"),
+        (server("user: cn=one, password_file: /missing"), "/missing: No such file"),
+        (server("mapping_filename: ../one.db"), "without directories"),
+        (
+            "auth: {ldap: {servers: {a: {host: 'ldaps://a:636', base: b}}}}".to_owned(),
+            "must be a host name or address",
+        ),
+        (
+            "auth: {ldap: {order: [b], servers: {a: {host: a, base: b}}}}".to_owned(),
+            "auth.ldap.order must be a list of servers",
+        ),
+        (
+            "auth: {ldap: {order: [a], match_user_regex: [{a: a}], servers: {a: {host: a, base: b}}}}".to_owned(),
+            "remove one of them",
+        ),
+        (saml("issuer: i"), "auth.saml.providers.a.idp_cert is required"),
+        (saml("issuer: i, idp_cert: hello"), "is not a certificate"),
+        (saml(&format!("idp_cert: {CERTIFICATE}")), "issuer is required"),
+        (
+            "auth: {saml: {sp_entity_id: one, acs_url: https://one.example.org/, providers: {a: {issuer: i, idp_cert: MIIBAAAA}}}}"
+                .to_owned(),
+            "with the path /fireedge/api/auth/acs",
+        ),
+    ] {
+        let errors = ExternalAuth::parse(&yaml).err().unwrap_or_default();
+        assert!(errors.iter().any(|error| error.contains(part)), "{yaml}: {errors:?}");
+    }
+    let pem = "\"-----BEGIN CERTIFICATE-----\\nMIIB\\nAAAA\\n-----END CERTIFICATE-----\\n\"";
+    let auth = ExternalAuth::parse(&saml(&format!("issuer: i, idp_cert: {pem}"))).unwrap();
+    assert_eq!(auth.drivers[0].entries["a"]["idp_cert"], CERTIFICATE);
+}

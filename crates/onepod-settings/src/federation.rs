@@ -1,0 +1,48 @@
+//! This front-end's place in a zone of several servers, or in a federation of zones, as the rendered oned.conf has it.
+
+use oned_conf::Document;
+use onepod_os::files::{self, FileError};
+use onepod_os::paths::Paths;
+
+/// Whether there is no `FEDERATION/SERVER_ID`, or one below 0.
+pub fn is_single(paths: &Paths) -> bool {
+    let id = attribute("SERVER_ID", paths).ok().flatten();
+    id.and_then(|id| id.parse::<i64>().ok()).is_none_or(|id| id < 0)
+}
+
+/// Whether users and their passwords belong to the master of a federation.
+pub fn follows_master(paths: &Paths) -> Result<bool, FileError> {
+    let mode = attribute("MODE", paths)?;
+    Ok(mode.is_some_and(|mode| ["SLAVE", "CACHE"].contains(&mode.to_uppercase().as_str())))
+}
+
+/// `None` also for a file that is not valid, which oned reports.
+fn attribute(name: &str, paths: &Paths) -> Result<Option<String>, FileError> {
+    let document = files::read(&paths.oned_conf())?.and_then(|text| Document::parse(text).ok());
+    Ok(document.and_then(|document| Some(document.get_in("FEDERATION", name)?.trim().to_owned())))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn server_id_tells_several_front_ends_from_a_single_one() {
+        let dir = tempfile::TempDir::new().unwrap();
+        let paths = Paths::new(dir.path());
+        assert!(is_single(&paths), "without a file");
+        fs::create_dir_all(paths.etc_one()).unwrap();
+        for (text, expected) in [
+            ("PORT = 2633\n", true),
+            ("FEDERATION = [ MODE = \"STANDALONE\", SERVER_ID = -1 ]\n", true),
+            ("FEDERATION = [ MODE = \"SLAVE\", ZONE_ID = 1 ]\n", true),
+            ("FEDERATION = [ SERVER_ID = 0 ]\n", false),
+            ("FEDERATION = [ SERVER_ID = \"2\" ]\n", false),
+        ] {
+            fs::write(paths.oned_conf(), text).unwrap();
+            assert_eq!(is_single(&paths), expected, "{text}");
+        }
+    }
+}

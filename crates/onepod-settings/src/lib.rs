@@ -1,0 +1,456 @@
+//! The settings of a start, typed and validated.
+//!
+//! `load` reads them from the environment: `raw` collects texts, `resolve` turns them into values by the rules of `values`, and
+//! `table` describes each setting. All errors are found at once, before anything is written.
+
+#![expect(
+    missing_docs,
+    clippy::must_use_candidate,
+    reason = "public only for the other crates of onepod"
+)]
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use onepod_os::log::{Format, Severity};
+
+pub mod advertised;
+pub mod auth;
+pub mod backup;
+mod cron;
+pub(crate) mod error;
+pub mod external_auth;
+pub mod extra_files;
+pub mod federation;
+pub mod identity;
+mod load;
+mod metrics;
+pub mod onegate_proxy;
+pub mod overrides;
+mod pem;
+mod raw;
+pub mod redaction;
+pub mod reference;
+mod resolve;
+pub mod schema;
+mod secret;
+mod service_environment;
+pub mod ssh_key;
+pub mod table;
+pub mod text;
+pub mod tls;
+pub mod trust;
+mod values;
+pub mod vendor;
+
+pub(crate) use advertised::Advertised;
+pub use backup::{Backup, Restore, Selection};
+pub use cron::CronSchedule;
+pub use error::ConfigErrors;
+pub use error::{ConfigError, Origin};
+pub(crate) use external_auth::ExternalAuth;
+pub use extra_files::ExtraFile;
+pub use load::load;
+pub use load::load_with_services;
+pub use metrics::{ObjectMetrics, VmLabel};
+pub use overrides::Overrides;
+pub use raw::is_setting;
+pub use secret::Secret;
+pub(crate) use service_environment::ServiceEnvironment;
+pub use ssh_key::{SshKey, SshKeyError};
+pub use tls::Tls;
+pub use values::{is_host_name, switch};
+
+/// The settings of one start.
+#[derive(Debug, Clone)]
+pub struct Settings {
+    oneadmin_password: Option<Secret>,
+    one_key: Option<Secret>,
+    fireedge_key: Option<Secret>,
+    serveradmin_secret: Option<Secret>,
+    ssh_key: Option<SshKey>,
+    known_hosts: Option<String>,
+    database: Database,
+    /// Boxed, because settings are part of large futures.
+    advertised: Box<Advertised>,
+    hostname: String,
+    monitor_address: String,
+    listen: SocketAddr,
+    any_address: IpAddr,
+    log_format: Format,
+    log_level: Severity,
+    keep_dumps: usize,
+    lease_duration: Option<Duration>,
+    has_standby: bool,
+    has_own_volume: bool,
+    pod_uid: Option<String>,
+    service_address: Option<String>,
+    converts_charset: bool,
+    /// Boxed, because settings are part of large futures.
+    backup: Option<Box<Backup>>,
+    restore: Option<Restore>,
+    installation_name: Option<String>,
+    start_empty: Option<String>,
+    object_metrics: Option<ObjectMetrics>,
+    stop_timeout: Option<Duration>,
+    disabled: BTreeSet<String>,
+    enabled: BTreeSet<String>,
+    config: Option<PathBuf>,
+    overrides: Overrides,
+    /// Boxed, because settings are part of large futures.
+    external_auth: Box<ExternalAuth>,
+    extra_files: Vec<ExtraFile>,
+    extra_cas: Option<String>,
+    service_environment: ServiceEnvironment,
+    rows: Vec<Row>,
+    secret_files: Vec<(&'static str, PathBuf)>,
+    source: Arc<load::Source>,
+}
+
+#[derive(Debug, Clone)]
+pub enum Database {
+    /// A file on the volume.
+    Sqlite,
+    /// A server of `MariaDB` or `MySQL`.
+    MySql(MySql),
+}
+
+impl Database {
+    /// The name in `DB_BACKEND` and in `oned.conf`.
+    pub fn backend(&self) -> &'static str {
+        match self {
+            Self::Sqlite => "sqlite",
+            Self::MySql(_) => "mysql",
+        }
+    }
+
+    fn is_encrypted(&self) -> bool {
+        matches!(self, Self::MySql(server) if server.tls().is_some())
+    }
+
+    /// The name that a user gives to allow that the database is replaced.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Sqlite => "one.db",
+            Self::MySql(server) => server.name(),
+        }
+    }
+}
+
+#[derive(Debug, Clone)]
+pub struct MySql {
+    host: String,
+    port: u16,
+    user: String,
+    password: Secret,
+    password_file: Option<PathBuf>,
+    name: String,
+    /// Boxed, because it is large.
+    tls: Option<Box<Tls>>,
+    /// Services use the proxy even without encryption.
+    has_proxy: bool,
+}
+
+/// One setting as `onepod check` shows it; the value of a secret is replaced.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Row {
+    pub name: &'static str,
+    pub value: String,
+    pub origin: Origin,
+}
+
+impl Settings {
+    pub fn oneadmin_password(&self) -> Option<&Secret> {
+        self.oneadmin_password.as_ref()
+    }
+
+    pub fn one_key(&self) -> Option<&Secret> {
+        self.one_key.as_ref()
+    }
+
+    pub fn fireedge_key(&self) -> Option<&Secret> {
+        self.fireedge_key.as_ref()
+    }
+
+    pub fn serveradmin_secret(&self) -> Option<&Secret> {
+        self.serveradmin_secret.as_ref()
+    }
+
+    pub fn ssh_key(&self) -> Option<&SshKey> {
+        self.ssh_key.as_ref()
+    }
+
+    /// Host keys of the hypervisors, whole lines of a `known_hosts` file.
+    pub fn known_hosts(&self) -> Option<&str> {
+        self.known_hosts.as_deref()
+    }
+
+    pub fn database(&self) -> &Database {
+        &self.database
+    }
+
+    pub fn advertised(&self) -> &Advertised {
+        &self.advertised
+    }
+
+    pub fn hostname(&self) -> &str {
+        &self.hostname
+    }
+
+    /// Where hypervisors send monitoring data, or `auto`.
+    pub fn monitor_address(&self) -> &str {
+        &self.monitor_address
+    }
+
+    pub fn listen(&self) -> SocketAddr {
+        self.listen
+    }
+
+    /// The address on which a server accepts connections to all addresses of the pod.
+    pub fn any_address(&self) -> IpAddr {
+        self.any_address
+    }
+
+    pub fn log_format(&self) -> Format {
+        self.log_format
+    }
+
+    /// The least severity of onepod's own records.
+    pub fn log_level(&self) -> Severity {
+        self.log_level
+    }
+
+    /// Whether tables in `utf8mb3` are converted.
+    pub fn converts_charset(&self) -> bool {
+        self.converts_charset
+    }
+
+    /// `host:port` of the API behind the Kubernetes Service.
+    pub fn service_address(&self) -> Option<&str> {
+        self.service_address.as_deref()
+    }
+
+    pub fn keep_dumps(&self) -> usize {
+        self.keep_dumps
+    }
+
+    /// `None`: this front-end makes no backups.
+    pub fn backup(&self) -> Option<&Backup> {
+        self.backup.as_deref()
+    }
+
+    pub fn restore(&self) -> Option<&Restore> {
+        self.restore.as_ref()
+    }
+
+    pub fn installation_name(&self) -> Option<&str> {
+        self.installation_name.as_deref()
+    }
+
+    /// The word that permits one empty cloud after a loss.
+    pub fn start_empty(&self) -> Option<&str> {
+        self.start_empty.as_deref()
+    }
+
+    /// For a drill, which chooses by itself what its empty database gets.
+    pub fn with_restore(self, restore: Option<Restore>) -> Self {
+        Self {
+            restore,
+            start_empty: Some(Timestamp::now().to_string()),
+            ..self
+        }
+    }
+
+    /// Whether this front-end is one of several.
+    pub fn has_standby(&self) -> bool {
+        self.has_standby
+    }
+
+    /// Whether it may write to its volume before it is the active one.
+    pub fn has_own_volume(&self) -> bool {
+        self.has_own_volume
+    }
+
+    pub fn pod_uid(&self) -> Option<&str> {
+        self.pod_uid.as_deref()
+    }
+
+    /// `None`: there are no metrics of OpenNebula's own objects.
+    pub fn object_metrics(&self) -> Option<&ObjectMetrics> {
+        self.object_metrics.as_ref()
+    }
+
+    /// Replaces the time of services.toml in which all services must stop.
+    pub fn stop_timeout(&self) -> Option<Duration> {
+        self.stop_timeout
+    }
+
+    pub fn disabled(&self) -> &BTreeSet<String> {
+        &self.disabled
+    }
+
+    pub fn enabled(&self) -> &BTreeSet<String> {
+        &self.enabled
+    }
+
+    /// The file that `ONEPOD_CONFIG` names.
+    pub fn config(&self) -> Option<&Path> {
+        self.config.as_deref()
+    }
+
+    pub fn overrides(&self) -> &Overrides {
+        &self.overrides
+    }
+
+    /// The configuration of logins by LDAP and SAML.
+    pub fn external_auth(&self) -> &ExternalAuth {
+        &self.external_auth
+    }
+
+    /// The user's own files for the pod.
+    pub fn extra_files(&self) -> &[ExtraFile] {
+        &self.extra_files
+    }
+
+    /// Certificates of the user's own authorities, in PEM format.
+    pub fn extra_cas(&self) -> Option<&str> {
+        self.extra_cas.as_deref()
+    }
+
+    /// Variables that the user has set for services.
+    pub fn service_environment(&self) -> &ServiceEnvironment {
+        &self.service_environment
+    }
+
+    /// A setting's name and where its value came from, for messages: `ONE_KEY (environment)`.
+    pub fn origin(&self, name: &str) -> String {
+        match self.rows.iter().find(|row| row.name == name) {
+            Some(row) => format!("{name} ({})", row.origin),
+            None => name.to_owned(),
+        }
+    }
+
+    /// Every setting, in the order of the table.
+    pub fn rows(&self) -> &[Row] {
+        &self.rows
+    }
+
+    /// Names and values of the settings and overrides that all front-ends of a cloud should have in common, with secrets hidden.
+    pub fn common_values(&self) -> impl Iterator<Item = (String, String)> {
+        const OF_POD: [&str; 4] = [
+            "ONEPOD_POD_UID",
+            "ONEPOD_LISTEN",
+            "OPENNEBULA_ADVERTISED_ADDRESS",
+            "OPENNEBULA_MONITOR_ADDRESS",
+        ];
+        // The active front-end follows changes of these files without a restart.
+        let is_reloaded = |row: &Row| self.secret_files.iter().any(|(name, _)| *name == row.name);
+        self.rows
+            .iter()
+            .filter(move |row| row.origin != Origin::Pod && !OF_POD.contains(&row.name) && !is_reloaded(row))
+            .map(|row| (row.name.to_owned(), row.value.clone()))
+            .chain(self.overrides.rows())
+    }
+
+    /// The files that may change while the container runs, by the name of their setting.
+    pub fn secret_files(&self) -> &[(&'static str, PathBuf)] {
+        &self.secret_files
+    }
+
+    /// Warnings about valid settings.
+    pub fn warnings(&self) -> impl Iterator<Item = &'static str> {
+        let database = match &self.database {
+            Database::Sqlite => None,
+            Database::MySql(server) => values::database_password_warning(server.password().expose()),
+        };
+        let password = self.oneadmin_password.as_ref().map(Secret::expose);
+        database
+            .into_iter()
+            .chain(password.and_then(values::oneadmin_password_warning))
+    }
+
+    /// The same with its secrets hidden, to show OpenNebula's files.
+    pub fn masked(&self) -> Self {
+        let mut masked = self.clone();
+        if let Database::MySql(server) = &mut masked.database {
+            server.password = Secret::new(overrides::HIDDEN);
+        }
+        masked.overrides = self.overrides.masked();
+        *masked.external_auth = self.external_auth.masked();
+        masked
+    }
+
+    /// The same for a pod whose proxy runs.
+    pub fn with_proxy(mut self) -> Self {
+        if let Database::MySql(server) = &mut self.database {
+            server.has_proxy = true;
+        }
+        self
+    }
+
+    /// How long a renewal of the database's lease is valid. A standby waits that long for a front-end that was lost.
+    pub fn lease_duration(&self) -> Duration {
+        let default = if self.has_standby() { 7 } else { 15 };
+        self.lease_duration.unwrap_or(Duration::from_secs(default))
+    }
+
+    pub fn with_database(self, database: Database) -> Self {
+        Self { database, ..self }
+    }
+
+    /// For tests that must not depend on whether the machine has IPv6.
+    pub fn with_any_address(self, any_address: IpAddr) -> Self {
+        Self { any_address, ..self }
+    }
+}
+
+impl MySql {
+    /// The host for which the client libraries use a Unix socket.
+    pub const SOCKET_HOST: &str = "localhost";
+
+    pub fn host(&self) -> &str {
+        &self.host
+    }
+
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    pub fn user(&self) -> &str {
+        &self.user
+    }
+
+    pub fn password(&self) -> &Secret {
+        &self.password
+    }
+
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// `None`: connections are not encrypted.
+    pub fn tls(&self) -> Option<&Tls> {
+        self.tls.as_deref()
+    }
+
+    /// Whether services connect to the proxy, and not to the server.
+    pub fn is_proxied(&self) -> bool {
+        self.has_proxy || self.tls.is_some()
+    }
+
+    /// The host to which the services connect.
+    pub fn host_for_services(&self) -> &str {
+        if self.is_proxied() {
+            Self::SOCKET_HOST
+        } else {
+            self.host()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

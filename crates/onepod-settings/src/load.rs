@@ -1,0 +1,155 @@
+//! Loads settings from the environment, and again when their files change.
+
+use std::ffi::OsString;
+use std::fmt;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::sync::Arc;
+
+use rustix::net::{AddressFamily, SocketType, socket, sockopt};
+
+use super::resolve::resolve;
+use super::{ConfigErrors, Database, MySql, Secret, Settings, identity, raw, table, values};
+
+/// What the settings were made of, to load them again.
+pub(super) struct Source {
+    environment: Vec<(OsString, OsString)>,
+    pub(super) pod: Pod,
+    /// The names in services.toml, if they are known.
+    pub(super) services: Option<Vec<String>>,
+}
+
+impl Source {
+    /// The variables whose names begin with this prefix.
+    pub(super) fn variables(&self, prefix: &str) -> Vec<(String, String)> {
+        let text = |text: &OsString| text.to_string_lossy().into_owned();
+        let all = self
+            .environment
+            .iter()
+            .map(|(name, value)| (text(name), text(value)));
+        all.filter(|(name, _)| name.starts_with(prefix)).collect()
+    }
+
+    pub(super) fn identity(&self) -> Vec<(&'static str, OsString)> {
+        let all = self.environment.iter();
+        all.filter_map(|(name, value)| Some((identity::find(name)?, value.clone())))
+            .collect()
+    }
+}
+
+/// What the kernel says about this pod.
+pub(super) struct Pod {
+    pub(super) hostname: String,
+    pub(super) any_address: IpAddr,
+}
+
+impl Pod {
+    fn of_this_process() -> Self {
+        Self {
+            hostname: rustix::system::uname().nodename().to_string_lossy().into_owned(),
+            any_address: any_address(),
+        }
+    }
+}
+
+/// `::` accepts connections to IPv4 addresses too, but not on a kernel without IPv6 or with `net.ipv6.bindv6only=1`.
+fn any_address() -> IpAddr {
+    let accepts_both = socket(AddressFamily::INET6, SocketType::STREAM, None)
+        .and_then(sockopt::ipv6_v6only)
+        .is_ok_and(|only_ipv6| !only_ipv6);
+    if accepts_both {
+        Ipv6Addr::UNSPECIFIED.into()
+    } else {
+        Ipv4Addr::UNSPECIFIED.into()
+    }
+}
+
+/// Without the environment, which may hold secrets.
+impl fmt::Debug for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Source(hidden)")
+    }
+}
+
+/// Loads the settings without checking the names of services.
+pub fn load(environment: impl IntoIterator<Item = (OsString, OsString)>) -> Result<Settings, ConfigErrors> {
+    load_in(environment, Pod::of_this_process(), None)
+}
+
+/// Loads the settings; `ONEPOD_DISABLE` and `ONEPOD_ENABLE` may only name these services.
+pub fn load_with_services<S: AsRef<str>>(
+    environment: impl IntoIterator<Item = (OsString, OsString)>,
+    services: &[S],
+) -> Result<Settings, ConfigErrors> {
+    let services = services.iter().map(|name| name.as_ref().to_owned()).collect();
+    load_in(environment, Pod::of_this_process(), Some(services))
+}
+
+pub(super) fn load_in(
+    environment: impl IntoIterator<Item = (OsString, OsString)>,
+    pod: Pod,
+    services: Option<Vec<String>>,
+) -> Result<Settings, ConfigErrors> {
+    let environment = environment.into_iter();
+    let source = Arc::new(Source {
+        environment: environment.filter(|(name, _)| raw::is_setting(name)).collect(),
+        pod,
+        services,
+    });
+    let mut errors = Vec::new();
+    let raw = raw::read(source.environment.iter().cloned(), &mut errors);
+    resolve(&raw, &source, errors)
+}
+
+impl Settings {
+    /// The same settings with the present content of their files. Those of `ONEPOD_CONFIG`, `ONEPOD_FILES` and monitord's address
+    /// are not read again: they are in OpenNebula's files since the start.
+    pub fn reload(&self) -> Result<Self, ConfigErrors> {
+        let mut errors = Vec::new();
+        let environment = self.source.environment.iter();
+        let environment = environment.filter(|(name, _)| !name.to_str().is_some_and(is_read_once));
+        let raw = raw::read(environment.cloned(), &mut errors);
+        let mut fresh = resolve(&raw, &self.source, errors)?;
+        // Both are in the order of the table.
+        for (new, old) in fresh.rows.iter_mut().zip(&self.rows) {
+            if is_read_once(new.name) {
+                new.clone_from(old);
+            }
+        }
+        fresh.monitor_address.clone_from(&self.monitor_address);
+        fresh.config.clone_from(&self.config);
+        fresh.overrides.clone_from(&self.overrides);
+        *fresh.external_auth = self.external_auth.clone().with_reloaded_passwords();
+        fresh.extra_files.clone_from(&self.extra_files);
+        if matches!(&self.database, Database::MySql(server) if server.has_proxy) {
+            fresh = fresh.with_proxy();
+        }
+        Ok(fresh)
+    }
+}
+
+impl MySql {
+    /// The same with the password that its file holds now. It stays as it is without a file, and if the file is not valid at
+    /// the moment.
+    pub fn with_reloaded_password(self) -> Self {
+        let password = || {
+            let setting = table::find("DB_PASSWORD")?;
+            let given = raw::from_file(setting, self.password_file.as_deref()?).ok()??;
+            values::database_password(&given.text).ok()
+        };
+        match password() {
+            Some(password) => Self {
+                password: Secret::new(password),
+                ..self
+            },
+            None => self,
+        }
+    }
+}
+
+fn is_read_once(variable: &str) -> bool {
+    let setting = variable.strip_suffix("_FILE").unwrap_or(variable);
+    matches!(
+        setting,
+        "ONEPOD_CONFIG" | "ONEPOD_FILES" | "OPENNEBULA_MONITOR_ADDRESS"
+    )
+}

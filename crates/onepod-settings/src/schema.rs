@@ -1,0 +1,161 @@
+//! JSON Schema of the file that `ONEPOD_CONFIG` names: its sections, the form of names, and the keys that onepod decides.
+//!
+//! It accepts all that onepod accepts. Which keys a release has and what type they are is not in it: onepod reads that from the
+//! files of the image that runs.
+
+use serde_json::{Map, Value, json};
+
+use super::external_auth;
+use super::vendor::{DECIDED, FILES, File, Grammar};
+
+/// The schema, draft 2020-12.
+pub fn schema() -> Value {
+    let mut sections: Map<String, Value> = FILES
+        .iter()
+        .map(|file| (file.section.to_owned(), section(file)))
+        .collect();
+    sections.insert(external_auth::SECTION.to_owned(), auth());
+    json!({
+        "$schema": "https://json-schema.org/draft/2020-12/schema",
+        "$id": "https://github.com/pablodelarco/opennebula-kubernetes/onepod-config.schema.json",
+        "title": "Values for OpenNebula's configuration files (ONEPOD_CONFIG)",
+        "type": ["object", "null"],
+        "additionalProperties": false,
+        "properties": sections,
+    })
+}
+
+/// Logins by LDAP and SAML.
+fn auth() -> Value {
+    let entries = json!({"type": "object", "minProperties": 1, "additionalProperties": {"type": "object"}});
+    let choice = json!({"type": ["array", "null"]});
+    let driver = |properties: Value| json!({"type": ["object", "null"], "additionalProperties": false, "properties": properties});
+    driver(json!({
+        "default": {"enum": ["", "ldap", "saml", "none"]},
+        "ldap": driver(json!({"servers": entries, "order": choice, "match_user_regex": choice})),
+        "saml": driver(json!({
+            "sp_entity_id": {"type": "string"}, "acs_url": {"type": "string"}, "providers": entries,
+        })),
+    }))
+}
+
+fn section(file: &File) -> Value {
+    let mut schema = names(file.grammar);
+    let decided = DECIDED.iter().filter(|(section, ..)| *section == file.section);
+    for (_, key, reason) in decided {
+        // No value equals the text, and validators show it; `not` would leave the reason out.
+        let refused = json!({"const": format!("(cannot be set here: {reason})")});
+        if let Some((group, name)) = key.split_once('/') {
+            let group = &mut schema["patternProperties"][spellings(file.grammar, group)];
+            if group.is_null() {
+                *group = group_of(file.grammar);
+            }
+            group["patternProperties"][spellings(file.grammar, name)] = refused.clone();
+        }
+        schema["patternProperties"][spellings(file.grammar, key)] = refused;
+    }
+    schema["type"] = json!(["object", "null"]);
+    schema
+}
+
+/// A pattern for a key in any case, or with the colons of symbols.
+fn spellings(grammar: Grammar, key: &str) -> String {
+    if grammar != Grammar::Attributes {
+        return format!("^:?{}$", key.replace('/', "/:?"));
+    }
+    let letters = key
+        .chars()
+        .flat_map(|letter| ['[', letter, letter.to_ascii_lowercase(), ']']);
+    format!(
+        "^{}$",
+        letters
+            .collect::<String>()
+            .replace("[//]", "/")
+            .replace("[__]", "_")
+    )
+}
+
+/// Letters, digits and underscores, and the selection of one of several vectors.
+const NAME: &str = "[A-Za-z0-9_]+";
+const SELECTION: &str = "\\[[A-Za-z0-9_]+=.*\\]";
+
+/// Names at the top of a file.
+fn names(grammar: Grammar) -> Value {
+    if grammar != Grammar::Attributes {
+        return json!({});
+    }
+    let single = json!({"type": ["string", "number", "boolean", "array"]});
+    let mut any = group_of(grammar);
+    any["type"] = json!(["string", "number", "boolean", "array", "object"]);
+    json!({
+        "additionalProperties": false,
+        "patternProperties": {
+            format!("^{NAME}$"): any,
+            format!("^{NAME}({SELECTION})?/{NAME}[-+]?$"): single,
+            format!("^{NAME}[-+]$"): single,
+            format!("^{NAME}{SELECTION}$"): group_of(grammar),
+        },
+    })
+}
+
+/// A vector, or a map of YAML keys.
+fn group_of(grammar: Grammar) -> Value {
+    let mut schema = json!({"type": "object", "minProperties": 1});
+    if grammar == Grammar::Attributes {
+        schema["additionalProperties"] = json!(false);
+        schema["patternProperties"] = json!({
+            format!("^{NAME}[-+]?$"): {"type": ["string", "number", "boolean", "array"], "minItems": 1},
+        });
+    }
+    schema
+}
+
+#[cfg(test)]
+mod tests {
+    use boon::{Compiler, Draft, Schemas};
+
+    use super::*;
+    use crate::overrides::Overrides;
+
+    #[test]
+    fn accepts_and_refuses_what_onepod_does() {
+        let (mut schemas, mut compiler) = (Schemas::new(), Compiler::new());
+        compiler.set_default_draft(Draft::V2020_12);
+        compiler.add_resource("file:///config.json", schema()).unwrap();
+        // Compiling validates the schema itself.
+        let index = compiler.compile("file:///config.json", &mut schemas).unwrap();
+        let valid = [
+            json!({}),
+            json!({"oned": null}),
+            json!({"oned": {"A_ATTR+": ["a"], "VM_MAD-": "lxc", "TM_MAD": {"ARGUMENTS+": "-d a"}, "B/C-": 1}}),
+            json!({"oned": {"DB": {"CONNECTIONS": 10}, "RPC_LOG": true}}),
+            json!({"oned": {"VM_MAD[NAME=kvm]": {"TYPE": "kvm", "NEW": "x"}}}),
+            json!({"oned": {"VM_MAD[NAME=kvm]/TYPE": "kvm"}}),
+            json!({"oned": {"SOMETHING_NEW": ["x"], "SOME/THING": 1}}),
+            json!({"fireedge": {"guacd": {"port": 4823}, "default_zone/id": 1}}),
+        ];
+        let not_valid = [
+            json!({"oned": {"DB/PASSWD": "x"}}),
+            json!({"oned": {"db": {"Passwd": "x"}}}),
+            json!({"oneflow": {":log/:system": "syslog"}}),
+            json!({"oned": {"DB": {"PASSWD": "x"}}}),
+            json!({"oned": {"VM_MAD[NAME=kvm]": "kvm"}}),
+            json!({"oned": {"VM_MAD[NAME=kvm]": {}}}),
+            json!({"oned": {"VM_MAD[NAME=kvm]": {"FULL NAME": "x"}}}),
+            json!({"oned": {"VM_MAD/A/B": 1}}),
+            json!({"oned": {"TWO WORDS": 1}}),
+            json!({"oned": []}),
+            json!({"oned": {"DB+": {"A": 1}}}),
+            json!({"fireedge": {"port": 80}}),
+            json!({"oneks": {"server": {"port": 80}}}),
+            json!({"sunston": {}}),
+        ];
+        let valid = valid.iter().map(|config| (config, true));
+        for (config, is_valid) in valid.chain(not_valid.iter().map(|config| (config, false))) {
+            let validated = schemas.validate(config, index).is_ok();
+            assert_eq!(validated, is_valid, "schema: {config}");
+            let parsed = Overrides::parse(&config.to_string()).is_ok();
+            assert_eq!(parsed, is_valid, "onepod: {config}");
+        }
+    }
+}

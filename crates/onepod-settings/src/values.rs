@@ -1,0 +1,594 @@
+//! The rule of each setting: pure functions from its text to a typed value, or to what is wrong with it.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use jiff::SignedDuration;
+use onepod_os::log::{Format, Severity};
+use ssh_key::PublicKey;
+
+/// What is wrong with a value (a clause) and what to do about it (a sentence).
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct InvalidValue {
+    pub(super) problem: String,
+    pub(super) advice: String,
+}
+
+/// The longest password of oneadmin in bytes (OpenNebula 7.0.2, `src/um/User.cc`, driver core).
+const MAX_PASSWORD_BYTES: usize = 256;
+
+/// The longest password of a database in bytes.
+const MAX_DATABASE_PASSWORD_BYTES: usize = 1024;
+
+pub(super) fn invalid<T>(problem: impl Into<String>, advice: impl Into<String>) -> Result<T, InvalidValue> {
+    Err(InvalidValue {
+        problem: problem.into(),
+        advice: advice.into(),
+    })
+}
+
+/// oned refuses blanks (`User::INVALID_PASS_CHARS`), only the first line of `one_auth` counts, and XML has no control characters.
+/// A colon is valid, because the line is split at the first one, which ends the name.
+pub(super) fn oneadmin_password(text: &str) -> Result<String, InvalidValue> {
+    let is_invisible = |char: &char| {
+        char.is_whitespace() || char.is_control() || matches!(char, '\u{feff}' | '\u{fffe}' | '\u{ffff}')
+    };
+    if let Some(char) = text.chars().find(is_invisible) {
+        let what = match char {
+            ' ' => "a blank, which OpenNebula refuses",
+            char if char.is_control() => {
+                "a line break, tab or other control character, which OpenNebula refuses"
+            }
+            _ => "an invisible character",
+        };
+        return invalid(
+            format!("the password has {what}"),
+            "Use letters, digits and punctuation.",
+        );
+    }
+    if text.len() > MAX_PASSWORD_BYTES {
+        return invalid(
+            format!(
+                "the password has {} bytes, and OpenNebula accepts at most {MAX_PASSWORD_BYTES}",
+                text.len()
+            ),
+            "Use a shorter one.",
+        );
+    }
+    Ok(text.to_owned())
+}
+
+/// HTTP's basic authentication, which clients of OneFlow use, does not define the encoding of other characters (RFC 7617).
+pub(super) fn oneadmin_password_warning(text: &str) -> Option<&'static str> {
+    (!text.is_ascii()).then_some(
+        "ONEADMIN_PASSWORD has a character outside of ASCII, with which some clients cannot log in",
+    )
+}
+
+pub(super) fn one_key(text: &str) -> Result<String, InvalidValue> {
+    if text.len() != 64 || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        return invalid(
+            "the key must be 64 hexadecimal digits",
+            "Use the line of a kept one_key, or generate one: openssl rand -hex 32",
+        );
+    }
+    Ok(text.to_owned())
+}
+
+pub(super) fn fireedge_key(text: &str) -> Result<String, InvalidValue> {
+    if text.len() != 32 || !text.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return invalid(
+            format!(
+                "the key must be 32 visible ASCII characters, and has {} bytes",
+                text.len()
+            ),
+            "Generate one: openssl rand -hex 16",
+        );
+    }
+    Ok(text.to_owned())
+}
+
+/// The second half of lines `serveradmin:SECRET`, which several programs split in different ways.
+pub(super) fn serveradmin_secret(text: &str) -> Result<String, InvalidValue> {
+    let visible = text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b':');
+    if text.len() > MAX_PASSWORD_BYTES || text.is_empty() || !visible {
+        return invalid(
+            format!(
+                "the secret must be 1 to {MAX_PASSWORD_BYTES} visible ASCII characters without blanks and colons"
+            ),
+            "Generate one: openssl rand -hex 32",
+        );
+    }
+    Ok(text.to_owned())
+}
+
+/// Lines of a `known_hosts` file, each with a host pattern and a key that OpenSSH can read; the last one gets its line feed.
+pub(super) fn known_hosts(text: &str) -> Result<String, InvalidValue> {
+    let mut kept = String::new();
+    for (index, line) in text.lines().enumerate() {
+        let line = line.trim();
+        let mut words = line.split_ascii_whitespace().peekable();
+        if matches!(words.peek(), Some(word) if !word.starts_with('#')) {
+            words.next_if(|word| word.starts_with('@'));
+            let key = match (words.next(), words.next(), words.next()) {
+                (Some(_hosts), Some(kind), Some(key)) => {
+                    PublicKey::from_openssh(&format!("{kind} {key}")).ok()
+                }
+                _ => None,
+            };
+            if key.is_none() || line.contains(|c: char| c.is_control() && c != '\t') {
+                return invalid(
+                    format!("line {} is not a valid line of a known_hosts file", index + 1),
+                    "Give HOST KEY-TYPE KEY on each line, as `ssh-keyscan HOST` prints it.",
+                );
+            }
+        }
+        kept.push_str(line);
+        kept.push('\n');
+    }
+    Ok(kept)
+}
+
+pub(super) fn lease_duration(text: &str) -> Result<Duration, InvalidValue> {
+    match whole_seconds(text) {
+        Some(seconds @ 5..=300) => Ok(Duration::from_secs(seconds)),
+        _ => invalid(
+            format!("\"{text}\" is not a valid duration of the lease"),
+            "Give seconds from 5 to 300.",
+        ),
+    }
+}
+
+pub(super) fn keep_dumps(text: &str) -> Result<usize, InvalidValue> {
+    match text.parse() {
+        Ok(number @ 1..=1000) => Ok(number),
+        _ => invalid(
+            format!("\"{text}\" is not a valid number of dumps"),
+            "Give a number from 1 to 1000.",
+        ),
+    }
+}
+
+pub(super) fn pod_uid(text: &str) -> Result<String, InvalidValue> {
+    if (8..=64).contains(&text.len()) && text.chars().all(|c| c.is_ascii_hexdigit() || c == '-') {
+        return Ok(text.to_owned());
+    }
+    invalid(
+        format!("\"{text}\" is not the UID of a pod"),
+        "Use the field metadata.uid of the pod.",
+    )
+}
+
+pub(super) fn service_url(text: &str) -> Result<one_xmlrpc::Endpoint, InvalidValue> {
+    text.parse().or_else(|error: one_xmlrpc::EndpointError| {
+        invalid(
+            error.to_string(),
+            "Give a URL such as http://opennebula-api:2633/RPC2.",
+        )
+    })
+}
+
+/// The words that people write for a switch, in any case.
+pub fn switch(text: &str) -> Option<bool> {
+    match text.trim().to_ascii_lowercase().as_str() {
+        "yes" | "true" | "on" | "1" => Some(true),
+        "no" | "false" | "off" | "0" => Some(false),
+        _ => None,
+    }
+}
+
+pub(super) fn yes_or_no(text: &str) -> Result<bool, InvalidValue> {
+    switch(text).map_or_else(
+        || invalid(format!("\"{text}\" is neither yes nor no"), "Write yes or no."),
+        Ok,
+    )
+}
+
+pub(super) fn stop_timeout(text: &str) -> Result<Duration, InvalidValue> {
+    seconds(text, 5)
+}
+
+pub(super) fn metrics_interval(text: &str) -> Result<Duration, InvalidValue> {
+    seconds(text, 10)
+}
+
+/// A number, or a time such as `90s` or `1m30s`.
+fn whole_seconds(text: &str) -> Option<u64> {
+    text.parse().ok().or_else(|| {
+        let time: SignedDuration = text.parse().ok()?;
+        u64::try_from(time.as_secs())
+            .ok()
+            .filter(|_| time.subsec_nanos() == 0)
+    })
+}
+
+/// At most a day.
+fn seconds(text: &str, least: u64) -> Result<Duration, InvalidValue> {
+    match whole_seconds(text) {
+        Some(seconds) if (least..=86_400).contains(&seconds) => Ok(Duration::from_secs(seconds)),
+        _ => invalid(
+            format!("\"{text}\" is not a valid number of seconds"),
+            format!("Give a whole number from {least} to 86400, or a time such as 90s or 5m."),
+        ),
+    }
+}
+
+/// The grammar of oned.conf cannot write every text.
+pub(super) fn database_password(text: &str) -> Result<String, InvalidValue> {
+    if text.chars().any(char::is_control) {
+        return invalid(
+            "the password has a line break or another control character",
+            "Write only the password.",
+        );
+    }
+    if text.len() > MAX_DATABASE_PASSWORD_BYTES {
+        return invalid(
+            format!(
+                "the password has {} bytes, more than {MAX_DATABASE_PASSWORD_BYTES}",
+                text.len()
+            ),
+            "Use a shorter one.",
+        );
+    }
+    fits_oned_conf(text, "the password")
+}
+
+/// A warning about a password that oned accepts and the vendor's `onedb`, called by hand, does not: it escapes blanks as in a
+/// form (`CGI.escape`), and in its grammar of oned.conf a backslash is valid only before a quote or another backslash
+/// (`oned.aug`; both 7.0.2).
+pub(super) fn database_password_warning(text: &str) -> Option<&'static str> {
+    text.contains([' ', '\\', '"']).then_some(
+        "DB_PASSWORD has a blank, a backslash or a quote: OpenNebula works with it, but `onedb` called by hand cannot log in; \
+         choose a password of letters and digits if you want to use it",
+    )
+}
+
+pub(super) fn database_user(text: &str) -> Result<String, InvalidValue> {
+    if text.chars().any(char::is_control) || text.len() > 128 {
+        return invalid(
+            "this is not a valid name of a database user",
+            "Give only the name, at most 128 bytes.",
+        );
+    }
+    fits_oned_conf(text, "the name")
+}
+
+/// oned writes the name into `CREATE DATABASE` without quotes (7.0.2, `src/sql/MySqlDB.cc`), so it must be a plain
+/// identifier.
+pub(super) fn database_name(text: &str) -> Result<String, InvalidValue> {
+    let plain = text
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_' || byte == b'$');
+    if !plain || text.len() > 64 || text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return invalid(
+            format!("\"{text}\" is not a valid name: oned writes it into SQL without quotes"),
+            "Use at most 64 letters, digits and underscores, not only digits.",
+        );
+    }
+    Ok(text.to_owned())
+}
+
+fn fits_oned_conf(text: &str, what: &str) -> Result<String, InvalidValue> {
+    match oned_conf::check_value(text) {
+        Ok(()) => Ok(text.to_owned()),
+        Err(reason) => invalid(
+            format!("oned.conf cannot hold {what}: {reason}"),
+            "Use another one.",
+        ),
+    }
+}
+
+pub(super) fn database_host(text: &str) -> Result<String, InvalidValue> {
+    if text == "localhost" {
+        return invalid(
+            "to OpenNebula's database library \"localhost\" means a Unix socket, which this pod does not have",
+            "Give the host's name, or 127.0.0.1 for TCP to the pod itself.",
+        );
+    }
+    address(text, "DB_PORT")
+}
+
+pub(super) fn hostname(text: &str) -> Result<String, InvalidValue> {
+    if text.parse::<IpAddr>().is_ok_and(|address| address.is_ipv6()) {
+        return invalid(
+            format!("\"{text}\" is an IPv6 address, which is not valid before the colon of host:path"),
+            "Give a host name.",
+        );
+    }
+    address(text, "")
+}
+
+pub(super) fn monitor_address(text: &str) -> Result<String, InvalidValue> {
+    if text == "auto" {
+        return Ok(text.to_owned());
+    }
+    if text
+        .parse::<IpAddr>()
+        .is_ok_and(|address| address.is_unspecified())
+    {
+        return invalid(
+            format!("\"{text}\" is not an address that a hypervisor can send to"),
+            "Give the address at which hypervisors reach the front-end, or \"auto\".",
+        );
+    }
+    address(text, "")
+}
+
+/// A host name or an address; `port_setting` names the setting for the port, if there is one.
+pub(super) fn address(text: &str, port_setting: &str) -> Result<String, InvalidValue> {
+    if text.parse::<IpAddr>().is_ok() || is_host_name(text) {
+        return Ok(text.to_owned());
+    }
+    let inner = text.strip_prefix('[').and_then(|text| text.strip_suffix(']'));
+    let advice = if inner.is_some_and(|inner| inner.parse::<IpAddr>().is_ok()) {
+        "Give the IPv6 address without brackets.".to_owned()
+    } else if text.contains("://") {
+        "Give only the host's name or address, without a scheme.".to_owned()
+    } else if text
+        .rsplit_once(':')
+        .is_some_and(|(host, port)| is_host_name(host) && port.parse::<u16>().is_ok())
+    {
+        if port_setting.is_empty() {
+            "Give only the host's name or address, without a port.".to_owned()
+        } else {
+            format!("Give the port in {port_setting}.")
+        }
+    } else {
+        "Use letters, digits and hyphens, in parts separated by dots.".to_owned()
+    };
+    invalid(format!("\"{text}\" is not a valid host name or address"), advice)
+}
+
+/// RFC 1123, section 2.1, and the underscore, which Compose and many private zones use.
+pub fn is_host_name(text: &str) -> bool {
+    let text = text.strip_suffix('.').unwrap_or(text);
+    let numeric_end = text
+        .rsplit('.')
+        .next()
+        .is_some_and(|part| part.bytes().all(|b| b.is_ascii_digit()));
+    text.len() <= 253
+        && text.split('.').all(|part| {
+            (1..=63).contains(&part.len())
+                && part
+                    .bytes()
+                    .all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
+                && !part.starts_with('-')
+                && !part.ends_with('-')
+        })
+        && (!numeric_end || text.parse::<Ipv4Addr>().is_ok())
+}
+
+pub(super) fn port(text: &str) -> Result<u16, InvalidValue> {
+    match text.parse::<u16>() {
+        Ok(port) if port > 0 => Ok(port),
+        _ => invalid(
+            format!("\"{text}\" is not a valid port"),
+            "Give a number from 1 to 65535.",
+        ),
+    }
+}
+
+pub(super) fn listen(text: &str) -> Result<SocketAddr, InvalidValue> {
+    match text.parse::<SocketAddr>() {
+        Ok(address) if address.port() > 0 => Ok(address),
+        _ => invalid(
+            format!("\"{text}\" is not a valid address with a port"),
+            "Give both, for example 0.0.0.0:8080 or [::]:8080.",
+        ),
+    }
+}
+
+pub(super) fn log_format(text: &str) -> Result<Format, InvalidValue> {
+    match text.to_ascii_lowercase().as_str() {
+        "text" => Ok(Format::Text),
+        "json" => Ok(Format::Json),
+        _ => invalid(
+            format!("\"{text}\" is not a valid log format"),
+            "Write text or json.",
+        ),
+    }
+}
+
+pub(super) fn log_level(text: &str) -> Result<Severity, InvalidValue> {
+    match text.to_ascii_lowercase().as_str() {
+        "error" => Ok(Severity::Error),
+        "warn" | "warning" => Ok(Severity::Warning),
+        "info" => Ok(Severity::Info),
+        "debug" => Ok(Severity::Debug),
+        _ => invalid(
+            format!("\"{text}\" is not a valid log level"),
+            "Write error, warn, info or debug.",
+        ),
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Backend {
+    Sqlite,
+    MySql,
+}
+
+pub(super) fn backend(text: &str) -> Result<Backend, InvalidValue> {
+    match text {
+        "sqlite" => Ok(Backend::Sqlite),
+        "mysql" => Ok(Backend::MySql),
+        "mariadb" | "MariaDB" => invalid(
+            "OpenNebula uses the name \"mysql\" for both MariaDB and MySQL",
+            "Write DB_BACKEND=mysql.",
+        ),
+        _ => invalid(
+            format!("\"{text}\" is not a database that OpenNebula supports"),
+            "Write sqlite or mysql.",
+        ),
+    }
+}
+
+/// Names separated by commas; blanks around them and empty parts are ignored.
+pub(super) fn names(text: &str) -> BTreeSet<String> {
+    text.split(',')
+        .map(str::trim)
+        .filter(|name| !name.is_empty())
+        .map(str::to_owned)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use oned_conf::Document;
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::auth::Login;
+
+    type Rule = fn(&str) -> bool;
+
+    /// The texts of a column are separated by bars.
+    #[test]
+    fn rules_accept_and_refuse_values() {
+        let (most, more) = ("x".repeat(256), "x".repeat(257));
+        let (hex, letters) = ("0f".repeat(32), "aB".repeat(16));
+        let hosts = "db|one.svc.cluster.local|my_db|10.1.2.3|fd00::1|a.example.";
+        let not_hosts = "|-db|db-|a..b|10.1.2.300|db host|db/x|mysql://db|db:3306|[::1]|.|localhost";
+        let database_passwords = "s3cret|with \"quotes\"|a,b=[c]#d|back\\slash|with blank";
+        let addresses = "auto|192.0.2.1|2001:db8::1|one.example.org";
+        let rows: [(Rule, &str, &str); 16] = [
+            (
+                |text| oneadmin_password(text).is_ok(),
+                &format!("a:b:c|ä|{most}"),
+                &format!("a b|a\nb|a\tb| a|a\0b|a\u{7f}|a\u{a0}b|a\u{feff}|{more}"),
+            ),
+            (
+                |text| one_key(text).is_ok(),
+                &hex,
+                &format!("0f|{}", "0g".repeat(32)),
+            ),
+            (
+                |text| fireedge_key(text).is_ok(),
+                &letters,
+                &format!("short|{}", "ä".repeat(16)),
+            ),
+            (
+                |text| serveradmin_secret(text).is_ok(),
+                &hex,
+                &format!("|a b|a:b|ä|a\nb|{more}"),
+            ),
+            (|text| database_host(text).is_ok(), hosts, not_hosts),
+            (|text| port(text).is_ok(), "1|65535", "0|65536|-1||3306 |mysql"),
+            (
+                |text| database_password(text).is_ok(),
+                database_passwords,
+                &format!("ends, in\\|x]]>y|two\nlines|nul\0|{}", "x".repeat(1025)),
+            ),
+            (
+                |text| database_name(text).is_ok(),
+                "opennebula|one_7|1one",
+                "open-nebula|a b|a;DROP|123|`x`",
+            ),
+            (
+                |text| hostname(text).is_ok(),
+                "one.example.org",
+                "fd00::1|one example",
+            ),
+            (
+                |text| monitor_address(text).is_ok(),
+                addresses,
+                "0.0.0.0|::|192.0.2.1:4124",
+            ),
+            (
+                |text| listen(text).is_ok(),
+                "0.0.0.0:8080|[::]:8080",
+                "8080|:8080|0.0.0.0|0.0.0.0:0|localhost:8080",
+            ),
+            (|text| lease_duration(text).is_ok(), "5|30s|1m|300", "4|301|6m||s"),
+            (|text| keep_dumps(text).is_ok(), "1|1000", "0|-1|1001||all|3 "),
+            (|text| yes_or_no(text).is_ok(), "yes|NO|True|on|0", "|maybe|2"),
+            (
+                |text| stop_timeout(text).is_ok(),
+                "5|3595|90s|1m30s",
+                "|4|86401|-1|1.5|5500ms|-9s",
+            ),
+            (|text| metrics_interval(text).is_ok(), "10|86400|1m", "|9|25h"),
+        ];
+        for (accepts, valid, not_valid) in rows {
+            for text in valid.split('|') {
+                assert!(accepts(text), "must accept {text:?}");
+            }
+            for text in not_valid.split('|') {
+                assert!(!accepts(text), "must refuse {text:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn advice_says_where_a_port_belongs() {
+        let advice = |result: Result<String, InvalidValue>| result.unwrap_err().advice;
+        assert!(advice(database_host("db:3306")).contains("DB_PORT"));
+        assert!(advice(monitor_address("192.0.2.7:4124")).contains("without a port"));
+        assert!(advice(monitor_address("[2001:db8::7]")).contains("without brackets"));
+    }
+
+    #[test]
+    fn a_refused_password_is_not_quoted() {
+        for text in ["ends, in\\", "x]]>y", "two\nlines"] {
+            let error = database_password(text).unwrap_err();
+            assert!(!error.problem.contains(text), "{error:?}");
+        }
+    }
+
+    #[test]
+    fn warns_of_database_passwords_that_onedb_cannot_use() {
+        for (password, warns) in [
+            ("s3cret#%/+", false),
+            ("with blank", true),
+            ("a\\b", true),
+            ("a\"b", true),
+        ] {
+            assert_eq!(database_password_warning(password).is_some(), warns, "{password}");
+        }
+    }
+
+    proptest! {
+        /// Accepted passwords are read back unchanged from the files that hold them.
+        #[test]
+        fn accepted_passwords_are_read_back(text in prop_oneof!["\\PC{1,40}", "[ -~]{1,260}", "[!-~]{1,256}"]) {
+            let visible = text.bytes().all(|byte| (b'!'..=b'~').contains(&byte));
+            if text.is_ascii() {
+                prop_assert_eq!(oneadmin_password(&text).is_ok(), visible && text.len() <= MAX_PASSWORD_BYTES);
+            }
+            if oneadmin_password(&text).is_ok() {
+                let login = Login::parse(&format!("oneadmin:{text}\n"));
+                prop_assert!(login.is_some() && login == Login::new("oneadmin", &text));
+            }
+            if database_password(&text).is_ok() {
+                let mut document = Document::parse("DB = [ PASSWD = \"old\" ]\n").unwrap();
+                document.set_in("DB", "PASSWD", &text).unwrap();
+                let read = Document::parse(document.to_string()).unwrap();
+                let password = read.get_in("DB", "PASSWD");
+                prop_assert_eq!(password.as_deref(), Some(text.as_str()));
+            }
+        }
+    }
+
+    #[test]
+    fn errors_in_known_hosts_name_their_line() {
+        const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA8SFiA0LO2HAW2IMoNjyVtVJ7kHjmsdbVMVQ0SDZ7Zp";
+        let text = format!(
+            "# hosts\n\nkvm-1,10.0.0.1 {KEY} remark\n@cert-authority *.example {KEY}\n|1|a=|b= {KEY}"
+        );
+        assert_eq!(known_hosts(&text), Ok(format!("{text}\n")));
+        for bad in [
+            "kvm-1".to_owned(),
+            KEY.to_owned(),
+            format!("kvm-1 {}", &KEY[..40]),
+            format!("kvm-1 {}", KEY.replace("ed25519", "rsa")),
+            format!("kvm-1 {KEY} \u{7}"),
+        ] {
+            let problem = known_hosts(&format!("# one\n{bad}\n")).unwrap_err().problem;
+            assert_eq!(
+                problem, "line 2 is not a valid line of a known_hosts file",
+                "{bad}"
+            );
+        }
+    }
+}

@@ -1,0 +1,663 @@
+//! The types of `/status`. Their fields are an interface: `onepod status` and scripts read them.
+
+use std::fmt;
+
+use jiff::Timestamp;
+use onepod_os::files::versioned::Versioned;
+use onepod_os::format::{bytes, span};
+use serde::{Deserialize, Serialize};
+
+/// An enum whose values have one word each, for `/status`, the metrics, the log and people.
+macro_rules! words {
+    ($(#[$attribute:meta])* $type:ident { $($(#[$variant_attribute:meta])* $variant:ident $word:literal)* }) => {
+        $(#[$attribute])*
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+        pub enum $type {
+            $(
+                #[doc = concat!("`", $word, "`")]
+                #[serde(rename = $word)]
+                $(#[$variant_attribute])*
+                $variant,
+            )*
+        }
+
+        impl $type {
+            /// All values.
+            pub const ALL: &[Self] = &[$(Self::$variant),*];
+
+            /// The word for the value.
+            #[must_use]
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $word,)*
+                }
+            }
+        }
+    };
+}
+
+words! {
+    /// What the pod as a whole is doing.
+    #[derive(Default)]
+    Phase {
+        #[default]
+        Preparing "preparing"
+        /// Another front-end is active.
+        Standby "standby"
+        Running "running"
+        Stopping "stopping"
+    }
+}
+
+words! {
+    /// The state of a stage.
+    StageState {
+        Running "running"
+        /// Waits for something outside the pod; the cause says what.
+        Waiting "waiting"
+        Done "done"
+        /// An error ended it, or the pod stops.
+        Failed "failed"
+    }
+}
+
+impl StageState {
+    pub(super) fn is_over(self) -> bool {
+        matches!(self, Self::Done | Self::Failed)
+    }
+}
+
+words! {
+    /// The state of a service, a task or a timer, as `supervisor/machine.rs` explains them.
+    #[derive(Default)]
+    ServiceState {
+        #[default]
+        Waiting "waiting"
+        Starting "starting"
+        Ready "ready"
+        Unready "unready"
+        Backoff "backoff"
+        Stopping "stopping"
+        Stopped "stopped"
+        Standby "standby"
+        Running "running"
+        Done "done"
+        Failed "failed"
+        Off "off"
+        Absent "absent"
+    }
+}
+
+words! {
+    /// The lock that keeps a second front-end away from the database.
+    #[derive(Default)]
+    DatabaseLock {
+        #[default]
+        Unknown "unknown"
+        Held "held"
+        /// This front-end had it and cannot renew it.
+        Lost "lost"
+    }
+}
+
+words! {
+    /// What this front-end is among several with one database.
+    Role {
+        /// It has the lease, and runs or starts the services.
+        Active "active"
+        /// Another one is active, and this one can take over.
+        Standby "standby"
+        /// It is not active and cannot take over, for example because it cannot reach the database.
+        Unavailable "unavailable"
+    }
+}
+
+words! {
+    /// Why a front-end took the lease.
+    TakeoverReason {
+        /// The database had no lease.
+        New "new"
+        /// The last holder runs in the same pod or on the same volume: its container has ended.
+        Restart "restart"
+        /// The last holder has released it after its services had stopped.
+        Released "released"
+        /// The last holder has not renewed it.
+        Expired "expired"
+    }
+}
+
+words! {
+    /// How a file below `remotes/` differs from that of the release.
+    RemoteKind {
+        /// The user changed it and the release did not: the user's file is kept.
+        Changed "changed"
+        /// The user added it: it is kept.
+        Added "added"
+        /// Something is mounted there: it is not touched.
+        Mounted "mounted"
+        /// The user and the release both changed it.
+        Conflict "conflict"
+        /// The release's file replaced the user's.
+        Replaced "replaced"
+    }
+}
+
+/// The whole answer. Fields that an older pod does not send are empty.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Status {
+    /// onepod's version.
+    pub onepod: String,
+    /// The OpenNebula release in the image.
+    pub release: Option<String>,
+    pub phase: Phase,
+    /// All essential services are ready.
+    pub ready: bool,
+    pub reasons: Vec<String>,
+    pub started_at: Timestamp,
+    pub orphans_reaped: u64,
+    pub log_lines_dropped: u64,
+    pub stages: Vec<StageView>,
+    /// Services and tasks, in start order.
+    pub services: Vec<ServiceView>,
+    #[serde(default)]
+    pub timers: Vec<TimerView>,
+    #[serde(default)]
+    pub database: Option<DatabaseView>,
+    /// `None` unless there are several front-ends.
+    #[serde(default)]
+    pub role: Option<Role>,
+    /// `None` until it was read.
+    #[serde(default)]
+    pub lease: Option<LeaseView>,
+    #[serde(default)]
+    pub remotes: Option<RemotesReport>,
+    /// The user's own files of `ONEPOD_FILES`.
+    #[serde(default)]
+    pub files: Vec<FileView>,
+    /// `None` if no repository is configured.
+    #[serde(default)]
+    pub backup: Option<BackupView>,
+    /// `None` until the database is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub installation: Option<InstallationView>,
+    /// What the oned before this one left unfinished; `None` before oned is ready.
+    #[serde(default)]
+    pub interrupted: Option<InterruptedView>,
+    /// Changes that are missing in the database of one of several servers with OpenNebula's Raft.
+    #[serde(default)]
+    pub raft_skipped_records: Option<u64>,
+    #[serde(default)]
+    pub unusable_datastores: Vec<UnusableDatastore>,
+    /// `None` unless onepod has made OpenNebula refuse changes.
+    #[serde(default)]
+    pub quiesced: Option<QuiescedView>,
+    /// Oldest first.
+    #[serde(default)]
+    pub errors: Vec<ErrorView>,
+    #[serde(default)]
+    pub plan: Vec<PlanView>,
+    #[serde(default)]
+    pub timeline: Vec<Bar>,
+}
+
+impl Status {
+    /// Removes what services wrote, for clients without authentication.
+    #[must_use]
+    pub fn without_lines(mut self) -> Self {
+        for service in &mut self.services {
+            service.last_lines.clear();
+        }
+        for error in &mut self.errors {
+            error.last_line = None;
+        }
+        self
+    }
+}
+
+/// Why OpenNebula refuses changes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QuiescedView {
+    /// A time in RFC 3339, or an event in words.
+    pub until: String,
+    /// The cause, and how to end it.
+    pub message: String,
+}
+
+/// One stage.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct StageView {
+    /// The name, as in ARCHITECTURE.md.
+    pub name: String,
+    /// The state.
+    pub state: StageState,
+    /// Duration, until now if it runs.
+    pub seconds: f64,
+    /// What it waits for, or why it failed.
+    pub cause: Option<String>,
+    /// Warnings for the operator.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+}
+
+/// One service or task.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct ServiceView {
+    pub name: String,
+    pub state: ServiceState,
+    /// Also the number of its process group.
+    pub pid: Option<u32>,
+    /// Start of this state.
+    pub since: Timestamp,
+    pub restarts: u32,
+    /// Resident memory of all its processes. The health endpoint adds this and the next two.
+    pub memory_kib: Option<u64>,
+    /// Processor time of all its processes in all its runs.
+    #[serde(default)]
+    pub cpu_seconds: Option<f64>,
+    #[serde(default)]
+    pub processes: Option<u32>,
+    pub essential: bool,
+    /// Nothing has to wait for it: a service is ready, a task has succeeded once, or this pod does not run it.
+    #[serde(skip)]
+    pub satisfied: bool,
+    /// How its last run ended.
+    pub last_exit: Option<String>,
+    /// Last output of the run that ended last, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub last_lines: Vec<String>,
+    /// Why it is not ready.
+    pub cause: Option<String>,
+}
+
+impl ServiceView {
+    /// The cause, with the last line of output while no new run has begun.
+    pub fn cause_with_line(&self) -> Option<String> {
+        let has_ended = matches!(
+            self.state,
+            ServiceState::Backoff | ServiceState::Failed | ServiceState::Stopped
+        );
+        let mut lines = self.last_lines.iter().rev();
+        let line = lines.find(|line| has_ended && !line.trim().is_empty());
+        Some(with_line(self.cause.as_deref()?, line.map(String::as_str)))
+    }
+}
+
+/// A cause with the last line of output that belongs to it.
+pub fn with_line(cause: &str, line: Option<&str>) -> String {
+    match line {
+        Some(line) => format!("{cause}; its last line: {line}"),
+        None => cause.to_owned(),
+    }
+}
+
+/// One timer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimerView {
+    pub name: String,
+    pub state: ServiceState,
+    /// Such as `0 0 * * *`.
+    pub schedule: String,
+    /// The next run.
+    pub next: Option<Timestamp>,
+    /// Start of the last run.
+    pub last: Option<Timestamp>,
+    pub last_result: Option<String>,
+    /// Runs since the start of the pod.
+    pub runs: u32,
+    pub failures: u32,
+}
+
+impl TimerView {
+    pub fn outcome(&self) -> &str {
+        match (self.state, &self.last_result) {
+            (ServiceState::Running, _) => "running",
+            (_, Some(result)) => result,
+            (_, None) => "in an earlier container",
+        }
+    }
+}
+
+/// The database of this front-end, without its password.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DatabaseView {
+    /// `mysql` or `sqlite`, as in oned.conf.
+    pub backend: String,
+    /// Host, port and name of the database, or the path of the file.
+    pub server: String,
+    /// Such as `MariaDB 11.4.5`.
+    #[serde(default)]
+    pub version: Option<String>,
+    /// Version of the schema, such as `7.0.0`; `None` while the database is empty.
+    pub schema: Option<String>,
+    /// What was found at the start: `empty`, `incomplete`, `current`, `older`, `newer` or `foreign`.
+    pub class: String,
+    /// The lock of this front-end.
+    pub lock: DatabaseLock,
+    /// Why the lock is lost.
+    #[serde(default)]
+    pub cause: Option<String>,
+    /// Dumps that are kept on the volume.
+    #[serde(default)]
+    pub dumps: u32,
+}
+
+/// Who is active, by the lease on the database.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeaseView {
+    /// The active front-end.
+    pub pod: String,
+    /// By the clock of its pod.
+    pub since: Option<Timestamp>,
+    /// How often a front-end took this lease.
+    pub generation: u64,
+    /// Absent if another front-end has the lease.
+    #[serde(default)]
+    pub takeover: Option<TakeoverView>,
+    /// On a standby: the names of its settings that differ from those of the active front-end.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub different_settings: Vec<String>,
+}
+
+/// How this front-end got the lease.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TakeoverView {
+    /// Why.
+    pub reason: TakeoverReason,
+    /// The pod that had it before; empty if there was none.
+    pub former: String,
+    /// How long no front-end was ready, rounded up. Absent until this one is, and if the lease does not tell it.
+    pub downtime_seconds: Option<u64>,
+}
+
+impl LeaseView {
+    /// Who took it, when and why, for people.
+    pub fn describe(&self, now: Timestamp) -> String {
+        let time = self.since.map_or_else(String::new, |since| {
+            format!(" {} ago", span(now.duration_since(since)))
+        });
+        let start = format!("{} took it{time} (change {})", self.pod, self.generation);
+        if !self.different_settings.is_empty() {
+            return format!(
+                "{start}; this front-end differs from it in {}",
+                self.different_settings.join(", ")
+            );
+        }
+        let Some(takeover) = &self.takeover else {
+            return start;
+        };
+        let former = &takeover.former;
+        let reason = match takeover.reason {
+            TakeoverReason::New => "the database had none".to_owned(),
+            TakeoverReason::Restart => "its pod or container was restarted".to_owned(),
+            TakeoverReason::Released => format!("{former} had stopped"),
+            TakeoverReason::Expired => format!("{former} had not renewed it"),
+        };
+        let downtime = takeover.downtime_seconds.map_or_else(String::new, |seconds| {
+            format!("; no front-end was ready for {seconds} s")
+        });
+        format!("{start}: {reason}{downtime}")
+    }
+}
+
+/// The backups of this front-end.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupView {
+    /// The repository, without a password.
+    pub repository: String,
+    /// Since when there is one.
+    pub configured: Timestamp,
+    /// Start of the last backup that succeeded. The fields below are about it.
+    pub last_success: Option<Timestamp>,
+    pub snapshot: Option<String>,
+    pub seconds: u64,
+    /// What it added to the repository.
+    pub added_bytes: u64,
+    pub total_bytes: u64,
+    /// When the next one should start.
+    pub due: Option<Timestamp>,
+    /// The last successful check of the repository.
+    pub last_check: Option<Timestamp>,
+    #[serde(default)]
+    pub last_drill: Option<DrillView>,
+    /// What a running backup does.
+    #[serde(default)]
+    pub running: Option<String>,
+    /// How much data that step has read.
+    #[serde(default)]
+    pub read_bytes: u64,
+}
+
+/// The history of the database since its bootstrap, import or restore.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstallationView {
+    /// As in `onepod backup list`.
+    pub id: String,
+    #[serde(rename = "clone")]
+    pub is_clone: bool,
+    /// The id of a backup.
+    pub restored_from: Option<String>,
+}
+
+impl InstallationView {
+    pub fn describe(&self) -> String {
+        let id = &self.id;
+        match (&self.restored_from, self.is_clone) {
+            (Some(backup), true) => format!("installation {id}, a clone from backup {backup}"),
+            (Some(backup), false) => {
+                format!("installation {id}, restored from backup {backup} as the replacement of the original")
+            }
+            (None, _) => format!("installation {id}"),
+        }
+    }
+}
+
+/// The result of a drill, which restores a backup on trial.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DrillView {
+    /// The id of the backup.
+    pub backup: String,
+    pub time: Timestamp,
+    pub seconds: u64,
+    /// Errors that `onedb fsck` found in the restored database; `None` if it did not get that far.
+    #[serde(default)]
+    pub inconsistencies: Option<u32>,
+    /// Why the backup could not be used.
+    pub problem: Option<String>,
+}
+
+impl BackupView {
+    /// The last backup, the next one and the last check, for people.
+    pub fn describe(&self, now: Timestamp) -> String {
+        let ago = |time: Timestamp| span(now.duration_since(time));
+        let last = match (self.last_success, &self.snapshot) {
+            (Some(time), Some(snapshot)) => format!(
+                "last backup {} ago ({snapshot}, {}, {} of it new, {} s)",
+                ago(time),
+                bytes(self.total_bytes),
+                bytes(self.added_bytes),
+                self.seconds
+            ),
+            _ => "no backup yet".to_owned(),
+        };
+        let next = match (&self.running, self.due) {
+            (Some(step), _) => format!("{step}, {}", bytes(self.read_bytes)),
+            (None, Some(due)) if due < now => format!("the next one is overdue for {}", ago(due)),
+            (None, Some(due)) => format!("next one in {}", span(due.duration_since(now))),
+            (None, None) => "no next one".to_owned(),
+        };
+        let check = match self.last_check {
+            Some(time) => format!("repository checked {} ago", ago(time)),
+            None => "repository not checked yet".to_owned(),
+        };
+        let drill = match &self.last_drill {
+            Some(DrillView {
+                problem: Some(problem),
+                time,
+                ..
+            }) => {
+                format!("; the drill {} ago has failed: {problem}", ago(*time))
+            }
+            Some(drill) => format!("; last drill passed {} ago", ago(drill.time)),
+            None => String::new(),
+        };
+        format!("{last}; {next}; {check}{drill}")
+    }
+}
+
+words! {
+    /// What OpenNebula's drivers work on.
+    ObjectKind {
+        Vm "VM"
+        Image "image"
+    }
+}
+
+/// An operation of OpenNebula's drivers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OperationView {
+    pub object: ObjectKind,
+    pub id: i32,
+    /// Such as `PROLOG`.
+    pub state: String,
+}
+
+impl OperationView {
+    pub fn new(object: ObjectKind, id: i32, state: &str) -> Self {
+        let state = state.to_owned();
+        Self { object, id, state }
+    }
+}
+
+impl fmt::Display for OperationView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {} ({})", self.object.name(), self.id, self.state)
+    }
+}
+
+/// Operations whose drivers ended with an earlier oned. Nothing continues them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InterruptedView {
+    /// When the present oned became ready.
+    pub since: Timestamp,
+    pub operations: Vec<OperationView>,
+}
+
+/// A datastore that cannot work in the pod.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnusableDatastore {
+    pub id: i32,
+    pub name: String,
+    /// With its remedy.
+    pub problem: String,
+}
+
+/// One of the user's own files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileView {
+    /// Where the pod has it.
+    pub path: String,
+    /// Its permissions in octal digits, such as `640`.
+    pub mode: String,
+    /// Where it came from.
+    pub origin: String,
+}
+
+/// How the remotes on the volume differ from those of the release.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemotesReport {
+    /// The release whose files are on the volume.
+    pub release: Option<String>,
+    /// The release whose files were there before this start.
+    pub before: Option<String>,
+    /// Sorted by path.
+    pub differences: Vec<RemoteDifference>,
+}
+
+/// One file that differs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoteDifference {
+    /// Relative to `remotes/`.
+    pub path: String,
+    pub kind: RemoteKind,
+    /// What was done, or what the operator may want to do.
+    #[serde(default)]
+    pub note: Option<String>,
+}
+
+/// An error of a stage, a service or a timer.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErrorView {
+    /// When it happened last.
+    pub time: Timestamp,
+    pub source: String,
+    /// The message.
+    pub text: String,
+    /// The last line of output before.
+    #[serde(default)]
+    pub last_line: Option<String>,
+    /// How often it happened in a row.
+    pub times: u32,
+}
+
+/// A service or task with its dependencies.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlanView {
+    pub name: String,
+    pub kind: Kind,
+    pub after: Vec<String>,
+    pub wants: Vec<String>,
+}
+
+/// One bar of the start's timeline. All times are seconds since onepod started.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Bar {
+    pub name: String,
+    pub kind: BarKind,
+    pub begins: f64,
+    /// When it was ready or done.
+    pub ready: Option<f64>,
+    /// When it ended without success.
+    pub failed: Option<f64>,
+}
+
+words! {
+    /// What a bar stands for.
+    BarKind {
+        Stage "stage"
+        /// One run of a service or task.
+        Service "service"
+    }
+}
+
+/// The kind of a unit: its section in services.toml without the "s", and its word in `/status`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Kind {
+    /// Runs as long as the pod.
+    #[default]
+    Service,
+    /// Runs once and has to succeed.
+    Task,
+    /// Runs on a schedule.
+    Timer,
+}
+
+impl fmt::Display for Kind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Service => "service",
+            Self::Task => "task",
+            Self::Timer => "timer",
+        })
+    }
+}
+
+impl Versioned for BackupView {
+    const NAME: &'static str = "the report of the last backup";
+    const VERSION: u32 = 1;
+}
+
+impl Versioned for DrillView {
+    const NAME: &'static str = "the result of the drill";
+    const VERSION: u32 = 1;
+}

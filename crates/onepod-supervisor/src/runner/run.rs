@@ -1,0 +1,299 @@
+//! One run of a unit: its process with pipes and probe, or its call of a built-in function.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+
+use onepod_os::log::capture::{Capture, Lines, Tail};
+use onepod_os::process::ENVIRONMENT;
+use onepod_os::process::drain::{self, Drained};
+use onepod_os::process::reaper::{Reaper, Started};
+use rustix::process::{Pid, Signal};
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::task::AbortHandle;
+use tokio::time::{self, Instant};
+
+use crate::machine::Index;
+use crate::probe::{Probe, notify_socket};
+use crate::services::builtin::{Call, WAIT_FOR_OPERATIONS};
+use crate::services::{Exec, Readiness, Unit};
+use crate::{ExitKind, Report, RunEvent, SupervisorContext};
+
+#[derive(Debug)]
+pub(super) struct Run {
+    started: Instant,
+    work: Work,
+}
+
+#[derive(Debug)]
+enum Work {
+    Process {
+        pid: Pid,
+        captures: Vec<Capture>,
+        probe: Option<AbortHandle>,
+        /// Waits for the work of the service, then sends the stop signal.
+        drain: Option<AbortHandle>,
+    },
+    Builtin(AbortHandle),
+}
+
+/// Reports the events of one run to the supervisor.
+#[derive(Debug, Clone)]
+pub(super) struct Reporter {
+    pub(super) unit: Index,
+    pub(super) run: u32,
+    pub(super) reports: UnboundedSender<Report>,
+}
+
+impl Reporter {
+    fn report(&self, event: RunEvent) {
+        // Without a receiver the supervisor has finished.
+        let _ = self.reports.send(Report {
+            unit: self.unit,
+            run: self.run,
+            event,
+        });
+    }
+}
+
+impl Run {
+    pub(super) fn start(
+        unit: &Unit,
+        context: &SupervisorContext,
+        tail: &Tail,
+        reporter: Reporter,
+    ) -> Result<Self, String> {
+        let work = match &unit.exec {
+            Exec::Program { path, arguments } => {
+                remove_leftovers(unit);
+                let mut command = Command::new(path);
+                command.args(arguments);
+                spawn(unit, command, context, tail, reporter)?
+            }
+            Exec::Builtin(name) => call(name, context, reporter)?,
+        };
+        Ok(Self {
+            started: Instant::now(),
+            work,
+        })
+    }
+
+    pub(super) fn seconds(&self) -> f64 {
+        self.started.elapsed().as_secs_f64()
+    }
+
+    pub(super) fn pid(&self) -> Option<u32> {
+        match &self.work {
+            Work::Process { pid, .. } => u32::try_from(pid.as_raw_nonzero().get()).ok(),
+            Work::Builtin(_) => None,
+        }
+    }
+
+    /// Stops the run when its work has finished, by `deadline` at the latest, and ends its probe.
+    pub(super) fn terminate(&mut self, unit: &Unit, deadline: Instant, context: &SupervisorContext) {
+        let (pid, probe, drain) = match &mut self.work {
+            Work::Process {
+                pid, probe, drain, ..
+            } => (*pid, probe, drain),
+            // Built-in functions can be cancelled at any point.
+            Work::Builtin(call) => return call.abort(),
+        };
+        probe.iter().for_each(AbortHandle::abort);
+        let reaper = context.reaper.clone();
+        let waiting = if let Some(work) = &unit.drain {
+            tokio::spawn(stop_after_process(
+                work.process.clone(),
+                unit.clone(),
+                pid,
+                deadline,
+                reaper,
+            ))
+        } else if unit.waits_for_operations && deadline > Instant::now() {
+            let operations = context.builtins.call(WAIT_FOR_OPERATIONS);
+            tokio::spawn(stop_after_operations(
+                operations,
+                unit.clone(),
+                pid,
+                deadline,
+                reaper,
+            ))
+        } else {
+            return reaper.signal(pid, unit.stop_signal);
+        };
+        if let Some(earlier) = drain.replace(waiting.abort_handle()) {
+            earlier.abort();
+        }
+    }
+
+    /// Kills the whole process group.
+    pub(super) fn kill(&self, reaper: &Reaper) {
+        match &self.work {
+            Work::Process { pid, .. } => reaper.signal(*pid, Signal::KILL),
+            Work::Builtin(call) => call.abort(),
+        }
+    }
+
+    /// Reads the remaining output of an ended run. Processes that it left behind may still hold the returned pipes.
+    pub(super) fn close(self) -> Vec<Capture> {
+        let Work::Process {
+            captures,
+            probe,
+            drain,
+            ..
+        } = self.work
+        else {
+            return Vec::new();
+        };
+        captures.iter().for_each(Capture::drain);
+        probe.iter().chain(&drain).for_each(AbortHandle::abort);
+        captures
+    }
+}
+
+async fn stop_after_operations(
+    operations: Option<Call>,
+    unit: Unit,
+    pid: Pid,
+    deadline: Instant,
+    reaper: Reaper,
+) {
+    let name = &unit.name;
+    if let Some(operations) = operations
+        && time::timeout_at(deadline, operations).await.is_err()
+    {
+        tracing::warn!(
+            "{name}: cannot wait longer for operations (terminationGracePeriodSeconds, ONEPOD_STOP_TIMEOUT): after the next \
+             start, `onepod recover` lists those that were interrupted"
+        );
+    }
+    reaper.signal(pid, unit.stop_signal);
+    // The state machine would also grant it the time that the operations have not used.
+    time::sleep(unit.stop_timeout).await;
+    tracing::warn!("{name}: did not stop in time, killed");
+    reaper.signal(pid, Signal::KILL);
+}
+
+async fn stop_after_process(process: String, unit: Unit, pid: Pid, deadline: Instant, reaper: Reaper) {
+    if wait_for_work(&unit.name, pid, &process, deadline).await == Drained::TimedOut {
+        // The work has to end before the service: what a service leaves in its process group is killed.
+        for member in drain::members(pid, &process).await {
+            reaper.signal_member(pid, member, Signal::INT);
+        }
+        drain::wait(pid, &process, deadline + unit.stop_timeout / 2).await;
+    }
+    reaper.signal(pid, unit.stop_signal);
+}
+
+async fn wait_for_work(name: &str, pid: Pid, process: &str, deadline: Instant) -> Drained {
+    if drain::members(pid, process).await.is_empty() {
+        return Drained::Idle;
+    }
+    let seconds = deadline.saturating_duration_since(Instant::now()).as_secs();
+    tracing::info!("{name}: waiting for {process} to finish, {seconds} s at most");
+    let drained = drain::wait(pid, process, deadline).await;
+    match drained {
+        Drained::Idle | Drained::Finished => tracing::info!("{name}: {process} has finished"),
+        Drained::TimedOut => tracing::error!(
+            "{name}: {process} was still running after {seconds} s and is interrupted: OpenNebula may not know all \
+             machines that it has made. See \"OneForm\" in docs/operations.md"
+        ),
+    }
+    drained
+}
+
+fn spawn(
+    unit: &Unit,
+    mut command: Command,
+    context: &SupervisorContext,
+    tail: &Tail,
+    reporter: Reporter,
+) -> Result<Work, String> {
+    command
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .env_clear()
+        .envs(ENVIRONMENT)
+        .envs(&context.inherited.passed)
+        .envs(context.identity.environment().iter().cloned())
+        .envs(&unit.environment);
+    let mut notify = None;
+    if let Some(Readiness::Notify) = unit.readiness {
+        let path = context
+            .paths
+            .run_onepod()
+            .join(format!("notify-{}.sock", unit.name));
+        notify =
+            Some(notify_socket(&path).map_err(|error| format!("cannot bind {}: {error}", path.display()))?);
+        command.env("NOTIFY_SOCKET", path);
+    }
+    let Started {
+        pid,
+        exit,
+        stdout,
+        stderr,
+    } = context.reaper.spawn(&mut command).map_err(|error| {
+        let program = Path::new(command.get_program());
+        format!("cannot start {}: {error}", program.display())
+    })?;
+    let captures = [stdout, stderr]
+        .into_iter()
+        .flatten()
+        .filter_map(|pipe| {
+            let lines = Lines::new(Arc::clone(&unit.name), context.log.clone(), tail.clone());
+            Capture::start(pipe, lines).ok()
+        })
+        .collect();
+    let probe = unit.readiness.clone().map(|readiness| {
+        let probe = Probe::new(readiness, pid, notify, context.paths.one_auth(), unit.essential);
+        let (board, name, reporter) = (context.board.clone(), Arc::clone(&unit.name), reporter.clone());
+        let report = move |result| reporter.report(RunEvent::Probe(result));
+        let record = move |duration, ready| board.record_probe(&name, duration, ready);
+        tokio::spawn(probe.run(report, record)).abort_handle()
+    });
+    tokio::spawn(async move {
+        if let Ok(exit) = exit.await {
+            reporter.report(RunEvent::Exited(ExitKind::Process(exit)));
+        }
+    });
+    Ok(Work::Process {
+        pid,
+        captures,
+        probe,
+        drain: None,
+    })
+}
+
+fn call(name: &str, context: &SupervisorContext, reporter: Reporter) -> Result<Work, String> {
+    let call = context
+        .builtins
+        .call(name)
+        .ok_or_else(|| format!("this program has no built-in function {name:?}"))?;
+    let call = tokio::spawn(call);
+    let abort = call.abort_handle();
+    tokio::spawn(async move {
+        let result = call.await.unwrap_or_else(|error| {
+            Err(if error.is_cancelled() {
+                "stopped".to_owned()
+            } else {
+                "internal error: a task panicked".to_owned()
+            })
+        });
+        reporter.report(RunEvent::Exited(ExitKind::Builtin(result)));
+    });
+    Ok(Work::Builtin(abort))
+}
+
+/// A service that was killed could not remove its own files. None of its processes is left at this time.
+fn remove_leftovers(unit: &Unit) {
+    let name = &unit.name;
+    for path in &unit.remove_before_start {
+        match fs::remove_file(path) {
+            Ok(()) => tracing::info!("{name}: removed {}, left by an earlier run", path.display()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            // The service reports what it cannot do because of the file.
+            Err(error) => tracing::warn!("{name}: cannot remove {}: {error}", path.display()),
+        }
+    }
+}

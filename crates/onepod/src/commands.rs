@@ -1,0 +1,83 @@
+//! One file for each command of the command line, and the helpers that they share.
+
+use std::fmt::Display;
+use std::io::Write as _;
+use std::process::ExitCode;
+
+use onepod_os::http::{Answer, HttpError};
+use onepod_os::log::visible::visible;
+
+pub(crate) mod backup;
+pub(crate) mod check;
+pub(crate) mod discover;
+pub(crate) mod drill;
+pub(crate) mod dump;
+pub(crate) mod host;
+pub(crate) mod import;
+pub(crate) mod layout;
+pub(crate) mod logs;
+pub(crate) mod probe;
+pub(crate) mod proxy;
+pub(crate) mod quiesce;
+pub(crate) mod recover;
+pub(crate) mod render;
+pub(crate) mod restart;
+pub(crate) mod restore;
+pub(crate) mod route;
+pub(crate) mod run;
+pub(crate) mod secrets;
+pub(crate) mod ssh_key;
+pub(crate) mod status;
+mod table;
+mod terminal;
+mod tools;
+pub(crate) mod verify;
+
+/// Exit code for invalid settings or arguments (`EX_USAGE` of sysexits.h).
+pub(crate) const EXIT_USAGE: u8 = 64;
+
+/// The end of a command. A failure is printed to standard error.
+pub(crate) type CommandResult = Result<ExitCode, Failure>;
+
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(crate) code: u8,
+    pub(crate) message: String,
+}
+
+impl<E: Display> From<E> for Failure {
+    fn from(error: E) -> Self {
+        Self {
+            code: 1,
+            message: error.to_string(),
+        }
+    }
+}
+
+/// A failure because of invalid settings or arguments.
+fn usage(error: impl Display) -> Failure {
+    Failure {
+        code: EXIT_USAGE,
+        ..error.into()
+    }
+}
+
+/// Prints a message to standard error with its control characters replaced. Ignores a closed standard error.
+pub(crate) fn print_error(message: &str) {
+    let _ = writeln!(std::io::stderr().lock(), "onepod: {}", visible(message));
+}
+
+/// Prints to standard output. Ignores a closed standard output.
+pub(crate) fn print(text: &str) {
+    let _ = std::io::stdout().lock().write_all(text.as_bytes());
+}
+
+/// The body of the running pod's response. Its status is 404 for the name of an unknown service.
+fn body(answer: Result<Answer, HttpError>) -> Result<String, Failure> {
+    let answer = answer.map_err(|error| format!("{error}; is onepod running in this container?"))?;
+    match answer.status {
+        200 => Ok(answer.body),
+        404 => Err(usage(answer.body.trim_end())),
+        _ => Err(answer.body.trim_end().into()),
+    }
+}

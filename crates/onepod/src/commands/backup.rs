@@ -1,0 +1,222 @@
+//! `onepod backup`: makes a backup now, and lists, checks and removes backups.
+//!
+//! The running pod makes backups, as it does on schedule. The other commands use the repository themselves.
+
+use std::env;
+use std::io::{self, IsTerminal as _};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use hyper::Method;
+use jiff::Timestamp;
+use onepod_backup::secrets::{KeptSecret, KeptSecrets};
+use onepod_backup::select::{self, Reader};
+use onepod_backup::{Restic, cloud_id, list, memory, own_key};
+use onepod_os::format::{bytes, span};
+use onepod_os::http;
+use onepod_os::paths::Paths;
+use onepod_settings::{Restore, Selection, Settings};
+use onepod_status::BackupView;
+use onepod_status::view::Status;
+
+use super::table::{Table, cell};
+use super::terminal::View;
+use super::tools::CommandTools;
+use super::{CommandResult, Failure, body, print, usage};
+
+/// The time between two looks at the progress.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+const POLL_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Clears a line of a terminal.
+const START_OF_LINE: &str = "\r\x1b[K";
+
+/// As long as the timer may run.
+const BACKUP_TIMEOUT: Duration = Duration::from_hours(12);
+
+/// Commands of `onepod backup`.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// Make a backup now, and wait until it is complete
+    Now,
+    /// List the backups in the repository
+    List,
+    /// Read all data of the repository and compare it with its checksums
+    Verify,
+    /// Remove a backup; the weekly check frees its space
+    Forget {
+        /// Id as in `onepod backup list`
+        id: String,
+    },
+    /// Take over the backups of an installation that this one has replaced: they count for `latest`, and expire
+    Adopt {
+        /// Installation as in `onepod backup list`
+        installation: String,
+    },
+    /// Print a secret of a backup, for a Secret of your own
+    Secret {
+        /// Id as in `onepod backup list`
+        id: String,
+        name: KeptSecret,
+    },
+    /// Create the repository again after it was deleted
+    Init,
+}
+
+pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
+    if matches!(command, Command::Now) {
+        return now(paths).await;
+    }
+    let tools = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
+    let backup = tools.settings.backup();
+    let backup = backup.ok_or_else(|| usage("there are no backups: ONEPOD_BACKUP_REPOSITORY is not set"))?;
+    let restic = Restic::new(backup, paths, &tools.tools)?;
+    match command {
+        Command::Now | Command::List => print(&table(&list::all(&restic).await?, Timestamp::now())),
+        Command::Verify => {
+            restic.verify().await?;
+            print("all data of the repository is intact\n");
+        }
+        Command::Forget { id } => {
+            let backups = list::all(&restic).await?;
+            let entry = select::select(&backups, &Selection::Id(id), Reader::default())?;
+            restic.unlock().await?;
+            list::forget(&restic, entry).await?;
+            print(&format!("removed backup {} of {:.0}\n", entry.id, entry.time));
+        }
+        Command::Adopt { installation } => {
+            adopt(&installation, &list::all(&restic).await?, &tools.settings, paths).await?;
+        }
+        Command::Secret { id, name } => {
+            let request = Restore::new(&id, None).map_err(usage)?;
+            let secrets = KeptSecrets::new(request, tools.settings.clone(), paths, tools.tools.clone());
+            print(&format!("{}\n", secrets.read(name).await?.expose().trim_end()));
+        }
+        Command::Init if restic.create_if_missing().await? => print("created the repository\n"),
+        Command::Init => print("the repository exists\n"),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn adopt(
+    other: &str,
+    backups: &[list::Entry],
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), Failure> {
+    let mut own = memory::current(settings, paths).await?;
+    let cloud = own_key(settings, paths)?.map(|key| cloud_id(key.expose()));
+    let of_cloud = || {
+        backups
+            .iter()
+            .filter(|entry| Some(&entry.cloud) == cloud.as_ref() && entry.installation != own.id)
+    };
+    let Some(last) = of_cloud().rfind(|entry| entry.installation == other) else {
+        let others = select::choices(of_cloud());
+        return Err(usage(format!(
+            "no other installation {other} has backups of this cloud. The last backups of others: {}",
+            if others.is_empty() { "none" } else { &others }
+        )));
+    };
+    if own.is_clone {
+        return Err("this is a clone, which never removes the backups of its original".into());
+    }
+    own.adopt_until(last);
+    memory::store(&own, settings, paths).await?;
+    print(&format!(
+        "installation {} has adopted the backups up to {}. The repository shows it after the next backup\n",
+        own.id,
+        last.describe()
+    ));
+    Ok(())
+}
+
+async fn now(paths: &Paths) -> CommandResult {
+    let socket = paths.control();
+    let state = async || {
+        let answer = http::through(&socket, Method::GET, "/status", POLL_TIMEOUT).await;
+        let status: Option<Status> = serde_json::from_str(&body(answer).ok()?).ok();
+        status?.backup
+    };
+    let mut request = std::pin::pin!(http::through(
+        &socket,
+        Method::POST,
+        "/restart/backup",
+        BACKUP_TIMEOUT
+    ));
+    let mut shown = None;
+    let in_place = io::stdout().is_terminal();
+    let answer = loop {
+        tokio::select! {
+            answer = &mut request => break answer,
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
+        }
+        let Some((step, read)) = state()
+            .await
+            .and_then(|backup| Some((backup.running?, backup.read_bytes)))
+        else {
+            continue;
+        };
+        if in_place {
+            print(&format!("{START_OF_LINE}{step}, {}", bytes(read)));
+        } else if shown.as_ref() != Some(&step) {
+            print(&format!("{step}\n"));
+        }
+        shown = Some(step);
+    };
+    if in_place && shown.is_some() {
+        print(START_OF_LINE);
+    }
+    body(answer)?;
+    let backup = state().await.ok_or("the pod no longer answers")?;
+    print(&summary(&backup));
+    Ok(ExitCode::SUCCESS)
+}
+
+fn summary(backup: &BackupView) -> String {
+    format!(
+        "backup {} is complete after {} s: {}, {} of it new\n",
+        backup.snapshot.as_deref().unwrap_or_default(),
+        backup.seconds,
+        bytes(backup.total_bytes),
+        bytes(backup.added_bytes)
+    )
+}
+
+/// The newest backup first.
+fn table(entries: &[list::Entry], now: Timestamp) -> String {
+    let mut table = Table::new(
+        [
+            "BACKUP",
+            "TIME",
+            "AGE",
+            "CLOUD",
+            "OPENNEBULA",
+            "INSTALLATION",
+            "NAME",
+            "KIND",
+        ],
+        &[3],
+    );
+    for entry in entries.iter().rev() {
+        table.push([
+            cell(&entry.id),
+            cell(format!("{:.0}", entry.time)),
+            cell(span(now.duration_since(entry.time))),
+            cell(&entry.cloud),
+            cell(&entry.release),
+            cell(&entry.installation),
+            cell(entry.name.as_deref().unwrap_or("-")),
+            cell(match (entry.is_clone, entry.is_manual) {
+                (true, _) => "clone",
+                (false, true) => "manual",
+                (false, false) => "scheduled",
+            }),
+        ]);
+    }
+    if entries.is_empty() {
+        return "there are no backups yet\n".to_owned();
+    }
+    table.render(View::of_stdout())
+}

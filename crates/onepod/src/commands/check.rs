@@ -1,0 +1,106 @@
+//! `onepod check`: validates the settings and services.toml, and prints the plan of a start or the changes in OpenNebula's files.
+//!
+//! Writes nothing and connects to nothing. With `--image`, checks only what the image has, for the image's build.
+
+use std::env;
+use std::ffi::OsString;
+use std::process::ExitCode;
+
+use onepod_os::paths::Paths;
+use onepod_render as render;
+use onepod_settings::{self as settings, Settings, reference};
+use onepod_supervisor::services::Config;
+
+use super::{CommandResult, print, usage};
+
+mod plan;
+
+use plan::{plan, units};
+
+/// Arguments of `onepod check`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Print the reference of all settings as Markdown instead
+    #[arg(long)]
+    pub reference: bool,
+    /// Print what would change in OpenNebula's configuration files; secrets are shown as ***
+    #[arg(long, conflicts_with_all = ["reference", "image"])]
+    pub diff: bool,
+    /// Check only the image: services.toml, the programs that it names, and OpenNebula's configuration files
+    #[arg(long)]
+    pub image: bool,
+}
+
+pub(crate) fn run(args: &Args, paths: &Paths) -> CommandResult {
+    let text = if args.reference {
+        Ok(reference::page())
+    } else if args.image {
+        image(paths)
+    } else {
+        check(env::vars_os(), paths, if args.diff { diff } else { plan })
+    };
+    print(&text.map_err(usage)?);
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Makes the output from valid settings and services.
+type Show = fn(&Settings, &Config, &Paths) -> Result<String, String>;
+
+fn check(
+    environment: impl IntoIterator<Item = (OsString, OsString)>,
+    paths: &Paths,
+    show: Show,
+) -> Result<String, String> {
+    match services(paths) {
+        Ok(config) => {
+            let settings = settings::load_with_services(environment, &config.names())
+                .map_err(|errors| errors.to_string())?;
+            let config = config.with_settings(&settings);
+            show(&settings, &config, paths)
+        }
+        Err(error) => match settings::load(environment) {
+            Ok(_) => Err(error),
+            Err(errors) => Err(format!("{error}\n{errors}")),
+        },
+    }
+}
+
+fn services(paths: &Paths) -> Result<Config, String> {
+    Config::load(&paths.services(), paths.root()).map_err(|error| error.to_string())
+}
+
+/// Checks services.toml and whether the configuration files of this release can be edited.
+fn image(paths: &Paths) -> Result<String, String> {
+    let config = services(paths)?;
+    let environment = [("OPENNEBULA_HOSTNAME".into(), "localhost".into())];
+    let settings = settings::load(environment).map_err(|errors| errors.to_string())?;
+    render::preview(&settings, paths).map_err(|error| error.to_string())?;
+    Ok(units(&config))
+}
+
+/// The changes in OpenNebula's configuration files as a unified diff, without secrets.
+fn diff(settings: &Settings, _: &Config, paths: &Paths) -> Result<String, String> {
+    let (release, etc) = (render::release(paths), paths.pristine_etc());
+    let real = render::preview(settings, paths)
+        .map_err(|error| error.to_string())?
+        .ok_or_else(|| format!("{} is missing: this works only in the image", etc.display()))?;
+    // Hidden secrets differ from those in a mounted file, which is not changed: only files that really change are shown.
+    let masked = render::plan(&settings.masked(), &release, &etc, &etc).map_err(|error| error.to_string())?;
+    let mut text: String = real
+        .warnings
+        .iter()
+        .map(|warning| format!("# {warning}\n"))
+        .collect();
+    let changes = masked.changes.iter();
+    for change in changes.filter(|change| real.changes.iter().any(|real| real.file == change.file)) {
+        let diff = similar::TextDiff::from_lines(&change.old, &change.new);
+        let (from, to) = (etc.join(change.file.path), paths.etc_one().join(change.file.path));
+        let mut unified = diff.unified_diff();
+        let diff = unified.header(&from.display().to_string(), &to.display().to_string());
+        text.push_str(&diff.to_string());
+    }
+    Ok(text)
+}
+
+#[cfg(test)]
+mod tests;

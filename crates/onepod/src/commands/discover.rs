@@ -1,0 +1,132 @@
+//! `onepod discover`: waits until the load balancer of the hypervisors' Service has an address, and writes it to a file. An init
+//! container of the chart runs it, so that the front-end itself needs no access to the Kubernetes API.
+//!
+//! A missing load balancer delays the front-end but does not block it: after the timeout the file is empty, which means `auto`.
+//! Out of scope: later changes of the address, because monitord reads it only at its start.
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use jiff::SignedDuration;
+use onepod_os::files;
+use onepod_os::format;
+use onepod_os::process::signals::StopRequests;
+use tokio::time::sleep;
+
+use self::search::{Found, Search};
+use crate::commands::{CommandResult, Failure, print, print_error};
+use crate::kubernetes;
+
+mod search;
+#[cfg(test)]
+mod tests;
+
+/// The address is not a secret.
+const FILE_MODE: u32 = 0o644;
+
+const MAX_TIMEOUT: Duration = Duration::from_hours(24);
+
+/// Arguments of `onepod discover`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Name of the Service, which must be of type `LoadBalancer`
+    #[arg(long, value_name = "NAME", value_parser = label)]
+    service: String,
+    /// File for the address; it is replaced atomically
+    #[arg(long, value_name = "FILE", value_parser = file)]
+    output: PathBuf,
+    /// Namespace of the Service [default: the pod's own]
+    #[arg(long, value_name = "NAME", value_parser = label)]
+    namespace: Option<String>,
+    /// How long to wait for the address, for example 90s or 2m
+    #[arg(long, value_name = "TIME", default_value = "2m", value_parser = duration)]
+    timeout: Duration,
+}
+
+pub(crate) async fn run(args: Args) -> CommandResult {
+    // PID 1 of a container only receives signals that it handles.
+    let mut stop = StopRequests::listen().map_err(|error| format!("cannot handle signals: {error}"))?;
+    let (message, warning) = tokio::select! {
+        written = discover(&args) => written?,
+        () = stop.next() => return Err("stopped while waiting; nothing was written".into()),
+    };
+    print(&format!("{message}\n"));
+    if let Some(warning) = warning {
+        print_error(&warning);
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn discover(args: &Args) -> Result<(String, Option<String>), Failure> {
+    let config = kubernetes::configuration().await?;
+    let search = Search::new(config, args.namespace.clone(), &args.service)?;
+    let found = search
+        .run(sleep(args.timeout), &|line| print(&format!("{line}\n")))
+        .await?;
+    write(&search, &found, args)
+}
+
+/// Writes the file, and returns a message and perhaps a warning.
+fn write(search: &Search, found: &Found, args: &Args) -> Result<(String, Option<String>), Failure> {
+    let (service, output) = (&search.target, args.output.display());
+    let (content, message, warning) = match found {
+        Found::Address(address) => {
+            let message = format!("wrote the load balancer address {address} of {service} to {output}");
+            (format!("{address}\n"), message, None)
+        }
+        Found::Nothing(reason) => {
+            let waited = SignedDuration::try_from(args.timeout).unwrap_or(SignedDuration::MAX);
+            let warning = format!(
+                "warning: {service} has no address after {}: {reason}. The front-end starts without it, and hypervisors send \
+                 monitoring data to the source address of its ssh connections (auto). If they cannot reach that address, set \
+                 hypervisors.address or monitord.advertisedAddress, or restart the pod when the Service has an address: \
+                 kubectl -n {} get service {}",
+                format::span(waited),
+                service.namespace,
+                service.name
+            );
+            let message = format!("wrote {output} without an address");
+            (String::new(), message, Some(warning))
+        }
+    };
+    files::write(&args.output, content.as_bytes(), FILE_MODE)?;
+    Ok((message, warning))
+}
+
+/// Parses the name of a Service or a namespace.
+fn label(text: &str) -> Result<String, String> {
+    if text.len() <= 63 && !text.contains('.') && kubernetes::is_object_name(text) {
+        Ok(text.to_owned())
+    } else {
+        let error = "must be 1 to 63 lower-case letters, digits and hyphens, and start and end with a letter or digit";
+        Err(error.to_owned())
+    }
+}
+
+/// Checks the directory now, not after the wait.
+fn file(text: &str) -> Result<PathBuf, String> {
+    let path = Path::new(text);
+    let directory = match path.parent() {
+        Some(directory) if directory.as_os_str().is_empty() => Path::new("."),
+        Some(directory) => directory,
+        None => return Err("must be the path of a file".to_owned()),
+    };
+    match directory.metadata() {
+        Ok(_) if path.is_dir() => Err(format!("{text} is a directory: must be the path of a file")),
+        Ok(found) if found.is_dir() => Ok(path.to_owned()),
+        Ok(_) => Err(format!("{} is not a directory", directory.display())),
+        Err(error) => Err(format!(
+            "{}: {error}: mount a volume there, such as an emptyDir",
+            directory.display()
+        )),
+    }
+}
+
+pub(super) fn duration(text: &str) -> Result<Duration, String> {
+    let given = text.parse().ok();
+    given
+        .and_then(|given: SignedDuration| Duration::try_from(given).ok())
+        .filter(|given| (Duration::from_secs(1)..=MAX_TIMEOUT).contains(given))
+        .ok_or_else(|| "must be a time from 1s to 24h, such as 90s or 2m".to_owned())
+}

@@ -1,0 +1,31 @@
+//! `onepod layout`: creates directories and configuration files on the pod's volumes, in an init container that has the volumes
+//! but not the mounts inside them. Otherwise the container runtime creates the parent directories of those mounts as root.
+
+use std::os::unix::net::UnixStream;
+use std::process::ExitCode;
+
+use onepod_database::lock;
+use onepod_os::paths::Paths;
+use onepod_prepare::layout;
+use onepod_status::StatusBoard;
+
+use super::{CommandResult, print};
+
+/// Creates directories and files, and prints which ones were moved aside. Refuses while a front-end runs in this container,
+/// because it reads these files.
+pub(crate) async fn run(paths: &Paths) -> CommandResult {
+    if UnixStream::connect(paths.control()).is_ok() {
+        return Err("onepod is running in this container and uses /etc/one: nothing was changed".into());
+    }
+    let board = StatusBoard::new();
+    let stage = board.stage("layout");
+    // A file system without locks is accepted: nothing runs here.
+    let _lock = lock::volume::take(paths, &stage).await;
+    layout::create_on_volumes(paths, &stage)
+        .await
+        .map_err(|error| format!("layout: {error}"))?;
+    for note in board.stages().into_iter().flat_map(|stage| stage.notes) {
+        print(&format!("{note}\n"));
+    }
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,78 @@
+//! `onepod probe`: checks the health of the running pod, for exec probes and Docker's HEALTHCHECK.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::ValueEnum;
+use onepod_os::http;
+use onepod_settings::table::LISTEN_ADDRESS;
+
+use super::{CommandResult, print};
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Arguments of `onepod probe`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// What to check
+    #[arg(value_enum)]
+    pub(crate) check: Check,
+    /// Health address of the pod
+    #[arg(
+        long,
+        value_name = "ADDRESS:PORT",
+        env = "ONEPOD_LISTEN",
+        hide_env_values = true,
+        default_value = LISTEN_ADDRESS
+    )]
+    pub(crate) listen: std::net::SocketAddr,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum Check {
+    /// PID 1 responds
+    Live,
+    /// OpenNebula serves requests
+    Ready,
+    /// The start has completed
+    Startup,
+}
+
+pub(crate) async fn run(args: Args) -> CommandResult {
+    let path = match args.check {
+        Check::Live => "/livez",
+        Check::Ready => "/readyz",
+        Check::Startup => "/startupz",
+    };
+    let answer = http::get(&url(args.listen, path), REQUEST_TIMEOUT).await?;
+    print(&answer.body);
+    Ok(ExitCode::from(u8::from(answer.status != 200)))
+}
+
+/// The URL of the health endpoint, as seen from inside the pod.
+pub(super) fn url(listen: std::net::SocketAddr, path: &str) -> String {
+    let mut address = listen;
+    if listen.ip().is_unspecified() {
+        // Every pod has it, also with IPv6 addresses only.
+        address.set_ip(std::net::Ipv4Addr::LOCALHOST.into());
+    }
+    format!("http://{address}{path}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn uses_loopback_for_an_unspecified_address() {
+        assert_eq!(
+            url("0.0.0.0:8080".parse().unwrap(), "/livez"),
+            "http://127.0.0.1:8080/livez"
+        );
+        assert_eq!(
+            url("[::]:80".parse().unwrap(), "/livez"),
+            "http://127.0.0.1:80/livez"
+        );
+        assert_eq!(url("10.0.0.1:80".parse().unwrap(), "/"), "http://10.0.0.1:80/");
+    }
+}

@@ -1,0 +1,107 @@
+//! `onepod recover`: lists operations that were interrupted when OpenNebula ended, and the commands that continue them. It changes
+//! nothing: whether a command is right depends on what has happened on the hypervisor.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use hyper::Method;
+use jiff::Timestamp;
+use onepod_cloud::operations;
+use onepod_cloud::recover::advice::{self, Advice};
+use onepod_os::format;
+use onepod_os::http;
+use onepod_os::paths::Paths;
+use onepod_status::view::Status;
+use onepod_status::{InterruptedView, OperationView, Phase};
+use serde::Serialize;
+
+use super::quiesce::Api;
+use super::table::{Table, cell};
+use super::terminal::View;
+use super::{CommandResult, Failure, body, print};
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Arguments of `onepod recover`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Print JSON, on one line
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    api: Api,
+}
+
+/// An interrupted operation with the ways to continue.
+#[derive(Debug, Serialize)]
+struct Interrupted {
+    #[serde(flatten)]
+    operation: OperationView,
+    host: Option<String>,
+    choices: Vec<Advice>,
+}
+
+pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
+    let answer = http::through(&paths.control(), Method::GET, "/status", REQUEST_TIMEOUT).await;
+    let status: Status = serde_json::from_str(&body(answer)?)
+        .map_err(|error| format!("cannot parse the pod's answer: {error}"))?;
+    let InterruptedView { since, operations } = known(status)?;
+    let mut found = Vec::new();
+    if !operations.is_empty() {
+        let client = args.api.log_in(paths).await?;
+        for operation in operations {
+            if let Some(details) = operations::details(&client, &operation).await? {
+                found.push(Interrupted {
+                    choices: advice::of(&operation, &details),
+                    host: details.host,
+                    operation,
+                });
+            }
+        }
+    }
+    print(&if args.json {
+        serde_json::to_string(&found)? + "\n"
+    } else {
+        describe(&found, since, Timestamp::now(), View::of_stdout())
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+fn known(status: Status) -> Result<InterruptedView, Failure> {
+    status.interrupted.ok_or_else(|| {
+        match status.phase {
+            Phase::Standby => "this front-end is a standby: ask the active one",
+            Phase::Running if status.ready => {
+                "this front-end is one of several with OpenNebula's Raft, and cannot know what the drivers of the others do"
+            }
+            _ => "oned is not ready yet: see `onepod status`",
+        }
+        .into()
+    })
+}
+
+fn describe(found: &[Interrupted], since: Timestamp, now: Timestamp, view: View) -> String {
+    let ago = format::span(now.duration_since(since));
+    if found.is_empty() {
+        return format!(
+            "Nothing to recover: no operation was interrupted by the last start of OpenNebula, {ago} ago\n"
+        );
+    }
+    let mut table = Table::new(["OBJECT", "STATE", "COMMAND", "WHAT IT DOES"], &[]);
+    for interrupted in found {
+        let operation = &interrupted.operation;
+        for choice in &interrupted.choices {
+            table.push([
+                cell(format!("{} {}", operation.object.name(), operation.id)),
+                cell(&operation.state),
+                cell(&choice.command),
+                cell(&choice.effect),
+            ]);
+        }
+    }
+    format!(
+        "{} interrupted before the last start of OpenNebula, {ago} ago. OpenNebula does not continue them, and this command changes nothing.\n\n{}",
+        format::count(found.len(), "operation was", "operations were"),
+        table.render(view)
+    )
+}

@@ -1,0 +1,115 @@
+//! Generates values for Secret keys. Each kind has the format that its consumer needs; length and alphabet are not configurable.
+
+use onepod_backup::secrets::KeptSecret;
+use onepod_os::format;
+use onepod_settings::{Secret, SshKey};
+use rand::distr::{Alphanumeric, SampleString as _};
+use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, KeyPair};
+
+/// Where the value of a missing key comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Source {
+    /// Generates it.
+    pub(super) kind: Kind,
+    /// If a backup is to be restored, it has the value.
+    pub(super) kept: Option<KeptSecret>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(super) enum Kind {
+    /// 32 letters and digits: no character that oned.conf, onedb or a shell interprets.
+    Password,
+    /// 64 hexadecimal digits, as oned's `one_key`.
+    Hex64,
+    /// 32 letters and digits, as FireEdge's `fireedge_key`.
+    Alphanumeric32,
+    /// A private key in OpenSSH format.
+    Ed25519,
+    /// The private key of a server, in PEM format.
+    TlsKey,
+    /// Its certificate, for the host that has the name of the Secret. It is made for the key of the kind `tls-key` in the same Secret.
+    TlsCertificate,
+}
+
+impl Kind {
+    /// A new value, except for a certificate, which [`certificate`] makes.
+    pub(super) fn generate(self) -> Result<Secret, String> {
+        match self {
+            Self::TlsKey => KeyPair::generate()
+                .map(|key| Secret::new(key.serialize_pem()))
+                .map_err(|error| error.to_string()),
+            Self::TlsCertificate => Err("a certificate needs a key of the kind tls-key".to_owned()),
+            Self::Password | Self::Alphanumeric32 => {
+                Ok(Secret::new(Alphanumeric.sample_string(&mut rand::rng(), 32)))
+            }
+            Self::Hex64 => Ok(Secret::new(format::hexadecimal(&rand::random::<[u8; 32]>()))),
+            Self::Ed25519 => SshKey::generate()
+                .map(|key| key.pem().clone())
+                .map_err(|e| e.to_string()),
+        }
+    }
+}
+
+/// A certificate that the key has signed itself. Clients trust exactly this one, so an end would only cause an outage: it is valid
+/// until 4096, `rcgen`'s default.
+pub(super) fn certificate(host: &str, key: &str) -> Result<Secret, String> {
+    let make = || {
+        let mut params = CertificateParams::new([host.to_owned()])?;
+        params.distinguished_name.push(DnType::CommonName, host);
+        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+        params.self_signed(&KeyPair::from_pem(key)?)
+    };
+    make()
+        .map(|certificate| Secret::new(certificate.pem()))
+        .map_err(|error: rcgen::Error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use rustls::RootCertStore;
+    use rustls::client::WebPkiServerVerifier;
+    use rustls::client::danger::ServerCertVerifier as _;
+    use rustls::crypto::ring;
+    use rustls::pki_types::pem::PemObject as _;
+    use rustls::pki_types::{CertificateDer, UnixTime};
+
+    use super::*;
+
+    #[test]
+    fn a_client_that_trusts_the_certificate_accepts_it_for_its_host_alone() {
+        let key = Kind::TlsKey.generate().unwrap();
+        let pem = certificate("opennebula-mariadb", key.expose()).unwrap();
+        let certificate = CertificateDer::from_pem_slice(pem.expose().as_bytes()).unwrap();
+        let mut roots = RootCertStore::empty();
+        roots.add(certificate.clone()).unwrap();
+        let provider = Arc::new(ring::default_provider());
+        let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider);
+        let verifier = verifier.build().unwrap();
+        let is_accepted = |host: &str| {
+            let host = host.to_owned().try_into().unwrap();
+            let result = verifier.verify_server_cert(&certificate, &[], &host, &[], UnixTime::now());
+            result.is_ok()
+        };
+        assert!(is_accepted("opennebula-mariadb") && !is_accepted("elsewhere"));
+        assert!(super::certificate("db", "no key").is_err());
+    }
+
+    #[test]
+    fn generates_a_new_value_in_the_format_of_each_kind() {
+        let is_alphanumeric =
+            |text: &str| text.len() == 32 && text.bytes().all(|b| b.is_ascii_alphanumeric());
+        let is_hex =
+            |text: &str| text.len() == 64 && text.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
+        for (kind, is_valid) in [
+            (Kind::Password, &is_alphanumeric as &dyn Fn(&str) -> bool),
+            (Kind::Alphanumeric32, &is_alphanumeric),
+            (Kind::Hex64, &is_hex),
+            (Kind::Ed25519, &|text| SshKey::parse(text).is_ok()),
+        ] {
+            let [first, second] = [(); 2].map(|()| kind.generate().unwrap());
+            assert!(is_valid(first.expose()) && first != second, "{kind:?}");
+        }
+    }
+}

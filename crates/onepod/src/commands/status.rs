@@ -1,0 +1,115 @@
+//! `onepod status`: shows the state of the running pod as tables or JSON, once or repeatedly. `--credentials` prints oneadmin's
+//! password instead.
+
+use std::net::SocketAddr;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use hyper::Method;
+use jiff::Timestamp;
+use onepod_os::http::{self, HttpError};
+use onepod_os::paths::Paths;
+use onepod_settings::table::LISTEN_ADDRESS;
+use onepod_status::view::Status;
+
+use super::probe::url;
+use super::terminal::{Screen, View};
+use super::{CommandResult, Failure, body, print};
+
+mod credentials;
+pub(super) mod tables;
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Arguments of `onepod status`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+A browser shows the same at http://POD:8080/status. Output is coloured on a terminal only; NO_COLOR turns colours off.
+
+Exit codes:
+   0  the pod answered, ready or not (see `onepod probe ready`)
+   1  the pod does not answer, or there is no password yet
+
+Examples:
+  onepod status
+  onepod status --watch
+  docker exec opennebula onepod status --credentials
+  onepod status --json | jq '.services[] | select(.state != \"ready\")'
+  kubectl exec -it opennebula-0 -- onepod status --watch 1")]
+pub(crate) struct Args {
+    /// Print JSON, on one line
+    #[arg(long)]
+    pub(crate) json: bool,
+    /// Refresh every SECONDS (default: 2) until Ctrl-C
+    #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "2",
+          value_parser = clap::value_parser!(u64).range(1..=3600))]
+    pub(crate) watch: Option<u64>,
+    /// Print only oneadmin's name and password, which no log and no page contains
+    #[arg(long, conflicts_with_all = ["json", "watch"])]
+    pub(crate) credentials: bool,
+    /// Health address of the pod, used if its control socket cannot be opened
+    #[arg(
+        long,
+        value_name = "ADDRESS:PORT",
+        env = "ONEPOD_LISTEN",
+        hide_env_values = true,
+        default_value = LISTEN_ADDRESS
+    )]
+    pub(crate) listen: SocketAddr,
+}
+
+pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
+    if let Some(seconds) = args.watch {
+        return Ok(watch(&args, paths, Duration::from_secs(seconds)).await);
+    }
+    let text = if args.credentials {
+        credentials::shown(paths)?
+    } else {
+        fetch(&args, paths).await?
+    };
+    print(&text);
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Refreshes until Ctrl-C, also while the pod does not answer: it may be starting.
+async fn watch(args: &Args, paths: &Paths, pause: Duration) -> ExitCode {
+    let screen = Screen::begin(args.json);
+    let mut code = ExitCode::FAILURE;
+    let mut ended = std::pin::pin!(tokio::signal::ctrl_c());
+    loop {
+        let text = match fetch(args, paths).await {
+            Ok(text) => {
+                code = ExitCode::SUCCESS;
+                text
+            }
+            Err(failure) => failure.message + "\n",
+        };
+        if screen.show(&text).is_err() {
+            break;
+        }
+        tokio::select! {
+            _ = &mut ended => break,
+            () = tokio::time::sleep(pause) => {}
+        }
+    }
+    screen.end();
+    code
+}
+
+async fn fetch(args: &Args, paths: &Paths) -> Result<String, Failure> {
+    let answer = match http::through(&paths.control(), Method::GET, "/status", REQUEST_TIMEOUT).await {
+        // Other users than the pod's own cannot open the socket. The health port omits log lines.
+        Err(HttpError::Connect { .. }) => http::get(&url(args.listen, "/status"), REQUEST_TIMEOUT).await,
+        answer => answer,
+    };
+    let text = body(answer)?;
+    if args.json {
+        return Ok(text + "\n");
+    }
+    let status: Status =
+        serde_json::from_str(&text).map_err(|error| format!("cannot parse the pod's answer: {error}"))?;
+    Ok(tables::all(&status, Timestamp::now(), View::of_stdout()))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,319 @@
+//! Renders the tables of `onepod status`.
+
+use std::fmt::Write as _;
+
+use jiff::Timestamp;
+use onepod_os::format::{count, mebibytes, seconds, span};
+use onepod_status::view::{Phase, Role, Status, with_line};
+use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
+use onepod_supervisor::services::Kind;
+
+use crate::commands::table::{Cell, Colour, Table, cell, coloured, paint, sanitize, wrap};
+use crate::commands::terminal::View;
+
+/// `--json` has all errors.
+const SHOWN_ERRORS: usize = 5;
+
+pub(super) fn all(status: &Status, now: Timestamp, view: View) -> String {
+    let parts = [
+        headline(status, now, view),
+        services(status, now, view),
+        tasks(status, now, view),
+        timers(status, now, view),
+        stages(status, view),
+        database(status, view),
+        lease(status, now, view),
+        backup(status, now, view),
+        remotes(status, view),
+        files(status, view),
+        datastores(status, view),
+        errors(status, now, view),
+        counts(status),
+    ];
+    let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+    parts.join("\n")
+}
+
+fn headline(status: &Status, now: Timestamp, view: View) -> String {
+    let release = status.release.as_deref().unwrap_or("of unknown version");
+    let (words, colour) = match (status.phase, status.ready) {
+        (Phase::Running, true) if status.quiesced.is_some() => ("ready, but quiesced", Colour::Warn),
+        (Phase::Running, true) => ("ready", Colour::Good),
+        (Phase::Running, false) => ("not ready", Colour::Bad),
+        (Phase::Standby, _) if status.role == Some(Role::Unavailable) => {
+            ("standby, but cannot take over", Colour::Bad)
+        }
+        (Phase::Standby, _) => ("standby", Colour::Good),
+        (Phase::Preparing, _) => ("preparing", Colour::Busy),
+        (Phase::Stopping, _) => ("stopping", Colour::Warn),
+    };
+    let mut out = format!(
+        "{}: {}; onepod {}, up {}\n",
+        paint(&format!("OpenNebula {}", sanitize(release)), Colour::Head, view),
+        paint(words, colour, view),
+        sanitize(&status.onepod),
+        span(now.duration_since(status.started_at)),
+    );
+    let quiesced = status.quiesced.iter().map(|quiesced| &quiesced.message);
+    for reason in status.reasons.iter().chain(quiesced) {
+        out += &indented(&sanitize(reason), colour, view);
+    }
+    out
+}
+
+fn indented(text: &str, colour: Colour, view: View) -> String {
+    let width = view
+        .width
+        .map_or(usize::MAX, |width| width.saturating_sub(2).max(8));
+    wrap(text, width).iter().fold(String::new(), |out, line| {
+        out + "  " + &paint(line, colour, view) + "\n"
+    })
+}
+
+fn is_task(status: &Status, name: &str) -> bool {
+    status
+        .plan
+        .iter()
+        .any(|unit| unit.name == name && unit.kind == Kind::Task)
+}
+
+fn state(state: ServiceState) -> Cell {
+    let colour = match state {
+        ServiceState::Ready | ServiceState::Done => Colour::Good,
+        ServiceState::Starting | ServiceState::Running => Colour::Busy,
+        ServiceState::Waiting | ServiceState::Stopping => Colour::Warn,
+        ServiceState::Unready | ServiceState::Backoff | ServiceState::Failed => Colour::Bad,
+        ServiceState::Stopped | ServiceState::Standby | ServiceState::Off | ServiceState::Absent => {
+            Colour::Dim
+        }
+    };
+    coloured(state.name(), colour)
+}
+
+fn remark(service: &ServiceView) -> Cell {
+    match (service.cause_with_line(), &service.last_exit) {
+        (Some(cause), _) => cell(cause),
+        (None, Some(exit)) => coloured(format!("last run: {exit}"), Colour::Dim),
+        (None, None) => cell(""),
+    }
+}
+
+fn services(status: &Status, now: Timestamp, view: View) -> String {
+    let head = [
+        "SERVICE", "STATE", "SINCE", "RESTARTS", "MEMORY", "CPU", "PID", "REMARK",
+    ];
+    let mut table = Table::new(head, &[6, 5, 2, 4]);
+    for service in status
+        .services
+        .iter()
+        .filter(|service| !is_task(status, &service.name))
+    {
+        table.push([
+            cell(&service.name),
+            state(service.state),
+            cell(span(now.duration_since(service.since))),
+            failures(service.restarts),
+            cell(service.memory_kib.map(mebibytes).unwrap_or_default()),
+            cell(
+                service
+                    .cpu_seconds
+                    .map_or_else(String::new, |seconds| format!("{seconds:.1} s")),
+            ),
+            cell(service.pid.map_or_else(String::new, |pid| pid.to_string())),
+            remark(service),
+        ]);
+    }
+    table.render(view)
+}
+
+fn tasks(status: &Status, now: Timestamp, view: View) -> String {
+    let mut table = Table::new(["TASK", "STATE", "SINCE", "FAILURES", "REMARK"], &[2]);
+    for task in status
+        .services
+        .iter()
+        .filter(|service| is_task(status, &service.name))
+    {
+        table.push([
+            cell(&task.name),
+            state(task.state),
+            cell(span(now.duration_since(task.since))),
+            cell(task.restarts.to_string()),
+            remark(task),
+        ]);
+    }
+    table.render(view)
+}
+
+fn timers(status: &Status, now: Timestamp, view: View) -> String {
+    let head = ["TIMER", "NEXT RUN", "SCHEDULE", "RUNS", "FAILED", "LAST RUN"];
+    let mut table = Table::new(head, &[2, 3]);
+    for timer in &status.timers {
+        let next = match (timer.state, timer.next) {
+            (ServiceState::Waiting, Some(next)) => cell(format!("in {}", span(next.duration_since(now)))),
+            (ServiceState::Running, _) => coloured("running", Colour::Busy),
+            (state, _) => coloured(state.name(), Colour::Dim),
+        };
+        let last = timer.last.map(|last| {
+            let ago = span(now.duration_since(last));
+            format!("{ago} ago: {}", timer.outcome())
+        });
+        table.push([
+            cell(&timer.name),
+            next,
+            cell(&timer.schedule),
+            cell(timer.runs.to_string()),
+            failures(timer.failures),
+            cell(last.unwrap_or_default()),
+        ]);
+    }
+    table.render(view)
+}
+
+fn stages(status: &Status, view: View) -> String {
+    let mut table = Table::new(["STAGE", "STATE", "TIME", "REMARK"], &[]);
+    for stage in &status.stages {
+        let colour = match stage.state {
+            StageState::Done => Colour::Good,
+            StageState::Running => Colour::Busy,
+            StageState::Waiting => Colour::Warn,
+            StageState::Failed => Colour::Bad,
+        };
+        let remarks: Vec<&str> = stage
+            .cause
+            .iter()
+            .chain(&stage.notes)
+            .map(String::as_str)
+            .collect();
+        table.push([
+            cell(&stage.name),
+            coloured(stage.state.name(), colour),
+            cell(seconds(stage.seconds)),
+            coloured(remarks.join("; "), Colour::Warn),
+        ]);
+    }
+    table.render(view)
+}
+
+/// A number that is of interest if it is not 0.
+fn failures(number: impl Into<u64>) -> Cell {
+    let number = number.into();
+    let colour = if number > 0 { Colour::Warn } else { Colour::Plain };
+    coloured(number.to_string(), colour)
+}
+
+fn database(status: &Status, view: View) -> String {
+    let Some(database) = &status.database else {
+        return String::new();
+    };
+    let (lock, colour) = match database.lock {
+        DatabaseLock::Held => ("held by this front-end", Colour::Good),
+        DatabaseLock::Lost => ("lost", Colour::Bad),
+        DatabaseLock::Unknown => ("unknown", Colour::Warn),
+    };
+    let version = database
+        .version
+        .iter()
+        .fold(String::new(), |_, version| format!(" ({version})"));
+    let schema = database.schema.as_deref().unwrap_or("created by oned");
+    let mut out = paint("DATABASE", Colour::Head, view) + "\n";
+    // Writing to a String does not fail.
+    let _ = writeln!(
+        out,
+        "  {}: {}",
+        sanitize(&database.backend),
+        sanitize(&format!("{}{version}", database.server))
+    );
+    let _ = writeln!(
+        out,
+        "  schema {}; lock {}; {}",
+        sanitize(&format!("{schema} ({} at the start)", database.class)),
+        paint(lock, colour, view),
+        count(
+            usize::try_from(database.dumps).unwrap_or(usize::MAX),
+            "dump kept",
+            "dumps kept"
+        ),
+    );
+    out
+}
+
+/// Which front-end is active.
+fn lease(status: &Status, now: Timestamp, view: View) -> String {
+    status.lease.as_ref().map_or_else(String::new, |lease| {
+        let text = indented(&sanitize(&lease.describe(now)), Colour::Plain, view);
+        format!("{}\n{text}", paint("LEASE", Colour::Head, view))
+    })
+}
+
+fn backup(status: &Status, now: Timestamp, view: View) -> String {
+    let Some(backup) = &status.backup else {
+        return String::new();
+    };
+    let is_overdue = backup.running.is_none() && backup.due.is_some_and(|due| due < now);
+    let colour = if is_overdue { Colour::Bad } else { Colour::Plain };
+    let installation = status
+        .installation
+        .as_ref()
+        .map(|own| indented(&sanitize(&own.describe()), Colour::Plain, view));
+    format!(
+        "{}\n  {}\n{}{}",
+        paint("BACKUP", Colour::Head, view),
+        sanitize(&backup.repository),
+        installation.unwrap_or_default(),
+        indented(&sanitize(&backup.describe(now)), colour, view)
+    )
+}
+
+/// The files below `remotes` that differ from the release.
+pub(in crate::commands) fn remotes(status: &Status, view: View) -> String {
+    let mut table = Table::new(["REMOTES", "KIND", "REMARK"], &[]);
+    for difference in status.remotes.iter().flat_map(|remotes| &remotes.differences) {
+        table.push([
+            cell(&difference.path),
+            cell(difference.kind.name()),
+            cell(difference.note.as_deref().unwrap_or_default()),
+        ]);
+    }
+    table.render(view)
+}
+
+/// The user's own files.
+fn files(status: &Status, view: View) -> String {
+    let mut table = Table::new(["ADDED FILES", "MODE", "FROM"], &[]);
+    for file in &status.files {
+        table.push([cell(&file.path), cell(&file.mode), cell(&file.origin)]);
+    }
+    table.render(view)
+}
+
+fn datastores(status: &Status, view: View) -> String {
+    let mut table = Table::new(["UNUSABLE DATASTORES", "ID", "PROBLEM"], &[]);
+    for datastore in &status.unusable_datastores {
+        table.push([
+            coloured(&datastore.name, Colour::Bad),
+            cell(datastore.id.to_string()),
+            cell(&datastore.problem),
+        ]);
+    }
+    table.render(view)
+}
+
+fn errors(status: &Status, now: Timestamp, view: View) -> String {
+    let mut table = Table::new(["LAST ERRORS", "SOURCE", "TIMES", "ERROR"], &[2]);
+    for error in status.errors.iter().rev().take(SHOWN_ERRORS) {
+        table.push([
+            cell(format!("{} ago", span(now.duration_since(error.time)))),
+            cell(&error.source),
+            cell(error.times.to_string()),
+            cell(with_line(&error.text, error.last_line.as_deref())),
+        ]);
+    }
+    table.render(view)
+}
+
+fn counts(status: &Status) -> String {
+    format!(
+        "orphans reaped: {}; log lines dropped: {}\n",
+        status.orphans_reaped, status.log_lines_dropped
+    )
+}

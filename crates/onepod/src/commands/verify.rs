@@ -1,0 +1,174 @@
+//! `onepod verify`: checks every part of a running OpenNebula as a user would, and prints a table. The chart's `helm test` runs it.
+//!
+//! It creates no objects. Failed checks are retried until the timeout, because a Service follows its pods with a delay.
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use futures_util::future::join_all;
+use hyper::Uri;
+use one_xmlrpc::{Client, Credentials, Endpoint};
+use onepod_settings::Secret;
+
+use self::checks::{Check, Context};
+use crate::commands::table::{Colour, Table, cell, coloured};
+use crate::commands::terminal::View;
+use crate::commands::tools::oneadmin_password;
+use crate::commands::{CommandResult, print, usage};
+
+mod checks;
+#[cfg(test)]
+mod tests;
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Arguments of `onepod verify`. The password is never an argument: see `ONEADMIN_PASSWORD` and `ONEADMIN_PASSWORD_FILE`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// oned's XML-RPC endpoint
+    #[arg(long, value_name = "http://HOST:2633/RPC2")]
+    api: Endpoint,
+    /// OneFlow; not checked without this option
+    #[arg(long, value_name = "http://HOST:2474", value_parser = base)]
+    oneflow: Option<String>,
+    /// OneGate; not checked without this option
+    #[arg(long, value_name = "http://HOST:5030", value_parser = base)]
+    onegate: Option<String>,
+    /// FireEdge; not checked without this option
+    #[arg(long, value_name = "http://HOST:2616", value_parser = base)]
+    fireedge: Option<String>,
+    /// User to log in
+    #[arg(long, value_name = "NAME", default_value = "oneadmin")]
+    user: String,
+    /// How long to retry failed checks, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    timeout: u64,
+}
+
+pub(crate) async fn run(args: Args) -> CommandResult {
+    let (password, origin) = oneadmin_password(std::env::vars_os())?.ok_or_else(|| {
+        usage(
+            "ONEADMIN_PASSWORD is not set: set it to the password of the user, or set ONEADMIN_PASSWORD_FILE to a file that \
+             contains it",
+        )
+    })?;
+    let report = verify(args, password, origin).await.map_err(usage)?;
+    print(&report.to_string());
+    Ok(ExitCode::from(u8::from(!report.passed())))
+}
+
+/// Parses the URL of a service, without its path.
+fn base(text: &str) -> Result<String, String> {
+    let uri: Option<Uri> = text.trim().parse().ok();
+    uri.filter(|uri| uri.scheme_str() == Some("http") && uri.path() == "/" && uri.query().is_none())
+        .and_then(|uri| uri.into_parts().authority)
+        .filter(|authority| !authority.as_str().contains('@'))
+        .filter(|authority| authority.port().is_some() || authority.as_str() == authority.host())
+        .map(|authority| format!("http://{authority}"))
+        .ok_or_else(|| "must be a URL of the form http://host:port".to_owned())
+}
+
+/// Runs all checks concurrently. Fails at once if user name or password are not valid.
+async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, String> {
+    let credentials = Credentials::new(&args.user, password.expose()).map_err(|e| {
+        format!(
+            "cannot log in as {} with the password from {origin}: {e}",
+            args.user
+        )
+    })?;
+    let api = args.api.to_string();
+    let mut checks = [Check::Version, Check::Login, Check::Hosts]
+        .map(|check| (check, api.clone()))
+        .to_vec();
+    checks.extend(args.oneflow.map(|base| (Check::OneFlow, base + "/service")));
+    checks.extend(args.onegate.map(|base| (Check::OneGate, base + "/")));
+    if let Some(base) = args.fireedge {
+        checks.push((Check::FireEdgePage, format!("{base}/fireedge/sunstone")));
+        checks.push((Check::FireEdgeLogin, base + "/fireedge/api/auth"));
+    }
+    let context = Context {
+        client: Client::new(args.api, credentials),
+        user: args.user,
+        password,
+        password_origin: origin,
+    };
+    let deadline = Instant::now() + Duration::from_secs(args.timeout);
+    let rows = checks
+        .into_iter()
+        .map(|(check, target)| repeat(check, target, &context, deadline));
+    Ok(Report(join_all(rows).await))
+}
+
+/// Retries a check until it passes or the deadline is reached, and returns the last attempt.
+async fn repeat(check: Check, target: String, context: &Context, deadline: Instant) -> Row {
+    let mut attempts = 1;
+    loop {
+        let begin = Instant::now();
+        let outcome = check.attempt(&target, context).await;
+        let took = begin.elapsed();
+        if outcome.is_ok() || Instant::now() + RETRY_INTERVAL >= deadline {
+            return Row {
+                name: check.name(),
+                target,
+                outcome,
+                took,
+                attempts,
+            };
+        }
+        tokio::time::sleep(RETRY_INTERVAL).await;
+        attempts += 1;
+    }
+}
+
+/// A check with its last attempt.
+struct Row {
+    name: &'static str,
+    target: String,
+    outcome: Result<String, String>,
+    took: Duration,
+    attempts: u32,
+}
+
+/// The printed result, without secrets.
+struct Report(Vec<Row>);
+
+impl Report {
+    fn passed(&self) -> bool {
+        self.0.iter().all(|row| row.outcome.is_ok())
+    }
+}
+
+impl std::fmt::Display for Report {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let mut table = Table::new(["CHECK", "TARGET", "MS", "RESULT"], &[]);
+        // Several checks often fail for one reason, which is printed once.
+        let mut reasons: Vec<(&str, Vec<&str>)> = Vec::new();
+        for row in &self.0 {
+            let attempts = match row.attempts {
+                1 => String::new(),
+                number => format!(" (attempt {number})"),
+            };
+            let result = match &row.outcome {
+                Ok(found) => coloured(format!("ok: {found}{attempts}"), Colour::Good),
+                Err(reason) => {
+                    match reasons.iter_mut().find(|(known, _)| known == reason) {
+                        Some((_, names)) => names.push(row.name),
+                        None => reasons.push((reason, vec![row.name])),
+                    }
+                    coloured(format!("failed{attempts}"), Colour::Bad)
+                }
+            };
+            let took = row.took.as_millis().to_string();
+            table.push([cell(row.name), cell(&row.target), cell(took), result]);
+        }
+        f.write_str(&table.render(View::PLAIN))?;
+        for (reason, names) in &reasons {
+            writeln!(f, "\n{} failed: {reason}", names.join(", "))?;
+        }
+        let failed: usize = reasons.iter().map(|(_, names)| names.len()).sum();
+        match failed {
+            0 => writeln!(f, "\nAll {} checks passed.", self.0.len()),
+            _ => writeln!(f, "\n{failed} of {} checks failed.", self.0.len()),
+        }
+    }
+}
