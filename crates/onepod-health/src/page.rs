@@ -1,9 +1,7 @@
 //! `/status` for people: one HTML page with everything that the JSON has, for clients that accept HTML.
 //!
-//! The page is self-contained and read-only: no script, no external resource, no form. All text from elsewhere is escaped, and the
+//! The page is self-contained and read-only: no script, no external resource, no form. The templates escape all text, and the
 //! Content-Security-Policy allows this style sheet only.
-
-use std::fmt::{self, Write as _};
 
 use axum::http::HeaderMap;
 use axum::http::header::{
@@ -14,16 +12,17 @@ use axum::response::{IntoResponse as _, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 use onepod_os::format::{count, mebibytes, span};
+use onepod_os::log::visible::visible;
 use onepod_status::view::{Phase, Role, Status};
-use onepod_status::{DatabaseLock, RemoteKind, ServiceState, ServiceView, StageState};
+use onepod_status::{
+    DatabaseLock, RemoteKind, RemotesReport, ServiceState, ServiceView, StageState, StageView,
+};
 use sha2::{Digest as _, Sha256};
 
 mod graph;
-mod html;
 mod timeline;
-
-use html::Escaped;
 
 const STYLE: &str = include_str!("page/style.css");
 
@@ -62,11 +61,8 @@ pub(super) fn response(status: &Status, refresh: Option<u32>) -> Response {
 /// The page at the time `now`; `refresh` decides which link to offer.
 #[must_use]
 pub fn render(status: &Status, now: Timestamp, refresh: Option<u32>) -> String {
-    let mut out = String::with_capacity(48 * 1024);
-    let page = Page { status, now };
-    // Writing to a String does not fail.
-    let _ = page.write(&mut out, refresh);
-    out
+    // The templates leave control characters alone, and have none of their own.
+    visible(&Page { status, now }.document(refresh).into_string()).into_owned()
 }
 
 struct Page<'a> {
@@ -75,48 +71,61 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    fn write(&self, out: &mut String, refresh: Option<u32>) -> fmt::Result {
-        let release = self.status.release.as_deref().unwrap_or("of unknown version");
-        write!(
-            out,
-            "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\">\
-             <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\
-             <title>OpenNebula {} – {}</title><style>{STYLE}</style></head><body>",
-            Escaped(release),
-            self.headline().1,
-        )?;
-        self.header(out, release, refresh)?;
-        out.write_str("<main>")?;
-        alert(out, "reasons", "Not ready because", &self.status.reasons)?;
-        let quiesced = self.status.quiesced.as_ref().map(|view| view.message.clone());
-        alert(out, "quiesced", "Changes are refused", quiesced.as_slice())?;
-        self.datastores(out)?;
-        self.services(out)?;
-        self.order(out)?;
-        self.start(out)?;
-        out.write_str("<div class=\"pair\">")?;
-        self.database(out)?;
-        self.timers(out)?;
-        out.write_str("</div>")?;
-        self.backup(out)?;
-        self.remotes(out)?;
-        self.files(out)?;
-        self.errors(out)?;
-        write!(
-            out,
-            "</main><footer>{}; {}. The same as JSON: <code>onepod status --json</code>. Numbers: \
-             <a href=\"/metrics\">/metrics</a>.</footer></body></html>",
-            count(
-                as_count(self.status.orphans_reaped),
-                "orphan reaped",
-                "orphans reaped"
-            ),
-            count(
-                as_count(self.status.log_lines_dropped),
-                "log line dropped",
-                "log lines dropped"
-            ),
-        )
+    fn document(&self, refresh: Option<u32>) -> Markup {
+        let status = self.status;
+        let release = status.release.as_deref().unwrap_or("of unknown version");
+        let (class, state) = self.headline();
+        let datastores = status.unusable_datastores.iter();
+        let datastores: Vec<_> = datastores
+            .map(|one| format!("{} ({}): {}", one.name, one.id, one.problem))
+            .collect();
+        html! {
+            (DOCTYPE)
+            html lang="en" {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    title { "OpenNebula " (release) " – " (state) }
+                    style { (PreEscaped(STYLE)) }
+                }
+                body {
+                    header {
+                        h1 { "OpenNebula " (release) " " (pill(class, state)) }
+                        p {
+                            "onepod " (status.onepod) " · up " (self.since(status.started_at)) " · as of " (time(self.now)) " · "
+                            @if refresh.is_some() {
+                                a href="/status" { "stop refreshing" }
+                            } @else {
+                                a href="?refresh=5" { "refresh every 5 s" }
+                            }
+                        }
+                    }
+                    main {
+                        (alert("reasons", "Not ready because", &status.reasons))
+                        (alert("quiesced", "Changes are refused", status.quiesced.as_ref().map(|view| view.message.clone()).as_slice()))
+                        (alert("datastores", "Unusable datastores", &datastores))
+                        (section("services", "Services and tasks", &self.services()))
+                        @if !status.plan.is_empty() { (section("order", "Start order", &self.order())) }
+                        (section("start", "Start timeline", &self.start()))
+                        div.pair {
+                            (section("database", "Database", &self.database()))
+                            (section("timers", "Timers", &self.timers()))
+                        }
+                        @if let Some(backup) = &status.backup {
+                            (section("backup", "Backup", &remark(&format!("{}: {}.", backup.repository, backup.describe(self.now)))))
+                        }
+                        @if let Some(report) = &status.remotes { (section("remotes", "Remotes", &remotes(report))) }
+                        @if !status.files.is_empty() { (section("files", "Added files", &self.files())) }
+                        (section("errors", "Recent errors", &self.errors()))
+                    }
+                    footer {
+                        (count(as_count(status.orphans_reaped), "orphan reaped", "orphans reaped")) "; "
+                        (count(as_count(status.log_lines_dropped), "log line dropped", "log lines dropped"))
+                        ". The same as JSON: " code { "onepod status --json" } ". Numbers: " a href="/metrics" { "/metrics" } "."
+                    }
+                }
+            }
+        }
     }
 
     /// CSS class and text of the pod's state.
@@ -134,346 +143,240 @@ impl Page<'_> {
         }
     }
 
-    fn header(&self, out: &mut String, release: &str, refresh: Option<u32>) -> fmt::Result {
-        let (class, words) = self.headline();
-        let (target, link) = match refresh {
-            Some(_) => ("/status".to_owned(), "stop refreshing".to_owned()),
-            None => ("?refresh=5".to_owned(), "refresh every 5 s".to_owned()),
-        };
-        write!(
-            out,
-            "<header><h1>OpenNebula {} <span class=\"pill {class}\">{words}</span></h1>\
-             <p>onepod {} · up {} · as of {} · <a href=\"{target}\">{link}</a></p></header>",
-            Escaped(release),
-            Escaped(&self.status.onepod),
-            span(self.now.duration_since(self.status.started_at)),
-            time(self.now),
-        )
+    fn since(&self, time: Timestamp) -> String {
+        span(self.now.duration_since(time))
     }
 
-    fn datastores(&self, out: &mut String) -> fmt::Result {
-        let datastores = self.status.unusable_datastores.iter();
-        let problems: Vec<_> = datastores
-            .map(|one| format!("{} ({}): {}", one.name, one.id, one.problem))
-            .collect();
-        alert(out, "datastores", "Unusable datastores", &problems)
-    }
-
-    fn services(&self, out: &mut String) -> fmt::Result {
-        section(out, "services", "Services and tasks")?;
+    fn services(&self) -> Markup {
         if self.status.services.is_empty() {
-            out.write_str("<p class=\"none\">No service has started yet: the start stages come first.</p>")?;
-            return out.write_str("</section>");
+            return remark("No service has started yet: the start stages come first.");
         }
-        out.write_str(
-            "<div class=\"wide\" tabindex=\"0\" role=\"region\" aria-labelledby=\"services\"><table><thead><tr>\
-             <th scope=\"col\">Service or task</th><th scope=\"col\">State</th><th scope=\"col\">Since</th>\
-             <th scope=\"col\" class=\"number\">Restarts</th><th scope=\"col\" class=\"number\">Memory</th>\
-             <th scope=\"col\" class=\"number minor\">CPU</th><th scope=\"col\" class=\"number minor\">Processes</th>\
-             <th scope=\"col\" class=\"number minor\">PID</th></tr></thead><tbody>",
-        )?;
-        for service in &self.status.services {
-            self.service(out, service)?;
+        html! {
+            div.wide tabindex="0" role="region" aria-labelledby="services" {
+                table {
+                    thead { tr {
+                        @for name in ["Service or task", "State", "Since"] { th scope="col" { (name) } }
+                        @for name in ["Restarts", "Memory"] { th.number scope="col" { (name) } }
+                        @for name in ["CPU", "Processes", "PID"] { th.number.minor scope="col" { (name) } }
+                    } }
+                    tbody { @for service in &self.status.services { (self.service(service)) } }
+                }
+            }
         }
-        out.write_str("</tbody></table></div></section>")
     }
 
-    fn service(&self, out: &mut String, service: &ServiceView) -> fmt::Result {
+    fn service(&self, service: &ServiceView) -> Markup {
         let number = |value: Option<String>| value.unwrap_or_else(|| "–".to_owned());
-        write!(
-            out,
-            "<tr><th scope=\"row\">{}{}</th><td><span class=\"pill {}\">{}</span></td><td class=\"since\">{}</td>\
-             <td class=\"number\">{}</td><td class=\"number\">{}</td><td class=\"number minor\">{}</td>\
-             <td class=\"number minor\">{}</td><td class=\"number minor\">{}</td></tr>",
-            Escaped(&service.name),
-            if service.essential {
-                "<span class=\"tag\">essential</span>"
-            } else {
-                ""
-            },
-            class(service.state),
-            service.state.name(),
-            span(self.now.duration_since(service.since)),
-            service.restarts,
-            number(service.memory_kib.map(mebibytes)),
-            number(service.cpu_seconds.map(|seconds| format!("{seconds:.1} s"))),
-            number(service.processes.map(|processes| processes.to_string())),
-            number(service.pid.map(|pid| pid.to_string())),
-        )?;
         let remark = match (&service.cause, &service.last_exit) {
             (Some(cause), _) => Some(cause.clone()),
             (None, Some(exit)) if service.state != ServiceState::Done => Some(format!("last run: {exit}")),
             (None, _) => None,
         };
-        if let Some(remark) = remark {
-            write!(
-                out,
-                "<tr class=\"more\"><td colspan=\"8\">{}</td></tr>",
-                Escaped(&remark)
-            )?;
+        html! {
+            tr {
+                th scope="row" { (service.name) @if service.essential { span.tag { "essential" } } }
+                td { (pill(class(service.state), service.state.name())) }
+                td.since { (self.since(service.since)) }
+                td.number { (service.restarts) }
+                td.number { (number(service.memory_kib.map(mebibytes))) }
+                td.number.minor { (number(service.cpu_seconds.map(|seconds| format!("{seconds:.1} s")))) }
+                td.number.minor { (number(service.processes.map(|processes| processes.to_string()))) }
+                td.number.minor { (number(service.pid.map(|pid| pid.to_string()))) }
+            }
+            @if let Some(remark) = remark { tr.more { td colspan="8" { (remark) } } }
         }
-        Ok(())
     }
 
-    fn order(&self, out: &mut String) -> fmt::Result {
+    fn order(&self) -> Markup {
         let state = |name: &str| {
             let service = self.status.services.iter().find(|service| service.name == name);
             service.map_or(ServiceState::Waiting, |service| service.state)
         };
-        let nodes: Vec<graph::Node<'_>> = self
-            .status
-            .plan
-            .iter()
+        let units = self.status.plan.iter();
+        let nodes: Vec<_> = units
             .map(|unit| graph::Node {
                 unit,
                 state: state(&unit.name),
             })
             .collect();
-        if nodes.is_empty() {
-            return Ok(());
-        }
-        section(out, "order", "Start order")?;
-        figure(out, "order")?;
-        graph::draw(out, &nodes)?;
-        out.write_str(
-            "</div><figcaption>Arrows point to the services that start later. Dashed: soft dependency, which delays a start only while it can still \
-             become ready. Implied arrows are left out. Services stop in reverse order.</figcaption></figure></section>",
-        )
+        let caption = html! {
+            "Arrows point to the services that start later. Dashed: soft dependency, which delays a start only while it can still "
+            "become ready. Implied arrows are left out. Services stop in reverse order."
+        };
+        figure("order", &graph::draw(&nodes), &caption)
     }
 
-    fn start(&self, out: &mut String) -> fmt::Result {
-        section(out, "start", "Start timeline")?;
-        if !self.status.timeline.is_empty() {
-            figure(out, "start")?;
-            let up = self.now.duration_since(self.status.started_at).as_secs_f64();
-            timeline::draw(out, &self.status.timeline, up)?;
-            out.write_str(
-                "</div><figcaption><span class=\"key stage\"></span>stage <span class=\"key service\"></span>service or task, \
-                 until ready <span class=\"key failed\"></span>failed <span class=\"key open\"></span>not ready yet\
-                 </figcaption></figure>",
-            )?;
-        }
-        let has_notes = |stage: &&onepod_status::StageView| {
+    fn start(&self) -> Markup {
+        let up = self.now.duration_since(self.status.started_at).as_secs_f64();
+        let caption = html! {
+            span.key.stage {} "stage "
+            span.key.service {} "service or task, until ready "
+            span.key.failed {} "failed "
+            span.key.open {} "not ready yet"
+        };
+        let has_notes = |stage: &&StageView| {
             !stage.notes.is_empty() || (stage.cause.is_some() && stage.state != StageState::Done)
         };
         let stages: Vec<_> = self.status.stages.iter().filter(has_notes).collect();
-        if !stages.is_empty() {
-            out.write_str("<ul class=\"notes\">")?;
-            for stage in stages {
-                for note in stage.cause.iter().chain(&stage.notes) {
-                    write!(out, "<li>{}: {}</li>", Escaped(&stage.name), Escaped(note))?;
+        html! {
+            @if !self.status.timeline.is_empty() { (figure("start", &timeline::draw(&self.status.timeline, up), &caption)) }
+            @if !stages.is_empty() {
+                ul.notes {
+                    @for stage in stages {
+                        @for note in stage.cause.iter().chain(&stage.notes) { li { (stage.name) ": " (note) } }
+                    }
                 }
             }
-            out.write_str("</ul>")?;
         }
-        out.write_str("</section>")
     }
 
-    fn database(&self, out: &mut String) -> fmt::Result {
-        section(out, "database", "Database")?;
-        let lease = self.status.lease.as_ref().map(|lease| lease.describe(self.now));
-        let Some(database) = &self.status.database else {
-            return match lease {
-                Some(lease) => write!(
-                    out,
-                    "<dl><dt>Lease</dt><dd>{}</dd></dl></section>",
-                    Escaped(&lease)
-                ),
-                None => out.write_str("<p class=\"none\">Not connected yet.</p></section>"),
-            };
+    fn database(&self) -> Markup {
+        let lease = html! {
+            @if let Some(lease) = &self.status.lease { dt { "Lease" } dd { (lease.describe(self.now)) } }
         };
-        let lock = match database.lock {
-            DatabaseLock::Held => "<span class=\"pill good\">held by this front-end</span>",
-            DatabaseLock::Lost => "<span class=\"pill bad\">lost</span>",
-            DatabaseLock::Unknown => "unknown",
-        };
-        write!(
-            out,
-            "<dl><dt>Backend</dt><dd>{}</dd><dt>Server</dt><dd class=\"path\">{}</dd>",
-            Escaped(&database.backend),
-            Escaped(&database.server),
-        )?;
-        if let Some(version) = &database.version {
-            write!(out, "<dt>Version</dt><dd>{}</dd>", Escaped(version))?;
+        html! {
+            @if let Some(database) = &self.status.database {
+                dl {
+                    dt { "Backend" } dd { (database.backend) }
+                    dt { "Server" } dd.path { (database.server) }
+                    @if let Some(version) = &database.version { dt { "Version" } dd { (version) } }
+                    (lease)
+                    dt { "Schema" } dd { (database.schema.as_deref().unwrap_or("created by oned")) " (" (database.class) " at the start)" }
+                    dt { "Lock" } dd {
+                        @match database.lock {
+                            DatabaseLock::Held => (pill("good", "held by this front-end")),
+                            DatabaseLock::Lost => (pill("bad", "lost")),
+                            DatabaseLock::Unknown => "unknown",
+                        }
+                    }
+                    dt { "Dumps kept" } dd { (database.dumps) }
+                }
+            } @else if self.status.lease.is_some() {
+                dl { (lease) }
+            } @else {
+                (remark("Not connected yet."))
+            }
         }
-        if let Some(lease) = lease {
-            write!(out, "<dt>Lease</dt><dd>{}</dd>", Escaped(&lease))?;
-        }
-        write!(
-            out,
-            "<dt>Schema</dt><dd>{} ({} at the start)</dd><dt>Lock</dt><dd>{lock}</dd><dt>Dumps kept</dt><dd>{}</dd></dl></section>",
-            Escaped(database.schema.as_deref().unwrap_or("created by oned")),
-            Escaped(&database.class),
-            database.dumps,
-        )
     }
 
-    fn timers(&self, out: &mut String) -> fmt::Result {
-        section(out, "timers", "Timers")?;
+    fn timers(&self) -> Markup {
         if self.status.timers.is_empty() {
-            return out.write_str("<p class=\"none\">No timers.</p></section>");
+            return remark("No timers.");
         }
-        out.write_str(
-            "<div class=\"wide\"><table><thead><tr><th scope=\"col\">Timer</th><th scope=\"col\">Next run</th>\
-             <th scope=\"col\">Last run</th></tr></thead><tbody>",
-        )?;
-        for timer in &self.status.timers {
-            let next = match (timer.state, timer.next) {
-                (ServiceState::Waiting, Some(next)) => {
-                    format!("in {}", span(next.duration_since(self.now)))
+        let rows = html! {
+            @for timer in &self.status.timers {
+                tr {
+                    th scope="row" { (timer.name) }
+                    td.since {
+                        @match (timer.state, timer.next) {
+                            (ServiceState::Waiting, Some(next)) => { "in " (span(next.duration_since(self.now))) },
+                            (state, _) => (state.name()),
+                        }
+                    }
+                    td.remark { @if let Some(last) = timer.last { (self.since(last)) " ago: " (timer.outcome()) } @else { "–" } }
                 }
-                (state, _) => state.name().to_owned(),
-            };
-            let last = match timer.last {
-                Some(last) => format!("{} ago: {}", span(self.now.duration_since(last)), timer.outcome()),
-                None => "–".to_owned(),
-            };
-            write!(
-                out,
-                "<tr><th scope=\"row\">{}</th><td class=\"since\">{next}</td><td class=\"remark\">{}</td></tr>\
-                 <tr class=\"more\"><td colspan=\"3\">{}</td></tr>",
-                Escaped(&timer.name),
-                Escaped(&last),
-                Escaped(&timer.schedule),
-            )?;
-        }
-        out.write_str("</tbody></table></div></section>")
-    }
-
-    fn backup(&self, out: &mut String) -> fmt::Result {
-        let Some(backup) = &self.status.backup else {
-            return Ok(());
-        };
-        section(out, "backup", "Backup")?;
-        write!(
-            out,
-            "<p class=\"none\">{}: {}.</p></section>",
-            Escaped(&backup.repository),
-            Escaped(&backup.describe(self.now))
-        )
-    }
-
-    fn remotes(&self, out: &mut String) -> fmt::Result {
-        let Some(remotes) = &self.status.remotes else {
-            return Ok(());
-        };
-        section(out, "remotes", "Remotes")?;
-        let release = remotes.release.as_deref().unwrap_or("the image");
-        write!(
-            out,
-            "<p class=\"none\">Files of {}{}; {} from it.</p>",
-            Escaped(release),
-            match remotes.before.as_deref().filter(|before| *before != release) {
-                Some(before) => format!(", before this start of {}", Escaped(before)),
-                None => String::new(),
-            },
-            count(remotes.differences.len(), "file differs", "files differ"),
-        )?;
-        if !remotes.differences.is_empty() {
-            out.write_str(
-                "<div class=\"wide\"><table><thead><tr><th scope=\"col\">File</th><th scope=\"col\">Difference</th>\
-                 <th scope=\"col\">Note</th></tr></thead><tbody>",
-            )?;
-            for difference in &remotes.differences {
-                let class = match difference.kind {
-                    RemoteKind::Conflict | RemoteKind::Replaced => "warn",
-                    _ => "busy",
-                };
-                write!(
-                    out,
-                    "<tr><td class=\"path\">{}</td><td><span class=\"pill {class}\">{}</span></td><td class=\"remark\">{}</td></tr>",
-                    Escaped(&difference.path),
-                    difference.kind.name(),
-                    Escaped(difference.note.as_deref().unwrap_or_default()),
-                )?;
+                tr.more { td colspan="3" { (timer.schedule) } }
             }
-            out.write_str("</tbody></table></div>")?;
-        }
-        out.write_str("</section>")
+        };
+        table(["Timer", "Next run", "Last run"], &rows)
     }
 
-    fn files(&self, out: &mut String) -> fmt::Result {
-        if self.status.files.is_empty() {
-            return Ok(());
-        }
-        section(out, "files", "Added files")?;
-        out.write_str(
-            "<div class=\"wide\"><table><thead><tr><th scope=\"col\">File</th><th scope=\"col\">Mode</th>\
-             <th scope=\"col\">From</th></tr></thead><tbody>",
-        )?;
-        for file in &self.status.files {
-            write!(
-                out,
-                "<tr><td class=\"path\">{}</td><td>{}</td><td class=\"remark\">{}</td></tr>",
-                Escaped(&file.path),
-                Escaped(&file.mode),
-                Escaped(&file.origin),
-            )?;
-        }
-        out.write_str("</tbody></table></div></section>")
+    fn files(&self) -> Markup {
+        let rows = html! {
+            @for file in &self.status.files {
+                tr { td.path { (file.path) } td { (file.mode) } td.remark { (file.origin) } }
+            }
+        };
+        table(["File", "Mode", "From"], &rows)
     }
 
-    fn errors(&self, out: &mut String) -> fmt::Result {
-        section(out, "errors", "Recent errors")?;
+    fn errors(&self) -> Markup {
         if self.status.errors.is_empty() {
-            return out.write_str("<p class=\"none\">No errors since the start.</p></section>");
+            return remark("No errors since the start.");
         }
-        out.write_str(
-            "<div class=\"wide\"><table><thead><tr><th scope=\"col\">Time</th><th scope=\"col\">Source</th>\
-             <th scope=\"col\">Error</th></tr></thead><tbody>",
-        )?;
-        for error in self.status.errors.iter().rev() {
-            let times = if error.times > 1 {
-                format!(" ({} times)", error.times)
-            } else {
-                String::new()
-            };
-            write!(
-                out,
-                "<tr><td>{}</td><th scope=\"row\">{}</th><td class=\"remark\">{}{times}</td></tr>",
-                time(error.time),
-                Escaped(&error.source),
-                Escaped(&error.text),
-            )?;
+        let rows = html! {
+            @for error in self.status.errors.iter().rev() {
+                tr {
+                    td { (time(error.time)) }
+                    th scope="row" { (error.source) }
+                    td.remark { (error.text) @if error.times > 1 { " (" (error.times) " times)" } }
+                }
+            }
+        };
+        table(["Time", "Source", "Error"], &rows)
+    }
+}
+
+fn remotes(remotes: &RemotesReport) -> Markup {
+    let release = remotes.release.as_deref().unwrap_or("the image");
+    let rows = html! {
+        @for difference in &remotes.differences {
+            @let needs_attention = matches!(difference.kind, RemoteKind::Conflict | RemoteKind::Replaced);
+            tr {
+                td.path { (difference.path) }
+                td { (pill(if needs_attention { "warn" } else { "busy" }, difference.kind.name())) }
+                td.remark { (difference.note.as_deref().unwrap_or_default()) }
+            }
         }
-        out.write_str("</tbody></table></div></section>")
+    };
+    html! {
+        p.none {
+            "Files of " (release)
+            @if let Some(before) = remotes.before.as_deref().filter(|before| *before != release) { ", before this start of " (before) }
+            "; " (count(remotes.differences.len(), "file differs", "files differ")) " from it."
+        }
+        @if !remotes.differences.is_empty() { (table(["File", "Difference", "Note"], &rows)) }
     }
 }
 
 /// A highlighted list; nothing without items.
-fn alert(out: &mut String, id: &str, title: &str, items: &[String]) -> fmt::Result {
-    if items.is_empty() {
-        return Ok(());
+fn alert(id: &str, title: &str, items: &[String]) -> Markup {
+    html! {
+        @if !items.is_empty() {
+            section.alert aria-labelledby=(id) {
+                h2 id=(id) { (title) }
+                ul { @for item in items { li { (item) } } }
+            }
+        }
     }
-    write!(
-        out,
-        "<section class=\"alert\" aria-labelledby=\"{id}\"><h2 id=\"{id}\">{title}</h2><ul>"
-    )?;
-    for item in items {
-        write!(out, "<li>{}</li>", Escaped(item))?;
-    }
-    out.write_str("</ul></section>")
 }
 
-fn section(out: &mut String, id: &str, title: &str) -> fmt::Result {
-    write!(
-        out,
-        "<section aria-labelledby=\"{id}\"><h2 id=\"{id}\">{title}</h2>"
-    )
+fn section(id: &str, title: &str, content: &Markup) -> Markup {
+    html! { section aria-labelledby=(id) { h2 id=(id) { (title) } (content) } }
 }
 
 /// A frame that scrolls on narrow screens.
-fn figure(out: &mut String, id: &str) -> fmt::Result {
-    write!(
-        out,
-        "<figure><div class=\"wide\" tabindex=\"0\" role=\"region\" aria-labelledby=\"{id}\">"
-    )
+fn figure(id: &str, picture: &Markup, caption: &Markup) -> Markup {
+    html! {
+        figure {
+            div.wide tabindex="0" role="region" aria-labelledby=(id) { (picture) }
+            figcaption { (caption) }
+        }
+    }
 }
 
-fn time(time: Timestamp) -> String {
+fn table(columns: [&str; 3], rows: &Markup) -> Markup {
+    html! {
+        div.wide {
+            table {
+                thead { tr { @for name in columns { th scope="col" { (name) } } } }
+                tbody { (rows) }
+            }
+        }
+    }
+}
+
+fn pill(class: &str, text: &str) -> Markup {
+    html! { span class={ "pill " (class) } { (text) } }
+}
+
+fn remark(text: &str) -> Markup {
+    html! { p.none { (text) } }
+}
+
+fn time(time: Timestamp) -> Markup {
     let text = format!("{time:.0}");
-    let shown = text.replace('T', " ").replace('Z', " UTC");
-    format!("<time datetime=\"{text}\">{shown}</time>")
+    html! { time datetime=(text) { (text.replace('T', " ").replace('Z', " UTC")) } }
 }
 
 fn class(state: ServiceState) -> &'static str {

@@ -3,11 +3,10 @@
 //! An arrow that other arrows imply is left out. An arrow that skips columns gets a lane of its own in each of them, so that it
 //! never runs behind a box. All positions are computed here, because the page has no script.
 
-use std::fmt::{self, Write};
+use std::fmt::Write as _;
 
+use maud::{Markup, html};
 use onepod_status::{PlanView, ServiceState};
-
-use super::html::Escaped;
 
 /// Width of one letter of the names, in pixels: 13 px in a monospaced font.
 const LETTER_WIDTH: f64 = 7.85;
@@ -63,48 +62,46 @@ impl Edge {
 }
 
 /// Writes the picture as SVG.
-pub(super) fn draw(out: &mut String, nodes: &[Node<'_>]) -> fmt::Result {
+pub(super) fn draw(nodes: &[Node<'_>]) -> Markup {
     let layout = Layout::new(nodes);
-    write!(
-        out,
-        "<svg class=\"graph\" role=\"img\" aria-labelledby=\"graph-title graph-desc\" viewBox=\"0 0 {0:.0} {1:.0}\" \
-         width=\"{0:.0}\" height=\"{1:.0}\"><title id=\"graph-title\">Start order</title>\
-         <desc id=\"graph-desc\">{2}</desc>\
-         <defs><marker id=\"arrow\" viewBox=\"0 0 8 8\" refX=\"7\" refY=\"4\" markerWidth=\"8\" markerHeight=\"8\" \
-         orient=\"auto\"><path class=\"arrow\" d=\"M0 0.5 7.5 4 0 7.5z\"/></marker></defs>",
-        layout.width,
-        layout.height,
-        Escaped(&describe(nodes)),
-    )?;
-    for edge in &layout.edges {
-        let class = if edge.hard { "edge" } else { "edge wants" };
-        let path = layout.path(*edge);
-        write!(
-            out,
-            "<path class=\"{class}\" marker-end=\"url(#arrow)\" d=\"{path}\"/>"
-        )?;
-    }
-    for (column, (left, width)) in layout.columns.iter().zip(&layout.sides) {
-        for (place, middle) in middles(column, layout.height) {
-            if let Place::Box(node) = place
-                && let Some(node) = nodes.get(node)
-            {
-                draw_box(out, node, *left, middle - BOX_HEIGHT / 2.0, *width)?;
+    let (width, height) = (layout.width.round(), layout.height.round());
+    html! {
+        svg.graph role="img" aria-labelledby="graph-title graph-desc" viewBox={ "0 0 " (width) " " (height) } width=(width) height=(height) {
+            title #graph-title { "Start order" }
+            desc #graph-desc { (describe(nodes)) }
+            defs {
+                marker #arrow viewBox="0 0 8 8" refX="7" refY="4" markerWidth="8" markerHeight="8" orient="auto" {
+                    path.arrow d="M0 0.5 7.5 4 0 7.5z" {}
+                }
+            }
+            @for edge in &layout.edges {
+                path.edge.wants[!edge.hard] marker-end="url(#arrow)" d=(layout.path(*edge)) {}
+            }
+            @for (column, (left, width)) in layout.columns.iter().zip(&layout.sides) {
+                @for (place, middle) in middles(column, layout.height) {
+                    @if let Place::Box(node) = place {
+                        @if let Some(node) = nodes.get(node) { (draw_box(node, *left, middle - BOX_HEIGHT / 2.0, *width)) }
+                    }
+                }
             }
         }
     }
-    out.write_str("</svg>")
 }
 
-fn draw_box(out: &mut String, node: &Node<'_>, left: f64, top: f64, width: f64) -> fmt::Result {
+fn draw_box(node: &Node<'_>, left: f64, top: f64, width: f64) -> Markup {
     let state = node.state.name();
-    write!(
-        out,
-        "<g class=\"node {state}\" transform=\"translate({left:.1} {top:.1})\"><rect width=\"{width:.1}\" \
-         height=\"{BOX_HEIGHT}\" rx=\"8\"/><circle cx=\"14\" cy=\"15\" r=\"4.5\"/><text class=\"name\" x=\"26\" \
-         y=\"19.5\">{}</text><text class=\"state\" x=\"26\" y=\"34\">{state}</text></g>",
-        Escaped(&node.unit.name),
-    )
+    html! {
+        g class={ "node " (state) } transform={ "translate(" (pixels(left)) " " (pixels(top)) ")" } {
+            rect width=(pixels(width)) height=(BOX_HEIGHT) rx="8" {}
+            circle cx="14" cy="15" r="4.5" {}
+            text.name x="26" y="19.5" { (node.unit.name) }
+            text.state x="26" y="34" { (state) }
+        }
+    }
+}
+
+pub(super) fn pixels(length: f64) -> String {
+    format!("{length:.1}")
 }
 
 /// The picture in words, for screen readers.
@@ -320,8 +317,7 @@ mod tests {
                 assert!(middle >= half && middle + half <= layout.height, "{layout:?}");
             }
         }
-        let mut svg = String::new();
-        draw(&mut svg, &nodes).unwrap();
+        let svg = draw(&nodes).into_string();
         assert_eq!(svg.matches("<g class=\"node").count(), units.len());
         layout.edges.iter().map(|edge| (edge.from, edge.to)).collect()
     }

@@ -179,3 +179,10 @@ fn the_policy_allows_the_style_sheet_of_the_page() {
     );
     assert_eq!(answer.headers()[REFRESH], "1");
 }
+
+#[test]
+fn control_characters_are_shown_as_text() {
+    let mut status = Status::default();
+    status.reasons.push("\"a\"&\u{0}\u{1b}[31m\u{202e}é".to_owned());
+    assert!(page(&status).contains("<li>&quot;a&quot;&amp;\\u{0}\\u{1b}[31m\\u{202e}é</li>"));
+}

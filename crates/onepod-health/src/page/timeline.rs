@@ -1,13 +1,13 @@
 //! The start as a chart: a row for each stage and service, a bar for each run, over the seconds since onepod started.
 
 use std::cmp::Ordering;
-use std::fmt::{self, Write};
+use std::iter::successors;
 
+use maud::{Markup, html};
 use onepod_os::format;
 use onepod_status::{Bar, BarKind};
 
-use super::graph::as_f64;
-use super::html::Escaped;
+use super::graph::{as_f64, pixels};
 
 /// Width of one letter of the names, in pixels: 12 px in a monospaced font.
 const LETTER_WIDTH: f64 = 7.25;
@@ -23,66 +23,42 @@ const LABEL_WIDTH: f64 = 128.0;
 
 const SCALE_HEIGHT: f64 = 24.0;
 
-/// Writes the chart as SVG. Open bars end at `now`, in seconds since onepod started.
-pub(super) fn draw(out: &mut String, bars: &[Bar], now: f64) -> fmt::Result {
+/// The chart as SVG. Open bars end at `now`, in seconds since onepod started.
+pub(super) fn draw(bars: &[Bar], now: f64) -> Markup {
     let rows = rows(bars);
     let end = bars.iter().map(|bar| end(bar, now)).fold(0.001, f64::max);
     let letters = rows.iter().map(|(name, _)| name.chars().count()).max();
     let left = LETTER_WIDTH * as_f64(letters.unwrap_or(0)) + 14.0;
     let (width, height) = (
-        left + CHART_WIDTH + LABEL_WIDTH,
+        (left + CHART_WIDTH + LABEL_WIDTH).round(),
         SCALE_HEIGHT + ROW_HEIGHT * as_f64(rows.len()) + 4.0,
     );
-    write!(
-        out,
-        "<svg class=\"timeline\" role=\"img\" aria-labelledby=\"timeline-title timeline-desc\" \
-         viewBox=\"0 0 {width:.0} {height:.0}\" width=\"{width:.0}\" height=\"{height:.0}\">\
-         <title id=\"timeline-title\">Start timeline</title><desc id=\"timeline-desc\">{}</desc>",
-        Escaped(&describe(bars)),
-    )?;
     let x = |seconds: f64| left + seconds / end * CHART_WIDTH;
     let step = step(end);
-    let mut tick = 0.0;
-    while tick <= end {
-        write!(
-            out,
-            "<path class=\"grid\" d=\"M{0:.1} {SCALE_HEIGHT}V{1:.1}\"/><text class=\"tick\" x=\"{0:.1}\" y=\"15\">{2}</text>",
-            x(tick),
-            height - 4.0,
-            scale_text(tick, step),
-        )?;
-        tick += step;
-    }
-    for (row, (name, runs)) in rows.iter().enumerate() {
-        let top = SCALE_HEIGHT + ROW_HEIGHT * as_f64(row);
-        write!(
-            out,
-            "<text class=\"name\" x=\"{:.1}\" y=\"{:.1}\">{}</text>",
-            left - 10.0,
-            top + ROW_HEIGHT / 2.0 + 4.0,
-            Escaped(name),
-        )?;
-        for bar in runs {
-            let (start, width) = (x(bar.begins), x(end_of(bar, now)) - x(bar.begins));
-            write!(
-                out,
-                "<rect class=\"bar {}\" x=\"{start:.1}\" y=\"{:.1}\" width=\"{:.1}\" height=\"{BAR_HEIGHT}\" rx=\"3\"/>",
-                class(bar),
-                top + (ROW_HEIGHT - BAR_HEIGHT) / 2.0,
-                width.max(3.0),
-            )?;
-        }
-        if let Some(last) = runs.last() {
-            write!(
-                out,
-                "<text class=\"took\" x=\"{:.1}\" y=\"{:.1}\">{}</text>",
-                x(end_of(last, now)).max(x(last.begins) + 3.0) + 7.0,
-                top + ROW_HEIGHT / 2.0 + 4.0,
-                Escaped(&label(last, runs.len(), now)),
-            )?;
+    html! {
+        svg.timeline role="img" aria-labelledby="timeline-title timeline-desc" viewBox={ "0 0 " (width) " " (height) } width=(width) height=(height) {
+            title #timeline-title { "Start timeline" }
+            desc #timeline-desc { (describe(bars)) }
+            @for tick in successors(Some(0.0), |tick| Some(tick + step)).take_while(|tick| *tick <= end) {
+                path.grid d={ "M" (pixels(x(tick))) " " (SCALE_HEIGHT) "V" (pixels(height - 4.0)) } {}
+                text.tick x=(pixels(x(tick))) y="15" { (scale_text(tick, step)) }
+            }
+            @for (row, (name, runs)) in rows.iter().enumerate() {
+                @let top = SCALE_HEIGHT + ROW_HEIGHT * as_f64(row);
+                @let baseline = pixels(top + ROW_HEIGHT / 2.0 + 4.0);
+                text.name x=(pixels(left - 10.0)) y=(baseline) { (name) }
+                @for bar in runs {
+                    @let (start, length) = (x(bar.begins), x(end_of(bar, now)) - x(bar.begins));
+                    rect class={ "bar " (class(bar)) } x=(pixels(start)) y=(pixels(top + (ROW_HEIGHT - BAR_HEIGHT) / 2.0))
+                        width=(pixels(length.max(3.0))) height=(BAR_HEIGHT) rx="3" {}
+                }
+                @if let Some(last) = runs.last() {
+                    @let right = x(end_of(last, now)).max(x(last.begins) + 3.0);
+                    text.took x=(pixels(right + 7.0)) y=(baseline) { (label(last, runs.len(), now)) }
+                }
+            }
         }
     }
-    out.write_str("</svg>")
 }
 
 /// Groups the bars by name, in the order of the first bar.
@@ -229,8 +205,7 @@ mod tests {
         assert_eq!(label(&bars[2], 2, 9.0), "5.0 s, run 2");
         assert_eq!(label(&bars[3], 1, 9.0), "2.0 s, not ready yet");
         assert_eq!(label(&bars[0], 1, 9.0), "500 ms, failed");
-        let mut svg = String::new();
-        draw(&mut svg, &bars, 9.0).unwrap();
+        let svg = draw(&bars, 9.0).into_string();
         assert_eq!(svg.matches("<rect").count(), 5);
     }
 }
