@@ -16,13 +16,17 @@ use onepod_settings::{Backup, Database, Settings};
 use onepod_status::StatusBoard;
 
 use super::installation::Installation;
-use super::list::{self, DUMP_TAG, Entry, MANUAL_TAG, TAG};
+use super::list::{DUMP_TAG, Entry, MANUAL_TAG, TAG};
 use super::manifest::{self, Manifest};
 use super::restic::{Restic, Snapshot};
 use super::{BackupError, cloud_id, configured, dump, memory, report, results, retention, volume};
 
-/// The timer that makes backups.
-const TIMER: &str = "backup";
+/// Who has asked for a backup. A manual one has its own protection from pruning.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Origin {
+    Schedule,
+    Manual,
+}
 
 /// The part of the data that the weekly check reads. All of it is read in about half a year.
 const CHECKED_PART: &str = "5%";
@@ -38,8 +42,10 @@ pub struct Backups {
 
 impl Backups {
     /// Makes a backup. It can be cancelled at any point: what is unfinished then is removed by the next one.
-    pub async fn create(&self) -> Result<(), String> {
-        self.try_to_create().await.map_err(|error| error.to_string())
+    pub async fn create(&self, origin: Origin) -> Result<(), String> {
+        self.try_to_create(origin)
+            .await
+            .map_err(|error| error.to_string())
     }
 
     /// Removes unused data from the repository and checks the rest.
@@ -59,9 +65,9 @@ impl Backups {
         check.await.map_err(|error| error.to_string())
     }
 
-    async fn try_to_create(&self) -> Result<(), BackupError> {
+    async fn try_to_create(&self, origin: Origin) -> Result<(), BackupError> {
         let started = Timestamp::now();
-        let is_manual = self.board.is_requested(TIMER);
+        let is_manual = origin == Origin::Manual;
         // Keys of the repository can have changed.
         let settings = self.settings.reload()?;
         let backup = configured(&settings)?;
@@ -120,7 +126,7 @@ impl Backups {
             "{TAG},cloud={},dump={},release={}",
             manifest.cloud, manifest.dump, manifest.release
         )];
-        tags.extend(list::tags_of(&installation));
+        tags.extend(crate::installation::tags_of(&installation));
         tags.extend(is_manual.then(|| MANUAL_TAG.to_owned()));
         let tags = tags.join(",");
         let excluded = self.excluded(backup);
@@ -167,7 +173,7 @@ impl Backups {
         {
             report::publish(backup, &self.paths, &self.board);
         }
-        if self.board.backup().is_none_or(|view| view.last_success.is_none()) {
+        if !report::has_success_in(backup, &self.paths) {
             restic.create_if_missing().await?;
         }
         restic.unlock().await

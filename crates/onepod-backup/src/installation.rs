@@ -11,11 +11,8 @@ use onepod_os::format;
 use onepod_status::InstallationView;
 use serde::{Deserialize, Serialize};
 
-use super::list::Entry;
+use super::list::{CLONE_TAG, Entry};
 use super::requests::Requests;
-
-/// The installation of backups that name none.
-pub(crate) const EARLIER: &str = "earlier";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -113,4 +110,20 @@ impl Installation {
             restored_from: self.restored_from.clone(),
         }
     }
+}
+
+/// The tags that say who has written a backup.
+pub(super) fn tags_of(installation: &Installation) -> Vec<String> {
+    let mut tags = vec![format!("installation={}", installation.id)];
+    tags.extend(installation.name.iter().map(|name| format!("name={name}")));
+    tags.extend(installation.is_clone.then(|| CLONE_TAG.to_owned()));
+    let adopted = installation.adopted.iter();
+    tags.extend(adopted.map(|(id, until)| format!("adopted={id}:{until}")));
+    tags.extend(
+        installation
+            .requests
+            .digests()
+            .map(|digest| format!("request={digest}")),
+    );
+    tags
 }

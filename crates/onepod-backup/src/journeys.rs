@@ -259,7 +259,7 @@ impl World {
         let mut tags = [list::TAG, "cloud=cloud", "release=7.4.0", "dump=0"]
             .map(str::to_owned)
             .to_vec();
-        tags.extend(list::tags_of(&installation));
+        tags.extend(crate::installation::tags_of(&installation));
         tags.extend(is_manual.then(|| list::MANUAL_TAG.to_owned()));
         own.written.insert(id.clone());
         self.backups.push(

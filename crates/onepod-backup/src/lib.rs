@@ -22,6 +22,7 @@ use sha2::{Digest as _, Sha256};
 pub mod create;
 pub mod decision;
 mod dump;
+mod findings;
 pub mod installation;
 #[cfg(test)]
 mod journeys;
@@ -31,6 +32,7 @@ pub mod memory;
 pub mod place;
 pub(crate) mod preflight;
 pub mod record;
+pub mod replacement;
 pub mod report;
 pub mod requests;
 mod restic;

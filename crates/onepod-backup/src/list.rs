@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use super::BackupError;
-use super::installation::{EARLIER, Installation};
 use super::requests::Requests;
 use super::restic::{Restic, Snapshot};
 
@@ -18,7 +17,10 @@ pub(super) const DUMP_TAG: &str = "opennebula-dump";
 /// The tag of backups that somebody has asked for.
 pub(super) const MANUAL_TAG: &str = "manual";
 
-const CLONE_TAG: &str = "clone";
+/// The installation of backups that name none.
+pub(crate) const EARLIER: &str = "earlier";
+
+pub(super) const CLONE_TAG: &str = "clone";
 
 /// A complete backup.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -30,7 +32,7 @@ pub struct Entry {
     pub release: String,
     pub(super) dump: String,
     pub is_manual: bool,
-    /// The id of the [`Installation`] that wrote it. The fields below are those that it had then.
+    /// The id of the installation that wrote it. The fields below are those that it had then.
     pub installation: String,
     pub name: Option<String>,
     pub is_clone: bool,
@@ -57,22 +59,6 @@ impl Entry {
             name.unwrap_or_default()
         )
     }
-}
-
-/// The tags that say who has written a backup.
-pub(super) fn tags_of(installation: &Installation) -> Vec<String> {
-    let mut tags = vec![format!("installation={}", installation.id)];
-    tags.extend(installation.name.iter().map(|name| format!("name={name}")));
-    tags.extend(installation.is_clone.then(|| CLONE_TAG.to_owned()));
-    let adopted = installation.adopted.iter();
-    tags.extend(adopted.map(|(id, until)| format!("adopted={id}:{until}")));
-    tags.extend(
-        installation
-            .requests
-            .digests()
-            .map(|digest| format!("request={digest}")),
-    );
-    tags
 }
 
 impl Snapshot {

@@ -6,7 +6,8 @@ use onepod_os::files::{self, versioned};
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Selection, Settings};
 
-use super::installation::{self, EARLIER, Installation};
+use super::installation::{self, Installation};
+use super::list::EARLIER;
 use super::record::Record;
 use super::requests::Standing;
 use super::{BackupError, report};

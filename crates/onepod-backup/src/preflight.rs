@@ -5,7 +5,7 @@
 
 use onepod_settings::{Restore, Selection};
 
-use super::installation::EARLIER;
+use super::list::EARLIER;
 use super::list::Entry;
 use super::requests::{Requests, Standing};
 use super::select::{self, Reader, SelectError};

@@ -1,17 +1,12 @@
-//! Keeps the records while a restore or an import replaces the database, so that no front-end uses half of one.
+//! The record on the volume of the restore or import that runs or ran last.
 
-use jiff::Timestamp;
-use onepod_database::{self as database, installation as row, migration, restored};
-use onepod_os::files;
+use onepod_database::{self as database};
 use onepod_os::files::versioned::{self, Versioned};
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 use serde::{Deserialize, Serialize};
 
-use super::installation::{self, Installation};
-use super::list::Entry;
-use super::requests::Standing;
-use super::{BackupError, memory};
+use super::BackupError;
 
 /// The restore or import that runs or ran last on this volume.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,7 +72,7 @@ impl Record {
             )
         };
         let table = matches!(settings.database(), Database::MySql(_))
-            .then(|| format!(" and the table {}", row::TABLE));
+            .then(|| format!(" and the table {}", database::tables::INSTALLATION));
         format!(
             "{repeat}; or, if you do not need that database, remove {}{}",
             paths.restore_record().display(),
@@ -85,88 +80,7 @@ impl Record {
         )
     }
 
-    fn save(&self, paths: &Paths) -> Result<(), BackupError> {
+    pub(super) fn save(&self, paths: &Paths) -> Result<(), BackupError> {
         Ok(versioned::save(&paths.restore_record(), self, 0o600)?)
-    }
-}
-
-/// The time in which the database is not whole.
-pub struct Replacement<'a> {
-    record: Record,
-    /// The records as they were.
-    before: (Option<Record>, Option<Installation>),
-    installation: Installation,
-    settings: &'a Settings,
-    paths: &'a Paths,
-}
-
-impl<'a> Replacement<'a> {
-    /// `installation` is the one that is replaced, and `what` the id of the backup or the name of the import.
-    pub async fn begin(
-        (token, what): (&str, &str),
-        installation: Option<Installation>,
-        settings: &'a Settings,
-        paths: &'a Paths,
-    ) -> Result<Self, BackupError> {
-        let record = Record {
-            token: token.to_owned(),
-            attempt: installation::new_id(),
-            ..Record::of_other_volume(what, settings, paths)
-        };
-        let before = (Record::load(paths)?, installation.clone());
-        let mut installation = installation.unwrap_or_else(|| memory::first(settings, paths));
-        installation.attempts.insert(record.attempt.clone());
-        installation.loading = Some(what.to_owned());
-        memory::store(&installation, settings, paths).await?;
-        record.save(paths)?;
-        Ok(Self {
-            record,
-            before,
-            installation,
-            settings,
-            paths,
-        })
-    }
-
-    /// Call it when the database has the content that it had before.
-    pub async fn undo(self) -> Result<(), BackupError> {
-        let Self { settings, paths, .. } = self;
-        match &self.before.0 {
-            Some(record) => record.save(paths)?,
-            None => files::remove(&paths.restore_record())?,
-        }
-        match &self.before.1 {
-            Some(installation) => memory::store(installation, settings, paths).await,
-            None => memory::erase(settings, paths).await,
-        }
-    }
-
-    /// Call it when the database has its new content. What the settings ask for counts as done too: the next start must not replace what
-    /// somebody has restored or imported by hand.
-    pub async fn finish(
-        mut self,
-        backup: Option<&Entry>,
-        is_clone: bool,
-    ) -> Result<Installation, BackupError> {
-        let Self { settings, paths, .. } = self;
-        // They belong to the database that was here before.
-        migration::end(settings).await.map_err(BackupError::new)?;
-        files::remove(&paths.migration_marker())?;
-        let next = self
-            .installation
-            .successor(installation::new_id(), backup, is_clone, Timestamp::now());
-        let mut next = next.named(settings.installation_name(), installation::new_id());
-        if let Some(request) = settings.restore() {
-            next.requests.settle(request, Standing::Done);
-            // For an earlier release after a rollback, which knows only these two.
-            self.record.token.clone_from(&request.token);
-            restored::record(&request.token, settings, paths)
-                .await
-                .map_err(BackupError::new)?;
-        }
-        memory::store(&next, settings, paths).await?;
-        self.record.complete = true;
-        self.record.save(paths)?;
-        Ok(next)
     }
 }

@@ -32,10 +32,17 @@ pub fn publish(backup: &Backup, paths: &Paths, board: &StatusBoard) {
 
 /// Whether a front-end with this volume has made a backup.
 pub(super) fn has_success(paths: &Paths) -> bool {
-    let kept = versioned::load::<BackupView>(&paths.backup_report())
-        .ok()
-        .flatten();
-    kept.is_some_and(|kept| kept.last_success.is_some())
+    successful(paths).is_some()
+}
+
+/// The same in this repository.
+pub(super) fn has_success_in(backup: &Backup, paths: &Paths) -> bool {
+    successful(paths).is_some_and(|kept| kept.repository == backup.repository.location())
+}
+
+fn successful(paths: &Paths) -> Option<BackupView> {
+    let kept: BackupView = versioned::load(&paths.backup_report()).ok()??;
+    kept.last_success.is_some().then_some(kept)
 }
 
 /// Changes the record, for `/status` and on the volume.

@@ -13,10 +13,11 @@ use onepod_os::process::tool::Tools;
 use onepod_settings::{Restore, Settings};
 
 use super::decision::{Content, Facts, Plan};
+pub use super::findings::Findings;
 use super::installation::Installation;
 use super::list::Entry;
 use super::manifest::{self, Manifest};
-use super::record::Replacement;
+use super::replacement::Replacement;
 use super::volume::{Existing, Staged};
 use super::{BackupError, Restic, cloud_id, dump};
 
@@ -29,14 +30,6 @@ pub struct Candidate<'a> {
     files: Staged,
     /// Where the database of now is kept, if it is in use.
     old: Option<PathBuf>,
-}
-
-/// What a restore has to say.
-#[derive(Debug, Default)]
-pub struct Findings {
-    /// What was backed up and has not come back.
-    pub problems: Vec<String>,
-    pub warnings: Vec<String>,
 }
 
 /// Reads the manifest, and refuses a backup that this image cannot use.

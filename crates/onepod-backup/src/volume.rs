@@ -12,7 +12,7 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::ssh_key::KEY_FILES;
 
-use super::restore::Findings;
+use super::findings::Findings;
 use super::{BackupError, Restic, place};
 
 /// The directory for fetched files on a mounted volume.

@@ -13,7 +13,7 @@ use onepod_os::paths::Paths;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::auth;
 use onepod_settings::federation;
-use onepod_status::{InterruptedView, ServiceState, ServiceView, StatusBoard};
+use onepod_status::{InterruptedView, OperationView, ServiceState, ServiceView, StatusBoard};
 use tokio::time::sleep_until;
 
 use crate::operations;
@@ -26,9 +26,12 @@ const INTERVAL: Duration = BEAT.saturating_mul(15);
 /// oned answers so long before its probe succeeds. What begins then is not interrupted.
 const PROBE_DELAY: SignedDuration = SignedDuration::from_secs(1);
 
+/// The operations that no driver works on any more; `None` until they are known.
+pub type Interrupted = tokio::sync::watch::Sender<Option<Vec<OperationView>>>;
+
 /// Looks after each start of oned, until it is dropped. Returns at once for one of several servers with OpenNebula's Raft: there, the
 /// drivers of another server may work.
-pub async fn watch(paths: &Paths, oned: &Endpoint, board: &StatusBoard) {
+pub async fn watch(paths: &Paths, oned: &Endpoint, board: &StatusBoard, known: &Interrupted) {
     if !federation::is_single(paths) {
         return;
     }
@@ -36,7 +39,7 @@ pub async fn watch(paths: &Paths, oned: &Endpoint, board: &StatusBoard) {
     loop {
         if let Some(service) = ready_oned(board).filter(|service| service.pid != seen) {
             seen = service.pid;
-            follow(&service, paths, oned, board).await;
+            follow(&service, paths, oned, board, known).await;
         } else {
             board.services_changed().await;
         }
@@ -49,7 +52,13 @@ fn ready_oned(board: &StatusBoard) -> Option<ServiceView> {
 }
 
 /// Follows what was interrupted before the start of this oned. Returns when nothing is left, or when another oned is ready.
-async fn follow(service: &ServiceView, paths: &Paths, oned: &Endpoint, board: &StatusBoard) {
+async fn follow(
+    service: &ServiceView,
+    paths: &Paths,
+    oned: &Endpoint,
+    board: &StatusBoard,
+    known: &Interrupted,
+) {
     let mut interrupted = None;
     let mut is_reported = false;
     loop {
@@ -65,6 +74,7 @@ async fn follow(service: &ServiceView, paths: &Paths, oned: &Endpoint, board: &S
                 } else if found.operations.is_empty() {
                     tracing::info!("recover: no operation is interrupted any more");
                 }
+                known.send_replace(Some(found.operations.clone()));
                 board.set_interrupted(found.clone());
                 if found.operations.is_empty() {
                     return;

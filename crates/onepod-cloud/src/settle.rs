@@ -11,10 +11,11 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
 use onepod_settings::federation;
-use onepod_status::{OperationView, StatusBoard};
+use onepod_status::OperationView;
 use tokio::time::{Instant, sleep};
 
 use crate::operations;
+use crate::recover::Interrupted;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -24,17 +25,17 @@ const MAX_SILENCE: Duration = Duration::from_secs(30);
 pub struct Settle {
     oned: Endpoint,
     paths: Paths,
-    board: StatusBoard,
+    interrupted: Interrupted,
     /// What the log has named last; several services wait at the same time.
     logged: Mutex<Vec<OperationView>>,
 }
 
 impl Settle {
-    pub fn new(oned: Endpoint, paths: Paths, board: StatusBoard) -> Self {
+    pub fn new(oned: Endpoint, paths: Paths, interrupted: Interrupted) -> Self {
         Self {
             oned,
             paths,
-            board,
+            interrupted,
             logged: Mutex::default(),
         }
     }
@@ -68,7 +69,7 @@ impl Settle {
         let mut running = operations::all(&client).await.ok()?;
         // Those of an earlier oned never end, unless somebody has retried one: it then has the same state as before.
         if is_single && !running.is_empty() && !is_transferring().await {
-            match self.board.interrupted() {
+            match &*self.interrupted.borrow() {
                 Some(interrupted) => running.retain(|operation| !interrupted.contains(operation)),
                 // oned has only just started.
                 None => running.clear(),

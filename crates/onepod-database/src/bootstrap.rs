@@ -5,12 +5,11 @@
 //! database records that a bootstrap has begun on an empty database, and later that everything it creates was seen. Only
 //! a database with this mark is ever emptied, and only while it contains no object of a user.
 
-use jiff::Timestamp;
-
 use super::contents::Contents;
 
-/// The table of the mark.
-pub(crate) const TABLE: &str = "onepod_bootstrap";
+pub(crate) mod mark;
+
+pub use mark::Mark;
 
 /// Objects that a bootstrap creates (7.0.2), by table. Users may delete some of them later.
 const OBJECTS: [(&str, &[i64]); 9] = [
@@ -41,44 +40,6 @@ const RESERVING_POOLS: [&str; 7] = [
 ];
 
 const LAST_RESERVED_ID: i64 = 99;
-
-/// How far a bootstrap has come.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Mark {
-    /// It has begun on an empty database.
-    Begun,
-    /// Everything that it creates was seen.
-    Complete,
-}
-
-impl Mark {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Begun => "begun",
-            Self::Complete => "complete",
-        }
-    }
-
-    pub(super) fn parse(name: &str) -> Option<Self> {
-        [Self::Begun, Self::Complete]
-            .into_iter()
-            .find(|mark| mark.name() == name)
-    }
-
-    /// Statements that write the mark. `prefix` stands before the table's name.
-    pub(super) fn statements(self, prefix: &str) -> [String; 2] {
-        [
-            format!(
-                "CREATE TABLE IF NOT EXISTS {prefix}{TABLE} (id INTEGER PRIMARY KEY, state VARCHAR(16), since VARCHAR(40))"
-            ),
-            format!(
-                "REPLACE INTO {prefix}{TABLE} (id, state, since) VALUES (1, '{}', '{:.0}')",
-                self.name(),
-                Timestamp::now()
-            ),
-        ]
-    }
-}
 
 fn missing_objects(contents: &Contents, objects: &[(&str, &[i64])]) -> Vec<String> {
     objects

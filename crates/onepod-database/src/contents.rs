@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use super::bootstrap::{self, Mark};
-use super::lock::{LEASE_TABLE, drift};
-use super::{installation, migration, restored};
+use super::bootstrap::mark::Mark;
+use super::tables::{BOOTSTRAP, MIGRATION, is_own_table};
 
 /// Rows that are read from one table: enough to see that there are more than those of the bootstrap.
 const MAX_ROWS: usize = 64;
@@ -28,7 +27,7 @@ pub struct Contents {
 
 impl Contents {
     pub(crate) fn new(mut tables: Vec<String>, bytes: u64, charsets: Charsets) -> Self {
-        let mut marks = vec![bootstrap::TABLE, migration::TABLE];
+        let mut marks = vec![BOOTSTRAP, MIGRATION];
         marks.retain(|mark| tables.iter().any(|table| table == mark));
         tables.retain(|table| !is_own_table(table));
         Self {
@@ -53,7 +52,7 @@ impl Contents {
 
     fn query(&self, table: &str, prefix: &str) -> Option<String> {
         let (columns, condition) = match table {
-            bootstrap::TABLE | migration::TABLE => ("state, id", "WHERE id = 1"),
+            BOOTSTRAP | MIGRATION => ("state, id", "WHERE id = 1"),
             "db_versioning" | "local_db_versioning" => ("version, oid", "ORDER BY oid DESC"),
             _ if self.mark() == Some(Mark::Complete) => return None,
             "pool_control" => ("tablename, last_oid", ""),
@@ -79,12 +78,12 @@ impl Contents {
 
     /// How far the bootstrap has come, where onepod saw it begin.
     pub fn mark(&self) -> Option<Mark> {
-        Mark::parse(&self.rows(bootstrap::TABLE).first()?.0)
+        Mark::parse(&self.rows(BOOTSTRAP).first()?.0)
     }
 
     /// What the front-end has written that began to migrate this database, and has not finished.
     pub fn migration(&self) -> Option<&str> {
-        Some(&self.rows(migration::TABLE).first()?.0)
+        Some(&self.rows(MIGRATION).first()?.0)
     }
 
     /// The newest version in `db_versioning` or `local_db_versioning`.
@@ -109,19 +108,6 @@ impl Contents {
             .map(String::as_str)
             .filter(|table| table.ends_with("_pool"))
     }
-}
-
-/// onepod's own tables are not part of `OpenNebula`'s schema.
-fn is_own_table(name: &str) -> bool {
-    [
-        bootstrap::TABLE,
-        LEASE_TABLE,
-        drift::TABLE,
-        installation::TABLE,
-        migration::TABLE,
-        restored::TABLE,
-    ]
-    .contains(&name)
 }
 
 /// The character sets of a MariaDB database; empty for sqlite.

@@ -12,9 +12,9 @@ use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
 use onepod_settings::MySql;
 
-use super::lock::{LEASE_TABLE, Proof, drift};
+use super::proof::Proof;
 use super::proxy::Proxy;
-use super::{bootstrap, installation, mysql, restored};
+use super::{mysql, tables};
 
 /// As long as the largest database may take.
 const TIMEOUT: Duration = Duration::from_hours(24);
@@ -65,11 +65,11 @@ impl<'a> ClientPrograms<'a> {
                 // They need a privilege that OpenNebula's user does not have.
                 "--no-tablespaces",
                 "--default-character-set=utf8mb4",
-                &format!("--ignore-table={name}.{LEASE_TABLE}"),
-                &format!("--ignore-table={name}.{}", drift::TABLE),
-                &format!("--ignore-table={name}.{}", restored::TABLE),
-                &format!("--ignore-table={name}.{}", installation::TABLE),
-                &format!("--ignore-table={name}.{}", super::migration::TABLE),
+                &format!("--ignore-table={name}.{}", tables::LEASE),
+                &format!("--ignore-table={name}.{}", tables::SETTINGS),
+                &format!("--ignore-table={name}.{}", tables::RESTORED),
+                &format!("--ignore-table={name}.{}", tables::INSTALLATION),
+                &format!("--ignore-table={name}.{}", tables::MIGRATION),
                 name,
             ]
             .map(Into::into),
@@ -101,7 +101,7 @@ impl<'a> ClientPrograms<'a> {
         self.run(tool).await?;
         // A dump has the character sets of the tables, and not that of the database. oned needs them to be the same.
         mysql::with_connection(server, async |connection| {
-            mysql::adopt_charset(connection, server).await
+            crate::charset::adopt_charset(connection, server).await
         })
         .await
         .map_err(|error| error.describe(server))
@@ -114,7 +114,7 @@ impl<'a> ClientPrograms<'a> {
             mysql::create_database(connection, server).await?;
             let mut tables = mysql::inspect(connection, server).await?.tables;
             // These are about the old content.
-            tables.extend([bootstrap::TABLE, restored::TABLE].map(str::to_owned));
+            tables.extend([tables::BOOTSTRAP, tables::RESTORED].map(str::to_owned));
             mysql::drop_tables(connection, server, &tables).await
         })
         .await

@@ -5,12 +5,13 @@ use mysql_async::prelude::Queryable as _;
 use onepod_settings::MySql;
 
 use super::mysql::{self, MySqlError, code};
-
-/// Dumps do not contain it, and loading one leaves it alone: it is about this database, and not about its copies.
-pub const TABLE: &str = "onepod_installation";
+use crate::tables::INSTALLATION;
 
 pub async fn read(server: &MySql) -> Result<Option<String>, MySqlError> {
-    let query = format!("SELECT state FROM `{}`.{TABLE} WHERE id = 1", server.name());
+    let query = format!(
+        "SELECT state FROM `{}`.{INSTALLATION} WHERE id = 1",
+        server.name()
+    );
     mysql::with_connection(server, async |connection| {
         mysql::within(mysql::REQUEST_TIMEOUT, async {
             match connection.query_first(query).await {
@@ -28,12 +29,12 @@ pub async fn read(server: &MySql) -> Result<Option<String>, MySqlError> {
 }
 
 pub async fn write(server: &MySql, state: &str) -> Result<(), MySqlError> {
-    mysql::write_state(server, TABLE, state).await
+    mysql::write_state(server, INSTALLATION, state).await
 }
 
 pub async fn remove(server: &MySql) -> Result<(), MySqlError> {
     mysql::with_connection(server, async |connection| {
-        mysql::drop_tables(connection, server, &[TABLE.to_owned()]).await
+        mysql::drop_tables(connection, server, &[INSTALLATION.to_owned()]).await
     })
     .await
 }

@@ -13,6 +13,7 @@ use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 
 pub mod bootstrap;
+pub mod charset;
 pub mod clone;
 pub mod contents;
 pub mod dump;
@@ -22,21 +23,19 @@ pub mod lock;
 pub mod migration;
 pub mod mysql;
 pub mod objects;
+mod proof;
 pub mod proxy;
 mod query;
 pub mod raft_log;
 pub mod restored;
 pub mod schema;
+mod server;
 pub mod sqlite;
 pub mod state;
+pub mod tables;
 mod thread;
 mod tls;
 pub mod zone;
-
-/// Whether onepod of any release has made the table. It describes the database that it is in, and not a copy of it.
-pub fn is_onepods(table: &str) -> bool {
-    table.starts_with("onepod_")
-}
 
 /// The database as messages name it.
 pub fn describe(settings: &Settings, paths: &Paths) -> String {

@@ -11,9 +11,7 @@ use onepod_settings::{Database, MySql, Settings};
 
 use super::mysql::{self, MySqlError};
 use super::query;
-
-/// The table of the row.
-pub const TABLE: &str = "onepod_migration";
+use crate::tables::MIGRATION;
 
 /// What ends a migration that has not failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,7 +22,7 @@ pub enum Outcome {
 
 /// Announces an outcome. Returns false if the other one came first, or if the migration has ended.
 pub async fn claim(server: &MySql, outcome: Outcome) -> Result<bool, MySqlError> {
-    let table = format!("`{}`.{TABLE}", server.name());
+    let table = format!("`{}`.{MIGRATION}", server.name());
     let word = match outcome {
         Outcome::Confirmation => "confirmation",
         Outcome::Rollback => "rollback",
@@ -50,13 +48,13 @@ pub async fn claim(server: &MySql, outcome: Outcome) -> Result<bool, MySqlError>
 /// The names of OpenNebula's tables.
 pub async fn tables(settings: &Settings, paths: &Paths) -> Result<Vec<String>, String> {
     let mut tables = query::tables(settings, paths).await?;
-    tables.retain(|table| !super::is_onepods(table));
+    tables.retain(|table| !crate::tables::is_onepods(table));
     Ok(tables)
 }
 
 /// Writes the row. `state` is only read by [`Contents::migration`](super::contents::Contents::migration).
 pub async fn begin(server: &MySql, state: &str) -> Result<(), MySqlError> {
-    mysql::write_state(server, TABLE, state).await
+    mysql::write_state(server, MIGRATION, state).await
 }
 
 /// Removes the row: the database is whole, or has other contents.
@@ -65,7 +63,7 @@ pub async fn end(settings: &Settings) -> Result<(), String> {
         return Ok(());
     };
     let dropped = mysql::with_connection(server, async |connection| {
-        mysql::drop_tables(connection, server, &[TABLE.to_owned()]).await
+        mysql::drop_tables(connection, server, &[MIGRATION.to_owned()]).await
     });
     dropped.await.map_err(|error| error.describe(server))
 }

@@ -36,7 +36,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
 
 use super::lock::{LeaseState, Proof};
-use super::{mysql, thread};
+use super::{server, thread};
 
 mod auth;
 mod fail_stop;
@@ -154,7 +154,7 @@ impl Acceptor {
             };
             if accepted.is_err() {
                 // Too many open files: wait until there are fewer.
-                time::sleep(mysql::retry_delay(0)).await;
+                time::sleep(server::retry_delay(0)).await;
             }
         }
     }
@@ -193,9 +193,7 @@ impl Oned {
     fn recognize(&mut self, client: &UnixStream) -> Option<(Arc<FailStop>, Pid)> {
         let pid = Pid::from_raw(client.peer_cred().ok()?.pid()?)?;
         let group = getpgid(Some(pid)).ok()?;
-        let mut services = self.fail_stop.board.services().into_iter();
-        let oned = services.find(|service| service.name == fail_stop::SERVICE)?.pid?;
-        if i64::from(oned) != i64::from(group.as_raw_nonzero().get()) {
+        if !self.fail_stop.reaper.has_name(group, fail_stop::SERVICE) {
             return None;
         }
         self.hold.add(group, pid);

@@ -8,9 +8,7 @@ use onepod_settings::{Database, Settings};
 use sha2::{Digest as _, Sha256};
 
 use super::query;
-
-/// Dumps do not contain it: it is about this database, and not about its copies.
-pub(crate) const TABLE: &str = "onepod_restored";
+use crate::tables::RESTORED;
 
 /// Notes that the restore with this token is complete.
 pub async fn record(token: &str, settings: &Settings, paths: &Paths) -> Result<(), String> {
@@ -19,10 +17,10 @@ pub async fn record(token: &str, settings: &Settings, paths: &Paths) -> Result<(
     }
     let statements = [
         format!(
-            "CREATE TABLE IF NOT EXISTS {TABLE} (id INTEGER PRIMARY KEY, token VARCHAR(64), time VARCHAR(40))"
+            "CREATE TABLE IF NOT EXISTS {RESTORED} (id INTEGER PRIMARY KEY, token VARCHAR(64), time VARCHAR(40))"
         ),
         format!(
-            "REPLACE INTO {TABLE} VALUES (1, '{}', '{:.0}')",
+            "REPLACE INTO {RESTORED} VALUES (1, '{}', '{:.0}')",
             digest(token),
             Timestamp::now()
         ),
@@ -35,7 +33,7 @@ pub async fn digests(settings: &Settings, paths: &Paths) -> Result<Vec<String>, 
     if matches!(settings.database(), Database::Sqlite) {
         return Ok(Vec::new());
     }
-    let rows = query::pairs(&format!("SELECT token, time FROM {TABLE}"), settings, paths).await?;
+    let rows = query::pairs(&format!("SELECT token, time FROM {RESTORED}"), settings, paths).await?;
     Ok(rows.into_iter().map(|(digest, _)| digest).collect())
 }
 

@@ -90,7 +90,6 @@ async fn restart(State(control): State<Control>, Name(name): Name<String>) -> Re
     );
     let find = || board.services().into_iter().find(|service| service.name == name);
     let before = find();
-    let _requested = board.request(&name);
     match control.handle.restart(&name).await {
         Ok(()) => Json(Restarted {
             kind: kind.to_string(),

@@ -5,11 +5,7 @@
 //! Out of scope: authentication (nothing here is secret) and every method but GET; requests that change something go to
 //! `control`.
 
-#![expect(
-    missing_docs,
-    clippy::must_use_candidate,
-    reason = "public only for the other crates of onepod"
-)]
+#![expect(missing_docs, reason = "public only for the other crates of onepod")]
 
 use std::convert::Infallible;
 use std::fs;

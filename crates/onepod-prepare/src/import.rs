@@ -9,7 +9,8 @@ use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use onepod_backup::record::{Record, Replacement};
+use onepod_backup::record::Record;
+use onepod_backup::replacement::Replacement;
 use onepod_backup::{BackupError, memory, place};
 use onepod_database::dump::ClientPrograms;
 use onepod_database::objects::{self, Objects};
@@ -260,7 +261,7 @@ impl Import<'_> {
             && database.charsets().need_conversion()
         {
             let convert = mysql::with_connection(server, async |connection| {
-                mysql::convert_to_utf8mb4(connection, server).await
+                onepod_database::charset::convert_to_utf8mb4(connection, server).await
             });
             let converted = convert.await.map_err(|error| error.describe(server));
             let tables = converted.map_err(BackupError::new)?;

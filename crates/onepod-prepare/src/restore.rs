@@ -129,7 +129,7 @@ pub(crate) async fn run(
     let mut listing = Ok(Vec::new());
     if facts.needs_backups() && (request.is_some() || settings.backup().is_some()) {
         let list = look(&facts, settings, paths, tools);
-        listing = super::with_progress("restore: still looking for backups", list, || None).await;
+        listing = crate::progress::with_progress("restore: still looking for backups", list, || None).await;
     }
     let listing = listing.map_err(|error| error.to_string());
     let mut decision = decision::decide(&facts, listing.as_deref().map_err(String::as_str));
@@ -257,7 +257,7 @@ impl Restoring<'_> {
         let result = tokio::select! {
             biased;
             reason = database.guard.lost() => Err(BackupError::new(format!("{reason}; the next start begins the restore again"))),
-            result = super::with_progress("restore: still running", work, || None) => result,
+            result = crate::progress::with_progress("restore: still running", work, || None) => result,
         };
         if let Ok(Ok((_, findings))) = &result {
             findings

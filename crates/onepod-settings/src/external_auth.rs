@@ -23,12 +23,9 @@ use std::path::{Path, PathBuf};
 use serde_json::{Map, Value, json};
 
 use super::extra_files::ExtraFile;
-use super::overrides::{HIDDEN, document};
+use super::overrides::{AUTH_SECTION, HIDDEN, document};
 use super::vendor::is_secret;
 use super::{raw, switch, text};
-
-/// The name of the section.
-pub(super) const SECTION: &str = "auth";
 
 /// Path at which `FireEdge` receives the answers of SAML providers (`routes/api/auth/routes.js`, 7.2.0).
 const ACS_PATH: &str = "/fireedge/api/auth/acs";
@@ -82,7 +79,7 @@ impl ExternalAuth {
         // What is wrong with the other sections is reported by `Overrides::parse`.
         let file = document::read(yaml).unwrap_or_default();
         let mut errors = Errors::default();
-        let Some(section) = errors.map("auth", file.get(SECTION)) else {
+        let Some(section) = errors.map("auth", file.get(AUTH_SECTION)) else {
             return errors.or(Self::default());
         };
         errors.expect_keys("auth", &section, &["default", "ldap", "saml"]);

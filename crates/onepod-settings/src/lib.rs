@@ -39,6 +39,7 @@ mod resolve;
 pub mod schema;
 mod secret;
 mod service_environment;
+mod source;
 pub mod ssh_key;
 pub mod table;
 pub mod text;
@@ -108,7 +109,7 @@ pub struct Settings {
     service_environment: ServiceEnvironment,
     rows: Vec<Row>,
     secret_files: Vec<(&'static str, PathBuf)>,
-    source: Arc<load::Source>,
+    source: Arc<source::Source>,
 }
 
 #[derive(Debug, Clone)]
@@ -257,6 +258,7 @@ impl Settings {
     }
 
     /// For a drill, which chooses by itself what its empty database gets.
+    #[must_use]
     pub fn with_restore(self, restore: Option<Restore>) -> Self {
         Self {
             restore,
@@ -374,6 +376,7 @@ impl Settings {
     }
 
     /// The same with its secrets hidden, to show OpenNebula's files.
+    #[must_use]
     pub fn masked(&self) -> Self {
         let mut masked = self.clone();
         if let Database::MySql(server) = &mut masked.database {
@@ -385,6 +388,7 @@ impl Settings {
     }
 
     /// The same for a pod whose proxy runs.
+    #[must_use]
     pub fn with_proxy(mut self) -> Self {
         if let Database::MySql(server) = &mut self.database {
             server.has_proxy = true;
@@ -398,11 +402,13 @@ impl Settings {
         self.lease_duration.unwrap_or(Duration::from_secs(default))
     }
 
+    #[must_use]
     pub fn with_database(self, database: Database) -> Self {
         Self { database, ..self }
     }
 
     /// For tests that must not depend on whether the machine has IPv6.
+    #[must_use]
     pub fn with_any_address(self, any_address: IpAddr) -> Self {
         Self { any_address, ..self }
     }

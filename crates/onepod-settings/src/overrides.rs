@@ -24,14 +24,15 @@ pub(super) mod document;
 pub mod mask;
 mod place;
 
+pub use crate::secret::HIDDEN;
+
+/// The section for logins by LDAP and SAML, which is not a file of the vendor.
+pub(crate) const AUTH_SECTION: &str = "auth";
+
 pub use place::{Operation, Place, is_yaml_keyword};
 
-use super::external_auth;
 use super::table::nearest_of;
 use super::vendor::{self, FILES, File, Grammar};
-
-/// Stands for a secret where values are shown.
-pub const HIDDEN: &str = "***";
 
 #[derive(Clone, Default, PartialEq)]
 pub struct Overrides {
@@ -136,7 +137,7 @@ impl Overrides {
         }
         let unknown = given
             .keys()
-            .filter(|name| File::of_section(name).is_none() && *name != external_auth::SECTION);
+            .filter(|name| File::of_section(name).is_none() && *name != AUTH_SECTION);
         errors.extend(unknown.map(|name| unknown_section(name)));
         if errors.is_empty() {
             Ok(Self { sections })
@@ -329,7 +330,7 @@ fn invalid_name(grammar: Grammar, name: &str) -> String {
 fn unknown_section(name: &str) -> String {
     let sections = || {
         let files = FILES.iter().map(|file| file.section);
-        files.chain([external_auth::SECTION])
+        files.chain([AUTH_SECTION])
     };
     let advice = match nearest_of(&name.to_ascii_lowercase(), sections()) {
         Some(nearest) => format!("did you mean {nearest}?"),

@@ -105,7 +105,7 @@ The files of the release document their keys, with defaults:
 
 ```sh
 docker run --rm --entrypoint cat localhost/opennebula /usr/share/onepod/etc/oned.conf
-kubectl --namespace opennebula exec opennebula-0 -- cat /usr/share/onepod/etc/oned.conf
+kubectl --namespace opennebula exec service/opennebula-api -- cat /usr/share/onepod/etc/oned.conf
 ```
 
 A key is known if the file has it or its comments name it, and a value must have the type of the value there: a number, a

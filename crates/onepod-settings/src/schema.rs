@@ -5,7 +5,6 @@
 
 use serde_json::{Map, Value, json};
 
-use super::external_auth;
 use super::vendor::{DECIDED, FILES, File, Grammar};
 
 /// The schema, draft 2020-12.
@@ -14,7 +13,7 @@ pub fn schema() -> Value {
         .iter()
         .map(|file| (file.section.to_owned(), section(file)))
         .collect();
-    sections.insert(external_auth::SECTION.to_owned(), auth());
+    sections.insert(crate::overrides::AUTH_SECTION.to_owned(), auth());
     json!({
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "$id": "https://github.com/pablodelarco/opennebula-kubernetes/onepod-config.schema.json",

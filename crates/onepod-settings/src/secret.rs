@@ -5,6 +5,9 @@
 
 use std::fmt;
 
+/// Stands for a secret where values are shown.
+pub const HIDDEN: &str = "***";
+
 /// `Debug` does not show the text, and there is no `Display`.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(String);

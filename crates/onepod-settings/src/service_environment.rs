@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use super::error::{ConfigError, Origin};
-use super::load::Source;
 use super::overrides::mask;
+use super::source::Source;
 use super::vendor::is_secret;
 
 pub(super) const PREFIX: &str = "ONEPOD_ENV_";

@@ -6,7 +6,8 @@ use std::path::Path;
 
 use tempfile::TempDir;
 
-use super::load::{Pod, load_in};
+use super::load::load_in;
+use super::source::Pod;
 use super::*;
 
 const PASSWORD: &str = "S3cr3t-that-nobody-may-see";

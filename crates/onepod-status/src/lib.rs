@@ -1,6 +1,6 @@
 //! What the pod is doing, in one place: the stages and the supervisor write here, the health endpoint reads.
 //!
-//! The types of `/status` are in `status/view.rs`, the reasons of an unready pod in `status/reasons.rs`.
+//! It is a display: no decision about data depends on it. The types of `/status` are in `view.rs`, the reasons of an unready pod in `reasons.rs`.
 
 #![expect(
     missing_docs,
@@ -11,11 +11,12 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use jiff::Timestamp;
 use tokio::sync::Notify;
 
+mod errors;
 pub mod probes;
 mod reasons;
+mod stage;
 mod timeline;
 pub mod view;
 
@@ -27,15 +28,11 @@ pub use crate::view::{
 };
 
 use probes::ProbeStats;
+pub use stage::Stage;
+use stage::StageRecord;
 use timeline::Timeline;
 pub use view::Kind;
 use view::{QuiescedView, Status, UnusableDatastore};
-
-/// How many of the last errors `/status` has.
-const MAX_ERRORS: usize = 50;
-
-/// Longer texts of errors are truncated, in bytes.
-const MAX_ERROR_LENGTH: usize = 2048;
 
 /// The state of the pod. Clones share it.
 #[derive(Debug, Clone, Default)]
@@ -59,8 +56,6 @@ struct Shared {
     failure: Option<String>,
     timeline: Timeline,
     probes: Vec<ProbeStats>,
-    /// Units that somebody waits for.
-    requested: Vec<String>,
 }
 
 impl Default for Shared {
@@ -75,7 +70,6 @@ impl Default for Shared {
             failure: None,
             timeline: Timeline::default(),
             probes: Vec::new(),
-            requested: Vec::new(),
         }
     }
 }
@@ -94,13 +88,6 @@ impl Downtime {
     fn total(self) -> Duration {
         self.before + self.since.elapsed()
     }
-}
-
-#[derive(Debug)]
-struct StageRecord {
-    started: Instant,
-    /// Its `seconds` are valid once the stage is over.
-    view: StageView,
 }
 
 impl Shared {
@@ -183,26 +170,6 @@ impl StatusBoard {
             stages: shared.stages(),
             timeline: shared.bars(),
             ..shared.status.clone()
-        }
-    }
-
-    /// Starts a stage.
-    #[must_use]
-    pub fn stage(&self, name: &str) -> Stage {
-        let mut shared = self.lock();
-        shared.stages.push(StageRecord {
-            started: Instant::now(),
-            view: StageView {
-                name: name.to_owned(),
-                state: StageState::Running,
-                seconds: 0.0,
-                cause: None,
-                notes: Vec::new(),
-            },
-        });
-        Stage {
-            board: self.clone(),
-            index: shared.stages.len() - 1,
         }
     }
 
@@ -335,19 +302,6 @@ impl StatusBoard {
         self.lock().status.installation = Some(installation);
     }
 
-    /// Records that somebody has asked for a run of this unit, until the result is dropped.
-    pub fn request(&self, unit: &str) -> Requested {
-        self.lock().requested.push(unit.to_owned());
-        Requested {
-            board: self.clone(),
-            unit: unit.to_owned(),
-        }
-    }
-
-    pub fn is_requested(&self, unit: &str) -> bool {
-        self.lock().requested.iter().any(|requested| requested == unit)
-    }
-
     pub fn backup(&self) -> Option<BackupView> {
         self.lock().status.backup.clone()
     }
@@ -375,11 +329,6 @@ impl StatusBoard {
         self.lock().status.interrupted = Some(interrupted);
     }
 
-    /// `None` until they are known.
-    pub fn interrupted(&self) -> Option<Vec<OperationView>> {
-        Some(self.lock().status.interrupted.as_ref()?.operations.clone())
-    }
-
     /// Returns the previous ones.
     pub fn replace_unusable_datastores(&self, found: Vec<UnusableDatastore>) -> Vec<UnusableDatastore> {
         std::mem::replace(&mut self.lock().status.unusable_datastores, found)
@@ -400,172 +349,6 @@ impl StatusBoard {
 
     pub fn set_files(&self, files: Vec<FileView>) {
         self.lock().status.files = files;
-    }
-
-    /// Keeps an error for `/status`; it is not logged. A repeated error is counted.
-    pub fn error(&self, source: &str, text: &str) {
-        self.error_with_line(source, text, None);
-    }
-
-    /// `last_line` is what the unit wrote last. It is kept apart, because not everybody may read it.
-    pub fn error_with_line(&self, source: &str, text: &str, last_line: Option<&str>) {
-        let (text, last_line) = (truncated(text), last_line.map(truncated));
-        let errors = &mut self.lock().status.errors;
-        let times = match errors.pop_if(|last| last.source == source && last.text == text) {
-            Some(same) => same.times.saturating_add(1),
-            None => 1,
-        };
-        if errors.len() == MAX_ERRORS {
-            errors.remove(0);
-        }
-        errors.push(ErrorView {
-            time: Timestamp::now(),
-            source: source.to_owned(),
-            text,
-            last_line,
-            times,
-        });
-    }
-
-    /// The last errors, oldest first.
-    #[must_use]
-    pub fn errors(&self) -> Vec<ErrorView> {
-        self.lock().status.errors.clone()
-    }
-}
-
-fn truncated(text: &str) -> String {
-    let end = text.floor_char_boundary(MAX_ERROR_LENGTH);
-    text.get(..end).unwrap_or(text).to_owned()
-}
-
-/// See [`StatusBoard::request`].
-pub struct Requested {
-    board: StatusBoard,
-    unit: String,
-}
-
-impl Drop for Requested {
-    fn drop(&mut self) {
-        let requested = &mut self.board.lock().requested;
-        if let Some(index) = requested.iter().position(|unit| *unit == self.unit) {
-            requested.remove(index);
-        }
-    }
-}
-
-/// A stage that runs. If it is dropped before [`Stage::done`], it has failed or was cancelled.
-#[derive(Debug)]
-pub struct Stage {
-    board: StatusBoard,
-    index: usize,
-}
-
-impl Stage {
-    /// Records and logs what the stage waits for, once for each cause.
-    pub fn waiting(&self, cause: &str) {
-        self.update(|stage| {
-            let stage = &mut stage.view;
-            if stage.cause.as_deref() != Some(cause) || stage.state != StageState::Waiting {
-                tracing::warn!("{}: waiting: {cause}", stage.name);
-            }
-            stage.state = StageState::Waiting;
-            stage.cause = Some(cause.to_owned());
-        });
-        let mut shared = self.board.lock();
-        if shared.status.role == Some(Role::Standby) {
-            // Who is active now is unknown.
-            (shared.status.role, shared.status.lease) = (Some(Role::Unavailable), None);
-        }
-    }
-
-    /// Records and logs that another front-end is active, which has this lease.
-    pub fn standby(&self, cause: &str, lease: LeaseView) {
-        self.update(|stage| {
-            if stage.view.cause.as_deref() != Some(cause) {
-                tracing::info!("standby: {cause}");
-            }
-            stage.view.state = StageState::Waiting;
-            stage.view.cause = Some(cause.to_owned());
-        });
-        let mut shared = self.board.lock();
-        shared.status.phase = Phase::Standby;
-        shared.status.lease = Some(lease);
-        shared.change_role(Role::Unavailable, Role::Standby);
-    }
-
-    /// Records that this front-end has taken the lease. `vacant` is how long no front-end had been ready, if that is known.
-    pub fn take_over(&self, lease: LeaseView, vacant: Option<Duration>) {
-        let mut shared = self.board.lock();
-        let reason = lease.takeover.as_ref().map(|takeover| takeover.reason);
-        shared.status.lease = Some(lease);
-        shared.downtime = Some(Downtime {
-            since: Instant::now(),
-            before: vacant.unwrap_or_default(),
-            of_takeover: vacant.is_some(),
-        });
-        if shared.status.role.is_some() {
-            shared.status.role = Some(Role::Active);
-            if reason == Some(TakeoverReason::Restart) {
-                shared.took_over = Some(Instant::now());
-            }
-        }
-        if shared.status.phase == Phase::Standby {
-            shared.status.phase = Phase::Preparing;
-            shared.took_over = Some(Instant::now());
-            tracing::info!("standby: this front-end takes over");
-        }
-    }
-
-    /// Records and logs that this front-end could not be active, and waits until it can. Kubernetes sees it as not ready, so that no
-    /// update goes on to the next pod.
-    pub fn cannot_take_over(&self, cause: &str) {
-        {
-            let mut shared = self.board.lock();
-            shared.status.phase = Phase::Preparing;
-            shared.took_over = None;
-        }
-        self.waiting(cause);
-    }
-
-    /// Records and logs a warning that does not delay the start.
-    pub fn note(&self, text: &str) {
-        self.update(|stage| {
-            tracing::warn!("{}: {text}", stage.view.name);
-            stage.view.notes.push(text.to_owned());
-        });
-    }
-
-    /// Records and logs that the stage has succeeded, with its duration.
-    pub fn done(self) {
-        self.update(|stage| {
-            stage.finish(StageState::Done);
-            stage.view.cause = None;
-            tracing::info!("{}: done in {:.3} s", stage.view.name, stage.view.seconds);
-        });
-    }
-
-    fn update(&self, change: impl FnOnce(&mut StageRecord)) {
-        if let Some(stage) = self.board.lock().stages.get_mut(self.index) {
-            change(stage);
-        }
-    }
-}
-
-impl StageRecord {
-    fn finish(&mut self, state: StageState) {
-        self.view.state = state;
-        self.view.seconds = self.started.elapsed().as_secs_f64();
-    }
-}
-
-impl Drop for Stage {
-    fn drop(&mut self) {
-        self.update(|stage| {
-            if stage.view.state != StageState::Done {
-                stage.finish(StageState::Failed);
-            }
-        });
     }
 }
 

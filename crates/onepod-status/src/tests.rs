@@ -1,6 +1,7 @@
 //! What the board shows after what the stages and the supervisor have recorded.
 
 use super::*;
+use crate::errors::{MAX_ERROR_LENGTH, MAX_ERRORS};
 
 #[test]
 fn stage_waits_is_done_or_fails() {

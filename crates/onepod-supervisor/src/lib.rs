@@ -20,7 +20,7 @@ use onepod_os::process::signals::StopRequests;
 use onepod_os::process::tool::Tools;
 use onepod_os::wakeups::until;
 use onepod_status::{Phase, PlanView, Stage, StatusBoard};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 use crate::services::builtin::Builtins;
@@ -54,6 +54,17 @@ pub struct SupervisorContext {
     pub clock: Clock,
     /// oned's first start on its database is not complete.
     pub bootstrapping: bool,
+    pub readiness: watch::Sender<PodReadiness>,
+}
+
+/// What the supervisor's state machine says about the pod, for decisions that depend on it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum PodReadiness {
+    #[default]
+    Unready,
+    /// Every essential unit is ready or done.
+    Ready,
+    Stopping,
 }
 
 impl SupervisorContext {
@@ -265,13 +276,14 @@ impl Supervisor {
     }
 
     fn start(&mut self, index: Index) -> Option<Event> {
+        let trigger = self.trigger(index);
         let runner = self.runners.get_mut(index)?;
         let outcome = if runner.has_nothing_to_do() {
             self.timers.skipped(index);
             Outcome::Success
         } else {
             self.timers.started(index);
-            let Err(error) = runner.start(index, &self.context, &self.reports) else {
+            let Err(error) = runner.start(index, trigger, &self.context, &self.reports) else {
                 return None;
             };
             tracing::error!("{}: {error}", runner.name());
@@ -383,7 +395,22 @@ impl Supervisor {
         }
     }
 
+    fn readiness(&self) -> PodReadiness {
+        let mut units = self.runners.iter().enumerate();
+        if self.shutdown.is_some() {
+            PodReadiness::Stopping
+        } else if units.all(|(index, runner)| !runner.unit.essential || self.machine.satisfied(index)) {
+            PodReadiness::Ready
+        } else {
+            PodReadiness::Unready
+        }
+    }
+
     fn publish(&mut self) {
+        let readiness = self.readiness();
+        self.context
+            .readiness
+            .send_if_modified(|old| std::mem::replace(old, readiness) != readiness);
         let (machine, board) = (&self.machine, &self.context.board);
         let views = self
             .runners

@@ -4,6 +4,7 @@ use super::handle::{Command, CommandError, Reply};
 use super::machine::{Event, Index, Outcome, State};
 use super::{Runner, Supervisor};
 use crate::services::Kind;
+use crate::services::builtin::Trigger;
 
 /// A request whose reply is due later.
 #[derive(Debug)]
@@ -32,9 +33,12 @@ impl Supervisor {
                 }
             }
             Command::Restart { name, reply } => match self.restart(&name) {
-                Ok((unit, until)) => {
+                Ok((unit, event, until)) => {
                     self.waiters.push(Waiter { unit, until, reply });
-                    self.reply_to_waiters();
+                    match event {
+                        Some(event) => self.step(event),
+                        None => self.reply_to_waiters(),
+                    }
                 }
                 // The client may be gone, here and below.
                 Err(error) => drop(reply.send(Err(error))),
@@ -42,7 +46,16 @@ impl Supervisor {
         }
     }
 
-    fn restart(&mut self, name: &str) -> Result<(Index, Until), CommandError> {
+    pub(super) fn trigger(&self, unit: Index) -> Trigger {
+        if self.waiters.iter().any(|waiter| waiter.unit == unit) {
+            Trigger::Request
+        } else {
+            Trigger::Automatic
+        }
+    }
+
+    /// The unit of this name, the event that restarts it unless that happens anyway, and when to reply.
+    fn restart(&self, name: &str) -> Result<(Index, Option<Event>, Until), CommandError> {
         let mut runners = self.runners.iter().enumerate();
         let (index, runner) = match runners.find(|(_, runner)| runner.name() == name) {
             _ if self.shutdown.is_some() => return Err(CommandError::Stopping),
@@ -56,7 +69,7 @@ impl Supervisor {
                 tracing::info!("{name}: restart requested");
                 (Event::Restart(index), next_start)
             }
-            (Kind::Service, State::Stopping { .. }) => return Ok((index, next_start)),
+            (Kind::Service, State::Stopping { .. }) => return Ok((index, None, next_start)),
             (
                 Kind::Task | Kind::Timer,
                 State::Waiting | State::Done | State::Backoff { .. } | State::Scheduled,
@@ -67,8 +80,7 @@ impl Supervisor {
             }
             _ => return Err(conflict(runner, state)),
         };
-        self.step(event);
-        Ok((index, until))
+        Ok((index, Some(event), until))
     }
 
     pub(super) fn reply_to_waiters(&mut self) {

@@ -17,6 +17,7 @@ use tokio::time::Instant;
 
 use super::machine::{Index, Machine, Outcome, State};
 use super::{ExitKind, Report, SupervisorContext};
+use crate::services::builtin::Trigger;
 use crate::services::{Kind, Unit};
 
 mod run;
@@ -95,6 +96,7 @@ impl Runner {
     pub(super) fn start(
         &mut self,
         index: Index,
+        trigger: Trigger,
         context: &SupervisorContext,
         reports: &UnboundedSender<Report>,
     ) -> Result<(), String> {
@@ -108,7 +110,7 @@ impl Runner {
             run: self.run_number,
             reports: reports.clone(),
         };
-        match Run::start(&self.unit, context, &self.tail, reporter) {
+        match Run::start(&self.unit, trigger, context, &self.tail, reporter) {
             Ok(run) => {
                 self.run = Some(run);
                 Ok(())

@@ -48,8 +48,9 @@ pub enum ConfigError {
 }
 
 impl Config {
-    /// Reads a file and checks that the image below `root` can start every installed unit.
-    pub fn load(path: &Path, root: &Path) -> Result<Self, ConfigError> {
+    /// Reads a file and checks that the image below `root` can start every installed unit. `builtins` are the names of
+    /// the functions that units may call.
+    pub fn load(path: &Path, root: &Path, builtins: &[&str]) -> Result<Self, ConfigError> {
         let text = std::fs::read_to_string(path).map_err(|source| ConfigError::Read {
             path: path.to_owned(),
             source,
@@ -58,7 +59,7 @@ impl Config {
         let errors: Vec<String> = config
             .units
             .iter_mut()
-            .flat_map(|unit| verify::verify(unit, root))
+            .flat_map(|unit| verify::verify(unit, root, builtins))
             .collect();
         if errors.is_empty() {
             return Ok(config);
@@ -112,6 +113,7 @@ impl Config {
     }
 
     /// Applies `ONEPOD_STOP_TIMEOUT`, `ONEPOD_ENABLE`, `ONEPOD_DISABLE`, the variables of services and the settings of backups.
+    #[must_use]
     pub fn with_settings(mut self, settings: &Settings) -> Self {
         self.stop_timeout = settings.stop_timeout().unwrap_or(self.stop_timeout);
         for unit in &mut self.units {

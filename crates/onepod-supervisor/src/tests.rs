@@ -14,6 +14,7 @@ use tokio::time::sleep;
 
 use super::handle::{CommandError, Handle, channel};
 use super::*;
+use crate::services::builtin::Trigger;
 
 const START: &str = "2026-11-23T18:00:00Z";
 
@@ -24,6 +25,7 @@ const HOUR: Duration = Duration::from_hours(1);
 struct Calls {
     /// Seconds since the start.
     times: Arc<Mutex<Vec<u64>>>,
+    triggers: Arc<Mutex<Vec<Trigger>>>,
     /// This many calls fail before one succeeds.
     failing: Arc<AtomicU32>,
     /// Duration of a call.
@@ -45,7 +47,8 @@ impl Calls {
         self
     }
 
-    async fn call(self, started: Instant) -> Result<(), String> {
+    async fn call(self, started: Instant, trigger: Trigger) -> Result<(), String> {
+        self.triggers.lock().unwrap().push(trigger);
         self.times.lock().unwrap().push(started.elapsed().as_secs());
         let seconds = self.seconds.load(Ordering::Relaxed);
         sleep(Duration::from_secs(seconds.into())).await;
@@ -67,6 +70,7 @@ struct Pod {
     handle: Handle,
     stop: UnboundedSender<()>,
     board: StatusBoard,
+    readiness: watch::Receiver<PodReadiness>,
     /// Added to the wall clock, in seconds.
     shift: Arc<AtomicI64>,
     clock_reads: Arc<AtomicU32>,
@@ -85,9 +89,10 @@ impl Pod {
         let started = Instant::now();
         let (shift, clock_reads) = (Arc::new(AtomicI64::new(0)), Arc::new(AtomicU32::new(0)));
         let (shifted, counted, calls) = (Arc::clone(&shift), Arc::clone(&clock_reads), calls.clone());
-        let board = StatusBoard::new();
+        let (board, readiness) = (StatusBoard::new(), watch::Sender::default());
         let context = SupervisorContext {
             bootstrapping: false,
+            readiness: readiness.clone(),
             // No process is started here.
             reaper: Reaper::default(),
             log: Log::start(Format::Text, null.into()).unwrap(),
@@ -95,7 +100,9 @@ impl Pod {
             paths: Paths::new(root.path()),
             inherited: Inherited::default(),
             identity: Identity::default(),
-            builtins: Builtins::default().with("credentials", move || calls.clone().call(started)),
+            builtins: Builtins::default().with("credentials", move |trigger| {
+                Box::pin(calls.clone().call(started, trigger))
+            }),
             clock: Arc::new(move || {
                 counted.fetch_add(1, Ordering::Relaxed);
                 let shift = jiff::SignedDuration::from_secs(shifted.load(Ordering::Relaxed));
@@ -112,6 +119,7 @@ impl Pod {
             handle,
             stop,
             board,
+            readiness: readiness.subscribe(),
             shift,
             clock_reads,
             shutdown,
@@ -331,4 +339,32 @@ async fn first_reason_of_a_shutdown_is_kept() {
         early.shutdown.await.unwrap(),
         ShutdownReason::Failed("not even begun".to_owned())
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_function_knows_whether_it_was_requested() {
+    let calls = Calls::default();
+    let pod = Pod::new(&timer("every_seconds = 60"), &calls);
+    sleep(Duration::from_secs(70)).await;
+    pod.handle.restart("a").await.unwrap();
+    sleep(Duration::from_secs(65)).await;
+    let mut triggers = calls.triggers.lock().unwrap().clone();
+    triggers.dedup();
+    assert_eq!(
+        triggers,
+        [Trigger::Automatic, Trigger::Request, Trigger::Automatic]
+    );
+    pod.stop().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn readiness_follows_the_essential_units_and_the_stop() {
+    let pod = Pod::new(TASK, &Calls::default().taking(5));
+    let readiness = pod.readiness.clone();
+    sleep(Duration::from_secs(4)).await;
+    assert_eq!(*readiness.borrow(), PodReadiness::Unready);
+    sleep(Duration::from_secs(2)).await;
+    assert_eq!(*readiness.borrow(), PodReadiness::Ready);
+    pod.stop().await;
+    assert_eq!(*readiness.borrow(), PodReadiness::Stopping);
 }

@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use one_xmlrpc::{Client, Endpoint};
-use onepod_os::files;
 use onepod_os::format;
 use onepod_os::log::Log;
 use onepod_os::paths::Paths;

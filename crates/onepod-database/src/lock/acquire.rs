@@ -9,12 +9,13 @@ use onepod_settings::MySql;
 use onepod_status::Stage;
 use tokio::time::{self, Instant};
 
-use super::Holder;
 use super::drift::SettingsDrift;
-use super::lease::{Lease, Row};
+use super::holder::Holder;
+use super::lease::Lease;
 use super::machine::{Candidate, Tenure, Timing, Verdict};
 use super::named::{self, NamedLock};
 use super::renew::{HeldLease, RenewError};
+use super::row::Row;
 use super::sessions::{self, IDLE_TIMEOUT, Session};
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
 

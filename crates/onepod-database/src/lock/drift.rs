@@ -13,9 +13,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::mysql::code;
-
-/// Has one row: the token of a lease, and the digests of its holder as JSON.
-pub(crate) const TABLE: &str = "onepod_settings";
+use crate::tables::SETTINGS;
 
 /// Digests of values, by the names of their settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,7 +40,7 @@ impl SettingsDrift {
     pub fn new(server: &MySql, values: impl IntoIterator<Item = (String, String)>) -> Self {
         let digest = |(name, value)| (name, format::hexadecimal(&Sha256::digest(value)));
         Self {
-            table: format!("`{}`.{TABLE}", server.name()),
+            table: format!("`{}`.{SETTINGS}", server.name()),
             own: Digests(values.into_iter().map(digest).collect()),
             compared: None,
         }

@@ -15,8 +15,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::Holder;
-use super::lease::Row;
+use super::holder::Holder;
+use super::row::Row;
 
 /// How long a candidate must have watched an unchanged row on a working server. After a stall that hit everybody, the holder renews in
 /// that time.

@@ -7,7 +7,7 @@ use onepod_os::format;
 use onepod_settings::MySql;
 use sha2::{Digest as _, Sha256};
 
-use crate::mysql::MySqlError;
+use crate::server::MySqlError;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum NamedLock {

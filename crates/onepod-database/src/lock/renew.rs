@@ -9,11 +9,12 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{self, Instant};
 
-use super::Holder;
+use super::holder::Holder;
 use super::lease::Lease;
 use super::machine::Tenure;
 use super::named::{self, NamedLock};
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT, code};
+use crate::proof::Proof;
 use crate::thread;
 
 /// The row cannot be written now, but the connection is still that to the server that accepts writes: a dump has locked the tables, a
@@ -142,38 +143,6 @@ async fn in_time(work: impl Future<Output = Result<(), RenewError>>) -> Result<(
     time::timeout(REQUEST_TIMEOUT, work)
         .await
         .unwrap_or_else(no_answer)
-}
-
-/// Proves that this front-end still has the lease.
-#[derive(Debug, Clone)]
-pub struct Proof {
-    wanted: mpsc::UnboundedSender<oneshot::Sender<()>>,
-    deadline: watch::Receiver<Instant>,
-}
-
-impl Proof {
-    /// `deadline` is that of the last renewal. The other end gets everybody who waits for a renewal.
-    pub(crate) fn new(
-        deadline: watch::Receiver<Instant>,
-    ) -> (Self, mpsc::UnboundedReceiver<oneshot::Sender<()>>) {
-        let (wanted, receiver) = mpsc::unbounded_channel();
-        (Self { wanted, deadline }, receiver)
-    }
-
-    /// Waits until it is before the deadline of the last renewal. Returns false when there will be no more renewals.
-    pub(crate) async fn held(&self) -> bool {
-        let mut deadline = self.deadline.clone();
-        deadline
-            .wait_for(|deadline| Instant::now() < *deadline)
-            .await
-            .is_ok()
-    }
-
-    /// The same, after a renewal that is sent after this call.
-    pub async fn renewed(&self) -> bool {
-        let (sender, answer) = oneshot::channel();
-        self.wanted.send(sender).is_ok() && answer.await.is_ok() && self.held().await
-    }
 }
 
 /// Renews the lease in the background until it is dropped.

@@ -8,7 +8,7 @@ use mysql_async::prelude::Queryable as _;
 use onepod_settings::MySql;
 
 use super::named;
-use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
+use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 
 /// A session without a statement for this long was left by a dead machine or forgotten by a person. An idle oned queries its
 /// database every 15 s or more often (`MANAGER_TIMER`).
@@ -96,7 +96,7 @@ pub(super) async fn others(
         server.name()
     );
     let rows: Vec<Columns> =
-        mysql::within(REQUEST_TIMEOUT, async { Ok(connection.query(query).await?) }).await?;
+        server::within(REQUEST_TIMEOUT, async { Ok(connection.query(query).await?) }).await?;
     let session = |(id, user, host, command, seconds, has_database, is_marked, writes): Columns| Session {
         id,
         user,
@@ -119,7 +119,7 @@ pub(super) async fn others(
 
 /// Ends a session. If that fails because it has ended already or belongs to another user, the next look shows it.
 pub(super) async fn kill(connection: &mut Conn, id: u64) -> Result<(), MySqlError> {
-    mysql::within(REQUEST_TIMEOUT, async {
+    server::within(REQUEST_TIMEOUT, async {
         let _ = connection.query_drop(format!("KILL {id}")).await;
         Ok(())
     })

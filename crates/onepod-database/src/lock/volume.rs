@@ -7,16 +7,17 @@
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
 use std::time::Duration;
 
-use onepod_os::files;
+use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_status::Stage;
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 use tokio::time;
 
-use super::Holder;
+use super::holder::Holder;
 
 /// Changes with every start of the machine (Linux, `Documentation/admin-guide/sysctl/kernel.rst`).
 const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
@@ -38,7 +39,7 @@ impl Drop for VolumeLock {
 
 impl VolumeLock {
     /// Identifies this lock among all locks of all machines since they booted. Only one process can hold it.
-    pub(super) fn id(&self) -> Option<String> {
+    pub fn id(&self) -> Option<String> {
         let boot = fs::read_to_string(BOOT_ID).ok()?;
         let file = self.file.metadata().ok()?;
         let boot: String = boot
@@ -49,11 +50,22 @@ impl VolumeLock {
     }
 }
 
-/// Takes the lock, and waits while another front-end holds it. The error says why the volume cannot be locked.
-pub async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, String> {
+/// Why the volume cannot be locked.
+#[derive(Debug, thiserror::Error)]
+pub enum VolumeLockError {
+    #[error(transparent)]
+    Directory(#[from] FileError),
+    #[error("cannot open {}: {source}", path.display())]
+    Open { path: PathBuf, source: io::Error },
+    #[error("the file system of {} does not support file locks: {source}", path.display())]
+    Unsupported { path: PathBuf, source: io::Error },
+}
+
+/// Takes the lock, and waits while another front-end holds it.
+pub async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, VolumeLockError> {
     let path = paths.own_data().join("volume.lock");
     for directory in [paths.data(), paths.own_data()] {
-        files::directory(&directory, 0o750).map_err(|error| error.to_string())?;
+        files::directory(&directory, 0o750)?;
     }
     let mut file = OpenOptions::new()
         .read(true)
@@ -61,7 +73,10 @@ pub async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, String> {
         .create(true)
         .truncate(false)
         .open(&path)
-        .map_err(|error| format!("cannot open {}: {error}", path.display()))?;
+        .map_err(|source| VolumeLockError::Open {
+            path: path.clone(),
+            source,
+        })?;
     let directory = File::open(paths.data()).ok();
     let lock_directory = || match directory
         .as_ref()
@@ -90,11 +105,10 @@ pub async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, String> {
             }
             Err(Errno::INTR) => {}
             Err(error) => {
-                return Err(format!(
-                    "the file system of {} does not support file locks: {}",
-                    paths.data().display(),
-                    io::Error::from(error)
-                ));
+                return Err(VolumeLockError::Unsupported {
+                    path: paths.data(),
+                    source: error.into(),
+                });
             }
         }
     }

@@ -3,7 +3,7 @@
 use mysql_common::{crypto, scramble};
 
 use super::packet::not_mysql;
-use crate::mysql::MySqlError;
+use crate::server::MySqlError;
 
 pub(super) const NATIVE: &str = "mysql_native_password";
 pub(super) const CACHING_SHA2: &str = "caching_sha2_password";

@@ -10,8 +10,8 @@ use super::auth::{CACHING_SHA2, FAST_SUCCESS};
 use super::handshake::{Greeting, Login};
 use super::packet::{CONNECTION_ERROR, ERROR, OK, error_packet, read, write};
 use super::upstream::{BUFFER_SIZE, Stream, Upstream, UpstreamError};
-use crate::lock::Proof;
-use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
+use crate::proof::Proof;
+use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 
 /// Connects programs with a server.
 #[derive(Debug)]
@@ -65,7 +65,8 @@ impl Relay {
         let login = greet(client, &opened.greeting).await?;
         *number = 2;
         let Some(account) = self.upstream.account(&opened.greeting, &login).await else {
-            let mut server = mysql::within(REQUEST_TIMEOUT, self.upstream.send_login(opened, &login)).await?;
+            let mut server =
+                server::within(REQUEST_TIMEOUT, self.upstream.send_login(opened, &login)).await?;
             copy_login(client, &mut server, number).await?;
             return Ok(server);
         };

@@ -16,7 +16,7 @@ use super::auth::{Exchange, FAST_SUCCESS};
 use super::handshake::{Fields, Greeting, Login};
 use super::packet::{self, EOF, ERROR, OK, Packet, QUERY, not_mysql, read, server_error, write};
 use crate::lock::sessions;
-use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
+use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 use crate::thread;
 use crate::tls::{self, Configurations};
 
@@ -107,8 +107,8 @@ impl Upstream {
     }
 
     pub(super) async fn open(&self) -> Result<Opened, UpstreamError> {
-        let (stream, first) = mysql::within(REQUEST_TIMEOUT, async {
-            let mut stream = mysql::open(&self.server).await?;
+        let (stream, first) = server::within(REQUEST_TIMEOUT, async {
+            let mut stream = server::open(&self.server).await?;
             let first = read(&mut stream).await?;
             Ok((stream, first))
         })
@@ -130,7 +130,7 @@ impl Upstream {
         if fits(&self.server) {
             return Some(self.server.clone());
         }
-        Some(mysql::other_password(&self.server, &self.server).await).filter(fits)
+        Some(server::other_password(&self.server, &self.server).await).filter(fits)
     }
 
     fn exchange<'a>(&self, account: &'a MySql, greeting: &Greeting) -> Exchange<'a> {
@@ -178,7 +178,7 @@ impl Upstream {
         let mut login = login.clone();
         login.user = account.user().into();
         (login.plugin, login.response) = (exchange.plugin.clone(), exchange.first_response()?);
-        let (stream, result) = mysql::within(REQUEST_TIMEOUT, async {
+        let (stream, result) = server::within(REQUEST_TIMEOUT, async {
             let mut stream = self.send_login(opened, &login).await?;
             let result = authenticate(&mut stream, &mut exchange).await?;
             Ok((stream, result))
@@ -269,7 +269,7 @@ impl Session {
     }
 
     pub(super) async fn command(&mut self, payload: &[u8]) -> Result<Vec<String>, UpstreamError> {
-        let answer = mysql::within(REQUEST_TIMEOUT, async {
+        let answer = server::within(REQUEST_TIMEOUT, async {
             write(&mut self.stream, 0, payload).await?;
             let (mut answer, mut progress) = (Vec::new(), packet::Answer::default());
             while !progress.is_complete() {

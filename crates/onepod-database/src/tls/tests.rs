@@ -7,7 +7,6 @@ use onepod_settings::Database;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair, date_time_ymd};
 use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
-use scratch;
 use tempfile::TempDir;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 

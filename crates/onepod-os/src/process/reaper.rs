@@ -92,8 +92,14 @@ pub struct Reaper {
 
 #[derive(Debug, Default)]
 struct Table {
-    running: HashMap<Pid, oneshot::Sender<Exit>>,
+    running: HashMap<Pid, Running>,
     orphans: u64,
+}
+
+#[derive(Debug)]
+struct Running {
+    exit: oneshot::Sender<Exit>,
+    name: Option<Arc<str>>,
 }
 
 impl Reaper {
@@ -124,6 +130,28 @@ impl Reaper {
 
     /// The same with another standard input.
     pub(crate) fn spawn_with_input(&self, command: &mut Command, input: Stdio) -> io::Result<Started> {
+        self.start_process(command, input, None)
+    }
+
+    /// Starts a command like [`Reaper::spawn`], under a name by which [`Reaper::has_name`] knows it until it is reaped.
+    pub fn spawn_named(&self, name: Arc<str>, command: &mut Command) -> io::Result<Started> {
+        self.start_process(command, Stdio::null(), Some(name))
+    }
+
+    pub fn has_name(&self, pid: Pid, name: &str) -> bool {
+        let table = lock(&self.table);
+        table
+            .running
+            .get(&pid)
+            .is_some_and(|running| running.name.as_deref() == Some(name))
+    }
+
+    fn start_process(
+        &self,
+        command: &mut Command,
+        input: Stdio,
+        name: Option<Arc<str>>,
+    ) -> io::Result<Started> {
         command.stdin(input).process_group(0);
         let mut table = lock(&self.table);
         #[expect(
@@ -136,7 +164,7 @@ impl Reaper {
             .and_then(Pid::from_raw)
             .ok_or_else(|| io::Error::other("the kernel returned an invalid PID"))?;
         let (sender, exit) = oneshot::channel();
-        table.running.insert(pid, sender);
+        table.running.insert(pid, Running { exit: sender, name });
         Ok(Started {
             pid,
             exit,
@@ -183,12 +211,12 @@ fn reap(table: &Mutex<Table>) -> usize {
             Err(Errno::INTR) => continue,
             Ok(None) | Err(_) => return reaped,
         };
-        if let Some(sender) = table.running.remove(&pid) {
+        if let Some(running) = table.running.remove(&pid) {
             // The rest of the group would keep the ports and locks that the next run needs. The ID cannot belong to another
             // group: it stays taken as long as the group has a member, and without members the signal reaches nothing.
             signal_group(pid, Signal::KILL);
             // The receiver may be dropped.
-            let _ = sender.send(Exit::from_status(status));
+            let _ = running.exit.send(Exit::from_status(status));
         } else {
             table.orphans += 1;
         }

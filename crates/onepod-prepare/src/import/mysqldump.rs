@@ -8,7 +8,7 @@ use std::io::{self, BufRead, Write};
 
 use onepod_backup::BackupError;
 use onepod_database::dump::ClientPrograms;
-use onepod_database::is_onepods;
+use onepod_database::tables::is_onepods;
 use onepod_settings::MySql;
 
 use super::feed::{CopyError, feed};

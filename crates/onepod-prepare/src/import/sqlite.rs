@@ -3,7 +3,7 @@
 use std::io::{BufRead, Write};
 use std::path::Path;
 
-use onepod_database::is_onepods;
+use onepod_database::tables::is_onepods;
 use onepod_os::format::hexadecimal;
 use rusqlite::types::ValueRef;
 use rusqlite::{Connection, OpenFlags};

@@ -29,7 +29,7 @@ impl Migration<'_> {
                 self.database
             ))?;
             mysql::with_connection(server, async |connection| {
-                mysql::adopt_charset(connection, server).await
+                onepod_database::charset::adopt_charset(connection, server).await
             })
             .await
             .map_err(|error| MigrateError::Failed(error.describe(server)))?;
@@ -43,10 +43,10 @@ impl Migration<'_> {
             ));
         }
         let converting = mysql::with_connection(server, async |connection| {
-            mysql::convert_to_utf8mb4(connection, server).await
+            onepod_database::charset::convert_to_utf8mb4(connection, server).await
         });
         let running = format!("migrate: converting {}: still running", self.database);
-        let converted = crate::with_progress(&running, converting, || None).await;
+        let converted = crate::progress::with_progress(&running, converting, || None).await;
         let tables = converted.map_err(|error| {
             MigrateError::Failed(format!(
                 "cannot convert the character set: {}. The next start tries again",

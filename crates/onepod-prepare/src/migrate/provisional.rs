@@ -13,8 +13,8 @@ use onepod_os::paths::Paths;
 use onepod_settings::federation;
 use onepod_settings::{Database, Settings};
 
-use super::marker::{Marker, State};
 use super::{MigrateError, Migration};
+use crate::marker::{Marker, State};
 
 /// What a start does with the marker of an earlier one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub enum Prospect {
 }
 
 impl Marker {
-    pub(super) fn is_provisional(&self) -> bool {
+    pub fn is_provisional(&self) -> bool {
         self.state == State::Changing && !self.migrated_tables.is_empty()
     }
 }

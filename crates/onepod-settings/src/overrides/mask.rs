@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::HIDDEN;
+use crate::secret::HIDDEN;
 use crate::vendor::is_secret;
 
 fn separates_words(character: char) -> bool {

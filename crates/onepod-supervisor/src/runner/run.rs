@@ -17,7 +17,7 @@ use tokio::time::{self, Instant};
 
 use crate::machine::Index;
 use crate::probe::{Probe, notify_socket};
-use crate::services::builtin::{Call, WAIT_FOR_OPERATIONS};
+use crate::services::builtin::{Call, Trigger, WAIT_FOR_OPERATIONS};
 use crate::services::{Exec, Readiness, Unit};
 use crate::{ExitKind, Report, RunEvent, SupervisorContext};
 
@@ -61,6 +61,7 @@ impl Reporter {
 impl Run {
     pub(super) fn start(
         unit: &Unit,
+        trigger: Trigger,
         context: &SupervisorContext,
         tail: &Tail,
         reporter: Reporter,
@@ -72,7 +73,7 @@ impl Run {
                 command.args(arguments);
                 spawn(unit, command, context, tail, reporter)?
             }
-            Exec::Builtin(name) => call(name, context, reporter)?,
+            Exec::Builtin(name) => call(name, trigger, context, reporter)?,
         };
         Ok(Self {
             started: Instant::now(),
@@ -111,7 +112,7 @@ impl Run {
                 reaper,
             ))
         } else if unit.waits_for_operations && deadline > Instant::now() {
-            let operations = context.builtins.call(WAIT_FOR_OPERATIONS);
+            let operations = context.builtins.call(WAIT_FOR_OPERATIONS, Trigger::Automatic);
             tokio::spawn(stop_after_operations(
                 operations,
                 unit.clone(),
@@ -197,7 +198,7 @@ async fn wait_for_work(name: &str, pid: Pid, process: &str, deadline: Instant) -
         Drained::Idle | Drained::Finished => tracing::info!("{name}: {process} has finished"),
         Drained::TimedOut => tracing::error!(
             "{name}: {process} was still running after {seconds} s and is interrupted: OpenNebula may not know all \
-             machines that it has made. See \"OneForm\" in docs/operations.md"
+             machines that it has made. See docs/oneform.md"
         ),
     }
     drained
@@ -233,10 +234,13 @@ fn spawn(
         exit,
         stdout,
         stderr,
-    } = context.reaper.spawn(&mut command).map_err(|error| {
-        let program = Path::new(command.get_program());
-        format!("cannot start {}: {error}", program.display())
-    })?;
+    } = context
+        .reaper
+        .spawn_named(Arc::clone(&unit.name), &mut command)
+        .map_err(|error| {
+            let program = Path::new(command.get_program());
+            format!("cannot start {}: {error}", program.display())
+        })?;
     let captures = [stdout, stderr]
         .into_iter()
         .flatten()
@@ -265,10 +269,15 @@ fn spawn(
     })
 }
 
-fn call(name: &str, context: &SupervisorContext, reporter: Reporter) -> Result<Work, String> {
+fn call(
+    name: &str,
+    trigger: Trigger,
+    context: &SupervisorContext,
+    reporter: Reporter,
+) -> Result<Work, String> {
     let call = context
         .builtins
-        .call(name)
+        .call(name, trigger)
         .ok_or_else(|| format!("this program has no built-in function {name:?}"))?;
     let call = tokio::spawn(call);
     let abort = call.abort_handle();

@@ -189,7 +189,6 @@ fn reports_every_error_at_once() {
             "tasks.neither.command: exactly one of command and builtin",
             "tasks.neither.timeout_seconds: ",
             "tasks.misspelt: unknown field `readiness`",
-            "tasks.misspelt.builtin: \"credential\" must be one of backup, backup-check, bootstrap, check-datastores, clean-uploads, credentials, resume, resume-after-deadline, rotate-logs, sync-hosts",
             "timers.never.schedule: exactly one of cron",
             "timers.always.schedule: exactly one of cron",
             "timers.late: unknown field `essential`",
@@ -261,7 +260,7 @@ fn rejects_unknown_dependencies_and_cycles() {
 #[test]
 fn unreadable_file_is_named() {
     let path = Path::new("/nowhere/services.toml");
-    let error = Config::load(path, Path::new("/")).unwrap_err().to_string();
+    let error = Config::load(path, Path::new("/"), &[]).unwrap_err().to_string();
     assert!(error.contains("/nowhere/services.toml"), "{error}");
     assert_rejected("[services", &["services.toml"]);
     assert_rejected("services = {}\nmore = 1", &["more"]);

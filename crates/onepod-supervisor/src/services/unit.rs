@@ -1,7 +1,7 @@
 //! One table of services.toml, read and checked: a service, a task or a timer.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Display, Formatter};
+use std::fmt::Display;
 use std::net::SocketAddr;
 use std::num::{NonZeroU16, NonZeroU64};
 use std::path::{Path, PathBuf};
@@ -13,10 +13,9 @@ use onepod_os::process::drain::Drain;
 use onepod_status::Kind;
 use rustix::process::Signal;
 use serde::de::{DeserializeOwned, Error as _};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer};
 use toml::{Table, Value};
 
-use super::builtin;
 use super::schedule::Schedule;
 
 /// A service, a task or a timer.
@@ -79,7 +78,7 @@ pub(crate) enum Exec {
         path: PathBuf,
         arguments: Vec<String>,
     },
-    /// One of [`builtin::NAMES`].
+    /// The name of a function that the program has registered.
     Builtin(String),
 }
 
@@ -322,13 +321,7 @@ impl Fields<'_> {
                     arguments: command.collect(),
                 }
             }
-            (None, Some(name)) => {
-                if !builtin::NAMES.contains(&name.as_str()) {
-                    let names = builtin::NAMES.join(", ");
-                    self.error("builtin", format!("{name:?} must be one of {names}"));
-                }
-                Exec::Builtin(name)
-            }
+            (None, Some(name)) => Exec::Builtin(name),
             _ => {
                 let keys = if kind == Kind::Service {
                     ""

@@ -1,4 +1,4 @@
-//! Checks that the image has the programs that services.toml names. It starts none of them.
+//! Checks that the image has the programs and functions that services.toml names. It starts none of them.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -14,14 +14,22 @@ const FIRST_LINE_LIMIT: u64 = 256;
 
 /// Why an installed unit cannot be started, one text for each reason. A unit that is not installed becomes absent, unless a
 /// setting disables it anyway.
-pub(super) fn verify(unit: &mut Unit, root: &Path) -> Vec<String> {
+pub(super) fn verify(unit: &mut Unit, root: &Path, builtins: &[&str]) -> Vec<String> {
     let is_missing = |path: &PathBuf| !below(root, path).exists();
     if unit.installed.as_ref().is_some_and(is_missing) {
         unit.presence = Presence::Absent;
         return Vec::new();
     }
-    let Exec::Program { path, arguments } = &unit.exec else {
-        return Vec::new();
+    let (path, arguments) = match &unit.exec {
+        Exec::Program { path, arguments } => (path, arguments),
+        Exec::Builtin(name) if builtins.contains(&name.as_str()) => return Vec::new(),
+        Exec::Builtin(name) => {
+            let names = builtins.join(", ");
+            return vec![format!(
+                "{}s.{}.builtin: {name:?} must be one of {names}",
+                unit.kind, unit.name
+            )];
+        }
     };
     let search_path = unit.environment.get("PATH").map_or(PATH, String::as_str);
     // Arguments below /usr are files of the packages: the script of an interpreter, above all.

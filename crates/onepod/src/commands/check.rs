@@ -66,7 +66,12 @@ fn check(
 }
 
 fn services(paths: &Paths) -> Result<Config, String> {
-    Config::load(&paths.services(), paths.root()).map_err(|error| error.to_string())
+    Config::load(
+        &paths.services(),
+        paths.root(),
+        &crate::pod::tasks::builtin_names(),
+    )
+    .map_err(|error| error.to_string())
 }
 
 /// Checks services.toml and whether the configuration files of this release can be edited.

@@ -13,7 +13,7 @@ use onepod_settings as settings;
 use onepod_supervisor::services::Config;
 
 use super::{CommandResult, usage};
-use crate::pod::{Pod, StartError, termination_message};
+use crate::pod::{Pod, StartError, tasks, termination_message};
 
 /// Prepares and supervises until a signal ends it. If a file of services is given, nothing is prepared.
 pub(crate) async fn run(services: Option<PathBuf>, paths: Paths) -> CommandResult {
@@ -27,7 +27,7 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
     let stop = StopRequests::listen().map_err(StartError::Signals)?;
     let file = services.clone().unwrap_or_else(|| paths.services());
     // Programs are always looked up below /, also if tests use another root.
-    let config = Config::load(&file, Path::new("/")).map_err(usage)?;
+    let config = Config::load(&file, Path::new("/"), &tasks::builtin_names()).map_err(usage)?;
     let settings = settings::load_with_services(env::vars_os(), &config.names()).map_err(usage)?;
     if services.is_none() {
         render::preview(&settings, &paths).map_err(usage)?;

@@ -1,23 +1,18 @@
 //! What the supervisor learns about the lease of the database. The proxy holds oned by itself, on a thread that nothing blocks.
 
 use std::future;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use onepod_prepare::{LeaseState, Prepared};
-use onepod_status::{Phase, StatusBoard};
+use onepod_supervisor::PodReadiness;
 use onepod_supervisor::handle::Handle;
-use tokio::time;
-
-/// How soon a held oned is killed when the pod stops.
-const STOP_INTERVAL: Duration = Duration::from_millis(200);
+use tokio::sync::watch;
 
 /// Ends the pod when the lease is lost. Returns when there is no lease.
 pub(super) async fn follow(
     prepared: &Prepared,
     handle: &Handle,
-    board: &StatusBoard,
-    bootstrapping: &AtomicBool,
+    mut readiness: watch::Receiver<PodReadiness>,
+    is_bootstrapping: impl Fn() -> bool,
 ) {
     let Some(mut state) = prepared.database.lease_state() else {
         return;
@@ -30,9 +25,7 @@ pub(super) async fn follow(
                 LeaseState::Fenced(reason) if prepared.proxy.is_some() => {
                     tracing::warn!("database: {reason}: oned is held until the lease is renewed");
                     // It could not handle a stop signal.
-                    while board.phase() != Phase::Stopping {
-                        time::sleep(STOP_INTERVAL).await;
-                    }
+                    let _ = readiness.wait_for(|now| *now == PodReadiness::Stopping).await;
                     handle.set_fenced(true);
                 }
                 LeaseState::Fenced(reason) => {
@@ -40,7 +33,7 @@ pub(super) async fn follow(
                     tracing::error!(
                         "database: {reason}: services that write to it are stopped until the lease is renewed"
                     );
-                    if bootstrapping.load(Ordering::Relaxed) {
+                    if is_bootstrapping() {
                         handle.shut_down(format!(
                             "{reason} during the first start on this database; the next start repeats it"
                         ));

@@ -12,9 +12,9 @@ use onepod_prepare::provisional;
 use onepod_settings::auth;
 use onepod_settings::{Database, Settings};
 use onepod_status::StatusBoard;
-use onepod_supervisor::SupervisorContext;
+use onepod_supervisor::{PodReadiness, SupervisorContext};
 use tokio::net::{self, TcpStream};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 use tokio::time::{self, Instant};
 
 /// Clients get errors for this long after the pod has become ready.
@@ -33,6 +33,7 @@ pub(super) struct Resume {
     settings: Settings,
     paths: Paths,
     board: StatusBoard,
+    readiness: watch::Receiver<PodReadiness>,
     /// See [`provisional`].
     is_provisional: AtomicBool,
     /// A login and the number of the zone, so that a poll is one call.
@@ -46,6 +47,7 @@ impl Resume {
             settings,
             paths: context.paths.clone(),
             board: context.board.clone(),
+            readiness: context.readiness.subscribe(),
             is_provisional: provisional::is_pending(&context.paths).into(),
             session: Mutex::default(),
         }
@@ -89,7 +91,7 @@ impl Resume {
         while self.is_provisional() {
             time::sleep(SERVICE_POLL_INTERVAL).await;
             // Not while this pod starts or stops, or after it has lost the lease.
-            if !self.board.reasons().is_empty() {
+            if *self.readiness.borrow() != PodReadiness::Ready {
                 continue;
             }
             let wait = wait.get_or_insert_with(Wait::new);

@@ -6,7 +6,6 @@ use std::os::unix::fs::MetadataExt as _;
 use onepod_os::log::Format;
 use onepod_settings::Database;
 use onepod_supervisor::handle;
-use scratch;
 use tempfile::TempDir;
 
 use self::fake_oned::{FakeOned, State, digest};

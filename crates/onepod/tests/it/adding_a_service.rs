@@ -49,14 +49,16 @@ fn page_names_every_place_that_names_the_service() {
         assert!(read(file).contains(text), "{text:?} is not in {file}");
     }
     let listed: BTreeSet<&str> = places.iter().map(|(file, _)| file.as_str()).collect();
-    let mut open = [
-        "image",
-        "charts/opennebula/templates",
-        "crates/onepod/src",
-        "crates/xtask/src",
-    ]
-    .map(PathBuf::from)
-    .to_vec();
+    let mut open = ["image", "charts/opennebula/templates", "crates/xtask/src"]
+        .map(PathBuf::from)
+        .to_vec();
+    let crates = fs::read_dir(repository().join("crates")).unwrap().flatten();
+    let names = crates.map(|entry| entry.file_name().into_string().unwrap());
+    open.extend(
+        names
+            .filter(|name| name.starts_with("onepod"))
+            .map(|name| format!("crates/{name}/src").into()),
+    );
     while let Some(path) = open.pop() {
         let name = path.display().to_string();
         if repository().join(&path).is_dir() {

@@ -242,7 +242,7 @@ fn renamed_metrics_and_labels_are_errors() {
 /// Alerts infer the running stage from the finished ones, so they need their names and their order.
 #[test]
 fn the_documented_stages_are_those_of_the_start() {
-    let source = text("crates/onepod-prepare/src/lib.rs");
+    let source = text("crates/onepod-prepare/src/lib.rs") + &text("crates/onepod-prepare/src/start.rs");
     let stages = source
         .split("board.stage(\"")
         .skip(1)

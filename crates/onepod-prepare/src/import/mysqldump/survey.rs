@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufRead;
 
-use onepod_database::is_onepods;
+use onepod_database::tables::is_onepods;
 use onepod_os::format;
 
 use super::reader::{self, Ending, Entry};

@@ -30,7 +30,7 @@ impl Image {
     fn errors(&self, command: &[&str], more: &str) -> Vec<String> {
         let text = format!("[tasks.a]\ncommand = {command:?}\n{more}\n");
         let mut config = Config::parse(Path::new("services.toml"), &text).unwrap();
-        let errors = verify(&mut config.units[0], self.0.path());
+        let errors = verify(&mut config.units[0], self.0.path(), &[]);
         let is_absent = config.units[0].presence == Presence::Absent;
         assert_eq!(is_absent, more.contains("installed"));
         errors
@@ -87,4 +87,16 @@ fn reports_why_a_program_cannot_be_started() {
         image.errors(&["/usr/bin/no-node"], "environment = { PATH = \"/opt/bin\" }"),
         Vec::<String>::new()
     );
+}
+
+#[test]
+fn a_function_must_be_registered() {
+    let mut config =
+        Config::parse(Path::new("services.toml"), "[tasks.a]\nbuiltin = \"credential\"").unwrap();
+    let mut verify_with = |names: &[&str]| verify(&mut config.units[0], Path::new("/"), names);
+    assert_eq!(
+        verify_with(&["backup", "credentials"]),
+        ["tasks.a.builtin: \"credential\" must be one of backup, credentials"]
+    );
+    assert_eq!(verify_with(&["credential"]), [""; 0]);
 }

@@ -93,7 +93,7 @@ fn downgrade(found: &str, needed: &Schema, paths: &Paths) -> String {
         "The cloud stays on OpenNebula {found}: this image needs a database with schema {needed}, and a schema cannot be downgraded. \
          Nothing was changed. The dump from before the upgrade, {}-to-….sql in {}, leads back, but lacks all later changes. After a \
          rollback, Helm refuses further upgrades until its revision in pending-rollback is removed. The commands for both: \"After a \
-         refused rollback\" and \"Back to an older release\" in docs/operations.md",
+         refused rollback\" and \"Back to an older release\" in docs/rollback.md",
         needed.local,
         paths.dumps().display()
     )

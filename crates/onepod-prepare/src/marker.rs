@@ -54,12 +54,12 @@ impl Marker {
     }
 
     /// Whether the database had a row with this marker, so that its absence means something.
-    pub(super) fn had_row(&self) -> bool {
+    pub(crate) fn had_row(&self) -> bool {
         !self.pod.is_empty()
     }
 
     /// Names this pod in a marker of its own volume that names none.
-    pub(super) fn with_pod(mut self) -> Self {
+    pub(crate) fn with_pod(mut self) -> Self {
         if self.pod.is_empty() {
             self.pod = Self::this_pod();
         }

@@ -4,13 +4,11 @@ use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use onepod_database::contents::{Charsets, UNICODE};
 use onepod_database::mysql::{self, MySqlError, REQUEST_TIMEOUT};
-use onepod_database::schema;
 use onepod_database::state::DatabaseState;
-use onepod_os::format;
+use onepod_database::{describe, schema};
 use onepod_os::paths::Paths;
+use onepod_os::{files, format};
 use onepod_settings::{Database, MySql, Settings};
-
-use super::{describe, dumps};
 
 /// What oned and monitord open by default (oned.conf and monitord.conf, 7.0 to 7.4).
 const DEFAULT_CONNECTIONS: [(&str, u64); 2] = [("oned", 25), ("monitord", 15)];
@@ -24,7 +22,7 @@ const OWN_CONNECTIONS: u64 = 3;
 pub struct DatabaseError(String);
 
 impl DatabaseError {
-    pub(super) fn new(text: String) -> Self {
+    pub(crate) fn new(text: String) -> Self {
         Self(text)
     }
 }
@@ -41,7 +39,7 @@ pub(crate) fn admit(state: &DatabaseState, settings: &Settings, paths: &Paths) -
             format!(
                 "{database} has schema {found}, but this image needs schema {needed}, and OpenNebula cannot downgrade a \
                  schema. Use an image of a release with schema {found}, or restore a dump of schema {needed}{dumps}, which loses \
-                 all later changes: \"Back to an older release\" in docs/operations.md"
+                 all later changes: \"Back to an older release\" in docs/rollback.md"
             )
         }
         DatabaseState::Foreign(tables) => format!(
@@ -130,12 +128,12 @@ pub(crate) async fn admit_connections(settings: &Settings) -> Result<(), Databas
 }
 
 /// Those of the server and of the user.
-pub(super) async fn connection_limits(connection: &mut Conn) -> Result<Option<(u64, u64)>, MySqlError> {
+pub(crate) async fn connection_limits(connection: &mut Conn) -> Result<Option<(u64, u64)>, MySqlError> {
     let limits = connection.query_first("SELECT @@global.max_connections, @@session.max_user_connections");
     mysql::within(REQUEST_TIMEOUT, async { Ok(limits.await?) }).await
 }
 
-pub(super) fn admit_limits(
+pub(crate) fn admit_limits(
     limits: Option<(u64, u64)>,
     settings: &Settings,
     server: &MySql,
@@ -163,4 +161,9 @@ pub(super) fn admit_limits(
 fn configured_connections(settings: &Settings, section: &str) -> Option<u64> {
     let value = settings.overrides().text(section, "DB/CONNECTIONS")?;
     value.trim().parse().ok()
+}
+
+/// How many dumps there are on the volume.
+pub(crate) fn dumps(paths: &Paths) -> usize {
+    files::names(&paths.dumps()).unwrap_or_default().len()
 }

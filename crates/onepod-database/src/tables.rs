@@ -1,0 +1,29 @@
+//! The tables that onepod keeps in OpenNebula's database.
+
+/// How far oned's first start has come.
+pub(crate) const BOOTSTRAP: &str = "onepod_bootstrap";
+
+/// Who may write to the database, and until when.
+pub(crate) const LEASE: &str = "onepod_lease";
+
+/// Has one row: the token of a lease, and the digests of its holder as JSON.
+pub(crate) const SETTINGS: &str = "onepod_settings";
+
+/// Dumps do not contain it, and loading one leaves it alone: it is about this database, and not about its copies.
+pub const INSTALLATION: &str = "onepod_installation";
+
+/// A migration that is not confirmed yet.
+pub const MIGRATION: &str = "onepod_migration";
+
+/// Which restore has made the content. Dumps do not contain it.
+pub(crate) const RESTORED: &str = "onepod_restored";
+
+/// Whether this release has made the table. It is not part of OpenNebula's schema.
+pub(crate) fn is_own_table(name: &str) -> bool {
+    [BOOTSTRAP, LEASE, SETTINGS, INSTALLATION, MIGRATION, RESTORED].contains(&name)
+}
+
+/// Whether onepod of any release has made the table. It describes the database that it is in, and not a copy of it.
+pub fn is_onepods(table: &str) -> bool {
+    table.starts_with("onepod_")
+}

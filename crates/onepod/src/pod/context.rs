@@ -1,0 +1,110 @@
+//! What the tasks share while OpenNebula runs.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use one_xmlrpc::Endpoint;
+use onepod_backup::create::Backups;
+use onepod_backup::report;
+use onepod_cloud::exporter::CloudMetrics;
+use onepod_cloud::hosts::sync::HostSync;
+use onepod_cloud::recover::Interrupted;
+use onepod_cloud::settle::Settle;
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::Tools;
+use onepod_prepare::{self as prepare, Prepared};
+use onepod_settings::Settings;
+use onepod_status::StatusBoard;
+use onepod_supervisor::SupervisorContext;
+use onepod_supervisor::handle::Handle;
+use onepod_supervisor::services::Config;
+
+use super::resume::Resume;
+use crate::reconcile::Reconciler;
+
+pub(super) struct Context {
+    pub(super) settings: Settings,
+    pub(super) paths: Paths,
+    pub(super) board: StatusBoard,
+    pub(super) tools: Tools,
+    pub(super) handle: Handle,
+    pub(super) oned: Endpoint,
+    pub(super) cloud_metrics: CloudMetrics,
+    pub(super) interrupted: Interrupted,
+    pub(super) reconciler: Reconciler,
+    pub(super) resume: Resume,
+    pub(super) host_sync: HostSync,
+    pub(super) settle: Settle,
+    is_bootstrapping: AtomicBool,
+}
+
+impl Context {
+    /// `None` if the services have no oned.
+    pub(super) fn new(
+        prepared: &Prepared,
+        config: &Config,
+        supervisor: &SupervisorContext,
+        handle: &Handle,
+        cloud_metrics: CloudMetrics,
+    ) -> Option<Self> {
+        let (oned, settings) = (config.oned()?, &prepared.settings);
+        let SupervisorContext {
+            paths, board, log, ..
+        } = supervisor;
+        if let Some(backup) = settings.backup() {
+            report::publish(backup, paths, board);
+        }
+        let interrupted = Interrupted::default();
+        Some(Self {
+            reconciler: Reconciler::new(
+                settings.clone(),
+                paths.clone(),
+                board.clone(),
+                handle.clone(),
+                oned.clone(),
+                log.clone(),
+                config.auth_files(),
+            ),
+            resume: Resume::new(supervisor, settings.clone(), &oned),
+            host_sync: HostSync::new(
+                settings.clone(),
+                oned.clone(),
+                paths.clone(),
+                supervisor.tools(),
+                board.clone(),
+            ),
+            settle: Settle::new(oned.clone(), paths.clone(), interrupted.clone()),
+            settings: settings.clone(),
+            paths: paths.clone(),
+            board: board.clone(),
+            tools: supervisor.tools(),
+            handle: handle.clone(),
+            oned,
+            cloud_metrics,
+            interrupted,
+            is_bootstrapping: prepared.bootstrapping.into(),
+        })
+    }
+
+    pub(super) fn backups(&self) -> Backups {
+        Backups {
+            settings: self.settings.clone(),
+            paths: self.paths.clone(),
+            tools: self.tools.clone(),
+            board: self.board.clone(),
+        }
+    }
+
+    /// Whether oned's first start on its database is not complete.
+    pub(super) fn is_bootstrapping(&self) -> bool {
+        self.is_bootstrapping.load(Ordering::Relaxed)
+    }
+
+    pub(super) async fn confirm_bootstrap(&self) -> Result<(), String> {
+        if self.is_bootstrapping() {
+            prepare::confirm_bootstrap(&self.settings, &self.paths).await?;
+            self.is_bootstrapping.store(false, Ordering::Relaxed);
+            self.handle.set_bootstrap_complete();
+        }
+        Ok(())
+    }
+}
