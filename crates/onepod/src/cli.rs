@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use onepod_os::paths::Paths;
 use onepod_os::wakeups;
 use onepod_settings::schema::schema;
@@ -21,12 +21,12 @@ use crate::commands::{
     version,
     about,
     after_help = "\
-Except for `run`, `secrets`, `discover` and `route`, the commands are for people and probes inside the container:
+The commands run inside the container:
 
-  kubectl exec opennebula-0 -- onepod status      services, and what is wrong
-  kubectl exec opennebula-0 -- onepod logs oned   its last messages
-  kubectl exec opennebula-0 -- onepod restart fireedge
-  kubectl exec opennebula-0 -- onepod host check  hypervisors and their connections
+  kubectl exec service/opennebula-api -- onepod status      services, and what is wrong
+  kubectl exec service/opennebula-api -- onepod logs oned   its last messages
+  kubectl exec service/opennebula-api -- onepod restart fireedge
+  kubectl exec service/opennebula-api -- onepod host check  hypervisors and their connections
 
 `onepod help COMMAND` shows examples and exit codes. Exit code 64 always means invalid settings, names or arguments."
 )]
@@ -66,7 +66,7 @@ Exit codes:
 Examples:
   onepod check
   onepod check --diff
-  kubectl exec opennebula-0 -- onepod check")]
+  kubectl exec service/opennebula-api -- onepod check")]
     Check(check::Args),
     /// Create directories and files on the volumes before anything is mounted into them (the chart's init container)
     #[command(after_help = "\
@@ -151,7 +151,7 @@ Examples:
   onepod backup list
   onepod backup forget 3192be2d
   onepod backup adopt 5c1e07b4
-  kubectl exec opennebula-0 -- onepod backup now")]
+  kubectl exec service/opennebula-api -- onepod backup now")]
     Backup {
         #[command(subcommand)]
         command: backup::Command,
@@ -195,7 +195,7 @@ Exit codes:
 Examples:
   onepod recover
   onepod recover --json
-  kubectl exec opennebula-0 -- onepod recover")]
+  kubectl exec service/opennebula-api -- onepod recover")]
     Recover(recover::Args),
     /// Restore a backup while the front-end does not run (for maintenance)
     #[command(after_help = "\
@@ -250,16 +250,16 @@ Exit codes:
   64  a name or an argument is not valid
 
 Examples:
-  kubectl exec opennebula-0 -- onepod host join-script | ssh root@kvm-1 sh
-  kubectl exec opennebula-0 -- onepod host add kvm-1
-  kubectl exec opennebula-0 -- onepod host check")]
+  kubectl exec service/opennebula-api -- onepod host join-script | ssh root@kvm-1 sh
+  kubectl exec service/opennebula-api -- onepod host add kvm-1
+  kubectl exec service/opennebula-api -- onepod host check")]
     Host {
         #[command(subcommand)]
         command: host::Command,
     },
     /// Print the front-end's public ssh keys for the hypervisors
     SshKey(ssh_key::Args),
-    /// Restore the last backup on trial (the chart's `CronJob`)
+    /// Test-restore the latest backup (the chart's drill)
     #[command(after_help = "\
 Needs an empty database, which is lost afterwards, and an empty volume. Restores the last backup, migrates it to this release, checks
 it with onedb fsck, and starts oned on it with all hosts offline. The result is kept in the repository, where the front-end reads it.
@@ -335,10 +335,36 @@ Examples:
     },
 }
 
+/// The commands that people need not run.
+const FOR_THE_CHART: [&str; 8] = [
+    "run", "layout", "probe", "drill", "verify", "secrets", "discover", "route",
+];
+
+/// The command line. Its help has the commands in two groups, for which clap has no headings.
+fn command() -> clap::Command {
+    let root = Cli::command();
+    let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
+    let groups: (Vec<_>, Vec<_>) = visible.partition(|command| FOR_THE_CHART.contains(&command.get_name()));
+    let [for_the_chart, for_people] = <[_; 2]>::from(groups).map(|group| {
+        let line = |command: &clap::Command| {
+            let about = command.get_about().map(ToString::to_string);
+            format!("  {:<10}{}\n", command.get_name(), about.unwrap_or_default())
+        };
+        group.into_iter().map(line).collect::<String>()
+    });
+    root.help_template(format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\nCommands for people:\n{for_people}\n\
+         Commands for the image and the chart:\n{for_the_chart}\nOptions:\n{{options}}{{after-help}}"
+    ))
+}
+
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn run() -> ExitCode {
-    match Cli::try_parse() {
+    match command()
+        .try_get_matches()
+        .and_then(|matches| Cli::from_arg_matches(&matches))
+    {
         Ok(cli) => dispatch(cli.command, Paths::new(cli.root)).unwrap_or_else(|failure| {
             print_error(&failure.message);
             ExitCode::from(failure.code)

@@ -4,13 +4,13 @@ use std::ffi::OsStr;
 use std::fs;
 use std::path::Path;
 
+use clap::Command;
 use clap::error::ErrorKind;
-use clap::{Command, CommandFactory as _};
 
 use super::*;
 
 fn command() -> Command {
-    Cli::command().term_width(100).version("0.0.0")
+    super::command().term_width(100).version("0.0.0")
 }
 
 #[test]
@@ -19,7 +19,7 @@ fn the_command_line_is_consistent() {
 }
 
 #[test]
-fn every_verb_documents_examples_and_exit_codes() {
+fn every_command_documents_examples_and_exit_codes() {
     let mut command = command();
     command.build();
     for subcommand in command
@@ -42,6 +42,63 @@ fn every_verb_documents_examples_and_exit_codes() {
             assert!(argument.get_help().is_some(), "{name}: {argument} has no help");
         }
     }
+}
+
+#[test]
+fn the_help_lists_each_command_in_its_group() {
+    let help = command().render_help().to_string();
+    let (for_people, for_the_chart) = help.split_once("Commands for the image and the chart:").unwrap();
+    for subcommand in command()
+        .get_subcommands()
+        .filter(|subcommand| !subcommand.is_hide_set())
+    {
+        let name = subcommand.get_name();
+        let is_listed = |group: &str| group.contains(&format!("\n  {name} "));
+        let expected = FOR_THE_CHART.contains(&name);
+        assert_eq!(
+            (is_listed(for_the_chart), is_listed(for_people)),
+            (expected, !expected),
+            "{name}"
+        );
+    }
+    assert!(
+        FOR_THE_CHART
+            .iter()
+            .all(|name| command().find_subcommand(name).is_some())
+    );
+}
+
+#[test]
+fn the_reference_is_current() {
+    fn section(command: &mut Command, name: &str) -> String {
+        let help = command.render_help().to_string();
+        let lines: String = help
+            .lines()
+            .map(|line| format!("{}\n", line.trim_end()))
+            .collect();
+        let mut text = format!("\n## {name}\n\n```text\n{lines}```\n");
+        for subcommand in command.get_subcommands_mut() {
+            if !subcommand.is_hide_set() && subcommand.get_name() != "help" {
+                let name = format!("{name} {}", subcommand.get_name());
+                text += &section(subcommand, &name);
+            }
+        }
+        text
+    }
+    let mut command = command().term_width(140);
+    command.build();
+    let page = format!(
+        "<!-- Made from crates/onepod/src/cli.rs by its tests: UPDATE=1 cargo test -p onepod --lib reference -->\n# Command line\n{}",
+        section(&mut command, "onepod")
+    );
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/cli.md");
+    if std::env::var_os("UPDATE").is_some() {
+        fs::write(&path, &page).unwrap();
+    }
+    assert!(
+        fs::read_to_string(path).unwrap() == page,
+        "docs/cli.md is out of date: see its first line"
+    );
 }
 
 #[test]
@@ -101,15 +158,19 @@ fn documented_commands_are_valid() {
             let Some((before, rest)) = line.split_once("onepod ") else {
                 continue;
             };
-            let command = rest.split([';', '|', '#', '<', '>', '\'', '"']).next().unwrap();
+            let command = rest
+                .split([';', '|', '&', '#', '<', '>', '\'', '"'])
+                .next()
+                .unwrap();
             // The tutorial's variables.
             let command = command.replace("$HOST", "kvm-").replace("$DRIVER", "kvm");
             let words: Vec<&str> = command.split_whitespace().collect();
             let is_command = (before.is_empty() || before.ends_with(' '))
                 && !before.contains('#')
+                && !before.contains("Usage:")
                 && !before.contains("cargo ");
-            let is_verb = |word: &&str| **word != *"help" && !word.contains(char::is_uppercase);
-            if !is_command || !words.first().is_some_and(is_verb) {
+            let is_subcommand = |word: &&str| **word != *"help" && !word.contains(char::is_uppercase);
+            if !is_command || !words.first().is_some_and(is_subcommand) {
                 continue;
             }
             found += 1;

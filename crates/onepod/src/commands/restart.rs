@@ -33,7 +33,7 @@ Exit codes:
 Examples:
   onepod restart fireedge
   onepod restart --timeout 300 oned
-  kubectl exec opennebula-0 -- onepod restart oneflow")]
+  kubectl exec service/opennebula-api -- onepod restart oneflow")]
 pub(crate) struct Args {
     /// Service, task or timer as in `onepod status`
     pub(crate) name: String,

@@ -35,7 +35,7 @@ Examples:
   onepod status --watch
   docker exec opennebula onepod status --credentials
   onepod status --json | jq '.services[] | select(.state != \"ready\")'
-  kubectl exec -it opennebula-0 -- onepod status --watch 1")]
+  kubectl exec -it service/opennebula-api -- onepod status --watch 1")]
 pub(crate) struct Args {
     /// Print JSON, on one line
     #[arg(long)]
