@@ -3,7 +3,7 @@
 {{- if .enabled }}
 {{- $clientPorts := include "opennebula.clientPorts" $ | trim }}
 {{- $monitordPort := int (include "opennebula.monitord.port" $) }}
-# The front-end. docs/security.md explains the rules.
+# The front-end. docs/network-policies.md explains the rules.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -304,7 +304,7 @@ fn every_alert_has_a_runbook_and_a_row_in_the_documentation() {
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();
     assert_eq!(pages, alerts.keys().map(|name| format!("{name}.md")).collect());
-    let (operations, table) = (text("docs/operations.md"), text("docs/metrics.md"));
+    let (operations, table) = (text("docs/operations.md"), text("docs/alerts.md"));
     for (name, rule) in alerts {
         let page = text(format!("docs/runbooks/{name}.md"));
         assert_eq!(page.lines().next(), Some(format!("# {name}").as_str()));
@@ -325,7 +325,7 @@ fn every_alert_has_a_runbook_and_a_row_in_the_documentation() {
         }
         let severity = rule["labels"]["severity"].as_str().unwrap();
         let row = format!("| [`{name}`](runbooks/{name}.md) | {severity} |");
-        assert!(table.contains(&row), "docs/metrics.md has no row {row}");
+        assert!(table.contains(&row), "docs/alerts.md has no row {row}");
     }
 }
 

@@ -236,7 +236,7 @@ fn render_command(helm: &Helm, words: &[String]) -> String {
 /// `kubectl apply` installs the chart without Helm's hooks and tests, and into a namespace that must exist.
 #[test]
 fn the_documented_installation_with_kubectl_can_be_repeated() {
-    let page = text("docs/install.md");
+    let page = text("docs/gitops.md");
     let lines: Vec<_> = page
         .lines()
         .filter(|line| line.contains("| kubectl apply "))

@@ -336,7 +336,7 @@ fn a_restore_keeps_the_users_memory_limit() {
 /// A `ResourceQuota` refuses a pod with a container that lacks one of its amounts.
 #[test]
 fn the_documented_values_for_a_quota_limit_every_container() {
-    let page = crate::text("docs/install.md");
+    let page = crate::text("docs/cluster-policies.md");
     let block = page
         .split_once("ResourceQuota")
         .unwrap()

@@ -15,7 +15,7 @@ use crate::pod::{describe, is_ready};
 use crate::release::{PASSWORD, READY_TIMEOUT, Release, scenario};
 use crate::shell::Shell;
 
-const PAGE: &str = include_str!("../../../../docs/backups.md");
+const PAGE: &str = include_str!("../../../../docs/restore.md");
 const IMAGE: &str = "/var/lib/one/datastores/1/image-of-the-test";
 
 /// The user's Secret with the keys of the repository.
@@ -35,7 +35,7 @@ fn total_loss() -> Result<()> {
     scenario(total_loss, |release| with_server(release, lose_and_restore))
 }
 
-/// The commands of docs/backups.md, with two front-ends and shared datastores: a clone beside the original, a reinstallation without a
+/// The commands of docs/restore.md, with two front-ends and shared datastores: a clone beside the original, a reinstallation without a
 /// restore, the restore after it, and the adoption of the backups.
 #[test]
 #[cfg_attr(

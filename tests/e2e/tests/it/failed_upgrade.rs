@@ -12,7 +12,7 @@ use crate::cluster::until;
 use crate::release::{FRONT_END, PASSWORD, Release, dummy_drivers, scenario};
 use crate::shell::{Shell, blocks};
 
-const PAGE: &str = include_str!("../../../../docs/operations.md");
+const PAGE: &str = include_str!("../../../../docs/rollback.md");
 const API_SERVICE: &str = "opennebula-api";
 
 #[test]
@@ -51,7 +51,7 @@ fn steps(release: &mut Release) -> Result<()> {
         |release| late_failure(release, &older),
     )?;
     release.step("the documented end of pending-rollback", |release| {
-        Shell::new(release)?.run(&commands("#### After a refused rollback")?)?;
+        Shell::new(release)?.run(&commands("## After a refused rollback")?)?;
         release.helm.upgrade_with(&dummy_drivers(), &["--dry-run=server"])
     })?;
     release.step("a rollback while the API does not answer", without_api)?;
@@ -141,7 +141,7 @@ fn way_back(release: &mut Release, tag: &str, older: &str) -> Result<()> {
     let written = write(release)?;
     let dumps = release.exec(&["ls", "-t", "/var/lib/one/backups/db"])?;
     let dump = dumps.lines().next().context("there is no dump")?;
-    let commands = commands("#### Back to an older release")?;
+    let commands = commands("## Back to an older release")?;
     let commands = commands.replace("NAME", dump).replace("OLDER", tag);
     Shell::new(release)?.run(&commands)?;
     release.wait_ready()?;

@@ -82,13 +82,13 @@ fn maintenance(release: &mut Release) -> Result<()> {
     release.check_vm()
 }
 
-/// Runs the commands of docs/operations.md for the way back to an older release, with a new dump.
+/// Runs the commands of docs/rollback.md for the way back to an older release, with a new dump.
 fn restore_a_dump(release: &Release) -> Result<()> {
     const DUMP: &str = "by-hand.sql";
-    let page = include_str!("../../../../docs/operations.md");
+    let page = include_str!("../../../../docs/rollback.md");
     let section = page
-        .split_once("#### Back to an older release")
-        .context("docs/operations.md has no way back")?
+        .split_once("## Back to an older release")
+        .context("docs/rollback.md has no way back")?
         .1;
     let section = section
         .split_once("\n## ")
@@ -97,7 +97,7 @@ fn restore_a_dump(release: &Release) -> Result<()> {
     let commands: Vec<_> = commands
         .filter_map(|line| line.split_once("exec opennebula-0 -- "))
         .collect();
-    ensure!(commands.len() == 2, "docs/operations.md has {commands:?}");
+    ensure!(commands.len() == 2, "docs/rollback.md has {commands:?}");
     let backup = format!("cd /var/lib/one/backups/db && rm -f {DUMP} && onepod dump {DUMP}");
     // NetworkPolicies take a second to include a new pod.
     until("a dump of the database", Duration::from_mins(1), || {

@@ -1,5 +1,5 @@
 //! The ways into the chart: from its version 0.2.6, and from a machine with the vendor's packages. The commands are those of
-//! docs/upgrading.md, as they stand there.
+//! the pages, as they stand there.
 
 use std::fs;
 use std::path::Path;
@@ -16,7 +16,9 @@ use crate::pod::{describe, is_ready};
 use crate::release::{FRONT_END, READY_TIMEOUT, Release, dummy_drivers, expect_oneadmin, scenario};
 use crate::shell::Shell;
 
-const PAGE: &str = include_str!("../../../../docs/upgrading.md");
+const FROM_CHART_PAGE: &str = include_str!("../../../../docs/migrate-from-0.2.6.md");
+const FROM_PACKAGES_PAGE: &str = include_str!("../../../../docs/migrate-from-packages.md");
+const UPGRADING_PAGE: &str = include_str!("../../../../docs/upgrading.md");
 const IMAGES: &str = include_str!("../../../../charts/opennebula/images.txt");
 
 /// The password of oneadmin in the old release.
@@ -36,14 +38,14 @@ fn ways_in() -> Result<()> {
         release.step("the release 0.2.6", |release| install_earlier(release, &shell))?;
         let key = release.exec(&["cat", "/var/lib/one/.one/one_key"])?;
         release.step("the steps from 0.2.6", |release| {
-            shell.play(PAGE, "## From the chart 0.2.6")?;
+            shell.play(FROM_CHART_PAGE, "## Steps")?;
             check(release, &key)
         })?;
         release.step("an archive, and nothing else is left", |release| {
             leave_archive(release, &shell)
         })?;
         release.step("the steps with the archive", |release| {
-            shell.play(PAGE, "### In the cluster")?;
+            shell.play(FROM_PACKAGES_PAGE, "## In the cluster")?;
             let config = fs::read_to_string(shell.directory.path().join("config.yaml"))?;
             ensure!(config.contains("VM_MAD[NAME=dummy]"), "config.yaml is {config}");
             check(release, &key)
@@ -51,7 +53,7 @@ fn ways_in() -> Result<()> {
         release.step("a rehearsal alone", |release| {
             // As the page says.
             shell.run("cat before.yaml >> values.yaml")?;
-            shell.play(PAGE, "## Rehearse an upgrade")?;
+            shell.play(UPGRADING_PAGE, "## Rehearse an upgrade")?;
             check(release, &key)
         })
     })
@@ -205,7 +207,7 @@ fn earlier_front_end(image: &str) -> Vec<Value> {
     )]
 }
 
-/// Leaves `opennebula.tar.gz` in the directory of the commands, with the files that docs/upgrading.md puts into it.
+/// Leaves `opennebula.tar.gz` in the directory of the commands, with the files that docs/migrate-from-packages.md puts into it.
 fn leave_archive(release: &mut Release, shell: &Shell) -> Result<()> {
     release.exec(&["onepod", "dump", "/var/tmp/opennebula.sql"])?;
     let tar = "tar --create --gzip --file /var/tmp/opennebula.tar.gz --directory / var/tmp/opennebula.sql etc/one var/lib/one/.one \

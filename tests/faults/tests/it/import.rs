@@ -41,7 +41,7 @@ else
 fi
 "#;
 
-/// A machine with the vendor's packages and a database server moves in. What is typed there are the commands of docs/upgrading.md. The new
+/// A machine with the vendor's packages and a database server moves in. What is typed there are the commands of docs/migrate-from-packages.md. The new
 /// front-end has the old data, passwords and drivers, and gets the old configuration as values.
 #[test]
 #[cfg_attr(
@@ -106,7 +106,7 @@ fn set_charset(bed: &TestBed, charset: &str) -> Result<()> {
 
 /// Runs the commands for the old machine, and returns the archive that they leave.
 fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
-    const PAGE: &str = include_str!("../../../../docs/upgrading.md");
+    const PAGE: &str = include_str!("../../../../docs/migrate-from-packages.md");
     // The vendor's tool cannot log in with every password.
     let password = word(24);
     bed.database.grant(&password)?;
@@ -118,8 +118,8 @@ fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
     let text = fs::read_to_string(&configuration)?;
     fs::write(&configuration, format!("MANAGER_TIMER = 47\n{text}"))?;
     let (_, section) = PAGE
-        .split_once("### On the old machine")
-        .context("docs/upgrading.md has no commands for the old machine")?;
+        .split_once("## On the old machine")
+        .context("docs/migrate-from-packages.md has no commands for the old machine")?;
     let commands = section.split("```").nth(1).context("there are no commands")?;
     machine.exec(&[], &["sh", "-exc", commands])?.success()?;
     let calls = fs::read_to_string(bed.pod.path("tmp/systemctl"))?;
