@@ -209,7 +209,8 @@ fn render_command(helm: &Helm, words: &[String]) -> String {
             "--timeout" => drop(words.next()),
             "oci://ghcr.io/pablodelarco/charts/opennebula"
             | "opennebula/opennebula"
-            | "charts/opennebula" => {
+            | "charts/opennebula"
+            | "$CHART" => {
                 arguments.push(chart.clone());
             }
             "-f" | "--values" => {

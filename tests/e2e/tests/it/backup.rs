@@ -160,16 +160,6 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
         release.check_vm()
     })?;
     release.step("adopt the backups", |release| {
-        // The page's commands are for the first pod.
-        if release.active()? != "opennebula-0" {
-            release.cluster.delete::<Pod>("opennebula-1")?;
-            until("the first pod to be active", READY_TIMEOUT, || {
-                release
-                    .cluster
-                    .request("opennebula-0", 8080, "/startupz", &[])?
-                    .success()
-            })?;
-        }
         shell.variables = vec![("INSTALLATION", original.as_str().context("no id")?.to_owned())];
         shell.play(PAGE, "## Adopt the backups of the original")
     })

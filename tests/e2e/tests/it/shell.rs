@@ -21,7 +21,7 @@ PATH=${PATH#*:} # or a plain `kubectl` would be this script again
 arguments=()
 for argument; do
   [[ $before == --namespace ]] && argument=$TEST_NAMESPACE
-  [[ $argument == oci://* || $argument == charts/opennebula ]] && argument=$TEST_CHART
+  [[ $argument == oci://* || $argument == charts/opennebula ]] && argument=$CHART
   arguments+=("$argument")
   before=$argument
 done
@@ -71,7 +71,7 @@ impl Shell {
             .env("PATH", path)
             .env("KUBECONFIG", &self.kubeconfig)
             .env("TEST_NAMESPACE", &self.namespace)
-            .env("TEST_CHART", &self.chart);
+            .env("CHART", &self.chart);
         Ok(bash)
     }
 
