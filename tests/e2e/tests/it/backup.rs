@@ -159,7 +159,7 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
         release.login()?;
         release.check_vm()
     })?;
-    release.step("adopt the backups", |release| {
+    release.step("adopt the backups", |_| {
         shell.variables = vec![("INSTALLATION", original.as_str().context("no id")?.to_owned())];
         shell.play(PAGE, "## Adopt the backups of the original")
     })
