@@ -76,8 +76,8 @@ pub(crate) fn all(run: &Run) -> Result<String> {
 
 fn introduction() -> String {
     format!(
-        "# Benchmarks\n\nWritten by `make bench`; every table comes of one run on one machine: {}. Compare the ratios, not the\n\
-         figures, which hold for this machine alone. Ratios are to onepod's figure. supervisord, s6, runit and tini are those of Debian 12.\n",
+        "# Benchmarks\n\nWritten by `make bench`; the machine: {}. The figures hold only for this machine, so compare the\n\
+         ratios to onepod's figure. supervisord, s6, runit and tini are those of Debian 12.\n",
         machine::describe()
     )
 }

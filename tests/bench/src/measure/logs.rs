@@ -52,8 +52,8 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     Ok(vec![Table {
         title: "Lines of logs a second".to_owned(),
         method: format!(
-            "{WRITERS} services write {LINES} lines of {BYTES_PER_LINE:.0} bytes each ({SUPERVISORD_LINES} with supervisord); counted until the \
-             reader of standard output has all."
+            "{WRITERS} services write {LINES} lines of {BYTES_PER_LINE:.0} bytes each ({SUPERVISORD_LINES} with supervisord); the rate is that of \
+             the lines that reach standard output, without dropped ones."
         ),
         unit: "lines/s",
         goal: Some("≥ 500,000".to_owned()),

@@ -44,7 +44,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             peer.name(),
             after.rss_kb,
             format!(
-                "{} processes, {:.0} kB when shared pages are divided{}",
+                "processes: {}, PSS: {:.0} kB{}",
                 after.processes,
                 after.pss_kb,
                 scope(peer)
