@@ -23,7 +23,7 @@ global:
 # Replaces "opennebula" in object names.
 # @schema namePart
 nameOverride: ""
-# Replaces the full name.
+# Replaces <fullname> in object names.
 # @schema fullname
 fullnameOverride: ""
 
@@ -102,8 +102,8 @@ secretsJob:
   # Timeout in seconds, including the image pull.
   # @schema {"minimum": 60}
   activeDeadlineSeconds: 600
-  # Also for the other small containers: the Jobs before an upgrade, the test, and those beside the front-end. For a restore, this Job's
-  # memory limit is 1Gi unless you set another one.
+  # Also applies to the pre-upgrade Jobs, the test pod, and the front-end's init containers and sidecar. During a restore, this Job's
+  # memory limit defaults to 1Gi.
   # @schema resources
   resources:
     requests:
@@ -113,14 +113,14 @@ secretsJob:
     limits:
       memory: 128Mi
 
-# For the pods of all Jobs and of `helm test`. They also have hostAliases, nodeSelector, tolerations and the other values for all pods.
+# For the pods of all Jobs and of `helm test`. hostAliases, nodeSelector and tolerations apply to them too.
 jobs:
-  # Such as {linkerd.io/inject: disabled}: a Job does not end while the sidecar of a mesh runs. Helm renders templates in the values.
+  # For example {linkerd.io/inject: disabled}, because a mesh sidecar keeps a Job from completing. Helm renders templates in the values.
   # @schema stringMap
   podAnnotations: {}
   # @schema stringMap
   podLabels: {}
-  # Your own ServiceAccount, which must exist before the installation. Only the Job above gets its token.
+  # Your own ServiceAccount, which must exist before the installation. Only the Secrets Job mounts its token.
   # @schema dnsName
   serviceAccountName: ""
   # @schema tplObjects
@@ -138,13 +138,13 @@ oneflow:
 onegate:
   enabled: true
 
-# Hosts and clusters at cloud providers, made with Terraform (OneForm), since OpenNebula 7.2. It has no port outside of the pod: the web
-# interface forwards its requests.
+# Provisions hosts and clusters at cloud providers with Terraform, since OpenNebula 7.2. It has no Service: the web interface proxies
+# its requests.
 oneform:
   enabled: true
 
-# Kubernetes clusters on VMs (OneKS), since OpenNebula 7.4. It requires TPROXY settings and an appliance: see "OneKS" in
-# docs/operations.md. The vendor's package does not enable it either.
+# Kubernetes clusters on VMs (OneKS), since OpenNebula 7.4. It requires TPROXY settings and an appliance: see
+# docs/oneks.md. The vendor's package does not enable it either.
 oneks:
   enabled: false
 
@@ -159,16 +159,16 @@ monitord:
   # front-end's ssh connection with ClusterIP, which only works without address translation.
   # @schema address
   advertisedAddress: ""
-  # Longest wait for the load balancer's address at the start; the front-end then starts without it.
+  # Timeout for the load balancer's address at startup; the front-end then starts without it.
   # @schema duration
   discoveryTimeout: 2m
 
-# Values for OpenNebula's configuration files. The files of the release document their keys, and onepod checks names and types
+# Overrides for OpenNebula's configuration files. The files of the release document their keys, and onepod checks names and types
 # against them at the start: docs/configuration.md. They are stored in a ConfigMap, or in a Secret if one of them is a password or
 # token. In oned, monitord and rank, a name is an attribute ("LOG_CALL_FORMAT"), an attribute of a vector ("DB/CONNECTIONS"), or an
 # attribute of one of several vectors ("VM_MAD[NAME=kvm]/ARGUMENTS"). A map sets a whole vector ("VM_MAD[NAME=dummy]"), and adds it if
 # the release does not have it, for example an additional driver. The other files take nested keys or paths ("log/level").
-# A name that ends with + adds entries to a list, and one with - removes some. Put digits in quotes where they are not a plain number: "077".
+# A name that ends with + adds entries to a list, and one with - removes some. Quote strings that look like numbers: "077".
 # @schema config
 config:
   oned: {}
@@ -202,13 +202,13 @@ proxy:
   # @schema strings
   exclude: []
 
-# Certificates of your own authorities, in PEM format. All programs of the pod trust them, in addition to those of the image.
+# Additional CA certificates, in PEM format. All programs of the pod trust them, in addition to those of the image.
 # @schema keyRefs
 extraCAs: []
 #  - {configMapKeyRef: {name: company-ca, key: ca.crt}}
 
 services:
-  # Environment variables for OpenNebula's services, in the syntax of containers: for a service of `onepod status`, or for all.
+  # Environment variables for OpenNebula's services, in container syntax. Keys are service names from `onepod status`, or all.
   # @schema serviceEnvironment
   environment: {}
   #  all: [{name: AWS_REGION, value: eu-west-1}]
@@ -217,7 +217,7 @@ services:
 # Logins by LDAP and SAML. Servers and providers have the keys of the release's /etc/one/auth/ldap_auth.conf and saml_auth.conf;
 # docs/logins.md has examples.
 auth:
-  # Driver for users that OpenNebula does not know yet, and creates at their first login: ldap, saml or none. Empty: the one that is
+  # Authentication driver for unknown users, who are created at their first login: ldap, saml or none. Empty: the one that is
   # configured below.
   # @schema {"enum": ["", "ldap", "saml", "none"]}
   default: ""
@@ -231,7 +231,7 @@ auth:
     #    user: "cn=opennebula,dc=example,dc=org"
     #    password: {secretKeyRef: {name: my-ldap, key: password}}
     #    user_field: uid
-    # Servers in the order in which they are asked for a user. Of a list within the list, only the first server that answers is asked:
+    # Order in which servers are queried. In a nested list, only the first server that responds is used:
     # [[main, replica], partners]. Empty: all, by name.
     # @schema {"items": {"type": ["string", "array"]}}
     order: []
@@ -241,20 +241,20 @@ auth:
     #  - {"^(.*)@example.org$": main}
   # Since OpenNebula 7.2.
   saml:
-    # The name of this front-end at the providers (audience).
+    # Entity ID of this service provider (the audience).
     # @schema notEmpty
     sp_entity_id: opennebula
-    # Where providers send users back to. Empty: https://<ingress.hostname>/fireedge/api/auth/acs.
+    # Assertion consumer service URL. Empty: https://<ingress.hostname>/fireedge/api/auth/acs.
     # @schema {"pattern": "^(https?://.+)?$"}
     acs_url: ""
     # @schema samlProviders
     providers: {}
     #  okta: {issuer: "http://www.okta.com/exk1", idp_cert: "-----BEGIN CERTIFICATE-----…", group_field: groups}
 
-# Your own files below /etc/one, /var/lib/one/remotes and /usr/lib/one/fireedge/dist/client/assets, and /var/lib/one/.ssh/config, in the place
-# of those of the release. Each has a text (content) or Base64 (binaryContent), or names a key of a ConfigMap or Secret. A directory gets all
-# keys of one (configMapRef, secretRef). If those change, restart the front-end. Names have letters, digits and `._-`. For single values
-# use config.
+# Your own files below /etc/one, /var/lib/one/remotes and /usr/lib/one/fireedge/dist/client/assets, and /var/lib/one/.ssh/config, which replace
+# those of the release. Each has text (content) or Base64 (binaryContent), or references a key of a ConfigMap or Secret. A directory gets all
+# keys (configMapRef, secretRef). Restart the front-end after a referenced object changes. Names may contain letters, digits and `._-`.
+# To override single keys, use config.
 # @schema files
 files: {}
 #  /etc/one/vmm_exec/vmm_execrc: {content: "…"}
@@ -266,7 +266,7 @@ log:
   # text or json.
   # @schema {"enum": ["text", "json"]}
   format: text
-  # Least severity of onepod's own lines: error, warn, info or debug.
+  # Log level of onepod: error, warn, info or debug.
   # @schema {"enum": ["error", "warn", "info", "debug"]}
   level: info
 
@@ -320,11 +320,10 @@ externalDatabase:
   # @schema password
   password: ""
   tls:
-    # Encryption of the connection: disabled; require, without a check of the server; verify-ca, with a check of its certificate authority; verify,
-    # which also checks that the certificate is valid for the host. Prefer verify.
+    # TLS mode: disabled, require (no verification), verify-ca (verifies the CA) or verify (also the host name). Prefer verify.
     # @schema tlsMode
     mode: disabled
-    # Secret with the certificate of the authority, for example of cert-manager. Empty: the authorities of the image.
+    # Secret with the CA certificate, for example from cert-manager. Empty: the image's trust store.
     # @schema secretName
     caSecret: ""
     caSecretKeys:
@@ -361,7 +360,7 @@ mariadbOperator:
     # @schema secretKey
     rootPassword: root-password
   tls:
-    # Encryption of the front-end's connection, as in externalDatabase.tls.mode. The operator issues and renews the certificates.
+    # TLS mode of the front-end's connection, as in externalDatabase.tls.mode. The operator issues and renews the certificates.
     # @schema tlsMode
     mode: verify
   storage:
@@ -420,8 +419,8 @@ persistence:
   # Source of a new volume: {apiGroup: snapshot.storage.k8s.io, kind: VolumeSnapshot, name: …}.
   # @schema object
   dataSource: {}
-  # A second volume that all front-ends share, for what must outlive each of them: datastores, files of virtual machines, of OneForm and of
-  # OneKS, and dumps. With it, each front-end has a volume of its own for the rest, by the values above.
+  # A volume that all front-ends share, for datastores, dumps, and the files of VMs, OneForm and OneKS. The values above then apply to a
+  # separate volume for each front-end.
   shared:
     enabled: false
     # Your own PersistentVolumeClaim. Empty: the chart creates <fullname>-shared.
@@ -446,7 +445,7 @@ uploads:
 
 # @section Backups
 
-# Scheduled backups of the database, the credentials and the configuration with restic. docs/backups.md explains how to restore one.
+# Scheduled backups of the database, the credentials and the configuration with restic. See docs/backups.md.
 backup:
   # s3:https://HOST/BUCKET, gs:BUCKET:/, azure:CONTAINER:/, sftp:USER@HOST:/PATH, rest:https://HOST/, or /backup with the volume below. Empty: no backups.
   # @schema {"pattern": "^(/backup(/.*)?|s3:.+|gs:.+|azure:.+|sftp:.+|rest:.+)?$"}
@@ -455,14 +454,14 @@ backup:
   # @schema object
   volume: {}
   # Your own Secret with the repository's password. Empty: the Job creates the Secret <fullname>-backup. Keep a copy of the password
-  # outside of the cluster: without it, nobody can read a backup.
+  # outside of the cluster: backups cannot be decrypted without it.
   # @schema secretName
   existingSecret: ""
   # Names of the keys in this Secret.
   existingSecretKeys:
     # @schema secretKey
     password: password
-    # S3 access key. Empty: that of the machine or pod.
+    # S3 access key. Empty: the identity of the node or pod.
     # @schema optionalSecretKey
     accessKeyId: ""
     # @schema optionalSecretKey
@@ -473,16 +472,16 @@ backup:
     # Address of the repository instead of the value above, if it contains a password: rest:https://USER:PASSWORD@HOST/.
     # @schema optionalSecretKey
     repository: ""
-  # MINUTE HOUR DAY MONTH WEEKDAY, as for cron. CRON_TZ=Europe/Madrid in front selects a time zone.
+  # Cron expression. A prefix such as CRON_TZ=Europe/Madrid sets the time zone.
   # @schema {"pattern": "^\\s*(CRON_TZ=\\S+\\s+)?(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})\\s*$"}
   schedule: "0 2 * * *"
-  # How many backups to keep: numbers for last, hourly, daily, weekly, monthly and yearly. All stay for 3 days, manual ones for 90.
+  # Retention policy: counts for last, hourly, daily, weekly, monthly and yearly. Every backup is kept for 3 days, a manual one for 90.
   # @schema {"pattern": "^(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*(, *(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*)*$"}
   keep: daily=7,weekly=5,monthly=12
   # Also back up datastores (images) or vms (logs and files of virtual machines).
   # @schema strings
   include: []
-  # Restores the last backup on trial, into a database that exists only in the pod of this CronJob. Alerts report failed drills.
+  # CronJob that test-restores the latest backup into a temporary database in its own pod. Alerts report failed drills.
   drill:
     # Empty: no drills.
     # @schema {"pattern": "^\\s*(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})?\\s*$"}
@@ -496,41 +495,41 @@ backup:
         cpu: 100m
         memory: 512Mi
 
-# Restores a backup. Requires backup.existingSecret. Each request counts once, so these values can stay.
+# Restores a backup: see docs/restore.md. Requires backup.existingSecret. A restore runs once, so these values can stay.
 restore:
   # latest, an id of `onepod backup list`, or a time such as "2026-12-24 18:00". Empty: no restore.
   # @schema {"type": ["string", "integer"]}
   snapshot: ""
-  # Set a new word to restore again.
+  # Change this string to restore again.
   # @schema {"type": ["string", "integer"]}
   token: ""
   # Name of a database that may be replaced although it is not empty.
   overwrite: ""
-  # The original still runs: hosts are offline, and there are no hooks, scheduled actions, remote datastores, or ssh key of the original.
+  # Restore beside a running original: hosts are offline, and hooks, scheduled actions, remote datastores and its ssh key are disabled.
   clone: false
   # Restore the files of the front-end's volume, and keep the database.
   volumeOnly: false
-  # Give an empty database a new cloud although volume or repository show that there was one: true, and after another loss a new word.
+  # Bootstrap an empty database although the volume or repository has data of an earlier one. Applies once: true, then any new string.
   # @schema {"type": ["boolean", "string", "integer"]}
   startEmpty: false
 
 upgrade:
-  # Before each installation and upgrade, the new image checks the new values, files and Secrets. If it would refuse them, nothing is
-  # changed. Not without Helm's hooks (secretsJob.hook).
+  # Before each installation and upgrade, validate values, files and Secrets with the new image. On failure, nothing is changed.
+  # Requires Helm hooks (secretsJob.hook).
   preflight: true
   # Before each `helm upgrade`, migrate a copy of the database with the new image and values, and start oned on it. If that fails, nothing
   # is changed. The copy comes from the last backup, or else from the running database. A large one requires a longer --timeout.
   rehearse: false
   # Before `helm upgrade` and `helm rollback`, refuse a release that cannot use the database. Before a migration of the database,
-  # OpenNebula refuses changes, and the upgrade waits until no driver works on a virtual machine or image. Not without Helm's hooks
+  # OpenNebula refuses changes, and the upgrade waits until no driver works on a virtual machine or image. Requires Helm hooks
   # (secretsJob.hook).
   quiesce:
     enabled: true
-    # How long to wait, in seconds, and then fail. It must be less than helm's --timeout.
+    # Timeout in seconds. It must be less than helm's --timeout.
     # @schema seconds
     # @schema {"minimum": 0, "maximum": 86400}
     timeout: 240
-    # After that time, continue nevertheless.
+    # Continue the upgrade after the timeout, instead of failing.
     force: false
     # How long changes stay refused after the last operation, in seconds, unless the pod is replaced sooner. An upgrade that is rejected
     # refuses them for that long too.
@@ -563,7 +562,7 @@ service:
   # Port 5030.
   # @schema service
   onegate: {}
-  # One Service for all that hypervisors connect to: ssh, monitoring and OneGate. It exists when its type or hypervisors.address is
+  # One Service for hypervisors: ssh, monitoring and OneGate. It exists when its type or hypervisors.address is
   # set; service.type does not apply. The front-end's name, the monitoring address and ONEGATE_ENDPOINT follow from its address.
   # @schema monitordService
   hypervisors: {}
@@ -675,7 +674,7 @@ route:
   onegate:
     enabled: false
 
-# Allowed connections of the pods. Requires a network plugin that enforces policies; docs/maintainers/network-flows.md lists all connections.
+# Allowed connections of the pods. Requires a network plugin that enforces policies: see docs/network-policies.md.
 networkPolicy:
   enabled: true
   # Clients of the web interface, the API, OneFlow and OneGate. Empty: everyone.
@@ -711,7 +710,7 @@ resources:
     ephemeral-storage: 256Mi
 
 serviceAccount:
-  # Its token is never mounted into the front-end's pod.
+  # Its token is mounted only into the containers discover and route, never into the front-end's container.
   create: true
   # Empty: <fullname>, or "default" if create is false.
   # @schema dnsName
@@ -725,14 +724,14 @@ podSecurityContext: {}
 # @schema object
 securityContext: {}
 
-# Number of front-ends: one is active, and the others take over if it ends. More than one need an encrypted database, and storage that several
-# nodes can mount. docs/high-availability.md explains what happens when a pod or node is lost. 0 stops OpenNebula.
+# Number of front-ends: one is active, and the others are standbys. More than one require TLS to the database and ReadWriteMany
+# storage: see docs/high-availability.md. 0 stops OpenNebula.
 # @schema {"minimum": 0, "maximum": 5}
 replicas: 1
 
 podDisruptionBudget:
   enabled: true
-  # 1: a node drain may evict a front-end, and of several only if another one can take over. 0: drains wait until you delete the pod.
+  # 1: a node drain may evict a front-end; with several replicas, only if another one can take over. 0: drains wait until you delete the pod.
   # @schema intOrPercent
   maxUnavailable: 1
 
@@ -745,13 +744,13 @@ affinity: {}
 # Empty: several front-ends prefer different zones.
 # @schema objects
 topologySpreadConstraints: []
-# For all pods. Your labels are added; null removes one. The architecture `auto` is that of the published image of the release line,
-# and selects nothing if that has several. Set it for an image of your own.
+# For all pods. Your labels are added; null removes one. `auto` selects the architecture of the published image,
+# or any if it is multi-arch. Set it for an image of your own.
 # @schema labels
 nodeSelector:
   kubernetes.io/os: linux
   kubernetes.io/arch: auto
-# For all pods. With several front-ends, Kubernetes gives up a pod on a lost node after 30 s instead of 5 min, unless you set a toleration for
+# For all pods. With several front-ends, Kubernetes evicts a pod from a lost node after 30 s instead of 5 min, unless you set a toleration for
 # node.kubernetes.io/unreachable or node.kubernetes.io/not-ready.
 # @schema objects
 tolerations: []
@@ -766,7 +765,7 @@ dnsPolicy: ""
 # @schema object
 dnsConfig: {}
 
-# An idle front-end stops in about 8 s. Running operations, such as image transfers and migrations, get 30 s less than this to finish.
+# Running operations, such as image transfers and migrations, get 30 s less than this to finish.
 # With OneForm (7.2 and later), set 1800 or more: a stop also waits for running Terraform processes within this time.
 # @schema {"minimum": 1}
 terminationGracePeriodSeconds: 300
@@ -785,7 +784,7 @@ probes:
     periodSeconds: 1
     timeoutSeconds: 2
     failureThreshold: 2147483647
-  # Each second, so that Services lead to the front-end again as soon as its database answers.
+  # Every second, so that Services route to the front-end again as soon as its database responds.
   # @schema probe
   readiness:
     periodSeconds: 1
@@ -798,8 +797,8 @@ probes:
     timeoutSeconds: 5
     failureThreshold: 6
 
-# Environment variables of the front-end's container. Only HTTP_PROXY, HTTPS_PROXY, NO_PROXY (also in lower case), SSL_CERT_FILE,
-# SSL_CERT_DIR, NODE_EXTRA_CA_CERTS and TZ are passed to its services. Use valueFrom for passwords, such as in the URL of a proxy.
+# Environment variables of the front-end's container. Its services get only those for proxies, CAs, time zone and locale
+# (docs/configuration.md); see also services.environment. Use valueFrom for passwords, such as in the URL of a proxy.
 # This value and the following `extra…` values accept a list or text; Helm renders templates in both.
 # @schema tplObjects
 extraEnv: []
@@ -831,14 +830,14 @@ metrics:
   # Create a Service for the front-end's metrics.
   enabled: true
   # Metrics of hosts, virtual machines, datastores and networks at /metrics/opennebula, with the names of OpenNebula's own exporter. The
-  # monitors below read them too.
+  # monitors below scrape them too.
   opennebula:
     enabled: false
-    # Seconds between two readings.
+    # Polling interval in seconds.
     # @schema seconds
     # @schema {"minimum": 10, "maximum": 86400}
     interval: 60
-    # Another port than 8080, where the state of the pod and its other metrics are.
+    # Port of these metrics. The default shares the port with the status and the pod's metrics.
     # @schema {"minimum": 1024, "maximum": 65535}
     port: 8080
     # Labels of the metric onepod_vm_info: name, user, group, host. Empty: no such metric. It adds a time series for each virtual machine, and

@@ -49,10 +49,9 @@ auth:
     rootPassword: root-password
 
 tls:
-  # The server has a certificate, and the front-end only connects to a server that has it. The opennebula chart's Job creates the certificate together
-  # with the passwords.
+  # Enable TLS; the front-end verifies the server's certificate. The opennebula chart's Job generates it together with the passwords.
   enabled: true
-  # Your own Secret with tls.crt, tls.key and ca.crt, for example of cert-manager: the certificate must be valid for <release>-mariadb. With
+  # Your own Secret with tls.crt, tls.key and ca.crt, for example from cert-manager: the certificate must be valid for <release>-mariadb. With
   # auth.existingSecret, connections are encrypted only if you set this.
   # @schema secretName
   existingSecret: ""
@@ -141,8 +140,8 @@ podDisruptionBudget:
   # 1: a node drain may evict the database. 0: drains wait until you delete the pod.
   # @schema intOrPercent
   maxUnavailable: 1
-# Your labels are added; null removes one. The architecture `auto` is that of the front-end's published image of the default release
-# line, and selects nothing if that has several. MariaDB's own image exists for amd64 and arm64.
+# Your labels are added; null removes one. `auto` selects the architecture of the front-end's default image,
+# or any if it is multi-arch. MariaDB's own image exists for amd64 and arm64.
 # @schema labels
 nodeSelector:
   kubernetes.io/os: linux
