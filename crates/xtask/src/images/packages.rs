@@ -26,7 +26,7 @@ const ANSWER_TIMEOUT: &str = "5";
 pub(crate) enum Origin {
     /// An apt repository.
     Repository(Repository),
-    /// crates/onesim.
+    /// tests/onesim.
     Simulated,
 }
 

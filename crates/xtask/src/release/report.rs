@@ -16,7 +16,7 @@ packages/ image/packages: what a new dependency brings, and whether a part of it
 .service image/services.toml: command, user, order and environment
 .timer image/services.toml: schedule
 .service charts/opennebula/values.yaml: whether a new service needs a port and a switch
-.service crates/onesim/src/package/contents.rs: the simulated package
+.service tests/onesim/src/package/contents.rs: the simulated package
 etc/one/ crates/onepod-settings/src/vendor.rs: renamed keys that onepod sets
 database_schema.rb crates/onepod-prepare/src/migrate.rs: the upgrade of a dump, and the way back
 tmpfiles.d/ crates/onepod-prepare/src/layout.rs: directories that systemd-tmpfiles would make";

@@ -42,7 +42,7 @@ impl World {
                 "INSERT INTO other.posts VALUES ('of this server')",
             ])
             .await;
-        let schema = Path::new(env!("CARGO_MANIFEST_DIR")).join("../onesim/assets/schema");
+        let schema = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/onesim/assets/schema");
         let schema = ["shared.sql", "local.sql", "log.sql"].map(|name| schema.join(name));
         for file in schema.into_iter().chain(["rows.sql", "programs.sql"].map(data)) {
             server.load("opennebula", &file);

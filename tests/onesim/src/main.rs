@@ -61,7 +61,7 @@ fn main() -> ExitCode {
         idle if IDLE_DRIVERS.contains(&idle) => driver::idle(),
         tool if cli::TOOLS.contains(&tool) => cli::main(tool, &rest),
         other => {
-            eprintln!("onesim: unknown program {other:?}; see crates/onesim/src/main.rs");
+            eprintln!("onesim: unknown program {other:?}; see tests/onesim/src/main.rs");
             2
         }
     };
