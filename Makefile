@@ -1,4 +1,4 @@
-# Each target is a verb of crates/xtask; `cargo xtask --help` describes them.
+# Each target is a command of crates/xtask; `cargo xtask --help` describes them.
 .PHONY: help up down push check test test-system test-all bench
 
 help:

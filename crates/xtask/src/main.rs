@@ -1,9 +1,10 @@
-//! What developers and CI run: `cargo xtask VERB`. One file per verb, in `verbs/`; the Makefile has a target for each.
+//! What developers and CI run: `cargo xtask COMMAND`. One file per command, in `commands/`; the Makefile has a target for each.
 //!
 //! Nothing else in the workspace depends on this crate, and no image contains it.
 
 mod charts;
 mod ci;
+mod commands;
 mod devcluster;
 mod digest;
 mod files;
@@ -17,7 +18,6 @@ mod repo;
 mod serve;
 mod sh;
 mod tools;
-mod verbs;
 mod versions;
 
 use std::process::ExitCode;
@@ -25,7 +25,7 @@ use std::process::ExitCode;
 use clap::Parser as _;
 
 fn main() -> ExitCode {
-    match verbs::Verb::parse().run() {
+    match commands::Command::parse().run() {
         Ok(code) => code,
         Err(error) => {
             progress::complain(&error);

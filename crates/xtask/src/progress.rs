@@ -1,4 +1,4 @@
-//! What a verb prints: its steps with their durations, and a table at the end. Only results go to standard output, because workflows
+//! What a command prints: its steps with their durations, and a table at the end. Only results go to standard output, because workflows
 //! capture it.
 #![expect(clippy::print_stderr, reason = "a command's terminal is its user interface")]
 
@@ -19,7 +19,7 @@ use summary::{Row, table};
 pub(crate) struct Progress {
     since: Instant,
     begun: usize,
-    /// The number of steps, if the verb knows it.
+    /// The number of steps, if the command knows it.
     expected: Option<usize>,
     rows: Vec<Row>,
 }
@@ -39,7 +39,7 @@ impl Progress {
         self.expected = Some(count);
     }
 
-    /// Runs a step that all later ones need: its error ends the verb.
+    /// Runs a step that all later ones need: its error ends the command.
     pub(crate) fn step<T>(&mut self, name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
         self.begin(name);
         let since = Instant::now();
@@ -70,7 +70,7 @@ impl Progress {
         Ok((first, second))
     }
 
-    /// Runs a step of tests: an error is a failed test, and the verb continues. True when all tests passed.
+    /// Runs a step of tests: an error is a failed test, and the command continues. True when all tests passed.
     pub(crate) fn test(&mut self, name: &str, work: impl FnOnce() -> Result<Counts>) -> bool {
         self.begin(name);
         let since = Instant::now();
@@ -130,7 +130,7 @@ impl Progress {
         });
     }
 
-    /// Prints the table, and returns the exit status of the verb.
+    /// Prints the table, and returns the exit status of the command.
     pub(crate) fn finish(&self) -> ExitCode {
         if self.report() {
             ExitCode::SUCCESS

@@ -1,7 +1,7 @@
 //! What a release consists of: the vendor's signed package indexes, the accepted vulnerabilities, and the tags of the images.
 //!
 //! `repository` and `report` run apt, `gate` runs Trivy and `promote` changes a registry. All other modules decide without
-//! running anything. The command line is in `verbs/release`.
+//! running anything. The command line is in `commands/release`.
 
 pub(crate) mod changed;
 pub(crate) mod chart;

@@ -5,12 +5,12 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
+use crate::commands::release::chart::follow;
 use crate::progress;
 use crate::release::detect::detect;
 use crate::release::report::report;
 use crate::release::repository::{Repositories, Vendor};
 use crate::repo::Repo;
-use crate::verbs::release::chart::follow;
 use crate::versions::{Version, Versions};
 
 /// Updates `versions.json`, and the chart if it has another release or other architectures. Writes the body of the pull request, and prints

@@ -9,9 +9,9 @@ use clap::CommandFactory as _;
 use serde_json::Value;
 
 use super::matrix::{Kubernetes, matrix};
+use crate::commands::Command;
 use crate::repo::Repo;
 use crate::sh::{cmd, which};
-use crate::verbs::Verb;
 use crate::versions::Versions;
 
 const CARGO: &str = r#"[ "$1" = xtask ] || while [ "$1" != -- ]; do shift; done
@@ -38,12 +38,12 @@ fn check(script: &str, environment: &[(&str, &str)]) -> Result<()> {
     .read()?;
     for call in fs::read_to_string(file("calls"))?.lines() {
         let arguments: Vec<&str> = call.split_terminator('\t').collect();
-        Verb::check(&arguments)?;
+        Command::check(&arguments)?;
         // Suites pass unknown options on to their tests, so the parser accepts a misspelt one.
-        let matches = Verb::command().try_get_matches_from([&["xtask"], &arguments[..]].concat())?;
+        let matches = Command::command().try_get_matches_from([&["xtask"], &arguments[..]].concat())?;
         let passed_on = matches
             .subcommand()
-            .and_then(|(_, verb)| verb.try_get_raw("args").ok()?);
+            .and_then(|(_, command)| command.try_get_raw("args").ok()?);
         for word in passed_on.into_iter().flatten().map(|word| word.to_string_lossy()) {
             ensure!(!word.starts_with('-'), "{word} is not an option of xtask");
         }

@@ -5,11 +5,11 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 
+use crate::commands::release::chart::{package, push};
 use crate::registry::LocalRegistry;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::HELM;
-use crate::verbs::release::chart::{package, push};
 
 const NAMESPACE: &str = "published-chart";
 

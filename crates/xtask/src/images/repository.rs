@@ -19,7 +19,7 @@ const COMPONENT: &str = "opennebula";
 /// In seconds.
 const READ_TIMEOUT: &str = "60";
 
-/// The options of every verb that builds an image.
+/// The options of every command that builds an image.
 #[derive(Debug, Clone, Default, PartialEq, Eq, clap::Args)]
 pub(crate) struct Packages {
     /// Build the image with the packages of this apt repository (suite stable, component opennebula): http://, https:// or

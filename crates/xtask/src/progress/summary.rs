@@ -1,4 +1,4 @@
-//! The results of a verb's steps, and the table that it ends with.
+//! The results of a command's steps, and the table that it ends with.
 
 use std::fmt::Write as _;
 use std::time::Duration;

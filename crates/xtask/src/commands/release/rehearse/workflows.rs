@@ -11,6 +11,8 @@ use anyhow::{Context as _, Result, ensure};
 use super::actions::Machine;
 use super::github::{CredentialNames, GitHub};
 use super::{BOTH, newer_than, with_architectures};
+use crate::commands::release::chart::follow;
+use crate::commands::release::ignores::FILE as IGNORES;
 use crate::files;
 use crate::progress::{Counts, Progress};
 use crate::registry::{Image, LocalRegistry};
@@ -21,8 +23,6 @@ use crate::release::gate::database;
 use crate::release::local_vendor::LocalVendor;
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::verbs::release::chart::follow;
-use crate::verbs::release::ignores::FILE as IGNORES;
 use crate::versions::{Architecture, Version, Versions, packages_of};
 use expectations::{succeed, tags};
 

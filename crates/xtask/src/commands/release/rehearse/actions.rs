@@ -21,7 +21,7 @@ use crate::tools::{CRANE, TRIVY};
 pub(super) const USERNAME: &str = "publisher";
 pub(super) const TOKEN: &str = "token of the registry";
 /// The stand-ins for programs.
-const PROGRAMS: &str = "crates/xtask/src/verbs/release/rehearse/programs";
+const PROGRAMS: &str = "crates/xtask/src/commands/release/rehearse/programs";
 /// Nothing listens here. A workflow that does not pass its variables fails, instead of using Docker Hub.
 const NO_DESTINATION: &str = "127.0.0.1:1/variable-not-passed";
 

@@ -31,7 +31,7 @@ use crate::repo::Repo;
 /// Developers' and CI's commands of this repository.
 #[derive(Debug, Parser)]
 #[command(name = "cargo xtask", bin_name = "cargo xtask")]
-pub(crate) enum Verb {
+pub(crate) enum Command {
     /// Starts a Kubernetes cluster with OpenNebula on it, and prints how to log in
     Up {
         #[command(flatten)]
@@ -108,7 +108,7 @@ pub(crate) enum Verb {
     Forge(forge::Forge),
 }
 
-impl Verb {
+impl Command {
     pub(crate) fn run(self) -> Result<ExitCode> {
         let repo = Repo::find()?;
         match self {
@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     fn check(words: &str) -> Result<()> {
-        Verb::check(&words.split_whitespace().collect::<Vec<&str>>())
+        Command::check(&words.split_whitespace().collect::<Vec<&str>>())
     }
 
     #[test]

@@ -14,6 +14,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 
 use super::ignores::today;
+use crate::commands::push;
 use crate::devcluster::{apt, requirements};
 use crate::images;
 use crate::lock::Lock;
@@ -22,7 +23,6 @@ use crate::registry::{Digest, LocalRegistry};
 use crate::release::gate::prove;
 use crate::repo::Repo;
 use crate::tools::{CRANE, HELM, TRIVY};
-use crate::verbs::push;
 use crate::versions::{Architecture, Entry, Version, Versions};
 
 const BOTH: [Architecture; 2] = [Architecture::Amd64, Architecture::Arm64];

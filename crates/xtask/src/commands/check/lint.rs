@@ -6,11 +6,11 @@ use anyhow::Result;
 
 use super::languages;
 use crate::charts;
+use crate::commands::{release, workflows};
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
 use crate::tools::{ACTIONLINT, CARGO_DENY, HADOLINT, SHELLCHECK, Tool, ZIZMOR};
-use crate::verbs::{release, workflows};
 
 /// The list of vulnerable crates that cargo-deny downloads.
 const ADVISORIES: &str = "https://github.com/rustsec/advisory-db/info/refs?service=git-upload-pack";

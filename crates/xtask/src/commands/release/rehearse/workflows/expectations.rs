@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Context as _, Result, ensure};
 
 use super::{CHART_IMAGE, Stage};
+use crate::commands::Command;
+use crate::commands::release::rehearse::github::{GitHub, Run};
 use crate::files;
 use crate::registry::{Digest, Repository};
 use crate::release::chart;
 use crate::release::promote::SOURCE_LABEL;
 use crate::sh::cmd;
 use crate::tools::HELM;
-use crate::verbs::Verb;
-use crate::verbs::release::rehearse::github::{GitHub, Run};
 use crate::versions::{Architecture, Version, Versions};
 
 impl Stage<'_> {
@@ -63,7 +63,7 @@ impl Stage<'_> {
         let image = images.by_digest(&digest);
         let scenarios = files::read(&machine.record("scenarios"))?;
         let arguments = scenarios.lines().find(|line| line.contains(&image));
-        Verb::check(
+        Command::check(
             &arguments
                 .with_context(|| format!("{tag} was not tested"))?
                 .split(' ')

@@ -22,22 +22,22 @@ use crate::{files, progress};
 pub(crate) enum Forge {
     #[command(flatten)]
     Ci(Ci),
-    /// Makes what a verb prints an output of the step
+    /// Makes what a command prints an output of the step
     Output {
         name: String,
         #[arg(last = true, required = true)]
-        verb: Vec<OsString>,
+        command: Vec<OsString>,
     },
-    /// Writes what a verb prints to a file
+    /// Writes what a command prints to a file
     File {
         path: PathBuf,
         #[arg(last = true, required = true)]
-        verb: Vec<OsString>,
+        command: Vec<OsString>,
     },
-    /// Adds what a verb prints to the summary of the run
+    /// Adds what a command prints to the summary of the run
     Summary {
         #[arg(last = true, required = true)]
-        verb: Vec<OsString>,
+        command: Vec<OsString>,
     },
     /// The same as `release chart push`
     PushChart {
@@ -69,17 +69,17 @@ impl Forge {
     pub(crate) fn run(self, repo: &Repo) -> Result<ExitCode> {
         match self {
             Self::Ci(ci) => ci.run(repo)?,
-            Self::Output { name, verb } => {
-                let text = xtask(&verb)?.read()?;
+            Self::Output { name, command } => {
+                let text = xtask(&command)?.read()?;
                 progress::say(&text);
                 // No text contains its own digest.
                 let end = sha256(text.as_bytes());
                 append("GITHUB_OUTPUT", &format!("{name}<<{end}\n{text}\n{end}\n"))?;
             }
-            Self::File { path, verb } => files::write(&path, xtask(&verb)?.read()? + "\n")?,
-            Self::Summary { verb } => {
+            Self::File { path, command } => files::write(&path, xtask(&command)?.read()? + "\n")?,
+            Self::Summary { command } => {
                 let log = repo.logs().join("forge-summary.log");
-                let status = xtask(&verb)?.tee(&log)?;
+                let status = xtask(&command)?.tee(&log)?;
                 let code = files::read(&log)?.trim_end().replace('\n', "\n    ");
                 append("GITHUB_STEP_SUMMARY", &format!("\n    {code}\n"))?;
                 return Ok(ExitCode::from(u8::from(!status.success())));
@@ -116,8 +116,8 @@ impl Forge {
     }
 }
 
-fn xtask(verb: &[OsString]) -> Result<Cmd> {
-    Ok(cmd(env::current_exe()?).args(verb))
+fn xtask(command: &[OsString]) -> Result<Cmd> {
+    Ok(cmd(env::current_exe()?).args(command))
 }
 
 fn variable(name: &str) -> Result<String> {

@@ -4,13 +4,13 @@ use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 
+use crate::commands::suite;
 use crate::devcluster::{apt, requirements};
 use crate::images::{self, Packages, Profile, Unpacked};
 use crate::lock::Lock;
 use crate::nextest::{Missing, Suite};
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
-use crate::verbs::suite;
 use crate::versions::Versions;
 
 mod bake;

@@ -5,10 +5,10 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
+use crate::commands::{check, e2e, failover, faults, image, release};
 use crate::devcluster::{apt, offline, requirements};
 use crate::progress::Progress;
 use crate::repo::Repo;
-use crate::verbs::{check, e2e, failover, faults, image, release};
 use crate::{images, progress};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]

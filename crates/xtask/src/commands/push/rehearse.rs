@@ -3,12 +3,12 @@
 use anyhow::{Context as _, Result, ensure};
 
 use super::{Builder, Push};
+use crate::commands::check::any_helm;
 use crate::files;
 use crate::images::{self, Origin, Packages};
 use crate::registry::{LocalRegistry, Repository};
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::verbs::check::any_helm;
 use crate::versions::Architecture;
 
 const DOCKERFILE: &str = "FROM scratch\nARG ONE_VERSION\nCOPY key /\nLABEL release=$ONE_VERSION\n";

@@ -7,13 +7,13 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
+use crate::commands::suite;
 use crate::images::Profile;
 use crate::lock::Lock;
 use crate::nextest::{Missing, Suite};
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::tools::MYSQL;
-use crate::verbs::suite;
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
     suite::run_alone(repo, |progress| all(repo, args, progress))

@@ -9,7 +9,7 @@ use crate::images::{self, Unpacked};
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
 
-/// Runs tests of the front-end's image as a verb of their own, after everything that they need is installed.
+/// Runs tests of the front-end's image as a command of their own, after everything that they need is installed.
 pub(crate) fn run_alone(repo: &Repo, tests: impl FnOnce(&mut Progress)) -> Result<ExitCode> {
     let mut progress = Progress::start();
     requirements::check_for_images(repo)?;

@@ -7,10 +7,10 @@ use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 
+use crate::commands::suite;
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::verbs::suite;
 use crate::{images, tools};
 
 /// The arguments of the runs of `make test-all`.
