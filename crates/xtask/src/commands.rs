@@ -5,6 +5,8 @@ mod charts;
 mod check;
 mod ci;
 mod cluster;
+#[cfg(test)]
+mod command_lines;
 mod down;
 mod e2e;
 mod failover;
@@ -12,12 +14,13 @@ mod faults;
 mod forge;
 mod image;
 mod manifests;
+mod packages;
 mod push;
-pub(crate) mod release;
+mod release;
 mod suite;
 mod test;
 mod up;
-pub(crate) mod workflows;
+mod workflows;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -25,8 +28,8 @@ use std::process::ExitCode;
 use anyhow::{Result, bail};
 use clap::Parser;
 
-use crate::images::Packages;
 use crate::repo::Repo;
+use packages::Packages;
 
 /// Developers' and CI's commands of this repository.
 #[derive(Debug, Parser)]

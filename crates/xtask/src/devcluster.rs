@@ -1,13 +1,10 @@
 //! The Kubernetes cluster of `make up` and of the scenarios: kind where a Docker engine answers, else the cluster of `cluster/`, which needs
 //! neither Docker nor a registry.
 
-pub(crate) mod apt;
 pub(crate) mod conformance;
 pub(crate) mod kind;
 pub(crate) mod leftovers;
 pub(crate) mod offline;
-pub(crate) mod published_chart;
-pub(crate) mod requirements;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,6 +12,7 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::images::{self, Origin};
+use crate::machine::{apt, requirements};
 use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
@@ -71,7 +69,7 @@ pub(crate) fn start(repo: &Repo, progress: &mut Progress) -> Result<Access> {
     })?;
     let cluster = Cluster::of_up(repo);
     progress.step("cluster", || cluster.up())?;
-    let image_is_new = progress.step("images into the cluster", || images.load(&cluster))?;
+    let image_is_new = progress.step("images into the cluster", || cluster.load(&images))?;
     Ok(Access {
         kubeconfig: cluster.kubeconfig(),
         ingress: format!("{}:{}", cluster.node_ip(), kind::HTTP_PORT),

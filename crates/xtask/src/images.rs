@@ -6,25 +6,21 @@ mod https;
 mod hypervisor;
 mod layers;
 mod packages;
-mod repository;
 mod store;
 
 use std::path::PathBuf;
-use std::thread;
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 
-pub(crate) use front_end::{Profile, name, onepod, program, repository, simulator};
+pub(crate) use front_end::{name, onepod, program, repository, simulator};
 pub(crate) use layers::Layer;
-pub(crate) use packages::{Origin, Source, VENDOR};
-pub(crate) use repository::{Packages, Repository};
-pub(crate) use store::Unpacked;
+pub(crate) use packages::{Origin, Source};
+pub(crate) use store::{Image, Unpacked};
 
-use crate::devcluster::offline::Cluster;
 use crate::lock::Lock;
 use crate::progress::Progress;
 use crate::repo::Repo;
-use store::{Image, Store};
+use store::Store;
 
 /// The tag of the image that mocks an older release.
 pub(crate) const OLDER_TAG: &str = "older";
@@ -33,31 +29,22 @@ pub(crate) const OLDER_TAG: &str = "older";
 #[derive(Debug)]
 pub(crate) struct Images {
     store: Store,
-    mariadb: Image,
-    front_end: Image,
+    pub(crate) mariadb: Image,
+    pub(crate) front_end: Image,
     pub(crate) origin: Origin,
     /// The store keeps one image of a name, so nobody else may build one until this one is loaded.
     _lock: Lock,
 }
 
 impl Images {
-    /// Loads the images that the cluster does not have. True when the front-end's image is new there.
-    pub(crate) fn load(&self, cluster: &Cluster) -> Result<bool> {
-        thread::scope(|scope| {
-            let mariadb = scope.spawn(|| self.mariadb.load(&self.store, cluster));
-            let is_new = self.front_end.load(&self.store, cluster)?;
-            (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))??;
-            Ok(is_new)
-        })
+    /// Builds the image that mocks an older release, if this line has one.
+    pub(crate) fn older(&self) -> Result<Option<Image>> {
+        self.store.older(&self.front_end)
     }
 
-    /// Builds and loads the image that mocks an older release. Returns false if this line has no such image.
-    pub(crate) fn load_older(&self, cluster: &Cluster) -> Result<bool> {
-        let Some(older) = self.store.older(&self.front_end)? else {
-            return Ok(false);
-        };
-        older.load(&self.store, cluster)?;
-        Ok(true)
+    /// Writes one of the images to an archive, and returns the file.
+    pub(crate) fn export(&self, image: &Image) -> Result<PathBuf> {
+        image.export(&self.store)
     }
 
     /// Prepares test hosts for the packages of these images, and returns their folder.

@@ -2,6 +2,7 @@
 //!
 //! Nothing else in the workspace depends on this crate, and no image contains it.
 
+mod apt_repository;
 mod charts;
 mod ci;
 mod commands;
@@ -10,6 +11,7 @@ mod digest;
 mod files;
 mod images;
 mod lock;
+mod machine;
 mod nextest;
 mod progress;
 mod registry;
@@ -18,6 +20,7 @@ mod repo;
 mod serve;
 mod sh;
 mod tools;
+mod vendor;
 mod versions;
 
 use std::process::ExitCode;

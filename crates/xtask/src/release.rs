@@ -1,7 +1,7 @@
 //! What a release consists of: the vendor's signed package indexes, the accepted vulnerabilities, and the tags of the images.
 //!
-//! `repository` and `report` run apt, `gate` runs Trivy and `promote` changes a registry. All other modules decide without
-//! running anything. The command line is in `commands/release`.
+//! `repository` and `report` run apt, `gate` runs Trivy, `promote` changes a registry, and `chart::checkout` and `chart::package` run git
+//! and Helm. All other modules decide without running anything. The command line is in `commands/release`.
 
 pub(crate) mod changed;
 pub(crate) mod chart;
@@ -15,5 +15,3 @@ pub(crate) mod promote;
 pub(crate) mod report;
 pub(crate) mod repository;
 pub(crate) mod tags;
-
-pub(crate) use repository::VENDOR_FINGERPRINT;

@@ -4,10 +4,19 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 
-use crate::images::{Profile, Repository};
+use crate::apt_repository::Repository;
 use crate::versions::Versions;
 
 const VERSIONS: &str = "versions.json";
+
+/// How onepod is compiled.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Profile {
+    /// As in published images, with the list of its crates for scanners.
+    Published,
+    /// Without optimization, which takes a fraction of the time.
+    Development,
+}
 
 #[derive(Debug, Clone)]
 pub(crate) struct Repo {

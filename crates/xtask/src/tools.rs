@@ -161,6 +161,19 @@ impl Tool {
     }
 }
 
+/// Finds Helm 4 or Helm 3, and installs Helm 4 if there is none.
+pub(crate) fn any_helm(repo: &Repo) -> Result<PathBuf> {
+    if let Some(helm) = helms(repo).into_iter().next() {
+        return Ok(helm);
+    }
+    HELM.install(repo)?;
+    Ok(HELM.path(repo))
+}
+
+pub(crate) fn helms(repo: &Repo) -> Vec<PathBuf> {
+    [HELM, HELM3].iter().filter_map(|helm| helm.find(repo)).collect()
+}
+
 /// Compiles a Go program of this repository, unless the cache has it; returns its file.
 pub(crate) fn compile(repo: &Repo, name: &str, folder: &str) -> Result<PathBuf> {
     let source = repo.root.join(folder);

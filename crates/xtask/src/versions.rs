@@ -249,7 +249,7 @@ pub(crate) mod tests {
         );
         assert_eq!(
             argument("ONE_REPOSITORY_FINGERPRINT").as_deref(),
-            Some(crate::release::VENDOR_FINGERPRINT)
+            Some(crate::vendor::VENDOR_FINGERPRINT)
         );
     }
 

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::commands::release::chart::follow;
 use crate::progress;
+use crate::release::chart::checkout::follow;
 use crate::release::detect::detect;
 use crate::release::report::report;
 use crate::release::repository::{Repositories, Vendor};

@@ -8,8 +8,8 @@ use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 
-use crate::devcluster::apt;
 use crate::images;
+use crate::machine::apt;
 use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::sh::cmd;

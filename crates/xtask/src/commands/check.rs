@@ -4,6 +4,7 @@
 mod languages;
 mod lint;
 mod needs;
+mod sources;
 mod vendor_files;
 
 use std::env;
@@ -13,12 +14,12 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result};
 
-use crate::devcluster::apt;
+use crate::machine::apt;
 use crate::nextest::{self, Ignored, Suite};
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::tools::{HELM, HELM3, PROMTOOL, Tool};
+use crate::tools::{HELM, HELM3, PROMTOOL, Tool, any_helm, helms};
 use lint::Install;
 
 /// Names the folder with the vendor's files, see CONTRIBUTING.md.
@@ -97,19 +98,6 @@ fn install(
         let mut tools = tools.iter();
         tools.try_for_each(|tool| tool.install_if_possible(repo).map(drop))
     })
-}
-
-/// Finds Helm 4 or Helm 3, and installs Helm 4 if there is none.
-pub(super) fn any_helm(repo: &Repo) -> Result<PathBuf> {
-    if let Some(helm) = helms(repo).into_iter().next() {
-        return Ok(helm);
-    }
-    HELM.install(repo)?;
-    Ok(HELM.path(repo))
-}
-
-fn helms(repo: &Repo) -> Vec<PathBuf> {
-    [HELM, HELM3].iter().filter_map(|helm| helm.find(repo)).collect()
 }
 
 fn lint_charts(repo: &Repo, progress: &mut Progress) {

@@ -1,6 +1,7 @@
 //! `e2e`: runs the scenarios on their own cluster, offline or kind, and removes it afterwards; or on an existing one. The cluster of `up` can run
 //! beside it.
 
+mod published_chart;
 mod scenarios;
 
 use std::path::PathBuf;
@@ -9,14 +10,17 @@ use std::process::ExitCode;
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
 
+use crate::commands::packages::Packages;
 use crate::devcluster::kind::{self, Content, Kind, NODES};
 use crate::devcluster::leftovers::Traces;
 use crate::devcluster::offline::{self, Cluster};
-use crate::devcluster::{apt, conformance, docker_answers, requirements};
-use crate::images::{self, Images, Origin, Packages};
+use crate::devcluster::{conformance, docker_answers};
+use crate::images::{self, Images, Origin};
 use crate::lock::Lock;
+use crate::machine::{apt, requirements};
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
+use crate::vendor::VENDOR;
 use crate::versions::{Line, Versions};
 pub(crate) use scenarios::Selection;
 use scenarios::Target;
@@ -91,7 +95,7 @@ impl E2e {
                 let images =
                     offline::build_beside(repo, &mut progress, |progress| images::build(repo, progress))?;
                 if self.packages == Which::Vendor && images.origin == Origin::Simulated {
-                    bail!("--packages vendor: cannot reach {}", images::VENDOR);
+                    bail!("--packages vendor: cannot reach {VENDOR}");
                 }
                 on_offline_cluster(repo, &images, &self.selection, &mut progress);
             }
@@ -190,8 +194,8 @@ pub(crate) fn on_offline_cluster(
         cluster.purge()?; // left by an interrupted run
         before = Some(Traces::read(&cluster));
         cluster.up()?;
-        images.load(&cluster)?;
-        has_older_image = images.load_older(&cluster)?;
+        cluster.load(images)?;
+        has_older_image = cluster.load_older(images)?;
         Ok(Counts::PASSED)
     });
     if up {

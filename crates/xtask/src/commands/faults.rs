@@ -8,11 +8,10 @@ use std::process::ExitCode;
 use anyhow::Result;
 
 use crate::commands::suite;
-use crate::images::Profile;
 use crate::lock::Lock;
 use crate::nextest::{Missing, Suite};
 use crate::progress::{Counts, Progress};
-use crate::repo::Repo;
+use crate::repo::{Profile, Repo};
 use crate::tools::MYSQL;
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {

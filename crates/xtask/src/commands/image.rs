@@ -4,13 +4,14 @@ use std::process::ExitCode;
 
 use anyhow::{Result, bail};
 
+use crate::commands::packages::Packages;
 use crate::commands::suite;
-use crate::devcluster::{apt, requirements};
-use crate::images::{self, Packages, Profile, Unpacked};
+use crate::images::{self, Unpacked};
 use crate::lock::Lock;
+use crate::machine::{apt, requirements};
 use crate::nextest::{Missing, Suite};
 use crate::progress::{self, Counts, Progress};
-use crate::repo::Repo;
+use crate::repo::{Profile, Repo};
 use crate::versions::Versions;
 
 mod bake;

@@ -9,8 +9,9 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
+use crate::commands::packages::Packages;
 use crate::devcluster::docker_answers;
-use crate::images::{Origin, Packages, Source};
+use crate::images::{Origin, Source};
 use crate::progress::{self, Progress};
 use crate::registry::Digest;
 use crate::repo::Repo;

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
-use crate::devcluster::{apt, requirements};
 use crate::images::{self, Unpacked};
+use crate::machine::{apt, requirements};
 use crate::progress::{self, Counts, Progress};
 use crate::repo::Repo;
 

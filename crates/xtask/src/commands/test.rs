@@ -6,7 +6,8 @@ use std::process::ExitCode;
 use anyhow::Result;
 
 use crate::commands::{check, e2e, failover, faults, image, release};
-use crate::devcluster::{apt, offline, requirements};
+use crate::devcluster::offline;
+use crate::machine::{apt, requirements};
 use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::{images, progress};

@@ -10,8 +10,9 @@ use anyhow::{Context as _, Result, bail};
 use serde_json::json;
 
 use super::{Access, offline};
+use crate::apt_repository::Repository;
 use crate::files;
-use crate::images::{Origin, Repository, Source, name};
+use crate::images::{Origin, Source, name};
 use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::serve;

@@ -3,10 +3,12 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::path::PathBuf;
+use std::thread;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, anyhow};
 
 use crate::files;
+use crate::images::{Image, Images};
 use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd, which};
@@ -76,22 +78,37 @@ impl Cluster {
         self.script(["down", "--purge"]).run(&self.log("down"))
     }
 
-    /// Loads an image unless the cluster has this version of it; `archive` writes the file. True when it was loaded now.
-    pub(crate) fn load(
-        &self,
-        name: &str,
-        number: &str,
-        archive: impl FnOnce() -> Result<PathBuf>,
-    ) -> Result<bool> {
+    /// Loads the images that the cluster does not have. True when the front-end's image is new there.
+    pub(crate) fn load(&self, images: &Images) -> Result<bool> {
+        thread::scope(|scope| {
+            let mariadb = scope.spawn(|| self.load_image(images, &images.mariadb));
+            let is_new = self.load_image(images, &images.front_end)?;
+            (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))??;
+            Ok(is_new)
+        })
+    }
+
+    /// Builds and loads the image that mocks an older release. Returns false if this line has no such image.
+    pub(crate) fn load_older(&self, images: &Images) -> Result<bool> {
+        let Some(older) = images.older()? else {
+            return Ok(false);
+        };
+        self.load_image(images, &older)?;
+        Ok(true)
+    }
+
+    /// Loads an image unless the cluster has this version of it. True when it was loaded now.
+    fn load_image(&self, images: &Images, image: &Image) -> Result<bool> {
+        let Image { name, number, .. } = image;
         let slug: String = name
             .chars()
             .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
             .collect();
         let mark = self.state.join("loaded").join(&slug);
-        if files::read(&mark).is_ok_and(|loaded| loaded == number) {
+        if files::read(&mark).is_ok_and(|loaded| loaded == *number) {
             return Ok(false);
         }
-        let tar = archive()?;
+        let tar = images.export(image)?;
         self.script(["load".as_ref(), tar.as_os_str()])
             .run(&self.log(&format!("load-{slug}")))?;
         fs::remove_file(&tar).with_context(|| tar.display().to_string())?;

@@ -6,18 +6,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, bail};
 
 use crate::files;
-use crate::repo::Repo;
+use crate::repo::{Profile, Repo};
 use crate::sh::cmd;
 use crate::tools::CARGO_AUDITABLE;
-
-/// How onepod is compiled.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Profile {
-    /// As in published images, with the list of its crates for scanners.
-    Published,
-    /// Without optimization, which takes a fraction of the time.
-    Development,
-}
 
 /// Compiles onepod, and returns the path of the binary.
 pub(crate) fn onepod(repo: &Repo) -> Result<PathBuf> {

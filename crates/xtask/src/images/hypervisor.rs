@@ -9,12 +9,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 
 use super::packages::{Origin, Source};
-use super::repository::{Repository, SUITE};
 use super::store::Store;
+use crate::apt_repository::Repository;
 use crate::digest::Inputs;
 use crate::files;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
+use crate::vendor::SUITE;
 
 const NODE_PACKAGE: &str = "opennebula-node-kvm";
 

@@ -8,17 +8,15 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 
 use super::front_end::simulator;
-use super::repository::{Repository, SUITE, vendor_key};
-use crate::devcluster::requirements::Distribution;
+use crate::apt_repository::Repository;
 use crate::digest::Inputs;
 use crate::files;
-use crate::release::VENDOR_FINGERPRINT;
+use crate::machine::requirements::Distribution;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::RESTIC;
+use crate::vendor::{SUITE, VENDOR, VENDOR_FINGERPRINT, vendor_key};
 
-/// The vendor's public repositories.
-pub(crate) const VENDOR: &str = "https://downloads.opennebula.io/repo";
 /// In seconds. Without an answer, the simulated packages are used.
 const ANSWER_TIMEOUT: &str = "5";
 

@@ -10,11 +10,10 @@ use super::front_end::name;
 use super::https::HttpsProxy;
 use super::layers::{self, Layer};
 use super::packages::Source;
-use crate::devcluster::apt;
-use crate::devcluster::offline::Cluster;
-use crate::devcluster::requirements::Distribution;
 use crate::digest::Inputs;
 use crate::files;
+use crate::machine::apt;
+use crate::machine::requirements::Distribution;
 use crate::repo::Repo;
 use crate::serve;
 use crate::sh::{Cmd, cmd};
@@ -35,28 +34,26 @@ RUN ["/usr/local/bin/onepod", "check", "--image"]
 
 /// An image in the store.
 #[derive(Debug)]
-pub(super) struct Image {
+pub(crate) struct Image {
     /// The name that the chart uses.
-    name: String,
+    pub(crate) name: String,
     /// `localhost/…:DIGEST` in the store.
     stored: String,
     /// The digest of its inputs.
-    number: String,
+    pub(crate) number: String,
 }
 
 impl Image {
-    /// Loads it into the cluster unless it is there. True when it was loaded now.
-    pub(super) fn load(&self, store: &Store, cluster: &Cluster) -> Result<bool> {
-        cluster.load(&self.name, &self.number, || {
-            let folder = store.repo.state.join("images");
-            fs::create_dir_all(&folder).context(".state/images")?;
-            let tar = folder.join(format!("{}.tar", self.number));
-            let target = format!("docker-archive:{}:{}", tar.display(), self.name);
-            store
-                .buildah(["push", &self.stored, &target])
-                .run(&store.log(&format!("export-{}", self.number)))?;
-            Ok(tar)
-        })
+    /// Writes it to an archive in the checkout's state, and returns the file.
+    pub(super) fn export(&self, store: &Store) -> Result<PathBuf> {
+        let folder = store.repo.state.join("images");
+        fs::create_dir_all(&folder).context(".state/images")?;
+        let tar = folder.join(format!("{}.tar", self.number));
+        let target = format!("docker-archive:{}:{}", tar.display(), self.name);
+        store
+            .buildah(["push", &self.stored, &target])
+            .run(&store.log(&format!("export-{}", self.number)))?;
+        Ok(tar)
     }
 
     /// Pushes it to a registry on this machine, `127.0.0.1:PORT/NAME:TAG`, and returns its digest there.

@@ -1,10 +1,13 @@
-//! The chart's version in all files that contain it, and the annotations that only the package has. Pure: works on texts.
+//! The chart's version in all files that contain it, and the annotations that only the package has. Pure: works on texts,
+//! which `checkout` and `package` read and write.
 //!
 //! Files are edited line by line, which keeps comments. They are consistent if setting the current version changes nothing.
 
 mod changelog;
 mod changes;
+pub(crate) mod checkout;
 pub(crate) mod fork;
+pub(crate) mod package;
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};

@@ -12,17 +12,10 @@ use jiff::Timestamp;
 use jiff::fmt::rfc2822;
 use tempfile::TempDir;
 
-use crate::devcluster::apt;
-use crate::images::VENDOR;
+use crate::machine::apt;
 use crate::sh::{Cmd, cmd};
+use crate::vendor::{COMPONENT, SUITE, VENDOR, VENDOR_FINGERPRINT};
 use crate::versions::{Architecture, Version};
-
-const SUITE: &str = "stable";
-const COMPONENT: &str = "opennebula";
-
-/// The key that signs the vendor's repositories since 2023. Source: public Puppet modules that pin it beside the address of
-/// `repo2.key`. docs/maintainers/launch.md says how to compare it with the key.
-pub(crate) const VENDOR_FINGERPRINT: &str = "0B2D385C7C9304B11A0367B905A05927906DC27C";
 
 /// Where the vendor's repositories are, and who signs them.
 #[derive(Debug, Clone, clap::Args)]

@@ -6,8 +6,8 @@ use anyhow::{Context as _, Result, ensure};
 use semver::{Version, VersionReq};
 
 use super::{Registry, TOOLCHAIN, Tool};
-use crate::devcluster::apt;
 use crate::lock::Lock;
+use crate::machine::apt;
 use crate::repo::Repo;
 use crate::sh::{cmd, which};
 use crate::{files, progress};

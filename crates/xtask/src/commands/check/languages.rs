@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 
-use super::lint::Source;
+use super::sources::Source;
 use crate::files;
 use crate::repo::Repo;
 use crate::sh::cmd;

@@ -1,10 +1,9 @@
 //! The lints of `check`.
 
-use std::fs;
-
 use anyhow::Result;
 
 use super::languages;
+use super::sources::{git_files, sources};
 use crate::charts;
 use crate::commands::{release, workflows};
 use crate::progress::{Counts, Progress};
@@ -112,38 +111,4 @@ fn check_dependencies(repo: &Repo) -> Result<Counts> {
         Counts::skipped("the known vulnerabilities of crates: cannot reach RustSec's list")
     };
     Ok(counts)
-}
-
-/// A file of the repository.
-#[derive(Debug)]
-pub(super) struct Source {
-    pub(super) path: String,
-    /// The program in its `#!` line without a version, or empty.
-    pub(super) interpreter: String,
-}
-
-impl Source {
-    pub(super) fn new(path: &str, content: &[u8]) -> Self {
-        let first = content.split(|&byte| byte == b'\n').next().unwrap_or_default();
-        let line = String::from_utf8_lossy(first.strip_prefix(b"#!").unwrap_or_default());
-        let mut names = line.split_whitespace().filter_map(|word| word.rsplit('/').next());
-        let name = names.find(|name| *name != "env" && !name.starts_with('-'));
-        let is_version = |c: char| c.is_ascii_digit() || c == '.';
-        Self {
-            path: path.to_owned(),
-            interpreter: name.unwrap_or_default().trim_end_matches(is_version).to_owned(),
-        }
-    }
-}
-
-fn sources(repo: &Repo) -> Result<Vec<Source>> {
-    let read = |path: &String| Some(Source::new(path, &fs::read(repo.root.join(path)).ok()?));
-    Ok(git_files(repo, &[])?.iter().filter_map(read).collect())
-}
-
-/// Also those that are not added yet.
-fn git_files(repo: &Repo, patterns: &[&str]) -> Result<Vec<String>> {
-    let list = cmd("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
-    let files = list.args(patterns).dir(&repo.root).read()?;
-    Ok(files.split_terminator('\0').map(str::to_owned).collect())
 }

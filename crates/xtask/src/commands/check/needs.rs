@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::devcluster::apt::{self, CRATES};
+use crate::machine::apt::{self, CRATES};
 use crate::nextest::Missing;
 use crate::repo::Repo;
 use crate::sh::cmd;

@@ -6,12 +6,14 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail};
 
 use super::{FIXTURES, needs};
-use crate::devcluster::{apt, requirements};
+use crate::commands::packages::Packages;
 use crate::files;
-use crate::images::{self, Origin, Packages};
+use crate::images::{self, Origin};
+use crate::machine::{apt, requirements};
 use crate::nextest::{Ignored, Suite};
 use crate::progress::Progress;
 use crate::repo::Repo;
+use crate::vendor::VENDOR;
 
 /// The image's copy of /etc/one, and the folders below it whose files the tests read.
 const ETC: &str = "usr/share/onepod/etc";
@@ -20,7 +22,7 @@ const FOLDERS: [&str; 4] = [".", "auth", "schedulers", "fireedge/sunstone"];
 pub(super) fn test(repo: &Repo, progress: &mut Progress) -> Result<()> {
     let repo = Packages::of_environment().of(repo)?;
     let Origin::Repository(repository) = Origin::choose(&repo) else {
-        bail!("cannot reach {}: set ONE_REPOSITORY to a mirror", images::VENDOR);
+        bail!("cannot reach {VENDOR}: set ONE_REPOSITORY to a mirror");
     };
     let repo = &repo.with_repository(Some(repository))?;
     requirements::check_for_images(repo)?;

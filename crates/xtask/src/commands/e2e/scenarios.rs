@@ -7,11 +7,11 @@ use std::thread;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 
-use crate::devcluster::published_chart;
-use crate::images::{OLDER_TAG, Profile};
+use super::published_chart;
+use crate::images::OLDER_TAG;
 use crate::nextest::{Missing, Suite};
 use crate::progress::{Counts, Progress};
-use crate::repo::Repo;
+use crate::repo::{Profile, Repo};
 use crate::sh::which;
 use crate::tools::{HELM, HELM3};
 

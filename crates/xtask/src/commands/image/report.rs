@@ -8,8 +8,8 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 
-use crate::devcluster::requirements::Distribution;
 use crate::images::{self, Comparison, Layer};
+use crate::machine::requirements::Distribution;
 use crate::progress::Progress;
 use crate::repo::Repo;
 

@@ -3,13 +3,14 @@
 use anyhow::{Context as _, Result, ensure};
 
 use super::{Builder, Push};
-use crate::commands::check::any_helm;
-use crate::files;
-use crate::images::{self, Origin, Packages};
+use crate::commands::packages::Packages;
+use crate::images::{self, Origin};
 use crate::registry::{LocalRegistry, Repository};
 use crate::repo::Repo;
 use crate::sh::cmd;
+use crate::tools::any_helm;
 use crate::versions::Architecture;
+use crate::{apt_repository, files};
 
 const DOCKERFILE: &str = "FROM scratch\nARG ONE_VERSION\nCOPY key /\nLABEL release=$ONE_VERSION\n";
 
@@ -24,7 +25,7 @@ pub(crate) fn run(repo: &Repo, registry: &LocalRegistry) -> Result<()> {
         root: root.to_owned(),
         ..repo.clone()
     };
-    let mirror = Origin::Repository(images::Repository {
+    let mirror = Origin::Repository(apt_repository::Repository {
         address: format!("file://{}", root.display()),
         key: root.join("key").display().to_string(),
     });

@@ -15,9 +15,9 @@ use anyhow::Result;
 
 use super::ignores::today;
 use crate::commands::push;
-use crate::devcluster::{apt, requirements};
 use crate::images;
 use crate::lock::Lock;
+use crate::machine::{apt, requirements};
 use crate::progress::{self, Counts, Progress};
 use crate::registry::{Digest, LocalRegistry};
 use crate::release::gate::prove;

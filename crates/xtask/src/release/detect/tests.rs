@@ -165,7 +165,7 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
     fs::copy(other.key(), vendor.key()).unwrap();
     refused(&vendor, &before, "NO_PUBKEY");
     write(&vendor.key(), &good).unwrap();
-    vendor.options.fingerprint = super::super::VENDOR_FINGERPRINT.to_owned();
+    vendor.options.fingerprint = crate::vendor::VENDOR_FINGERPRINT.to_owned();
     refused(&vendor, &before, "GOODSIG");
     fs::remove_file(vendor.key()).unwrap();
     let error = format!("{:#}", detect(&vendor.options, &before).unwrap_err());

@@ -45,18 +45,3 @@ fn a_published_version_becomes_a_patch_release() {
     let error = check(root).unwrap_err().to_string();
     assert!(error.contains("was published"), "{error}");
 }
-
-#[test]
-fn packages_are_reproducible() {
-    let repo = Repo::find().unwrap();
-    let helm = HELM.find(&repo);
-    let helm = helm.expect("this test needs Helm 4: `make test` installs it");
-    let dir = TempDir::new().unwrap();
-    let release = &repo.release;
-    let image: Image = format!("{release}-r1@sha256:{}", "0".repeat(64)).parse().unwrap();
-    let pack = |out: &str| package(&repo.root, &helm, &dir.path().join(out), Some(&image)).unwrap();
-    let archive = pack("one");
-    assert!(fs::read(&archive).unwrap() == fs::read(pack("two")).unwrap());
-    let shown = cmd(&helm).args(["show", "chart"]).arg(archive).read().unwrap();
-    assert_eq!(shown.matches(&image.to_string()).count(), 2, "{shown}");
-}

@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use clap::CommandFactory as _;
 use serde_json::Value;
 
-use super::matrix::{Kubernetes, matrix};
+use crate::ci::matrix::{Kubernetes, matrix};
 use crate::commands::Command;
 use crate::repo::Repo;
 use crate::sh::{cmd, which};

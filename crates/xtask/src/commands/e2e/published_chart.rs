@@ -5,15 +5,15 @@ use std::path::Path;
 
 use anyhow::{Result, ensure};
 
-use crate::commands::release::chart::{package, push};
 use crate::registry::LocalRegistry;
+use crate::release::chart::package::{package, push};
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::HELM;
 
 const NAMESPACE: &str = "published-chart";
 
-pub(crate) fn check(repo: &Repo, kubeconfig: &Path) -> Result<()> {
+pub(super) fn check(repo: &Repo, kubeconfig: &Path) -> Result<()> {
     let log = |what: &str| repo.logs().join(format!("published-chart-{what}.log"));
     let folder = tempfile::tempdir()?;
     let out = folder.path().join("dist");

@@ -8,76 +8,12 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, bail};
 
-use super::packages::VENDOR;
-use crate::repo::Repo;
 use crate::sh::cmd;
+use crate::vendor::{COMPONENT, SUITE};
 use crate::versions::{CORE, Version};
 
-/// The vendor's suite.
-pub(super) const SUITE: &str = "stable";
-const COMPONENT: &str = "opennebula";
 /// In seconds.
 const READ_TIMEOUT: &str = "60";
-
-/// The options of every command that builds an image.
-#[derive(Debug, Clone, Default, PartialEq, Eq, clap::Args)]
-pub(crate) struct Packages {
-    /// Build the image with the packages of this apt repository (suite stable, component opennebula): http://, https:// or
-    /// file://. Its newest release is built
-    #[arg(long, env = "ONE_REPOSITORY", value_name = "ADDRESS", value_parser = address)]
-    repository: Option<String>,
-    /// The path or address of the key that signs the repository; the vendor's by default
-    #[arg(
-        long,
-        env = "ONE_REPOSITORY_KEY",
-        value_name = "ADDRESS",
-        requires = "repository"
-    )]
-    repository_key: Option<String>,
-}
-
-/// Checks the address of a repository. Empty means that the variable is not set.
-fn address(text: &str) -> Result<String, String> {
-    let known = ["http://", "https://", "file:///"];
-    if text.is_empty() || known.iter().any(|scheme| text.starts_with(scheme)) {
-        return Ok(text.trim_end_matches('/').to_owned());
-    }
-    Err(format!("must begin with {}", known.join(", ")))
-}
-
-impl Packages {
-    /// Reads only the environment, for `cargo xtask image` without a subcommand.
-    pub(crate) fn of_environment() -> Self {
-        let read = |name| std::env::var(name).ok();
-        Self {
-            repository: read("ONE_REPOSITORY"),
-            repository_key: read("ONE_REPOSITORY_KEY"),
-        }
-    }
-
-    pub(crate) fn of(&self, repo: &Repo) -> Result<Repo> {
-        repo.with_repository(self.named()?)
-    }
-
-    fn named(&self) -> Result<Option<Repository>> {
-        let given = |value: &Option<String>| value.clone().filter(|value| !value.is_empty());
-        let Some(address) = given(&self.repository) else {
-            return Ok(None);
-        };
-        let key = match given(&self.repository_key) {
-            Some(key) => key,
-            None if address.starts_with("file://") => bail!(
-                "--repository {address} is a folder and needs the key that signs it: set --repository-key or ONE_REPOSITORY_KEY"
-            ),
-            None => vendor_key(),
-        };
-        Ok(Some(Repository { address, key }))
-    }
-}
-
-pub(super) fn vendor_key() -> String {
-    format!("{VENDOR}/repo2.key")
-}
 
 /// The address of an apt repository, and the address or path of its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -88,7 +24,7 @@ pub(crate) struct Repository {
 
 impl Repository {
     /// The index, which changes with every package.
-    pub(super) fn index(&self) -> Result<String> {
+    pub(crate) fn index(&self) -> Result<String> {
         self.read("InRelease").or_else(|_| self.read("Release"))
     }
 
@@ -126,7 +62,7 @@ impl Repository {
     }
 
     /// The addresses of the repository and its key for a build. `serve` serves local folders, which a build cannot read.
-    pub(super) fn served(&self, serve: impl Fn(&Path) -> Result<SocketAddr>) -> Result<(String, String)> {
+    pub(crate) fn served(&self, serve: impl Fn(&Path) -> Result<SocketAddr>) -> Result<(String, String)> {
         let address = match self.address.strip_prefix("file://") {
             Some(folder) => format!("http://{}", serve(Path::new(folder))?),
             None => self.address.clone(),
@@ -165,13 +101,6 @@ mod tests {
     use super::*;
     use crate::serve::serve;
 
-    fn packages(repository: &str, key: Option<&str>) -> Packages {
-        Packages {
-            repository: Some(repository.to_owned()),
-            repository_key: key.map(str::to_owned),
-        }
-    }
-
     /// Makes a repository with one list of packages, and a key beside it.
     fn folder(list: &str) -> (tempfile::TempDir, Repository) {
         let dir = tempfile::tempdir().unwrap();
@@ -197,23 +126,6 @@ mod tests {
 
     const LIST: &str = "Package: opennebula\nVersion: 7.0.2-1\n\nPackage: opennebula\nVersion: 7.0.10.1-1\n\n\
                         Package: opennebula\nVersion: 7.0.80~rc1-1\n\nPackage: opennebula-tools\nVersion: 9.0.0-1\n";
-
-    #[test]
-    fn only_a_folder_needs_a_key() {
-        let error = packages("file:///srv/one", None).named().unwrap_err().to_string();
-        assert!(
-            error.contains("file:///srv/one") && error.contains("ONE_REPOSITORY_KEY"),
-            "{error}"
-        );
-        let mirror = packages("http://mirror/one", Some("")).named().unwrap().unwrap();
-        assert_eq!(mirror.key, "https://downloads.opennebula.io/repo/repo2.key");
-        assert_eq!(Packages::default().named().unwrap(), None);
-        assert_eq!(
-            packages("", None).named().unwrap(),
-            None,
-            "an empty variable is not set"
-        );
-    }
 
     #[test]
     fn uses_the_newest_release() {

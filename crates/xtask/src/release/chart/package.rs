@@ -1,0 +1,103 @@
+//! Packages the chart, and pushes the package to a registry.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+
+use super::checkout::{FOLDER, texts};
+use super::{Image, fork};
+use crate::registry::Repository;
+use crate::release::destination::{Destination, RawDestination};
+use crate::repo::Repo;
+use crate::sh::cmd;
+use crate::{files, images};
+
+/// The time of all files in a package, as in the image: 2025-07-01.
+const EPOCH: u64 = 1_751_328_000;
+
+/// Packages the chart with Helm 4 and returns the archive. Helm 4 keeps the times of files: with a fixed time the archive is
+/// reproducible.
+pub(crate) fn package(root: &Path, helm: &Path, out: &Path, image: Option<&Image>) -> Result<PathBuf> {
+    package_for(&RawDestination::default().resolve()?, root, helm, out, image)
+}
+
+pub(crate) fn package_for(
+    destination: &Destination,
+    root: &Path,
+    helm: &Path,
+    out: &Path,
+    image: Option<&Image>,
+) -> Result<PathBuf> {
+    let dir = tempfile::tempdir()?;
+    let texts = texts(root)?;
+    let chart = dir.path().join("opennebula");
+    cmd("cp")
+        .arg("--recursive")
+        .arg(root.join(FOLDER))
+        .arg(&chart)
+        .read()?;
+    for (name, text) in texts.packaged(image)? {
+        fs::write(chart.join(name), text).context(name)?;
+    }
+    let ours = images::repository(root)?.parse()?;
+    let listed = cmd("find").arg(&chart).args(["-type", "f"]).read()?;
+    for file in listed.lines().map(Path::new) {
+        files::write(file, fork::rename(&files::read(file)?, &ours, destination))?;
+    }
+    let touch = ["-exec", "touch", &format!("--date=@{EPOCH}"), "{}", "+"];
+    cmd("find").arg(&chart).args(touch).read()?;
+    cmd(helm)
+        .arg("package")
+        .arg(&chart)
+        .arg("--destination")
+        .arg(out)
+        .read()?;
+    Ok(out.join(format!("opennebula-{}.tgz", texts.version()?)))
+}
+
+/// Pushes `DIR/opennebula-VERSION.tgz` and returns its name with the digest. An existing version is returned without a push, so
+/// that a workflow that failed later can be repeated.
+pub(crate) fn push(repo: &Repo, helm: &Path, dir: &Path, target: &str) -> Result<String> {
+    let registry = target
+        .strip_prefix("oci://")
+        .with_context(|| format!("\"{target}\" must be such as oci://ghcr.io/owner/charts"))?;
+    let version = texts(&repo.root)?.version()?.to_string();
+    let repository = Repository::open(repo, &format!("{registry}/opennebula"))?;
+    if let Some(digest) = repository.digest(&version)? {
+        return Ok(repository.by_digest(&digest));
+    }
+    // crane does not use TLS for a local registry either.
+    let plain = registry.starts_with("127.0.0.1:").then_some("--plain-http");
+    cmd(helm)
+        .arg("push")
+        .args(plain)
+        .arg(dir.join(format!("opennebula-{version}.tgz")))
+        .arg(target)
+        .run(&repo.logs().join("chart-push.log"))?;
+    let digest = repository.digest(&version)?;
+    Ok(repository.by_digest(&digest.with_context(|| format!("{target} has no {version} after the push"))?))
+}
+
+#[cfg(test)]
+mod tests {
+    use tempfile::TempDir;
+
+    use super::*;
+    use crate::tools::HELM;
+
+    #[test]
+    fn packages_are_reproducible() {
+        let repo = Repo::find().unwrap();
+        let helm = HELM.find(&repo);
+        let helm = helm.expect("this test needs Helm 4: `make test` installs it");
+        let dir = TempDir::new().unwrap();
+        let release = &repo.release;
+        let image: Image = format!("{release}-r1@sha256:{}", "0".repeat(64)).parse().unwrap();
+        let pack = |out: &str| package(&repo.root, &helm, &dir.path().join(out), Some(&image)).unwrap();
+        let archive = pack("one");
+        assert!(fs::read(&archive).unwrap() == fs::read(pack("two")).unwrap());
+        let shown = cmd(&helm).args(["show", "chart"]).arg(archive).read().unwrap();
+        assert_eq!(shown.matches(&image.to_string()).count(), 2, "{shown}");
+    }
+}
