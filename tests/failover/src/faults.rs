@@ -1,21 +1,9 @@
-//! What happens to the active front-end, and what Kubernetes does then.
+//! The faults, and the goals for the pauses that they cause.
 
-use std::time::{Duration, Instant};
-
-use anyhow::{Context as _, Result};
-use rustix::process::Signal;
-use support::wait::pause;
-
-use crate::front_ends::FrontEnds;
-use crate::stalls;
+use std::time::Duration;
 
 /// How long a fault lasts that ends by itself. It is longer than the lease.
 pub(crate) const OUTAGE: Duration = Duration::from_secs(20);
-
-const FROZEN_TIME: Duration = Duration::from_mins(1);
-
-/// As while an operator changes the primary server. It is shorter than the deadline of the lease.
-const READ_ONLY_TIME: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 pub(crate) enum Fault {
@@ -124,69 +112,5 @@ impl Fault {
             Self::NodeLost | Self::NetworkLost | Self::Frozen => Some(13),
             _ => None,
         }
-    }
-
-    /// Lets it happen to the active front-end, and waits until both front-ends are good again. `answers` waits until a write that is
-    /// sent from now on is acknowledged.
-    pub(crate) fn happen(self, all: &mut FrontEnds, answers: &dyn Fn() -> Result<()>) -> Result<()> {
-        let active = all.active()?;
-        let started = Instant::now();
-        let rest = |of: Duration| pause(of.saturating_sub(started.elapsed()));
-        match self {
-            Self::Killed => {
-                all.all[active].end(Signal::KILL)?;
-                all.start_container(active)?;
-            }
-            Self::Deleted => {
-                all.all[active].end(Signal::TERM)?;
-                all.create_pod(active)?;
-            }
-            Self::NodeLost => {
-                all.set_connected(active, false)?;
-                all.all[active].end(Signal::KILL)?;
-                answers()?;
-                all.set_connected(active, true)?;
-                all.create_pod(active)?;
-            }
-            Self::NetworkLost => {
-                all.set_connected(active, false)?;
-                answers()?;
-                rest(OUTAGE);
-                all.set_connected(active, true)?;
-            }
-            Self::Frozen => {
-                all.all[active].container()?.freeze(true)?;
-                answers()?;
-                rest(FROZEN_TIME);
-                all.all[active].container()?.freeze(false)?;
-            }
-            Self::SessionsKilled => {
-                all.bed.database.query("KILL USER oneadmin").map(drop)?;
-            }
-            Self::ApiServerAway => {
-                all.kubernetes.set_available(false);
-                rest(OUTAGE);
-                all.kubernetes.set_available(true);
-            }
-            Self::DatabaseKilled => {
-                all.bed.database.kill();
-                all.bed.database.start()?;
-            }
-            Self::DatabaseReadOnly => {
-                all.bed.database.query("SET GLOBAL read_only = ON")?;
-                rest(READ_ONLY_TIME);
-                all.bed.database.query("SET GLOBAL read_only = OFF")?;
-            }
-            Self::DatabaseFailsOver => {
-                let galera = all.galera.as_mut().context("it needs --galera")?;
-                galera.fail_over(&mut all.bed.database)?;
-                answers()?;
-                let galera = all.galera.as_mut().context("it needs --galera")?;
-                galera.repair(&all.bed.database)?;
-            }
-            stall => stalls::happen(stall, &mut all.bed.database, &all.surroundings)?,
-        }
-        answers()?;
-        all.wait_complete()
     }
 }

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
@@ -15,32 +15,37 @@ use support::image::Image;
 use support::pod::Pod;
 use support::process::{self, Running};
 use support::testbed::TestBed;
-use support::wait::until;
+use support::wait::{pause, until};
 
 use crate::clients::between;
 use crate::dns::Dns;
-use crate::faults::Fault;
+use crate::faults::{Fault, OUTAGE};
 use crate::galera::Galera;
 use crate::kubernetes::Kubernetes;
-use crate::stalls::Surroundings;
+use crate::stalls::{self, Surroundings};
 use crate::system::System;
 
 /// For a start, an end, or a change of the active front-end.
 const TIMEOUT: Duration = Duration::from_mins(1);
 
+const FROZEN_TIME: Duration = Duration::from_mins(1);
+
+/// As while an operator changes the primary server. It is shorter than the deadline of the lease.
+const READ_ONLY_TIME: Duration = Duration::from_secs(1);
+
 const HEALTH: u16 = 8080;
 
 /// The front-ends, which run, and what they need.
 pub(crate) struct FrontEnds {
-    pub(crate) bed: TestBed,
+    bed: TestBed,
     /// The other server of the database, if that is a cluster.
-    pub(crate) galera: Option<Galera>,
-    pub(crate) kubernetes: Kubernetes,
-    pub(crate) surroundings: Surroundings,
+    galera: Option<Galera>,
+    kubernetes: Kubernetes,
+    surroundings: Surroundings,
     /// The image of the first one, if that is of an earlier release.
     earlier: Option<Image>,
     /// The one with this index is a [`FrontEnd`] in all functions.
-    pub(crate) all: [FrontEnd; 2],
+    all: [FrontEnd; 2],
 }
 
 /// One pod of the `StatefulSet`.
@@ -95,14 +100,14 @@ impl FrontEnds {
     }
 
     /// The index of the one that the Service selects.
-    pub(crate) fn active(&self) -> Result<usize> {
+    fn active(&self) -> Result<usize> {
         let service = self.kubernetes.service().context("no front-end is active")?;
         let is_active = |front_end: &FrontEnd| IpAddr::V4(front_end.address) == service.ip();
         self.all.iter().position(is_active).context("no such front-end")
     }
 
     /// Starts the pod as the `StatefulSet` creates it after the last one has gone: only its volume is the same.
-    pub(crate) fn create_pod(&mut self, index: usize) -> Result<()> {
+    fn create_pod(&mut self, index: usize) -> Result<()> {
         let front_end = &mut self.all[index];
         front_end.generation += 1;
         let uid = format!("00000000-0000-0000-{index:04}-{:012}", front_end.generation);
@@ -115,7 +120,7 @@ impl FrontEnds {
     }
 
     /// Starts the container again, as the kubelet does after it has ended.
-    pub(crate) fn start_container(&mut self, index: usize) -> Result<()> {
+    fn start_container(&mut self, index: usize) -> Result<()> {
         let front_end = &mut self.all[index];
         ensure!(front_end.container.is_none(), "it has a container");
         let earlier = self.earlier.as_ref().filter(|_| index == 0);
@@ -161,14 +166,14 @@ impl FrontEnds {
     }
 
     /// Connects a front-end to the others, or cuts it off without a word to anybody.
-    pub(crate) fn set_connected(&self, index: usize, is_connected: bool) -> Result<()> {
+    fn set_connected(&self, index: usize, is_connected: bool) -> Result<()> {
         let state = if is_connected { "up" } else { "down" };
         let link = ["link", "set", self.all[index].network, state];
         process::run(Command::new("ip").args(link)).map(drop)
     }
 
     /// Waits until one front-end is active, and the other one could take over. A container that has ended is started again.
-    pub(crate) fn wait_complete(&mut self) -> Result<()> {
+    fn wait_complete(&mut self) -> Result<()> {
         until("an active front-end and a standby", TIMEOUT * 2, || {
             let active = self.active()?;
             for index in 0..self.all.len() {
@@ -194,7 +199,65 @@ impl System for FrontEnds {
     }
 
     fn happen(&mut self, fault: Fault, answers: &dyn Fn() -> Result<()>) -> Result<()> {
-        fault.happen(self, answers)
+        let active = self.active()?;
+        let started = Instant::now();
+        let rest = |of: Duration| pause(of.saturating_sub(started.elapsed()));
+        match fault {
+            Fault::Killed => {
+                self.all[active].end(Signal::KILL)?;
+                self.start_container(active)?;
+            }
+            Fault::Deleted => {
+                self.all[active].end(Signal::TERM)?;
+                self.create_pod(active)?;
+            }
+            Fault::NodeLost => {
+                self.set_connected(active, false)?;
+                self.all[active].end(Signal::KILL)?;
+                answers()?;
+                self.set_connected(active, true)?;
+                self.create_pod(active)?;
+            }
+            Fault::NetworkLost => {
+                self.set_connected(active, false)?;
+                answers()?;
+                rest(OUTAGE);
+                self.set_connected(active, true)?;
+            }
+            Fault::Frozen => {
+                self.all[active].container()?.freeze(true)?;
+                answers()?;
+                rest(FROZEN_TIME);
+                self.all[active].container()?.freeze(false)?;
+            }
+            Fault::SessionsKilled => {
+                self.bed.database.query("KILL USER oneadmin").map(drop)?;
+            }
+            Fault::ApiServerAway => {
+                self.kubernetes.set_available(false);
+                rest(OUTAGE);
+                self.kubernetes.set_available(true);
+            }
+            Fault::DatabaseKilled => {
+                self.bed.database.kill();
+                self.bed.database.start()?;
+            }
+            Fault::DatabaseReadOnly => {
+                self.bed.database.query("SET GLOBAL read_only = ON")?;
+                rest(READ_ONLY_TIME);
+                self.bed.database.query("SET GLOBAL read_only = OFF")?;
+            }
+            Fault::DatabaseFailsOver => {
+                let galera = self.galera.as_mut().context("it needs --galera")?;
+                galera.fail_over(&mut self.bed.database)?;
+                answers()?;
+                let galera = self.galera.as_mut().context("it needs --galera")?;
+                galera.repair(&self.bed.database)?;
+            }
+            stall => stalls::happen(stall, &mut self.bed.database, &self.surroundings)?,
+        }
+        answers()?;
+        self.wait_complete()
     }
 
     fn start_time(&mut self) -> Result<Option<Duration>> {

@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 use support::process;
 use support::wait::GiveUp;
 
-use crate::cluster::{Cluster, until};
+use crate::cluster::{Cluster, READY_TIMEOUT, until};
 use crate::pod::{describe, is_ready};
-use crate::release::{PASSWORD, READY_TIMEOUT, Release, scenario};
+use crate::release::{PASSWORD, Release, scenario};
 use crate::shell::Shell;
 
 const PAGE: &str = include_str!("../../../../docs/restore.md");

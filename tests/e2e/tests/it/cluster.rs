@@ -31,6 +31,8 @@ const OWNER_LABEL: (&str, &str) = ("app.kubernetes.io/managed-by", "opennebula-e
 /// No call of the API takes longer, except one that runs a program.
 const CALL_TIMEOUT: Duration = Duration::from_mins(1);
 const EXEC_TIMEOUT: Duration = Duration::from_mins(5);
+/// For all pods of an install: MariaDB's first start, oned's 5 s, a slow disk, and another scenario beside it.
+pub(crate) const READY_TIMEOUT: Duration = Duration::from_mins(7);
 
 /// A kind of objects in a namespace.
 pub(crate) trait Object:
@@ -222,7 +224,7 @@ impl Cluster {
 
     /// Waits until all pods of `StatefulSets` and Deployments are ready in their newest version.
     pub(crate) fn wait_ready(&self) -> Result<()> {
-        until("all pods ready", crate::release::READY_TIMEOUT, || {
+        until("all pods ready", READY_TIMEOUT, || {
             let sets = self.list::<StatefulSet>()?.into_iter().map(|set| {
                 let status = set.status.unwrap_or_default();
                 let wanted = set.spec.replicas.unwrap_or(1);

@@ -2,6 +2,7 @@
 
 mod console;
 mod drivers;
+mod guest;
 mod joining;
 mod restart;
 mod tutorial;

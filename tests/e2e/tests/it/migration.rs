@@ -11,9 +11,9 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 use serde_json::{Value, json};
 use support::process::run;
 
-use crate::cluster::until;
+use crate::cluster::{READY_TIMEOUT, until};
 use crate::pod::{describe, is_ready};
-use crate::release::{FRONT_END, READY_TIMEOUT, Release, dummy_drivers, expect_oneadmin, scenario};
+use crate::release::{FRONT_END, Release, dummy_drivers, expect_oneadmin, scenario};
 use crate::shell::Shell;
 
 const FROM_CHART_PAGE: &str = include_str!("../../../../docs/migrate-from-0.2.6.md");

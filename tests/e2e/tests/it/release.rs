@@ -16,7 +16,7 @@ use support::container::Service;
 use support::leaks::Secrets;
 use support::python;
 
-use crate::cluster::{Cluster, until};
+use crate::cluster::{Cluster, READY_TIMEOUT, until};
 use crate::helm::Helm;
 use crate::needs::Need;
 use crate::pod::{describe, is_ready, restarts};
@@ -30,8 +30,6 @@ const API_PORT: u16 = 2633;
 const INGRESS_NODE_PORT: u16 = 30080;
 /// The Secret that the chart's Job creates, and the key with oneadmin's password.
 pub(crate) const PASSWORD: (&str, &str) = ("opennebula", "oneadmin-password");
-/// For all pods of an install: MariaDB's first start, oned's 5 s, a slow disk, and another scenario beside it.
-pub(crate) const READY_TIMEOUT: Duration = Duration::from_mins(7);
 /// The driver of hosts and VMs that do not exist, and the name of the host and of the VM.
 pub(crate) const DUMMY: &str = "dummy";
 

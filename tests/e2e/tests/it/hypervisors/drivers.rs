@@ -9,7 +9,7 @@ use support::http::post_json;
 use support::wait::until_every;
 
 use super::Hosts;
-use super::tutorial::{first_guest_url, show, wait_for_guest};
+use super::guest::{first_guest_url, show, wait_for_guest};
 use crate::release::{FRONT_END, PASSWORD, Release};
 use crate::shell::Shell;
 

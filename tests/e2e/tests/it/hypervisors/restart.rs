@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 
 use super::Hosts;
-use super::tutorial::{show, wait_for_guest};
+use super::guest::{show, wait_for_guest};
 use crate::cluster::until;
 use crate::release::{FRONT_END, Release};
 

@@ -1,0 +1,46 @@
+//! The guests of the tutorial's installation.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+use support::wait::{GiveUp, until_every};
+
+use super::address;
+use crate::release::Release;
+
+pub(super) const NETWORK: u8 = 1;
+pub(super) const FIRST_GUEST: u8 = 100;
+/// QEMU emulates the guest's processor.
+pub(super) const GUEST_TIMEOUT: Duration = Duration::from_mins(6);
+
+/// Waits until a guest runs and has reported to OneGate; returns it.
+pub(super) fn wait_for_guest(release: &Release, name: &str) -> Result<Value> {
+    until_every(
+        Duration::from_secs(2),
+        &format!("the guest {name}"),
+        GUEST_TIMEOUT,
+        || {
+            let vm = show(release, "vm", name)?;
+            let (state, attributes) = (&vm["LCM_STATE"], &vm["USER_TEMPLATE"]);
+            ensure!(attributes["ERROR"].is_null(), GiveUp(attributes.to_string()));
+            ensure!(
+                state == "3" && attributes["READY"] == "YES",
+                "LCM_STATE {state}, {attributes}"
+            );
+            Ok(vm)
+        },
+    )
+}
+
+/// `one<kind> show`.
+pub(super) fn show(release: &Release, kind: &str, name: &str) -> Result<Value> {
+    let text = release.exec(&[&format!("one{kind}"), "show", name, "--json"])?;
+    let mut object: Value = serde_json::from_str(&text).context(text)?;
+    Ok(object[kind.to_uppercase()].take())
+}
+
+/// Where the first guest serves its context files and its boot ID.
+pub(super) fn first_guest_url() -> String {
+    format!("http://{}", address(NETWORK, FIRST_GUEST))
+}
