@@ -64,7 +64,7 @@ pub(crate) enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         args: Vec<OsString>,
     },
-    /// Builds, checks and compares images
+    /// Builds, checks and measures images
     Image {
         #[command(subcommand)]
         what: Option<image::Image>,

@@ -97,29 +97,12 @@ pub(crate) fn pushed(repo: &Repo, to: &str, progress: &mut Progress) -> Result<S
     })
 }
 
-/// The front-end's image, and the earlier image that it is compared with.
-#[derive(Debug)]
-pub(crate) struct Comparison {
-    pub(crate) ours: Unpacked,
-    pub(crate) layers: Vec<Layer>,
-    pub(crate) earlier: Vec<Layer>,
-    pub(crate) earlier_root: PathBuf,
-}
-
-pub(crate) fn compared(repo: &Repo, progress: &mut Progress) -> Result<Comparison> {
+/// The same as [`unpacked`], with the layers that a published image has.
+pub(crate) fn unpacked_with_layers(repo: &Repo, progress: &mut Progress) -> Result<(Unpacked, Vec<Layer>)> {
     let _lock = lock(repo)?;
     let parts = Parts::prepare(repo, &named_or_simulated(repo), progress)?;
-    let ours = parts.unpacked(repo, progress)?;
-    let layers = progress.step("layers of the image", || parts.layers())?;
-    let (earlier, earlier_root) = progress.step("the earlier image", || {
-        parts.store.build_earlier(&parts.base, &parts.source)
-    })?;
-    Ok(Comparison {
-        ours,
-        layers,
-        earlier,
-        earlier_root,
-    })
+    let image = parts.unpacked(repo, progress)?;
+    Ok((image, progress.step("layers of the image", || parts.layers())?))
 }
 
 /// Builds the same image twice without a cache, and returns the layers of both.

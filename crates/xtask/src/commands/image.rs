@@ -29,7 +29,7 @@ pub(crate) enum Image {
     Bake(bake::Bake),
     /// Print the image's name without a tag
     Name,
-    /// Compare the image with an earlier one, and rewrite docs/image.md
+    /// Measure the image's layers and packages, and rewrite the tables of docs/image.md
     Report(Packages),
 }
 

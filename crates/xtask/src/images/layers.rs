@@ -89,17 +89,11 @@ fn instructions(history: &Value) -> Vec<String> {
 }
 
 fn describe(instruction: &str) -> String {
-    const KNOWN: [(&str, &str); 7] = [
+    const KNOWN: [(&str, &str); 4] = [
         ("--image", "`onepod check --image`, which writes nothing"),
-        ("remotes-kept", "a copy of the remotes"),
         ("install.sh", "packages (`image/install.sh`)"),
         ("services.toml", "`services.toml`"),
         ("/usr/local/bin/onepod", "`onepod`"),
-        (
-            "supervisor",
-            "its set-up: gnupg, wget, supervisor, sudo, systemd, …",
-        ),
-        ("opennebula-fireedge", "packages of OpenNebula"),
     ];
     let known = KNOWN.iter().find(|(word, _)| instruction.contains(word));
     known.map_or_else(

@@ -311,27 +311,7 @@ impl Store {
     ) -> Result<Vec<Layer>> {
         let stored = "localhost/opennebula-again:latest";
         self.build_front_end(base, onepod, source, &["--no-cache", "--layers"], stored)?;
-        self.take_layers(stored)
-    }
-
-    /// Builds the earlier image of `tests/image/earlier`, and returns its layers and its files.
-    pub(super) fn build_earlier(&self, base: &str, source: &Source) -> Result<(Vec<Layer>, PathBuf)> {
-        let stored = "localhost/opennebula-earlier:latest";
-        // Its Dockerfile has no argument for the fingerprint.
-        let [repository, key, _] = source.arguments(serve::serve)?;
-        self.bud(stored)?
-            .args(["--build-arg", &format!("BASE_IMAGE={base}")])
-            .args(["--build-arg", &repository, "--build-arg", &key])
-            .args(["--no-cache", "--layers"])
-            .arg(self.repo.root.join("tests/image/earlier"))
-            .run(&self.log("earlier"))?;
-        let root = self.repo.state.join("unpacked/earlier");
-        self.copy_out(stored, &root)?;
-        Ok((self.take_layers(stored)?, root))
-    }
-
-    /// Reads the layers of an image as a registry would store them, and removes the image.
-    fn take_layers(&self, stored: &str) -> Result<Vec<Layer>> {
+        // Pushing compresses the layers as a registry stores them.
         let folder = self.repo.state.join("layers");
         files::remove_folder(&folder)?;
         let target = format!("oci:{}", folder.display());

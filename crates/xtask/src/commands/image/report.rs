@@ -1,14 +1,12 @@
-//! `image report`: writes the tables of docs/image.md, which list the size, the layers and the packages of the image, and compare them with
-//! an earlier image of the same name on the same base.
+//! `image report`: writes the tables of docs/image.md, which list the size, the layers and the packages of the image.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::fs;
-use std::path::Path;
 
 use anyhow::{Context as _, Result};
 
-use crate::images::{self, Comparison, Layer};
+use crate::files;
+use crate::images::{self, Layer, Unpacked};
 use crate::machine::requirements::Distribution;
 use crate::progress::Progress;
 use crate::repo::Repo;
@@ -77,49 +75,35 @@ fn installed(status: &str) -> BTreeMap<&str, u64> {
 }
 
 pub(super) fn write(repo: &Repo, progress: &mut Progress) -> Result<()> {
-    let comparison = images::compared(repo, progress)?;
+    let (image, layers) = images::unpacked_with_layers(repo, progress)?;
     let path = repo.root.join("docs/image.md");
-    let page = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+    let page = files::read(&path)?;
     let (kept, _) = page
         .split_once(MARK)
         .with_context(|| format!("{} has no line \"{MARK}\"", path.display()))?;
-    let tables = tables(repo, &comparison)?;
-    fs::write(&path, format!("{kept}{MARK}\n\n{tables}")).with_context(|| path.display().to_string())
+    let tables = tables(repo, &image, &layers)?;
+    files::write(&path, format!("{kept}{MARK}\n\n{tables}"))
 }
 
 /// Everything after this line is replaced.
 const MARK: &str = "<!-- `cargo xtask image report` writes everything below. -->";
 
-fn tables(repo: &Repo, comparison: &Comparison) -> Result<String> {
-    let listed = fs::read_to_string(repo.root.join("image/packages")).context("image/packages")?;
+fn tables(repo: &Repo, image: &Unpacked, layers: &[Layer]) -> Result<String> {
+    let listed = files::read(&repo.root.join("image/packages"))?;
     let entries = entries(&listed)?;
-    let status = |root: &Path| {
-        let path = root.join("var/lib/dpkg/status");
-        fs::read_to_string(&path).with_context(|| path.display().to_string())
-    };
-    let (ours, earlier) = (
-        status(&comparison.ours.rootfs)?,
-        status(&comparison.earlier_root)?,
-    );
-    let (ours, earlier) = (installed(&ours), installed(&earlier));
+    let status = files::read(&image.rootfs.join("var/lib/dpkg/status"))?;
+    let packages = installed(&status);
     let mut text = format!(
         "## Size\n\nMeasured on release {}, built on {} with {}. Sizes are of layers as they are stored in a registry (gzip) \
          and unpacked.\n\n",
         repo.release,
         Distribution::read().name,
         match &repo.repository {
-            None =>
-                "**simulated packages** of OpenNebula, which are smaller than the vendor's in both images"
-                    .to_owned(),
+            None => "**simulated packages** of OpenNebula, which are smaller than the vendor's".to_owned(),
             Some(repository) => format!("the packages of {}", repository.address),
         }
     );
-    text.push_str("| layer | compressed | unpacked |\n|---|--:|--:|\n");
-    layers(&mut text, &comparison.layers)?;
-    text.push_str("\nFor comparison, an earlier image of this name (`tests/image/earlier`) on the same base:\n\n| layer | compressed | unpacked |\n|---|--:|--:|\n");
-    layers(&mut text, &comparison.earlier)?;
-    difference(&mut text, "Only in this image", &ours, &earlier)?;
-    difference(&mut text, "Only in the earlier image", &earlier, &ours)?;
+    write_layers(&mut text, layers)?;
     for (kind, title, head) in [
         (EntryKind::OpenNebula, "OpenNebula's packages", "package | reason"),
         (
@@ -139,17 +123,18 @@ fn tables(repo: &Repo, comparison: &Comparison) -> Result<String> {
             )?;
         }
     }
-    let sum: u64 = ours.values().sum();
+    let sum: u64 = packages.values().sum();
     write!(
         text,
         "\nWith their dependencies and the base, these are {} packages with an installed size of {} MiB.\n",
-        ours.len(),
+        packages.len(),
         sum / 1024
     )?;
     Ok(text)
 }
 
-fn layers(text: &mut String, layers: &[Layer]) -> Result<()> {
+fn write_layers(text: &mut String, layers: &[Layer]) -> Result<()> {
+    text.push_str("| layer | compressed | unpacked |\n|---|--:|--:|\n");
     for layer in layers {
         writeln!(
             text,
@@ -166,21 +151,6 @@ fn layers(text: &mut String, layers: &[Layer]) -> Result<()> {
         sum(|layer| layer.compressed),
         sum(|layer| layer.unpacked)
     )?;
-    Ok(())
-}
-
-fn difference(
-    text: &mut String,
-    title: &str,
-    one: &BTreeMap<&str, u64>,
-    other: &BTreeMap<&str, u64>,
-) -> Result<()> {
-    let only: Vec<String> = one
-        .iter()
-        .filter(|(name, _)| !other.contains_key(*name))
-        .map(|(name, size)| format!("{name} ({size} KiB)"))
-        .collect();
-    writeln!(text, "\n{title}, {} packages: {}.", only.len(), only.join(", "))?;
     Ok(())
 }
 
@@ -214,9 +184,8 @@ mod tests {
 
     #[test]
     fn the_list_of_the_image_is_valid() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../image/packages");
-        let text = fs::read_to_string(root).unwrap();
-        assert!(entries(&text).unwrap().len() > 10);
+        let text = include_str!("../../../../../image/packages");
+        assert!(entries(text).unwrap().len() > 10);
     }
 
     #[test]
