@@ -130,20 +130,11 @@ impl Progress {
         });
     }
 
-    /// Prints the table, and returns the exit status of the command.
+    /// Prints the table of the steps and the sum of the tests, and returns the exit status of the command.
     pub(crate) fn finish(&self) -> ExitCode {
-        if self.report() {
-            ExitCode::SUCCESS
-        } else {
-            ExitCode::FAILURE
-        }
-    }
-
-    /// Prints the table of the steps and the sum of the tests. True when none failed.
-    pub(crate) fn report(&self) -> bool {
         let (text, total) = table(&self.rows, self.since.elapsed());
         say(&format!("\n{text}"));
-        total.failed == 0
+        ExitCode::from(u8::from(total.failed > 0))
     }
 }
 

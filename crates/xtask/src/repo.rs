@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 
 use crate::apt_repository::Repository;
+use crate::sh::cmd;
 use crate::versions::Versions;
 
 const VERSIONS: &str = "versions.json";
@@ -92,6 +93,13 @@ impl Repo {
             repository: Some(repository),
             ..self.clone()
         })
+    }
+
+    /// The files that match patterns of git, also those that are not added yet.
+    pub(crate) fn files(&self, patterns: &[&str]) -> Result<Vec<String>> {
+        let list = cmd("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
+        let files = list.args(patterns).dir(&self.root).read()?;
+        Ok(files.split_terminator('\0').map(str::to_owned).collect())
     }
 
     pub(crate) fn logs(&self) -> PathBuf {

@@ -8,7 +8,6 @@ use crate::commands::packages::Packages;
 use crate::commands::suite;
 use crate::images::{self, Unpacked};
 use crate::lock::Lock;
-use crate::machine::{apt, requirements};
 use crate::nextest::{Missing, Suite};
 use crate::progress::{self, Counts, Progress};
 use crate::repo::{Profile, Repo};
@@ -35,39 +34,26 @@ pub(crate) enum Image {
 
 pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
     let mut progress = Progress::start();
-    let set_up = |progress: &mut Progress| {
-        requirements::check_for_images(repo)?;
-        progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))
+    let mut set_up = |packages: &Packages| -> Result<Repo> {
+        let repo = packages.of(repo)?;
+        suite::prepare_machine(&repo, &mut progress)?;
+        Ok(repo.optimized())
     };
     match what {
-        Image::Bake(bake) => return bake.print(repo).map(|()| ExitCode::SUCCESS),
-        Image::Name => {
-            return images::repository(&repo.root)
-                .map(|name| progress::say(&name))
-                .map(|()| ExitCode::SUCCESS);
-        }
-        Image::Build(packages) => {
-            let repo = &packages.of(repo)?;
-            set_up(&mut progress)?;
-            return images::build(&repo.optimized(), &mut progress).map(|_| ExitCode::SUCCESS);
-        }
-        Image::Report(packages) => {
-            let repo = &packages.of(repo)?;
-            set_up(&mut progress)?;
-            return report::write(&repo.optimized(), &mut progress).map(|()| ExitCode::SUCCESS);
-        }
+        Image::Bake(bake) => bake.print(repo)?,
+        Image::Name => progress::say(&images::repository(&repo.root)?),
+        Image::Build(packages) => drop(images::build(&set_up(&packages)?, &mut progress)?),
+        Image::Report(packages) => report::write(&set_up(&packages)?, &mut progress)?,
         Image::Contract(packages) => {
-            let repo = &packages.of(repo)?;
-            set_up(&mut progress)?;
-            contract(&repo.optimized(), &mut progress);
+            contract(&set_up(&packages)?, &mut progress);
+            return Ok(progress.finish());
         }
         Image::Reproduce(packages) => {
-            let repo = &packages.of(repo)?;
-            set_up(&mut progress)?;
-            reproduce(&repo.optimized(), &mut progress);
+            reproduce(&set_up(&packages)?, &mut progress);
+            return Ok(progress.finish());
         }
     }
-    Ok(progress.finish())
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Checks the image of every release line, or of `--repository`.

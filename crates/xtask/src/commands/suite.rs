@@ -12,10 +12,16 @@ use crate::repo::Repo;
 /// Runs tests of the front-end's image as a command of their own, after everything that they need is installed.
 pub(crate) fn run_alone(repo: &Repo, tests: impl FnOnce(&mut Progress)) -> Result<ExitCode> {
     let mut progress = Progress::start();
-    requirements::check_for_images(repo)?;
-    progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
+    prepare_machine(repo, &mut progress)?;
     tests(&mut progress);
     Ok(progress.finish())
+}
+
+/// Checks that this machine can build and test images, and installs the packages for that.
+pub(crate) fn prepare_machine(repo: &Repo, progress: &mut Progress) -> Result<()> {
+    requirements::check_for_images(repo)?;
+    progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
+    Ok(())
 }
 
 /// Builds and unpacks the front-end's image, and tests it.

@@ -1,11 +1,11 @@
 //! `workflows`: checks `.github` with `ci::workflows`, actionlint and zizmor.
 
-use std::fs;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 
 use crate::ci::workflows::problems;
+use crate::files;
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
@@ -16,9 +16,8 @@ pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
     for tool in [ACTIONLINT, ZIZMOR] {
         progress.step(tool.name, || tool.install(repo))?;
     }
-    let passed = progress.test("workflows", || check(repo));
-    progress.report();
-    Ok(ExitCode::from(u8::from(!passed)))
+    progress.test("workflows", || check(repo));
+    Ok(progress.finish())
 }
 
 pub(crate) fn check(repo: &Repo) -> Result<Counts> {
@@ -32,13 +31,14 @@ pub(crate) fn check(repo: &Repo) -> Result<Counts> {
 }
 
 fn check_files(repo: &Repo) -> Result<()> {
-    let read = |path: &str| fs::read_to_string(repo.root.join(path)).with_context(|| path.to_owned());
-    let patterns = [".github/workflows/*.yml"];
-    let list = cmd("git").args(["ls-files", "--cached", "--others", "--exclude-standard", "--"]);
-    let listed = list.args(patterns).dir(&repo.root).read()?;
-    let existing = listed.lines().filter(|path| repo.root.join(path).exists());
-    let files: Result<Vec<_>> = existing.map(|path| Ok((path.to_owned(), read(path)?))).collect();
-    let problems = problems(&files?);
+    let mut workflows = Vec::new();
+    for path in repo.files(&[".github/workflows/*.yml"])? {
+        let file = repo.root.join(&path);
+        if file.exists() {
+            workflows.push((path, files::read(&file)?));
+        }
+    }
+    let problems = problems(&workflows);
     ensure!(
         problems.is_empty(),
         "{} problems:\n  {}",

@@ -3,7 +3,7 @@
 use anyhow::Result;
 
 use super::languages;
-use super::sources::{git_files, sources};
+use super::sources::sources;
 use crate::charts;
 use crate::commands::{release, workflows};
 use crate::progress::{Counts, Progress};
@@ -62,7 +62,7 @@ pub(super) fn all(repo: &Repo, install: Install, progress: &mut Progress) {
         passes(cmd(SHELLCHECK.path(repo)).args(paths), "shellcheck.log")
     });
     run("Dockerfiles", &[HADOLINT], &|| {
-        let files = git_files(repo, &["*Dockerfile", "*Containerfile"])?;
+        let files = repo.files(&["*Dockerfile", "*Containerfile"])?;
         let hadolint = cmd(HADOLINT.path(repo)).args(["--no-color", "--failure-threshold", "style"]);
         passes(hadolint.args(files), "hadolint.log")
     });

@@ -5,7 +5,6 @@ use std::fs;
 use anyhow::Result;
 
 use crate::repo::Repo;
-use crate::sh::cmd;
 
 /// A file of the repository.
 #[derive(Debug)]
@@ -31,12 +30,5 @@ impl Source {
 
 pub(super) fn sources(repo: &Repo) -> Result<Vec<Source>> {
     let read = |path: &String| Some(Source::new(path, &fs::read(repo.root.join(path)).ok()?));
-    Ok(git_files(repo, &[])?.iter().filter_map(read).collect())
-}
-
-/// Also those that are not added yet.
-pub(super) fn git_files(repo: &Repo, patterns: &[&str]) -> Result<Vec<String>> {
-    let list = cmd("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
-    let files = list.args(patterns).dir(&repo.root).read()?;
-    Ok(files.split_terminator('\0').map(str::to_owned).collect())
+    Ok(repo.files(&[])?.iter().filter_map(read).collect())
 }

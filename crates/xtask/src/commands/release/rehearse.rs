@@ -14,10 +14,9 @@ use std::process::ExitCode;
 use anyhow::Result;
 
 use super::ignores::today;
-use crate::commands::push;
+use crate::commands::{push, suite};
 use crate::images;
 use crate::lock::Lock;
-use crate::machine::{apt, requirements};
 use crate::progress::{self, Counts, Progress};
 use crate::registry::{Digest, LocalRegistry};
 use crate::release::gate::prove;
@@ -30,15 +29,7 @@ const BOTH: [Architecture; 2] = [Architecture::Amd64, Architecture::Arm64];
 const IMAGE: &str = "opennebula";
 
 pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
-    let mut progress = Progress::start();
-    requirements::check_for_images(repo)?;
-    progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
-    all(repo, &mut progress);
-    Ok(if progress.report() {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    suite::run_alone(repo, |progress| all(repo, progress))
 }
 
 pub(crate) fn all(repo: &Repo, progress: &mut Progress) {
