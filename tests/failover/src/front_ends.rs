@@ -1,7 +1,7 @@
 //! Two front-ends of the chart with `replicas: 2`: each in a network of its own, with the sidecar that labels the active one, on one
 //! database.
 
-use std::fs::{self, File};
+use std::fs;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::process::Command;
@@ -140,10 +140,6 @@ impl FrontEnds {
         let front_end = &mut self.all[index];
         let folder = front_end.pod.path("route");
         fs::create_dir_all(&folder)?;
-        let log = File::options()
-            .create(true)
-            .append(true)
-            .open(folder.join("log"))?;
         let config = Kubernetes::configure(&folder, front_end.gateway().into())?;
         let mut command = Command::new("ip");
         command
@@ -158,10 +154,8 @@ impl FrontEnds {
             ])
             .args(["--listen", &front_end.health().to_string()])
             .env("KUBECONFIG", config)
-            .env_remove("KUBERNETES_SERVICE_HOST")
-            .stdout(log.try_clone()?)
-            .stderr(log);
-        front_end.sidecar = Some(Running::start(&mut command)?);
+            .env_remove("KUBERNETES_SERVICE_HOST");
+        front_end.sidecar = Some(Running::start_logged(&mut command, &folder.join("log"))?);
         Ok(())
     }
 

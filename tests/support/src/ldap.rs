@@ -1,8 +1,8 @@
 //! A real LDAP server (`OpenLDAP`) with one user, on the standard ports of the test's own network.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -106,20 +106,13 @@ impl Directory {
     }
 
     fn run(&mut self) -> Result<()> {
-        let log = File::options()
-            .create(true)
-            .append(true)
-            .open(self.dir.join("log"))?;
         let mut command = Command::new("slapd");
         command
             // Stays in the foreground and logs connections.
             .args(["-d", "256", "-h", "ldap://127.0.0.1 ldaps://127.0.0.1"])
             .arg("-f")
-            .arg(self.configuration())
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log);
-        self.server = Some(Running::start(&mut command)?);
+            .arg(self.configuration());
+        self.server = Some(Running::start_logged(&mut command, &self.dir.join("log"))?);
         until("slapd", START_TIMEOUT, || {
             std::net::TcpStream::connect(("127.0.0.1", 636))
                 .map(drop)

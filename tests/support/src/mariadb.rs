@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -82,10 +82,6 @@ impl Database {
     /// Starts the server and waits until it answers.
     pub fn start(&mut self) -> Result<()> {
         let path = |name: &str| self.dir.join(name).display().to_string();
-        let log = File::options()
-            .create(true)
-            .append(true)
-            .open(self.dir.join("log"))?;
         let mut command = Command::new("mariadbd");
         command
             .args([
@@ -106,11 +102,8 @@ impl Database {
             .arg(format!("--tmpdir={}", self.dir.display()))
             .args(&self.options)
             // In a Galera cluster, rsync replaces the data as nobody.
-            .envs([("UMASK", "0666"), ("UMASK_DIR", "0777")])
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log);
-        self.server = Some(Running::start(&mut command)?);
+            .envs([("UMASK", "0666"), ("UMASK_DIR", "0777")]);
+        self.server = Some(Running::start_logged(&mut command, &self.dir.join("log"))?);
         until("MariaDB", START_TIMEOUT, || self.query("SELECT 1").map(drop)).with_context(|| {
             let log = self.log();
             let last = log.lines().count().saturating_sub(LOG_LINES);

@@ -5,9 +5,10 @@
     reason = "the bans protect onepod's reaper; tests wait for each program where they start it"
 )]
 
-use std::fs;
+use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::process::ExitStatusExt as _;
+use std::path::Path;
 use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::Duration;
@@ -26,6 +27,12 @@ impl Running {
     pub fn start(command: &mut Command) -> Result<Self> {
         let child = command.spawn().with_context(|| shown(command))?;
         Ok(Self { child })
+    }
+
+    /// Starts the program without input, and appends both of its outputs to a file.
+    pub fn start_logged(command: &mut Command, log: &Path) -> Result<Self> {
+        let log = File::options().create(true).append(true).open(log)?;
+        Self::start(command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log))
     }
 
     /// Its exit code once it has exited, as in [`Output`].

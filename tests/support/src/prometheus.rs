@@ -1,9 +1,9 @@
 //! A real Prometheus that scrapes the front-end as the chart's `ServiceMonitor` says, but every second.
 
-use std::fs::{self, File};
+use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -50,16 +50,12 @@ impl Prometheus {
         let file = dir.join("prometheus.yml");
         fs::write(&file, config.to_string())?;
         let log_file = dir.join("log");
-        let log = File::create(&log_file)?;
         let mut command = Command::new("prometheus");
         command
             .arg(format!("--config.file={}", file.display()))
             .arg(format!("--storage.tsdb.path={}", dir.join("data").display()))
-            .arg(format!("--web.listen-address={}", SocketAddr::from(API)))
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log);
-        let mut server = Running::start(&mut command).context(
+            .arg(format!("--web.listen-address={}", SocketAddr::from(API)));
+        let mut server = Running::start_logged(&mut command, &log_file).context(
             "the test needs a real Prometheus: apt-get install --no-install-recommends prometheus",
         )?;
         until("Prometheus", START_TIMEOUT, || {

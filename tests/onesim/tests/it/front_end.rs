@@ -6,8 +6,7 @@
 )]
 
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::fs::symlink;
 use std::os::unix::net::{SocketAddr, UnixListener};
@@ -15,8 +14,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::time::{Duration, Instant};
 
+use support::http::{Answer, send_within};
+
 /// The limit of every wait in these tests.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) const PASSWORD: &str = "secret";
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_onesim");
 const MADS: &str = "onemonitord one_hm one_vmm_exec one_vmm_dummy one_tm one_auth_mad one_datastore one_market one_ipam one_sched";
@@ -285,29 +286,19 @@ impl Drop for Daemon {
     }
 }
 
-pub(crate) struct Answer {
-    pub(crate) status: u16,
-    pub(crate) head: String,
-    pub(crate) body: String,
-}
-
 /// One request on its own connection; `None` when nothing listens.
 pub(crate) fn http(port: u16, request: &str, headers: &str, body: &str) -> Option<Answer> {
-    let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
-    stream.set_read_timeout(Some(TIMEOUT)).ok()?;
-    let length = body.len();
-    let text = format!(
-        "{request} HTTP/1.1\r\nHost: localhost\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n{body}"
-    );
-    stream.write_all(text.as_bytes()).ok()?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).ok()?;
-    let (head, body) = answer.split_once("\r\n\r\n")?;
-    Some(Answer {
-        status: head.split_whitespace().nth(1)?.parse().ok()?,
-        head: head.to_owned(),
-        body: body.to_owned(),
-    })
+    let (method, path) = request.split_once(' ')?;
+    let headers: Vec<_> = headers.lines().filter_map(|line| line.split_once(": ")).collect();
+    send_within(
+        TIMEOUT,
+        ([127, 0, 0, 1], port).into(),
+        method,
+        path,
+        &headers,
+        body,
+    )
+    .ok()
 }
 
 /// Exit code, and stdout with stderr.

@@ -1,16 +1,14 @@
 //! The simulated servers that are real Ruby and Node processes.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use support::http::Answer;
 
-use crate::front_end::{
-    Answer, Daemon, FrontEnd, PASSWORD, PROGRAM, TIMEOUT, assets, free_port, http, until,
-};
+use crate::front_end::{Daemon, FrontEnd, PASSWORD, PROGRAM, assets, free_port, http, until};
 
 /// Writes the configuration of a server with its port and oned's.
 fn configure(front: &FrontEnd, name: &str, port: u16) {
@@ -316,19 +314,9 @@ fn fireedge_upgrades_to_websockets() {
     let front = FrontEnd::new();
     let (port, _fireedge) = serve(&front, "fireedge");
     for path in ["guacamole", "external-guacamole", "websockets/hooks"] {
-        let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
-        let request = format!(
-            "GET /fireedge/{path} HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
-             Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
-        );
-        stream.write_all(request.as_bytes()).unwrap();
-        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-        let mut head = Vec::new();
-        let mut byte = [0];
-        while !head.ends_with(b"\r\n\r\n") && stream.read(&mut byte).unwrap() == 1 {
-            head.push(byte[0]);
-        }
-        let head = String::from_utf8(head).unwrap();
+        let headers = "Connection: Upgrade\r\nUpgrade: websocket\r\n\
+                       Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
+        let Answer { head, .. } = http(port, &format!("GET /fireedge/{path}"), headers, "").unwrap();
         assert!(head.starts_with("HTTP/1.1 101 "), "{path}: {head}");
         // The example of RFC 6455.
         assert!(head.contains("s3pPLMBiTxaQ9kYGzzhZRbK+xOo="), "{head}");
