@@ -1,23 +1,15 @@
 //! A description of the machine without names of its owner or network.
 
-use std::fs;
+use procfs::{CpuInfo, Current as _, Meminfo};
 
 pub(crate) fn describe() -> String {
-    let cpu = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let model = cpu
-        .lines()
-        .find_map(|line| line.strip_prefix("model name")?.split_once(':'));
-    let model = model.map_or("unknown processor", |(_, name)| name.trim());
-    let cores = cpu.lines().filter(|line| line.starts_with("processor")).count();
-    let memory = fs::read_to_string("/proc/meminfo").unwrap_or_default();
-    let kib = memory.lines().find_map(|line| line.strip_prefix("MemTotal:"));
-    let kib = kib
-        .and_then(|value| value.split_whitespace().next()?.parse::<f64>().ok())
-        .unwrap_or_default();
+    let cpu = CpuInfo::current().ok();
+    let cores = cpu.as_ref().map_or(0, CpuInfo::num_cores);
+    let model = cpu.as_ref().and_then(|cpu| cpu.model_name(0));
+    let model = model.unwrap_or("unknown processor");
+    let bytes = Meminfo::current().map_or(0, |memory| memory.mem_total);
+    let gib = (bytes + (1 << 29)) >> 30; // rounded
     let kernel = rustix::system::uname();
     let release = kernel.release().to_string_lossy();
-    format!(
-        "{cores} cores ({model}), {:.0} GiB, Linux {release}",
-        kib / (1024.0 * 1024.0)
-    )
+    format!("{cores} cores ({model}), {gib} GiB, Linux {release}")
 }

@@ -12,10 +12,10 @@ mod machine;
 mod measure;
 mod peers;
 mod process;
-mod procfs;
 mod service;
 mod stats;
 mod table;
+mod usage;
 
 use std::path::PathBuf;
 use std::process::ExitCode;

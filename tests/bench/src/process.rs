@@ -5,7 +5,6 @@
     reason = "the bans protect onepod's reaper; the benchmarks wait for each program where they start it"
 )]
 
-use std::fs;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -15,7 +14,7 @@ use rustix::time::{ClockId, clock_gettime};
 use support::process::{output, run, signal};
 use support::wait::until;
 
-use crate::procfs::{family, start_time};
+use crate::usage::{cpu_ms_of_children, family, start_time};
 
 /// The clock that all processes of the machine share, in nanoseconds.
 pub(crate) fn monotonic_ns() -> i64 {
@@ -120,18 +119,6 @@ pub(crate) fn max_memory_kb(command: &Command) -> Result<f64> {
     let text = output(&mut timed)?.stderr;
     let memory = text.lines().last().and_then(|line| line.trim().parse().ok());
     memory.with_context(|| format!("/usr/bin/time printed {text}"))
-}
-
-/// Fields 16 and 17 of `proc_pid_stat(5)`, in ticks of 10 ms.
-fn cpu_ms_of_children() -> Result<f64> {
-    let stat = fs::read_to_string("/proc/self/stat")?;
-    let (_, fields) = stat.rsplit_once(')').context("/proc/self/stat")?;
-    let ticks = fields
-        .split_whitespace()
-        .skip(13)
-        .take(2)
-        .filter_map(|field| field.parse::<f64>().ok());
-    Ok(ticks.sum::<f64>() * 10.0)
 }
 
 /// Whether PATH has a program.

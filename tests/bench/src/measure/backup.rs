@@ -16,9 +16,9 @@ use support::wait::pause;
 
 use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
-use crate::procfs::{cost_of_process, family};
 use crate::stats::percentile;
 use crate::table::{Line, Table, print};
+use crate::usage::{cost_of_process, family};
 
 /// Sizes of the dump in MB.
 const SIZES: [u32; 3] = [1, 100, 1000];

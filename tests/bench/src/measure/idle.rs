@@ -8,9 +8,9 @@ use support::wait::pause;
 
 use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
-use crate::procfs::cost_of_process;
 use crate::stats::percentile;
 use crate::table::{Line, Table, print};
+use crate::usage::cost_of_process;
 
 /// The kubelet's default.
 const PROBE_INTERVAL: Duration = Duration::from_secs(10);

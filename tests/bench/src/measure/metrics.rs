@@ -10,6 +10,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use procfs::net::TcpState;
 use support::container::Container;
 use support::http;
 use support::wait::{pause, until};
@@ -18,9 +19,9 @@ use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
 use crate::fake_oned::free_address;
 use crate::process::Running;
-use crate::procfs::{cost_of_process, cpu_seconds, peak_kb, reset_peak};
 use crate::stats::{median, percentile};
 use crate::table::{Line, Table, print};
+use crate::usage::{self, cost_of_process, cpu_seconds, peak_kb, reset_peak};
 
 /// A cloud: its virtual machines, hosts, datastores and networks.
 #[derive(Clone, Copy)]
@@ -360,15 +361,11 @@ fn watch_calls(pid: u32, time: Duration) -> Vec<f64> {
     }
 }
 
-/// Whether a client in the network namespace of a process is connected with oned (`proc_pid_net(5)`).
+/// Whether a client in the network namespace of a process is connected with oned.
 fn is_called(pid: u32) -> bool {
-    const ESTABLISHED: &str = "01";
-    const PORT: &str = ":0A49";
-    let sockets = fs::read_to_string(format!("/proc/{pid}/net/tcp")).unwrap_or_default();
-    sockets.lines().any(|line| {
-        let mut fields = line.split_whitespace().skip(2);
-        fields.next().is_some_and(|remote| remote.ends_with(PORT)) && fields.next() == Some(ESTABLISHED)
-    })
+    let sockets = usage::process(pid).and_then(|process| process.tcp());
+    let mut sockets = sockets.into_iter().flatten();
+    sockets.any(|socket| socket.remote_address.port() == 2633 && socket.state == TcpState::Established)
 }
 
 /// The exporter in Python. Its login is in the file `ONE_AUTH`.

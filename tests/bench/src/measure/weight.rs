@@ -8,8 +8,8 @@ use support::wait::pause;
 
 use super::Bench;
 use crate::peers::{Peer, Services};
-use crate::procfs::{Cost, cost_of_supervision};
 use crate::table::{Line, Table};
+use crate::usage::{Cost, cost_of_supervision};
 
 const SERVICE_COUNT: usize = 8;
 /// After that all have started.
