@@ -85,7 +85,6 @@ module Cloud
             exit(1)
         end
         say.call('I', 'Starting server')
-        trace(name) {|text| say.call('E', text) }
         serve(host, port, 2.0, log, say) do |_, _, headers|
             user, password = basic(headers)
             known = user && call(conf[:one_xmlrpc], 'one.user.info', "#{user}:#{password}", -1).first
@@ -95,16 +94,6 @@ module Cloud
 
     def stamp
         Time.now.strftime('%a %b %d %H:%M:%S %Y')
-    end
-
-    # A setting of the simulation: if the file /usr/lib/onesim/trace contains the server's name, the server logs an error with a
-    # backtrace at its start, like the real ones after an unexpected error.
-    def trace(name)
-        file = '/usr/lib/onesim/trace'
-        return unless File.exist?(file) && File.read(file).split.include?(name)
-
-        yield "undefined method `[]' for nil\n/usr/lib/one/#{name}/#{name}-server.rb:61:in `block in call'\n" \
-              "/usr/share/one/gems/gems/sinatra-4.1.1/lib/sinatra/base.rb:1811:in `call!'"
     end
 
     def release

@@ -322,11 +322,6 @@ server.on('error', (error) => {
   process.stderr.write(`${error.message}\n`)
   process.exit(1)
 })
-// A setting of the simulation: if the file /usr/lib/onesim/trace contains "fireedge", it prints an error with its stack.
-const traceFile = '/usr/lib/onesim/trace'
-if (fs.existsSync(traceFile) && fs.readFileSync(traceFile, 'utf8').split(/\s+/).includes('fireedge')) {
-  console.error(new TypeError("Cannot read properties of undefined (reading 'data')"))
-}
 server.listen(port, conf.host || '0.0.0.0', () => {
   say(`Server could be listening on ${conf.host}:${port}`)
   process.stdout.write(`Server listening on ${conf.host}:${port}\n`)

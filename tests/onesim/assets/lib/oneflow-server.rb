@@ -7,7 +7,6 @@ require(ENV['ONESIM_CLOUD'] || '/usr/lib/onesim/cloud.rb')
 conf = Cloud.configuration('oneflow-server.conf')
 auth = Cloud.secret('oneflow_auth')
 log = Cloud.log('oneflow')
-Cloud.trace('oneflow') {|text| log.puts "#{Cloud.stamp} [E]: [SER] #{text}" }
 
 # Types of the documents of services and of their templates
 KINDS = { '/service' => 100, '/service_template' => 101 }.freeze

@@ -9,7 +9,6 @@ use crate::oned::encryption::{decrypt_template, encrypt_template};
 use crate::oned::random_hex;
 use crate::oned::scheduler::monitor_datastore;
 use crate::oned::session::sha256;
-use crate::place::simulator_setting;
 use crate::xml::Element;
 
 pub(super) type Method = Box<dyn Fn(&Context<'_>) -> Outcome>;
@@ -144,18 +143,10 @@ fn update_zone(context: &Context<'_>) -> Outcome {
     Ok(oid.into())
 }
 
-/// A server that is alone; or one of several, which follows unless the simulator's setting `raft-state` has another number:
-/// 1 candidate, 3 leader.
+/// A server that is alone, or one of several that follows.
 fn raft_status(context: &Context<'_>) -> String {
     let server = context.oned.config.get_in("FEDERATION", "SERVER_ID", "-1");
-    let (state, index) = if server == "-1" {
-        ("0".to_owned(), -1)
-    } else {
-        (
-            simulator_setting("raft-state").unwrap_or_else(|| "2".to_owned()),
-            0,
-        )
-    };
+    let (state, index) = if server == "-1" { (0, -1) } else { (2, 0) };
     format!(
         "<RAFT><SERVER_ID>{server}</SERVER_ID><STATE>{state}</STATE><TERM>0</TERM><VOTEDFOR>-1</VOTEDFOR><COMMIT>0</COMMIT>\
          <LOG_INDEX>{index}</LOG_INDEX><LOG_TERM>{index}</LOG_TERM><FEDLOG_INDEX>-1</FEDLOG_INDEX></RAFT>"
