@@ -8,6 +8,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use percent_encoding::percent_decode_str;
 
 /// Serves `dir` until the program ends, and returns the address.
 pub(crate) fn serve(dir: &Path) -> Result<SocketAddr> {
@@ -50,27 +51,12 @@ fn answer(stream: TcpStream, dir: &Path) -> std::io::Result<()> {
 
 /// The requested file, unless it is outside of the folder.
 fn file(dir: &Path, target: &str) -> Option<PathBuf> {
-    let path = PathBuf::from(decode(target.split('?').next()?)?.trim_start_matches('/'));
+    // apt encodes `+` and `~`.
+    let path = percent_decode_str(target.split('?').next()?).decode_utf8().ok()?;
+    let path = PathBuf::from(path.trim_start_matches('/'));
     let inside = path.components().all(|part| matches!(part, Component::Normal(_)));
     let file = dir.join(path);
     (inside && file.is_file()).then_some(file)
-}
-
-/// Decodes %XX: apt writes `+` and `~` so.
-fn decode(text: &str) -> Option<String> {
-    let mut bytes = Vec::new();
-    let mut rest = text.as_bytes();
-    while let Some((&first, tail)) = rest.split_first() {
-        if first == b'%' {
-            let digits = std::str::from_utf8(tail.get(..2)?).ok()?;
-            bytes.push(u8::from_str_radix(digits, 16).ok()?);
-            rest = &tail[2..];
-        } else {
-            bytes.push(first);
-            rest = tail;
-        }
-    }
-    String::from_utf8(bytes).ok()
 }
 
 #[cfg(test)]

@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
+use serde_json::Value;
 
 use crate::files;
 use crate::repo::{Profile, Repo};
@@ -75,21 +76,11 @@ pub(crate) fn repository(root: &Path) -> Result<String> {
 
 /// `registry/repository:appVersion`.
 fn image_name(values: &str, chart: &str) -> Result<String> {
-    let image: Vec<&str> = values
-        .lines()
-        .skip_while(|line| *line != "image:")
-        .skip(1)
-        .take_while(|line| line.is_empty() || line.starts_with(' '))
-        .collect();
-    let value = |lines: &[&str], key: &str| {
-        let value = lines.iter().find_map(|line| line.trim().strip_prefix(key))?;
-        Some(value.trim().trim_matches('"').to_owned())
-    };
-    let registry = value(&image, "registry:");
-    let repository = value(&image, "repository:");
-    let version = value(&chart.lines().collect::<Vec<_>>(), "appVersion:");
-    match (registry, repository, version) {
-        (Some(registry), Some(repository), Some(version)) => Ok(format!("{registry}/{repository}:{version}")),
+    let values: Value = serde_saphyr::from_str(values).context("values.yaml")?;
+    let chart: Value = serde_saphyr::from_str(chart).context("Chart.yaml")?;
+    let image = &values["image"];
+    match [&image["registry"], &image["repository"], &chart["appVersion"]].map(Value::as_str) {
+        [Some(registry), Some(repository), Some(version)] => Ok(format!("{registry}/{repository}:{version}")),
         _ => bail!("the chart must have image.registry, image.repository and appVersion"),
     }
 }
