@@ -5,13 +5,13 @@
 
 mod config_schema;
 mod defaults;
+mod keys;
 mod readme;
 mod renamed;
 mod schema;
 mod types;
 mod usage;
 mod values;
-mod yaml_lines;
 
 use std::collections::BTreeSet;
 use std::fmt;

@@ -46,9 +46,6 @@ fn tables(sections: &[Section], schema: &Value) -> String {
 }
 
 fn rows(text: &mut String, entry: &Entry, schema: &Value) {
-    if entry.notes.hidden {
-        return;
-    }
     let (name, about) = (dotted(&entry.path), cell(&entry.notes.text));
     match &entry.content {
         Content::Group(inner) => {
@@ -179,7 +176,7 @@ mod tests {
     fn writes_a_table_for_each_section() {
         let values = parse(
             "values.yaml",
-            "# @section Names\n# All of them.\n\n# For every <object>.\nnames:\n  # Replaces a|b.\n  # @schema fullname\n  full: \"\"\n  # @hidden\n  inner: 1\n\
+            "# @section Names\n# All of them.\n\n# For every <object>.\nnames:\n  # Replaces a|b.\n  # @schema fullname\n  full: \"\"\n\
              # @section Rest\n\n# @schema {\"enum\": [\"\", \"soft\"]}\npreset: soft\n# @schema {\"minimum\": 1}\nseconds: 60\n\
              # @schema object\nbig:\n  a: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\non: true\n",
         )

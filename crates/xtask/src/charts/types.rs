@@ -33,7 +33,6 @@ const DNS_SUBDOMAIN: &str = "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$";
 /// Looks up a type by its name; `config` is the schema of onepod's configuration.
 pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
     let (words, schema) = match name {
-        "accessMode" => ("access mode", json!({"type": "string", "enum": ACCESS_MODES})),
         "tlsMode" => (
             "mode",
             json!({"type": "string", "enum": ["disabled", "require", "verify-ca", "verify"]}),
@@ -44,7 +43,6 @@ pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
         ),
         "accessModes" => ("list of access modes", access_modes()),
         "address" => ("host name or address", text("^[-A-Za-z0-9.:]*$")),
-        "hostname" => ("host name", text("^[-A-Za-z0-9.]*$")),
         "databaseHost" => ("host name or address", text("^[-A-Za-z0-9.:_]*$")),
         "databaseName" => ("name of a database", short_text("^[A-Za-z0-9_]+$", 64)),
         "url" => ("URL", text("^(https?://[^ ]+)?$")),
@@ -62,10 +60,6 @@ pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
         "pullSecrets" => ("list of names", pull_secrets()),
         "storageClass" => ("name", short_text("^(-|[a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$", 253)),
         "port" => ("port", json!({"type": "integer", "minimum": 1, "maximum": 65535})),
-        "nodePort" => (
-            "port, 0 for any",
-            json!({"type": "integer", "minimum": 0, "maximum": 65535}),
-        ),
         "quantity" => ("quantity", quantity(&format!("^{QUANTITY}$"))),
         "optionalQuantity" => ("quantity", quantity(&format!("^({QUANTITY})?$"))),
         "duration" => ("duration", text(&format!("^{DURATION}$"))),
@@ -80,7 +74,7 @@ pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
             json!({"type": ["integer", "string"], "minimum": 0, "pattern": "^(100|[1-9]?[0-9])%$"}),
         ),
         "boolean" => ("boolean", json!({"type": "boolean"})),
-        "stringMap" | "annotations" => ("map of texts", string_map()),
+        "stringMap" => ("map of texts", string_map()),
         "labels" => ("map of labels", labels()),
         "namePart" => ("name", short_text("^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$", 63)),
         "strings" => ("list of texts", strings()),
@@ -93,19 +87,13 @@ pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
             "list of maps",
             json!({"type": "array", "items": {"type": "object"}}),
         ),
-        "tplObject" => ("map or template", json!({"type": ["string", "object"]})),
         "tplObjects" => (
             "list or template",
             json!({"type": ["string", "array"], "items": {"type": ["string", "object"]}}),
         ),
-        "anything" => ("anything", json!({})),
         "resources" => ("resources of a container", resources()),
         "probe" => ("numbers of a probe", probe()),
         "networkPeers" => ("list of network peers", network_peers()),
-        "serviceType" => (
-            "type of a Service",
-            json!({"type": "string", "enum": optional(&SERVICE_TYPES)}),
-        ),
         "service" => ("map", service()),
         "apiService" => ("map", api_service()),
         "monitordService" => ("map", without(service(), "nodePort")),
@@ -363,7 +351,6 @@ mod tests {
             ("optionalSecretKey", json!(""), json!("a b")),
             ("port", json!(4124), json!(0)),
             ("port", json!(65535), json!("4124")),
-            ("nodePort", json!(0), json!(65536)),
             ("quantity", json!("20Gi"), json!("20 GB")),
             ("quantity", json!(1024), json!("")),
             ("quantity", json!("1288490188800m"), json!("512m")),
@@ -473,7 +460,6 @@ mod tests {
             ("route", json!({"kind": "TCPRoute"}), json!({"kind": "Ingress"})),
             ("tplObjects", json!(["{{ x }}", {"name": "a"}]), json!([1])),
             ("tplObjects", json!("{{ x }}"), json!({"name": "a"})),
-            ("tplObject", json!({"a": 1}), json!([])),
             (
                 "serverOptions",
                 json!({"max-connections": 1, "x": null}),

@@ -6,15 +6,14 @@
 //! - `# @schema NAME` names one of the [`types`](super::types); the keys of `# @schema {…}` override the type's or the inferred
 //!   ones. A map with such a line is a single value; a map without one is a group of values.
 //! - Lists, empty maps and null must have such a line.
-//! - `# @hidden` keeps a value out of the README.
 //! - Comment lines with two spaces after `#` are examples, not part of a description.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 
-use super::yaml_lines::{self, Line, LineKind};
-use super::{Finding, below, dotted};
+use super::keys::{self, Key};
+use super::{Finding, below};
 
 #[derive(Debug, Default)]
 pub(super) struct Values {
@@ -53,8 +52,6 @@ pub(super) enum Content {
 pub(super) struct Notes {
     pub(super) text: String,
     pub(super) rules: Vec<(usize, Rule)>,
-    /// Not in the README.
-    pub(super) hidden: bool,
 }
 
 /// A line with `@schema`.
@@ -87,294 +84,157 @@ impl Values {
 
 /// Reads a values.yaml, or returns all errors in its comments.
 pub(super) fn parse(file: &str, text: &str) -> Result<Values, Vec<Finding>> {
-    let defaults: Value = serde_saphyr::from_str(text)
-        .map_err(|error| vec![Finding::new(file, 1, format!("is not valid YAML: {error}"))])?;
+    let invalid = |error| vec![Finding::new(file, 1, format!("is not valid YAML: {error}"))];
+    let defaults: Value = serde_saphyr::from_str(text).map_err(invalid)?;
+    let keys = keys::read(text, &defaults).map_err(invalid)?;
     let mut reader = Reader {
         file,
-        lines: yaml_lines::read(text),
-        at: 0,
+        comments: comments(text),
         findings: Vec::new(),
     };
-    let sections = reader.sections(&defaults);
-    reader.findings.sort();
-    reader.findings.dedup();
-    if reader.findings.is_empty() {
-        Ok(Values { sections, defaults })
-    } else {
-        Err(reader.findings)
+    let mut sections = reader.sections();
+    for key in &keys {
+        let entry = reader.entry(&[], key, &defaults);
+        if let Some((_, section)) = sections.range_mut(..key.line).next_back() {
+            section.entries.push(entry);
+        }
     }
+    for (line, comment) in std::mem::take(&mut reader.comments) {
+        if comment.text.starts_with('@') {
+            reader.error(
+                line,
+                "this comment must be directly above the value that it describes",
+            );
+        }
+    }
+    if !reader.findings.is_empty() {
+        reader.findings.sort();
+        return Err(reader.findings);
+    }
+    let sections = sections
+        .into_values()
+        .filter(|section| !section.entries.is_empty());
+    Ok(Values {
+        sections: sections.collect(),
+        defaults,
+    })
 }
 
 struct Reader<'a> {
     file: &'a str,
-    lines: Vec<Line>,
-    at: usize,
+    /// The comments that nothing has used yet, by line.
+    comments: BTreeMap<usize, Comment<'a>>,
     findings: Vec<Finding>,
 }
 
-/// Consecutive comment lines: number, column, text.
-type Comment = Vec<(usize, usize, String)>;
+/// A line that has only a comment.
+struct Comment<'a> {
+    indent: usize,
+    /// Empty for an example.
+    text: &'a str,
+    is_above_blank: bool,
+}
+
+fn comments(text: &str) -> BTreeMap<usize, Comment<'_>> {
+    let lines: Vec<&str> = text.lines().collect();
+    let mut comments = BTreeMap::new();
+    for (number, line) in (1..).zip(&lines) {
+        if let Some(text) = line.trim_start().strip_prefix('#') {
+            let comment = Comment {
+                indent: line.len() - line.trim_start().len(),
+                text: if text.starts_with("  ") { "" } else { text.trim() },
+                is_above_blank: lines.get(number).is_none_or(|next| next.trim().is_empty()),
+            };
+            comments.insert(number, comment);
+        }
+    }
+    comments
+}
 
 impl Reader<'_> {
-    fn sections(&mut self, defaults: &Value) -> Vec<Section> {
-        let mut sections = vec![Section::default()];
-        while self.at < self.lines.len() {
-            if let Some(section) = self.entries_until_section(&[], defaults, &mut sections) {
-                sections.push(section);
+    /// The sections by their first line, without entries.
+    fn sections(&mut self) -> BTreeMap<usize, Section> {
+        let mut sections = BTreeMap::from([(0, Section::default())]);
+        let headings = self.comments.iter().filter_map(|(line, comment)| {
+            Some((
+                *line,
+                comment.indent,
+                comment.text.strip_prefix("@section")?.trim(),
+            ))
+        });
+        for (line, indent, title) in headings.collect::<Vec<_>>() {
+            let block: Vec<_> = (line..).map_while(|line| self.comments.remove(&line)).collect();
+            if indent > 0 || title.is_empty() || !block.last().is_some_and(|last| last.is_above_blank) {
+                self.error(
+                    line,
+                    "a section must be `# @section TITLE` in column 0 with a blank line below it",
+                );
             }
+            let section = Section {
+                title: title.to_owned(),
+                text: prose(block.iter().skip(1).map(|comment| comment.text)),
+                entries: Vec::new(),
+            };
+            sections.insert(line, section);
         }
-        let found: Vec<&str> = sections
-            .iter()
-            .flat_map(|section| &section.entries)
-            .filter_map(|entry| entry.path.last().map(String::as_str))
-            .collect();
-        self.same_keys(1, "the file", &found, defaults);
-        sections.retain(|section| !section.entries.is_empty());
         sections
     }
 
-    /// Reads keys of column 0 into the last section, until a new one begins.
-    fn entries_until_section(
-        &mut self,
-        path: &[String],
-        defaults: &Value,
-        sections: &mut [Section],
-    ) -> Option<Section> {
-        loop {
-            let block = self.comment();
-            if let Some(title) = block
-                .first()
-                .and_then(|(_, _, text)| text.trim().strip_prefix("@section"))
-            {
-                let section = Section {
-                    title: title.trim().to_owned(),
-                    text: prose(block.iter().skip(1).map(|(_, _, text)| text.as_str())),
-                    entries: Vec::new(),
-                };
-                if let Some((line, indent, _)) = block.first()
-                    && (*indent > 0 || section.title.is_empty() || !self.at_blank())
-                {
-                    self.error(
-                        *line,
-                        "a section must be `# @section TITLE` in column 0 with a blank line below it",
-                    );
-                }
-                return Some(section);
-            }
-            if self.at >= self.lines.len() {
-                return None;
-            }
-            let entry = self.entry(path, 0, &block, defaults);
-            if let (Some(entry), Some(section)) = (entry, sections.last_mut()) {
-                section.entries.push(entry);
-            }
-        }
-    }
-
-    /// Reads the comment directly above the next key; empty when a blank line separates them.
-    fn comment(&mut self) -> Comment {
-        let mut block = Comment::new();
-        while let Some(line) = self.lines.get(self.at) {
-            match &line.kind {
-                LineKind::Comment(text) => block.push((line.number, line.indent, text.clone())),
-                LineKind::Blank => {
-                    if block
-                        .first()
-                        .is_some_and(|(_, _, text)| text.contains("@section"))
-                    {
-                        return block;
-                    }
-                    let stray = block
-                        .iter()
-                        .find(|(_, _, text)| text.trim().starts_with('@'))
-                        .map(|(number, _, _)| *number);
-                    if let Some(number) = stray {
-                        self.error(
-                            number,
-                            "this comment must be directly above the value that it describes",
-                        );
-                    }
-                    block.clear();
-                }
-                LineKind::Key(..) | LineKind::Other => return block,
-            }
-            self.at += 1;
-        }
-        block
-    }
-
-    fn at_blank(&self) -> bool {
-        self.lines
-            .get(self.at)
-            .is_none_or(|line| line.kind == LineKind::Blank)
-    }
-
-    /// Reads the next key with everything below it.
-    fn entry(&mut self, path: &[String], indent: usize, block: &Comment, parent: &Value) -> Option<Entry> {
-        let line = self.lines.get(self.at)?.clone();
-        self.at += 1;
-        let LineKind::Key(name, inline) = line.kind else {
-            // Part of a value. The comparison with the parser finds keys that are missed here.
-            return None;
+    /// Reads a key with everything below it.
+    fn entry(&mut self, path: &[String], key: &Key, parent: &Value) -> Entry {
+        let path = below(path, &key.name);
+        let default = parent[&key.name].clone();
+        let notes = self.notes(key);
+        let content = if key.inner.is_empty() || !notes.rules.is_empty() {
+            Content::Single
+        } else {
+            let inner = key.inner.iter().map(|key| self.entry(&path, key, &default));
+            Content::Group(inner.collect())
         };
-        if line.indent != indent {
-            self.error(
-                line.number,
-                format!(
-                    "{name} is in column {}, and must be in {indent} like its neighbours",
-                    line.indent
-                ),
-            );
-        }
-        let path = below(path, &name);
-        let Some(default) = parent.get(&name).cloned() else {
-            self.error(
-                line.number,
-                format!(
-                    "{} must be written in block style: the YAML parser finds no such key",
-                    dotted(&path)
-                ),
-            );
-            return None;
-        };
-        let notes = self.notes(line.indent, block);
-        let content = match &default {
-            Value::Object(fields) if !fields.is_empty() && notes.rules.is_empty() => {
-                Content::Group(if inline.is_empty() {
-                    self.group(&path, line.number, line.indent, &default)
-                } else {
-                    inline_group(&path, line.number, fields)
-                })
-            }
-            _ => {
-                self.skip_deeper(line.indent);
-                Content::Single
-            }
-        };
-        Some(Entry {
+        Entry {
             path,
-            line: line.number,
+            line: key.line,
             notes,
             default,
             content,
-        })
-    }
-
-    fn group(&mut self, path: &[String], line: usize, outer: usize, default: &Value) -> Vec<Entry> {
-        let mut entries = Vec::new();
-        let mut column = None;
-        loop {
-            let before = self.at;
-            let block = self.comment();
-            match self.lines.get(self.at) {
-                Some(next) if next.indent > outer => {
-                    let column = *column.get_or_insert(next.indent);
-                    entries.extend(self.entry(path, column, &block, default));
-                }
-                _ => {
-                    self.at = before;
-                    break;
-                }
-            }
         }
-        let found: Vec<&str> = entries
-            .iter()
-            .filter_map(|entry| entry.path.last().map(String::as_str))
-            .collect();
-        self.same_keys(line, &dotted(path), &found, default);
-        entries
     }
 
-    /// Skips the lines of a value: everything that is indented deeper, and lists in the column of the key.
-    fn skip_deeper(&mut self, indent: usize) {
-        let mut end = self.at;
-        for (index, line) in self.lines.iter().enumerate().skip(self.at) {
-            match line.kind {
-                LineKind::Blank | LineKind::Comment(_) => {}
-                LineKind::Other => end = index + 1,
-                LineKind::Key(..) if line.indent > indent => end = index + 1,
-                LineKind::Key(..) => break,
-            }
-        }
-        self.at = end;
-    }
-
-    fn notes(&mut self, indent: usize, block: &Comment) -> Notes {
-        let mut notes = Notes::default();
+    fn notes(&mut self, key: &Key) -> Notes {
+        let above = (1..key.line)
+            .rev()
+            .map_while(|line| self.comments.remove_entry(&line));
+        let block: Vec<_> = above.filter(|(_, comment)| !comment.text.is_empty()).collect();
+        let mut rules = Vec::new();
         let mut text = Vec::new();
-        for (number, column, comment) in block {
-            if comment.starts_with("  ") {
-                continue;
-            }
-            if *column != indent {
+        for (line, comment) in block.into_iter().rev() {
+            if comment.indent != key.indent {
                 self.error(
-                    *number,
+                    line,
                     "this comment must be in the column of the key below it; if it does not describe that key, put a blank line \
                      between them or, for an example, two spaces after #",
                 );
             }
-            let comment = comment.trim();
-            if let Some(rule) = comment.strip_prefix("@schema") {
+            if let Some(rule) = comment.text.strip_prefix("@schema") {
                 match read_rule(rule.trim()) {
-                    Ok(rule) => notes.rules.push((*number, rule)),
-                    Err(why) => self.error(*number, why),
+                    Ok(rule) => rules.push((line, rule)),
+                    Err(why) => self.error(line, why),
                 }
-            } else if comment == "@hidden" {
-                notes.hidden = true;
-            } else if comment.starts_with('@') {
-                self.error(
-                    *number,
-                    format!("{comment:?} must be @section, @schema or @hidden"),
-                );
+            } else if comment.text.starts_with('@') {
+                self.error(line, format!("{:?} must be @section or @schema", comment.text));
             } else {
-                text.push(comment);
+                text.push(comment.text);
             }
         }
-        notes.text = prose(text.into_iter());
-        notes
-    }
-
-    fn same_keys(&mut self, line: usize, of: &str, found: &[&str], parsed: &Value) {
-        let found: BTreeSet<&str> = found.iter().copied().collect();
-        let parsed: BTreeSet<&str> = parsed
-            .as_object()
-            .into_iter()
-            .flat_map(Map::keys)
-            .map(String::as_str)
-            .collect();
-        let missed: Vec<&str> = parsed.difference(&found).copied().collect();
-        if !missed.is_empty() {
-            self.error(
-                line,
-                format!("in {of}, {} must be written in block style", missed.join(", ")),
-            );
+        Notes {
+            text: prose(text.into_iter()),
+            rules,
         }
     }
 
     fn error(&mut self, line: usize, text: impl Into<String>) {
         self.findings.push(Finding::new(self.file, line, text));
     }
-}
-
-/// The keys of a map that is written in one line, which have no comments.
-fn inline_group(path: &[String], line: usize, fields: &Map<String, Value>) -> Vec<Entry> {
-    fields
-        .iter()
-        .map(|(name, default)| {
-            let path = below(path, name);
-            let content = match default {
-                Value::Object(inner) if !inner.is_empty() => Content::Group(inline_group(&path, line, inner)),
-                _ => Content::Single,
-            };
-            Entry {
-                path,
-                line,
-                notes: Notes::default(),
-                default: default.clone(),
-                content,
-            }
-        })
-        .collect()
 }
 
 fn read_rule(text: &str) -> Result<Rule, String> {

@@ -106,7 +106,7 @@ fn requires_a_type_where_the_default_has_none() {
             "values.yaml:1: @schema prot: there is no such type",
         ),
         (
-            "# @schema port\n# @schema nodePort\na: 1\n",
+            "# @schema port\n# @schema seconds\na: 1\n",
             "values.yaml:2: a must have one type",
         ),
     ] {

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::*;
+use crate::charts::dotted;
 
 fn read(text: &str) -> Values {
     parse("values.yaml", text).unwrap_or_else(|wrong| panic!("{wrong:?}"))
@@ -85,12 +86,19 @@ fn a_map_without_schema_is_a_group() {
 }
 
 #[test]
-fn reads_schema_lines_and_hidden() {
-    let values = read("# Text.\n# @schema port\n# @schema {\"minimum\": 1024}\n# @hidden\na: 4124\n");
+fn keys_inside_values_are_not_values() {
+    let values =
+        read("a:\n  - b: 1\n    c: 2\ne: |\n  f: 1\n\n  g: 2\nk: [\"#\", '}'] # l: 1\n\"m/n\": \"x # y\"\n");
+    let paths: Vec<String> = described(&values).into_iter().map(|(path, _)| path).collect();
+    assert_eq!(paths, ["a", "e", "k", "m/n"]);
+}
+
+#[test]
+fn reads_schema_lines() {
+    let values = read("# Text.\n# @schema port\n# @schema {\"minimum\": 1024}\na: 4124\n");
     let notes = &values.all()[0].notes;
     assert!(matches!(&notes.rules[0], (2, Rule::Named(name)) if name == "port"));
     assert!(matches!(&notes.rules[1], (3, Rule::Merged(json)) if json["minimum"] == 1024));
-    assert!(notes.hidden);
     assert_eq!(notes.text, "Text.");
 }
 
@@ -106,7 +114,6 @@ fn errors_have_the_line() {
         ("# @section\n\na: 1\n", 1, "a section must be"),
         ("# @section Title\na: 1\n", 1, "a section must be"),
         ("a:\n  b: 1\n  # About c?\nc: 1\n", 3, "in the column"),
-        ("a:\n  ? b\n  : 1\n", 1, "block style"),
     ] {
         let found = wrong(text);
         assert!(
