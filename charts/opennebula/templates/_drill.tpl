@@ -1,9 +1,3 @@
-{{- define "opennebula.drill.selectorLabels" -}}
-app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
-app.kubernetes.io/component: drill
-{{- end -}}
-
 {{/*
 A drill connects only to the repository with the backup, or to the database of which it takes a dump: its oned knows hypervisors, and must not
 reach them. Call with a dict: root, name, annotations.
@@ -19,7 +13,7 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      {{- include "opennebula.drill.selectorLabels" . | nindent 6 }}
+      {{- include "opennebula.componentLabels" (dict "root" . "component" "drill") | nindent 6 }}
   policyTypes: [Ingress, Egress]
   egress:
     {{- include "opennebula.egress.dns" . | nindent 4 }}

@@ -22,7 +22,7 @@ DB_TLS: {{ $database.tls }}
 {{- end }}
 {{- if include "opennebula.hasStandby" . }}
 ONEPOD_STANDBY: "yes"
-{{- if or .Values.persistence.shared.enabled (not .Values.persistence.enabled) }}
+{{- if include "opennebula.hasOwnFiles" . }}
 ONEPOD_OWN_VOLUME: "yes"
 {{- end }}
 {{- end }}

@@ -44,18 +44,21 @@ aliases in one release must not share an object, so every name has the alias in 
 
 {{/* Selector labels of the front-end's pods. They must never change, because a StatefulSet's selector is immutable. */}}
 {{- define "opennebula.selectorLabels" -}}
-app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
-app.kubernetes.io/component: front-end
+{{- include "opennebula.componentLabels" (dict "root" . "component" "front-end") -}}
+{{- end -}}
+
+{{/* The labels that select a component of the release. Call with a dict: root, component. */}}
+{{- define "opennebula.componentLabels" -}}
+app.kubernetes.io/name: {{ include "opennebula.name" .root | quote }}
+app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
+app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 
 {{/* Call with a dict: root, component. */}}
 {{- define "opennebula.labels" -}}
-{{- with .root -}}
-app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{ include "opennebula.componentLabels" . }}
+{{- with .root }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/component: {{ $.component }}
 app.kubernetes.io/part-of: opennebula
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
@@ -248,6 +251,22 @@ pod earlier.
 {{- else -}}
 {{- .Values.serviceAccount.name | default "default" -}}
 {{- end -}}
+{{- end -}}
+
+{{/* Binds the Role of the same name. Call with a dict: account, and what opennebula.metadata takes. */}}
+{{- define "opennebula.roleBinding" -}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "opennebula.metadata" . | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ .name }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ .account | quote }}
+    namespace: {{ .root.Release.Namespace | quote }}
 {{- end -}}
 
 {{/* The affinity of the front-end's pod. */}}

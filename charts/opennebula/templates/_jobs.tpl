@@ -9,7 +9,7 @@ YAML: what is its own), and if it has any: labels and annotations, which the val
 {{- range $kind, $values := dict "labels" $jobs.podLabels "annotations" $jobs.podAnnotations -}}
 {{- $_ := set $given $kind (include "opennebula.tpl" (dict "root" $root "value" $values) | fromYaml) -}}
 {{- end -}}
-{{- $selector := merge (dict "app.kubernetes.io/component" .component) (include "opennebula.selectorLabels" $root | fromYaml) -}}
+{{- $selector := include "opennebula.componentLabels" . | fromYaml -}}
 {{- $metadata := dict "labels" (merge $selector $given.labels (.labels | default dict) ($root.Values.commonLabels | default dict)) -}}
 {{- with merge $given.annotations (.annotations | default dict) ($root.Values.commonAnnotations | default dict) -}}
 {{- $_ := set $metadata "annotations" . -}}

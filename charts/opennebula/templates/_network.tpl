@@ -98,20 +98,16 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 
 {{/* The rule for connections to the database. */}}
 {{- define "opennebula.egress.database" -}}
-{{- if .Values.mariadb.enabled -}}
+{{- if or .Values.mariadb.enabled .Values.mariadbOperator.enabled -}}
 - to:
     - podSelector:
         matchLabels:
+          {{- if .Values.mariadb.enabled }}
           {{- include "opennebula.mariadb.selectorLabels" . | nindent 10 }}
-  ports:
-    - port: 3306
-      protocol: TCP
-{{- else if .Values.mariadbOperator.enabled -}}
-- to:
-    - podSelector:
-        matchLabels:
+          {{- else }}
           app.kubernetes.io/name: mariadb
           app.kubernetes.io/instance: {{ include "opennebula.mariadbOperator.name" . | quote }}
+          {{- end }}
   ports:
     - port: 3306
       protocol: TCP

@@ -10,9 +10,7 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
-      app.kubernetes.io/instance: {{ .Release.Name | quote }}
-      app.kubernetes.io/component: secrets
+      {{- include "opennebula.componentLabels" (dict "root" . "component" "secrets") | nindent 6 }}
   policyTypes: [Ingress, Egress]
   egress:
     {{- include "opennebula.egress.dns" . | nindent 4 }}
@@ -51,9 +49,7 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
-      app.kubernetes.io/instance: {{ .Release.Name | quote }}
-      app.kubernetes.io/component: verify
+      {{- include "opennebula.componentLabels" (dict "root" . "component" "verify") | nindent 6 }}
   policyTypes: [Ingress, Egress]
   egress:
     {{- include "opennebula.egress.dns" . | nindent 4 }}

@@ -23,9 +23,7 @@ spec:
         # `helm test`
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: {{ include "opennebula.name" $ | quote }}
-              app.kubernetes.io/instance: {{ $.Release.Name | quote }}
-              app.kubernetes.io/component: verify
+              {{- include "opennebula.componentLabels" (dict "root" $ "component" "verify") | nindent 14 }}
         # The front-end itself, through the Service of the API
         - podSelector:
             matchLabels:

@@ -25,7 +25,7 @@ spec:
     - from:
         - podSelector:
             matchLabels:
-              {{- include "opennebula.drill.selectorLabels" . | nindent 14 }}
+              {{- include "opennebula.componentLabels" (dict "root" . "component" "drill") | nindent 14 }}
 ---
 {{- end }}
 {{- end }}

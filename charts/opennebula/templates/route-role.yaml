@@ -12,16 +12,5 @@ rules:
     resourceNames: [{{ include "opennebula.podNames" . | replace "," ", " }}]
     verbs: [get, patch]
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  {{- include "opennebula.metadata" (dict "root" . "name" $name "component" "front-end") | nindent 2 }}
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: {{ $name }}
-subjects:
-  - kind: ServiceAccount
-    name: {{ include "opennebula.serviceAccountName" . | quote }}
-    namespace: {{ .Release.Namespace | quote }}
+{{ include "opennebula.roleBinding" (dict "root" . "name" $name "component" "front-end" "account" (include "opennebula.serviceAccountName" .)) }}
 {{- end }}

@@ -11,9 +11,7 @@ spec:
     matchNames: [{{ $.Release.Namespace | quote }}]
   selector:
     matchLabels:
-      app.kubernetes.io/name: {{ include "opennebula.name" $ | quote }}
-      app.kubernetes.io/instance: {{ $.Release.Name | quote }}
-      app.kubernetes.io/component: metrics
+      {{- include "opennebula.componentLabels" (dict "root" $ "component" "metrics") | nindent 6 }}
   endpoints:
     {{- include "opennebula.metricsEndpoints" (dict "root" $ "port" "metrics" "values" .) | nindent 4 }}
 {{- end }}

@@ -69,11 +69,7 @@ spec:
           {{- else }}
           args: [layout]
           {{- end }}
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- toYaml .Values.secretsJob.resources | nindent 12 }}
-          securityContext:
-            {{- include "opennebula.containerSecurityContext" . | nindent 12 }}
+          {{- include "opennebula.auxiliaryContainer" . | nindent 10 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/one
@@ -96,11 +92,7 @@ spec:
             - --timeout={{ .Values.monitord.discoveryTimeout }}
             - --output=/run/discovered/monitor-address
           # Shows errors in `kubectl describe pod`.
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- toYaml .Values.secretsJob.resources | nindent 12 }}
-          securityContext:
-            {{- include "opennebula.containerSecurityContext" . | nindent 12 }}
+          {{- include "opennebula.auxiliaryContainer" . | nindent 10 }}
           volumeMounts:
             - name: discovered
               mountPath: /run/discovered
@@ -312,11 +304,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources:
-            {{- toYaml .Values.secretsJob.resources | nindent 12 }}
-          securityContext:
-            {{- include "opennebula.containerSecurityContext" . | nindent 12 }}
+          {{- include "opennebula.auxiliaryContainer" . | nindent 10 }}
           volumeMounts:
             - name: token
               mountPath: /var/run/secrets/kubernetes.io/serviceaccount
@@ -412,3 +400,11 @@ spec:
           requests:
             storage: 1Gi
   {{- end }}
+
+{{- define "opennebula.auxiliaryContainer" -}}
+terminationMessagePolicy: FallbackToLogsOnError
+resources:
+  {{- toYaml .Values.secretsJob.resources | nindent 2 }}
+securityContext:
+  {{- include "opennebula.containerSecurityContext" . | nindent 2 }}
+{{- end }}
