@@ -1,8 +1,7 @@
-//! Which connections a release may have: docs/maintainers/network-flows.md as data, and the evaluation of NetworkPolicies against it.
+//! Which connections a release may have: `flows.yaml`, and the evaluation of NetworkPolicies against it.
 //!
 //! `tests/e2e` tries the same table with real connections.
 
-pub mod cidr;
 pub mod cluster;
 pub mod place;
 pub mod policy;
@@ -14,14 +13,14 @@ pub use place::Place;
 pub use policy::{Protocol, Verdict};
 pub use table::{Error, variants};
 
-/// A section of the page: values of the chart, and the flows that they allow and refuse.
+/// Values of the chart, and the flows that they allow and refuse.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Variant {
-    /// The section's heading.
-    pub title: &'static str,
+    /// The name in messages.
+    pub title: String,
     /// The chart's values.
     pub values: Value,
-    /// The rows of the section's table.
+    /// The connections to evaluate.
     pub flows: Vec<Flow>,
 }
 
@@ -38,6 +37,4 @@ pub struct Flow {
     pub port: u16,
     /// The expected decision.
     pub verdict: Verdict,
-    /// The row as the page has it, for messages.
-    pub row: &'static str,
 }

@@ -1,7 +1,7 @@
 //! The ends of the flows: pods of the release, other pods, and addresses.
 
 /// One end of a flow.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Deserialize)]
 #[expect(missing_docs, reason = "TITLES says what each of them is")]
 pub enum Place {
     FrontEnd,
@@ -41,7 +41,7 @@ pub enum Place {
     LinkLocal6,
 }
 
-/// Names of the places in docs/maintainers/network-flows.md.
+/// Names of the places in messages.
 const TITLES: [(Place, &str); 35] = [
     (Place::FrontEnd, "front-end"),
     (Place::OwnService, "front-end behind its own Service"),
@@ -96,16 +96,11 @@ const INSTANCE: &str = "app.kubernetes.io/instance";
 const COMPONENT: &str = "app.kubernetes.io/component";
 
 impl Place {
-    /// The name in docs/maintainers/network-flows.md.
+    /// The name in messages.
     #[must_use]
     pub fn title(self) -> &'static str {
         let row = TITLES.iter().find(|(place, _)| *place == self);
         row.map_or("", |(_, title)| title)
-    }
-
-    pub(super) fn titled(title: &str) -> Option<Self> {
-        let row = TITLES.iter().find(|(_, known)| *known == title);
-        row.map(|(place, _)| *place)
     }
 
     /// The pod that the tests put at this place.

@@ -1,57 +1,80 @@
-//! Reads docs/maintainers/network-flows.md.
+//! Reads `flows.yaml`.
 
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::{Flow, Place, Protocol, Variant, Verdict};
 
-const PAGE: &str = include_str!("../../../../docs/maintainers/network-flows.md");
-
-/// Why the page cannot be read.
+/// Why the file cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The YAML block of a section.
-    #[error("docs/maintainers/network-flows.md: the values of {0:?} are not valid: {1}")]
-    Values(&'static str, #[source] Box<serde_saphyr::Error>),
-    /// An unknown place, protocol or verdict.
-    #[error("docs/maintainers/network-flows.md: not a valid row: {0}")]
-    Row(&'static str),
+    /// Invalid YAML, or an unknown field or place.
+    #[error("tests/chart/flows.yaml: {0}")]
+    Invalid(#[from] Box<serde_saphyr::Error>),
+    /// A row that would check nothing.
+    #[error("tests/chart/flows.yaml: a row of {0:?} has no client, no server or no port")]
+    EmptyRow(String),
 }
 
-/// All sections, the default values first.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct RawVariant {
+    title: String,
+    values: Value,
+    passes: Vec<Row>,
+    #[serde(default)]
+    refused: Vec<Row>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Row {
+    from: Vec<Place>,
+    to: Vec<Place>,
+    #[serde(default)]
+    tcp: Vec<u16>,
+    #[serde(default)]
+    udp: Vec<u16>,
+}
+
+/// All variants, the default values first.
 pub fn variants() -> Result<Vec<Variant>, Error> {
-    let variant = |section: &'static str| {
-        let (title, text) = section.split_once('\n').unwrap_or((section, ""));
-        let values = text
-            .split("```yaml\n")
-            .nth(1)
-            .and_then(|rest| rest.split("```").next());
-        let values: Value = values
-            .map_or(Ok(json!({})), serde_saphyr::from_str)
-            .map_err(|error| Error::Values(title, Box::new(error)))?;
-        let rows = text.lines().filter(|line| line.starts_with("| ")).skip(1);
-        let flows = rows.map(|row| flow(row).ok_or(Error::Row(row)));
-        let flows = flows.collect::<Result<_, _>>()?;
-        Ok(Variant { title, values, flows })
-    };
-    PAGE.split("\n## ").skip(1).map(variant).collect()
+    let raw: Vec<RawVariant> = serde_saphyr::from_str(include_str!("../../flows.yaml")).map_err(Box::new)?;
+    raw.into_iter().map(RawVariant::resolve).collect()
 }
 
-fn flow(row: &'static str) -> Option<Flow> {
-    let cells: Vec<_> = row.split('|').map(str::trim).collect();
-    let [_, from, to, port, verdict, ..] = cells[..] else {
-        return None;
-    };
-    let (protocol, port) = port.split_once(' ')?;
-    Some(Flow {
-        from: Place::titled(from)?,
-        to: Place::titled(to)?,
-        protocol: Protocol::read(&json!(protocol))?,
-        port: port.parse().ok()?,
-        verdict: match verdict {
-            "passes" => Verdict::Passes,
-            "**refused**" => Verdict::Refused,
-            _ => return None,
-        },
-        row,
-    })
+impl RawVariant {
+    fn resolve(self) -> Result<Variant, Error> {
+        let passes = self.passes.iter().map(|row| row.flows(Verdict::Passes));
+        let refused = self.refused.iter().map(|row| row.flows(Verdict::Refused));
+        let rows: Vec<_> = passes.chain(refused).collect();
+        if rows.iter().any(Vec::is_empty) {
+            return Err(Error::EmptyRow(self.title));
+        }
+        Ok(Variant {
+            title: self.title,
+            values: self.values,
+            flows: rows.concat(),
+        })
+    }
+}
+
+impl Row {
+    fn flows(&self, verdict: Verdict) -> Vec<Flow> {
+        let mut flows = Vec::new();
+        for &from in &self.from {
+            for &to in &self.to {
+                for (protocol, ports) in [(Protocol::Tcp, &self.tcp), (Protocol::Udp, &self.udp)] {
+                    flows.extend(ports.iter().map(|&port| Flow {
+                        from,
+                        to,
+                        protocol,
+                        port,
+                        verdict,
+                    }));
+                }
+            }
+        }
+        flows
+    }
 }

@@ -1,13 +1,13 @@
-//! docs/maintainers/network-flows.md against the rendered NetworkPolicies, and the policies against the page: every rule and every port
+//! `flows.yaml` against the rendered NetworkPolicies, and the policies against that file: every rule and every port
 //! has a row that needs it.
 
 use std::collections::BTreeMap;
 
-use chart_tests::flows::cidr::Cidr;
 use chart_tests::flows::cluster::{self, declared_ports, endpoint, judge};
 use chart_tests::flows::policy::{self, Endpoint, Policy, decide};
 use chart_tests::flows::{Flow, Place, Protocol, Variant, Verdict};
 use chart_tests::object::{Object, items};
+use ipnet::IpNet;
 use serde_json::{Value, json};
 
 use crate::{find, of_kind, render, selects, try_find};
@@ -21,15 +21,15 @@ fn policies(objects: &[Object]) -> Vec<Policy> {
 }
 
 /// The rows whose verdict differs.
-fn wrong(flows: &[Flow], objects: &[Object], policies: &[Policy]) -> Vec<&'static str> {
+fn wrong(flows: &[Flow], objects: &[Object], policies: &[Policy]) -> Vec<String> {
     let wrong = flows
         .iter()
         .filter(|flow| judge(flow, objects, policies).unwrap() != flow.verdict);
-    wrong.map(|flow| flow.row).collect()
+    wrong.map(|flow| format!("{flow:?}")).collect()
 }
 
 #[test]
-fn policies_decide_as_the_page_says() {
+fn policies_decide_as_the_table_says() {
     for Variant { title, values, flows } in variants() {
         let objects = render(&values);
         let wrong = wrong(&flows, &objects, &policies(&objects));
@@ -110,11 +110,14 @@ fn every_rule_port_peer_and_exception_is_needed_by_a_row() {
             .map(|object| object.value().clone())
             .collect();
         for (change, policies) in mutants(&all) {
-            let policies: Vec<_> = policies
-                .iter()
-                .map(|manifest| policy::read(manifest).unwrap())
-                .collect();
-            *noticed.entry(change).or_insert(false) |= !wrong(&flows, &objects, &policies).is_empty();
+            let noticed = noticed.entry(change).or_insert(false);
+            if !*noticed {
+                let policies: Vec<_> = policies
+                    .iter()
+                    .map(|manifest| policy::read(manifest).unwrap())
+                    .collect();
+                *noticed = !wrong(&flows, &objects, &policies).is_empty();
+            }
         }
     }
     assert!(noticed.len() > 100, "only {} changes were tried", noticed.len());
@@ -305,10 +308,11 @@ fn blocks_have_the_exceptions_that_are_within_them() {
     assert_eq!(rules.len(), 2);
     for rule in rules {
         for (peer, block) in items(&rule["to"]).iter().zip(&blocks) {
-            let cidr = Cidr::parse(block).unwrap();
-            let within = exceptions
-                .split(' ')
-                .filter(|part| Cidr::parse(part).unwrap().is_part_of(cidr));
+            let cidr: IpNet = block.parse().unwrap();
+            let within = exceptions.split(' ').filter(|part| {
+                let part: IpNet = part.parse().unwrap();
+                part.prefix_len() > cidr.prefix_len() && cidr.contains(&part)
+            });
             assert_eq!(peer["ipBlock"]["cidr"], *block);
             assert_eq!(
                 items(&peer["ipBlock"]["except"]),

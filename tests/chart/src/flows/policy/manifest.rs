@@ -1,10 +1,10 @@
 //! A NetworkPolicy's manifest, validated as the API server does, and as `kubectl --validate=strict` does for the names of
 //! its fields.
 
+use ipnet::IpNet;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::super::cidr::Cidr;
 use super::{Endpoint, Labels, Pod, Policy, Protocol, Rule, Target};
 
 /// Why a manifest is not a valid NetworkPolicy.
@@ -56,9 +56,9 @@ pub(super) struct Peer {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct IpBlock {
-    cidr: Cidr,
+    cidr: IpNet,
     #[serde(default)]
-    except: Vec<Cidr>,
+    except: Vec<IpNet>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -169,7 +169,11 @@ impl Peer {
             Some(_) if selectors.iter().any(|selector| selector.is_some()) => {
                 Err("a peer has an ipBlock and a selector".to_owned())
             }
-            Some(IpBlock { cidr, except }) if except.iter().any(|part| !part.is_part_of(*cidr)) => {
+            Some(IpBlock { cidr, except })
+                if except
+                    .iter()
+                    .any(|part| part.prefix_len() <= cidr.prefix_len() || !cidr.contains(part)) =>
+            {
                 Err(format!("except: {except:?} is not within {cidr:?}"))
             }
             None if selectors.iter().all(|selector| selector.is_none()) => {
@@ -183,7 +187,7 @@ impl Peer {
     pub(super) fn is(&self, other: &Endpoint, namespace: &str) -> bool {
         match (&self.ip_block, other) {
             (Some(block), Endpoint::Pod(Pod { address, .. }) | Endpoint::Address(address)) => {
-                block.cidr.contains(*address) && !block.except.iter().any(|part| part.contains(*address))
+                block.cidr.contains(address) && !block.except.iter().any(|part| part.contains(address))
             }
             (None, Endpoint::Pod(pod)) => {
                 let in_namespace = match &self.namespace_selector {

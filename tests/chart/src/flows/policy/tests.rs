@@ -91,9 +91,10 @@ const INVALID: &str = "
 {policyTypes: [ingress]} | ingress
 {egress: [{from: []}]} | from
 {ingress: [{from: [{}]}]} | neither a selector
-{ingress: [{from: [{ipBlock: {cidr: 192.0.2.1}}]}]} | CIDR
+{ingress: [{from: [{ipBlock: {cidr: 192.0.2.1}}]}]} | invalid IP address syntax
 {ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}, podSelector: {}}]}]} | and a selector
 {ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8, except: [169.254.0.0/16]}}]}]} | except
+{ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8, except: [10.0.0.0/8]}}]}]} | except
 {ingress: [{from: [{podSelector: {matchExpressions: [{key: a, operator: In}]}}]}]} | matchExpressions
 {podSelector: {matchExpressions: [{key: a, operator: Exists, values: [b]}]}} | matchExpressions
 {ingress: [{ports: [{port: 0}]}]} | must not be 0
