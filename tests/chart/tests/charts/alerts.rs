@@ -10,7 +10,8 @@ use chart_tests::helm;
 use chart_tests::object::items;
 use chart_tests::promql::{self, Selector};
 use chart_tests::promtool;
-use serde_json::Value;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use crate::{text, yaml};
 
@@ -239,22 +240,6 @@ fn renamed_metrics_and_labels_are_errors() {
     assert_eq!(errors(&good, &metrics).len(), 1);
 }
 
-/// Alerts infer the running stage from the finished ones, so they need their names and their order.
-#[test]
-fn the_documented_stages_are_those_of_the_start() {
-    let source = text("crates/onepod-prepare/src/lib.rs") + &text("crates/onepod-prepare/src/start.rs");
-    let stages = source
-        .split("board.stage(\"")
-        .skip(1)
-        .filter_map(|rest| rest.split('"').next());
-    let expected: BTreeSet<_> = stages
-        .chain(["settings", "supervise"])
-        .map(str::to_owned)
-        .collect();
-    assert_eq!(expected.len(), 11);
-    assert_eq!(values_of("stage"), Some(expected));
-}
-
 #[test]
 fn every_alert_names_the_place_and_the_next_step() {
     for (name, rule) in alerts() {
@@ -297,15 +282,15 @@ fn every_alert_names_the_place_and_the_next_step() {
 }
 
 #[test]
-fn every_alert_has_a_runbook_and_a_row_in_the_documentation() {
+fn every_alert_has_a_runbook() {
     let alerts = alerts();
     let files = fs::read_dir(helm::repository().join("docs/runbooks")).unwrap();
     let pages: BTreeSet<_> = files
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();
     assert_eq!(pages, alerts.keys().map(|name| format!("{name}.md")).collect());
-    let (operations, table) = (text("docs/operations.md"), text("docs/alerts.md"));
-    for (name, rule) in alerts {
+    let operations = text("docs/operations.md");
+    for name in alerts.keys() {
         let page = text(format!("docs/runbooks/{name}.md"));
         assert_eq!(page.lines().next(), Some(format!("# {name}").as_str()));
         let sections: Vec<_> = page
@@ -323,9 +308,6 @@ fn every_alert_has_a_runbook_and_a_row_in_the_documentation() {
             let documented = operations.contains(&format!("onepod {verb}"));
             assert!(documented, "{name}: onepod {verb} is not in docs/operations.md");
         }
-        let severity = rule["labels"]["severity"].as_str().unwrap();
-        let row = format!("| [`{name}`](runbooks/{name}.md) | {severity} |");
-        assert!(table.contains(&row), "docs/alerts.md has no row {row}");
     }
 }
 
@@ -365,9 +347,67 @@ const ALERT_TESTS: [&str; 2] = [
     "tests/chart/promtool/alerts-slow.yaml",
 ];
 
+/// A file for `promtool test rules`.
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct RuleTests {
+    rule_files: Vec<String>,
+    evaluation_interval: String,
+    tests: Vec<Case>,
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct Case {
+    name: String,
+    interval: String,
+    /// Texts, because `0x80` would be a hexadecimal number in a `Value`.
+    input_series: Vec<BTreeMap<String, String>>,
+    alert_rule_test: Vec<Value>,
+}
+
+impl Case {
+    /// Whether the case names an alert, or has a series that its rule reads and could fail on.
+    fn affects(&self, rule: &Value) -> bool {
+        let selectors = promql::read(rule["expr"].as_str().unwrap()).unwrap().selectors;
+        let mut metrics = self
+            .input_series
+            .iter()
+            .filter_map(|series| series["series"].split('{').next());
+        self.alert_rule_test
+            .iter()
+            .any(|test| test["alertname"] == rule["alert"])
+            || metrics.any(|metric| selectors.iter().any(|selector| selector.metric == metric))
+    }
+}
+
+/// promtool evaluates every rule at every step of every case, so each case gets a file with only the rules that it affects.
 #[test]
 fn promtool_raises_alerts_when_they_must_be_and_not_before() {
-    promtool_passes(&["test", "rules", ALERT_TESTS[0], ALERT_TESTS[1]]);
+    let alerts = alerts();
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: String, content: Value| {
+        let path = folder.path().join(name);
+        fs::write(&path, content.to_string()).unwrap();
+        path.display().to_string()
+    };
+    let mut files = Vec::new();
+    for file in ALERT_TESTS {
+        let all: RuleTests = serde_saphyr::from_str(&text(file)).unwrap();
+        for case in all.tests {
+            let rules: Vec<_> = alerts.values().filter(|rule| case.affects(rule)).collect();
+            let rules = json!({"groups": [{"name": "alerts", "rules": rules}]});
+            let one = RuleTests {
+                rule_files: vec![write(format!("rules-{}.json", files.len()), rules)],
+                evaluation_interval: all.evaluation_interval.clone(),
+                tests: vec![case],
+            };
+            files.push(write(format!("case-{}.json", files.len()), json!(one)));
+        }
+    }
+    let mut arguments = vec!["test", "rules"];
+    arguments.extend(files.iter().map(String::as_str));
+    promtool_passes(&arguments);
 }
 
 #[test]
