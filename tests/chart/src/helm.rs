@@ -3,6 +3,7 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::OnceLock;
 
 use serde_json::Value;
 
@@ -27,7 +28,7 @@ pub enum Error {
 #[derive(Debug, Clone)]
 pub struct Helm {
     program: PathBuf,
-    version: String,
+    version: OnceLock<String>,
 }
 
 /// The root of the repository.
@@ -58,20 +59,29 @@ pub fn installed() -> Result<Vec<Helm>, Error> {
     if candidates.is_empty() {
         return Err(Error::Missing(place));
     }
-    let helm = |program| {
-        let version = String::new();
-        let helm = Helm { program, version };
-        let version = helm.run(&["version", "--short"])?.trim().to_owned();
-        Ok(Helm { version, ..helm })
+    let helm = |program| Helm {
+        program,
+        version: OnceLock::new(),
     };
-    candidates.into_iter().map(helm).collect()
+    Ok(candidates.into_iter().map(helm).collect())
 }
 
 impl Helm {
+    /// The path of the program.
+    #[must_use]
+    pub fn program(&self) -> &Path {
+        &self.program
+    }
+
     /// The version, such as `v4.1.4`.
     #[must_use]
     pub fn version(&self) -> &str {
-        &self.version
+        // Most tests need it only for a failure's message, and a start of Helm takes a third of the time of a render.
+        self.version
+            .get_or_init(|| match self.run(&["version", "--short"]) {
+                Ok(version) => version.trim().to_owned(),
+                Err(_) => self.program.display().to_string(),
+            })
     }
 
     /// The manifests of a chart, hooks and tests included, in Helm's order. Blank lines at the end of a document are removed, because

@@ -99,7 +99,8 @@ fn objects_keep_their_names() {
 #[test]
 fn rendering_is_reproducible() {
     for values in [json!({}), everything()] {
-        assert_eq!(manifests("opennebula", &values), manifests("opennebula", &values));
+        let again = manifests_of(&helm::opennebula(), "opennebula", &values);
+        assert_eq!(manifests("opennebula", &values), again);
     }
 }
 

@@ -11,6 +11,7 @@ mod addresses;
 mod alerts;
 mod aliases;
 mod backups;
+mod cache;
 mod commands;
 mod compose;
 mod database;
@@ -50,13 +51,17 @@ const RELEASE: &str = "opennebula";
 
 /// The rendered chart; every Helm must give the same.
 fn manifests(release: &str, values: &Value) -> String {
-    manifests_of(&helm::opennebula(), release, values)
+    same_from_every_helm(values, |helm| cache::template(helm, release, values))
 }
 
+/// The same for any chart, and without the cache.
 fn manifests_of(chart: &Path, release: &str, values: &Value) -> String {
+    same_from_every_helm(values, |helm| helm.template(chart, release, values))
+}
+
+fn same_from_every_helm(values: &Value, render: impl Fn(&Helm) -> Result<String, Error>) -> String {
     let mut texts = HELMS.iter().map(|helm| {
-        helm.template(chart, release, values)
-            .unwrap_or_else(|error| panic!("{}, with {values}: {error}", helm.version()))
+        render(helm).unwrap_or_else(|error| panic!("{}, with {values}: {error}", helm.version()))
     });
     let first = texts.next().unwrap();
     for text in texts {
@@ -68,7 +73,7 @@ fn manifests_of(chart: &Path, release: &str, values: &Value) -> String {
 /// The chart as one Helm renders it, for tests with very many values: that all of them give the same is tested elsewhere.
 fn manifests_of_one_helm(values: &Value) -> String {
     let helm = HELMS.last().unwrap();
-    let manifests = helm.template(&helm::opennebula(), RELEASE, values);
+    let manifests = cache::template(helm, RELEASE, values);
     manifests.unwrap_or_else(|error| panic!("{}, with {values}: {error}", helm.version()))
 }
 
@@ -84,7 +89,7 @@ fn objects(manifests: &str) -> Vec<Object> {
 /// Every Helm refuses these values, and the message contains all these words.
 fn refuses(values: &Value, words: &[impl AsRef<str>]) {
     for helm in &*HELMS {
-        let message = match helm.template(&helm::opennebula(), RELEASE, values) {
+        let message = match cache::template(helm, RELEASE, values) {
             Err(Error::Refused(message)) => message,
             Err(error) => panic!("{error}"),
             Ok(_) => panic!("{} renders {values}", helm.version()),
