@@ -117,6 +117,17 @@ fn metrics() -> BTreeMap<String, Labels> {
     found
 }
 
+/// The stages of a start. Alerts infer the running one from the finished ones.
+fn stages() -> BTreeSet<String> {
+    let source = text("crates/onepod-prepare/src/lib.rs") + &text("crates/onepod-prepare/src/start.rs");
+    let calls = source.split("board.stage(\"").skip(1);
+    let names = calls.filter_map(|rest| rest.split('"').next());
+    names
+        .chain(["settings", "supervise"])
+        .map(str::to_owned)
+        .collect()
+}
+
 /// The values that a label of onepod's metrics can have; `None` if they are not a fixed set.
 fn values_of(label: &str) -> Option<BTreeSet<String>> {
     let services: Value = toml::from_str(&text("image/services.toml")).unwrap();
@@ -125,7 +136,7 @@ fn values_of(label: &str) -> Option<BTreeSet<String>> {
         "state" => "| `onepod_service_state{",
         "phase" => "| `onepod_phase{",
         "role" => "| `onepod_role{",
-        "stage" => "| `onepod_stage_seconds{",
+        "stage" => return Some(stages()),
         "service" => return Some(keys("services").chain(keys("tasks")).collect()),
         "timer" => return Some(keys("timers").collect()),
         _ => return None,
