@@ -15,7 +15,6 @@ use onepod_database::mysql::{self};
 use onepod_database::schema::Schema;
 use onepod_database::sqlite;
 use onepod_database::state::DatabaseState;
-use onepod_os::files::{self};
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Restore, Settings};

@@ -14,7 +14,7 @@ use onepod_database::lock::Proof;
 use onepod_database::migration;
 use onepod_database::schema::Schema;
 use onepod_database::state::DatabaseState;
-use onepod_os::files::versioned::{self, FormatError};
+use onepod_os::files::versioned::{self};
 use onepod_os::files::{self, FileError};
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -23,7 +23,7 @@ use onepod_settings::{Database, Settings};
 use onepod_status::{Stage, StatusBoard};
 use tokio::time;
 
-use super::database::{self, DatabaseError, OpenDatabase};
+use super::database::{self, OpenDatabase};
 use crate::marker::{Marker, State};
 
 mod charset;

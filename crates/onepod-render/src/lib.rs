@@ -15,8 +15,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use oned_conf::{EditError, ParseError};
-use onepod_os::files::{self, FileError, mounts};
+use onepod_os::files::{self, mounts};
 use onepod_os::paths::Paths;
 use onepod_settings::overrides::{Operation, Override};
 use onepod_settings::vendor::{FILES, File, Grammar};

@@ -58,7 +58,7 @@ fn the_page_is_well_formed_and_loads_no_resource() {
     let mut open: Vec<&str> = Vec::new();
     for tag in page.split('<').skip(1) {
         let name = tag.split(['>', ' ']).next().unwrap();
-        if name == "!doctype" || name == "meta" || tag.split('>').next().unwrap().ends_with('/') {
+        if name == "!DOCTYPE" || name == "meta" || tag.split('>').next().unwrap().ends_with('/') {
             continue;
         }
         match name.strip_prefix('/') {

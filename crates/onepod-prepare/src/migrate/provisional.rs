@@ -38,7 +38,7 @@ pub enum Prospect {
 }
 
 impl Marker {
-    pub fn is_provisional(&self) -> bool {
+    pub(crate) fn is_provisional(&self) -> bool {
         self.state == State::Changing && !self.migrated_tables.is_empty()
     }
 }
