@@ -1,20 +1,26 @@
-//! Keeps Helm's answers in `target/tmp/renders` until the chart changes. Nearly all the time of these tests is Helm's, and many of them
+//! Keeps Helm's answers in `TEST_CACHE` or `target/tmp` until the chart changes. Nearly all the time of these tests is Helm's, and many of them
 //! render the same values. Every test still checks the answer in every run.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
+use std::time::Duration;
 
 use chart_tests::helm::{self, Error, Helm};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-/// The folder for the chart's content at the start of the test. Those for other contents are removed.
+/// The folder for the chart's content at the start of the test. Those for other contents are removed after a day: another
+/// checkout may use them.
 static FOLDER: LazyLock<PathBuf> = LazyLock::new(|| {
     let folder = folder_of_chart();
     fs::create_dir_all(&folder).unwrap();
     for other in fs::read_dir(folder.parent().unwrap()).unwrap().flatten() {
-        if other.path() != folder {
+        let age = other
+            .metadata()
+            .ok()
+            .and_then(|other| other.modified().ok()?.elapsed().ok());
+        if other.path() != folder && age.is_some_and(|age| age > Duration::from_hours(24)) {
             // Another test may be removing it too.
             drop(fs::remove_dir_all(other.path()));
         }
@@ -56,8 +62,10 @@ pub(crate) fn template(helm: &Helm, release: &str, values: &Value) -> Result<Str
 }
 
 fn folder_of_chart() -> PathBuf {
-    let renders = Path::new(env!("CARGO_TARGET_TMPDIR")).join("renders");
-    renders.join(digest(&helm::opennebula()))
+    let cache = std::env::var_os("TEST_CACHE").unwrap_or(env!("CARGO_TARGET_TMPDIR").into());
+    Path::new(&cache)
+        .join("renders")
+        .join(digest(&helm::opennebula()))
 }
 
 /// Of a file's content, or of the names and contents in a folder.
