@@ -23,10 +23,10 @@ use crate::commands::{
     after_help = "\
 The commands run inside the container:
 
-  kubectl exec service/opennebula-api -- onepod status      services, and what is wrong
-  kubectl exec service/opennebula-api -- onepod logs oned   its last messages
+  kubectl exec service/opennebula-api -- onepod status      # services, and what is wrong
+  kubectl exec service/opennebula-api -- onepod logs oned   # its last messages
   kubectl exec service/opennebula-api -- onepod restart fireedge
-  kubectl exec service/opennebula-api -- onepod host check  hypervisors and their connections
+  kubectl exec service/opennebula-api -- onepod host check  # hypervisors and their connections
 
 `onepod help COMMAND` shows examples and exit codes. Exit code 64 always means invalid settings, names or arguments."
 )]

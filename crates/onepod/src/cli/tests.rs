@@ -148,6 +148,8 @@ fn documented_commands_are_valid() {
     for page in pages {
         // Code is between backticks, inline and in blocks; the notes contain only code.
         let (first, step) = match page.extension().and_then(OsStr::to_str) {
+            // It is the help itself, with prose in its blocks.
+            _ if page.ends_with("docs/cli.md") => continue,
             Some("md") => (1, 2),
             Some("txt") => (0, 1),
             _ => continue,
@@ -158,16 +160,12 @@ fn documented_commands_are_valid() {
             let Some((before, rest)) = line.split_once("onepod ") else {
                 continue;
             };
-            let command = rest
-                .split([';', '|', '&', '#', '<', '>', '\'', '"'])
-                .next()
-                .unwrap();
+            let command = rest.split([';', '|', '#', '<', '>', '\'', '"']).next().unwrap();
             // The tutorial's variables.
             let command = command.replace("$HOST", "kvm-").replace("$DRIVER", "kvm");
             let words: Vec<&str> = command.split_whitespace().collect();
             let is_command = (before.is_empty() || before.ends_with(' '))
                 && !before.contains('#')
-                && !before.contains("Usage:")
                 && !before.contains("cargo ");
             let is_subcommand = |word: &&str| **word != *"help" && !word.contains(char::is_uppercase);
             if !is_command || !words.first().is_some_and(is_subcommand) {
