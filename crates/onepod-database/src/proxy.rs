@@ -43,13 +43,13 @@ mod fail_stop;
 mod handshake;
 mod hold;
 mod packet;
-mod relay;
+pub(crate) mod relay;
 mod statement;
 mod upstream;
 
 use fail_stop::FailStop;
 use hold::Hold;
-pub(super) use relay::Relay;
+use relay::Relay;
 
 /// Where the client libraries connect when the server is [`MySql::SOCKET_HOST`], unless this variable names another socket.
 pub const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";

@@ -5,7 +5,7 @@ use onepod_settings::MySql;
 use tokio::net::UnixListener;
 use tokio::time;
 
-use crate::proxy::Relay;
+use crate::proxy::relay::Relay;
 use crate::server::{MySqlError, REQUEST_TIMEOUT, within};
 use crate::thread;
 

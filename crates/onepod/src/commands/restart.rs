@@ -1,6 +1,6 @@
 //! `onepod restart`: restarts a service of the running pod, or runs a task or timer now, and reports the result.
 //!
-//! The supervisor does the work; this verb sends the request through the control socket and waits.
+//! The supervisor does the work; this command sends the request through the control socket and waits.
 
 use std::path::Path;
 use std::process::ExitCode;

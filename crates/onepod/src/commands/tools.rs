@@ -1,4 +1,4 @@
-//! Settings, log and processes for verbs that run the vendor's programs themselves.
+//! Settings, log and processes for commands that run the vendor's programs themselves.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -22,7 +22,7 @@ use super::{Failure, usage};
 /// How long the last log lines may take to be written.
 const LOG_FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The password in `ONEADMIN_PASSWORD` or its file, and where it came from. For verbs that run outside of a front-end.
+/// The password in `ONEADMIN_PASSWORD` or its file, and where it came from. For commands that run outside of a front-end.
 pub(super) fn oneadmin_password(
     environment: impl IntoIterator<Item = (OsString, OsString)>,
 ) -> Result<Option<(Secret, String)>, Failure> {
