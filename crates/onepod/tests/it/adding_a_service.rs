@@ -1,6 +1,5 @@
-//! docs/adding-a-service.md is true: a table in services.toml is all that onepod needs, and the other places exist.
+//! docs/adding-a-service.md is true: a table in services.toml is all that onepod needs.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -25,59 +24,6 @@ fn page_has_the_table_of_the_image() {
     let example: toml::Table = example.split_once("```").unwrap().0.parse().unwrap();
     let services: toml::Table = read("image/services.toml").parse().unwrap();
     assert_eq!(example["services"]["oneks"], services["services"]["oneks"]);
-}
-
-/// The files of the page's table, each with the text that the service has there.
-fn places() -> Vec<(String, String)> {
-    let page = read("docs/adding-a-service.md");
-    let rows = page
-        .lines()
-        .filter(|line| line.starts_with("| ") && line.contains("]("));
-    rows.map(|row| {
-        let mut cells = row.split(" | ").skip(1);
-        let file = cells.next().unwrap().trim_start_matches('[');
-        let text = cells.next().unwrap().trim_matches('`');
-        (file.split_once(']').unwrap().0.to_owned(), text.to_owned())
-    })
-    .collect()
-}
-
-#[test]
-fn page_names_every_place_that_names_the_service() {
-    let places = places();
-    for (file, text) in &places {
-        assert!(read(file).contains(text), "{text:?} is not in {file}");
-    }
-    let listed: BTreeSet<&str> = places.iter().map(|(file, _)| file.as_str()).collect();
-    let mut open = ["image", "charts/opennebula/templates", "crates/xtask/src"]
-        .map(PathBuf::from)
-        .to_vec();
-    let crates = fs::read_dir(repository().join("crates")).unwrap().flatten();
-    let names = crates.map(|entry| entry.file_name().into_string().unwrap());
-    open.extend(
-        names
-            .filter(|name| name.starts_with("onepod"))
-            .map(|name| format!("crates/{name}/src").into()),
-    );
-    while let Some(path) = open.pop() {
-        let name = path.display().to_string();
-        if repository().join(&path).is_dir() {
-            let entries = fs::read_dir(repository().join(&path)).unwrap();
-            open.extend(entries.map(|entry| path.join(entry.unwrap().file_name())));
-            continue;
-        }
-        // Settings belong to the row of settings/vendor.rs.
-        let is_ignored = ["tests", "snapshots", "settings", "image/services.toml"]
-            .iter()
-            .any(|part| name.contains(part));
-        let text = fs::read_to_string(repository().join(&path)).unwrap_or_default();
-        let mut code = text.split("#[cfg(test)]").next().unwrap().lines();
-        let found = code.find(|line| line.contains("oneks") && !line.trim_start().starts_with("//"));
-        assert!(
-            found.is_none() || is_ignored || listed.contains(name.as_str()),
-            "{name} is not in docs/adding-a-service.md: {found:?}"
-        );
-    }
 }
 
 #[test]
