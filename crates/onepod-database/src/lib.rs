@@ -1,7 +1,7 @@
 //! `OpenNebula`'s database: clients for MariaDB and sqlite, what a database contains and which schema it has, and the locks
 //! that keep a second front-end out.
 //!
-//! The stage `prepare::database` decides when to ask, and what follows from an answer.
+//! The stage database decides when to ask, and what follows from an answer.
 
 #![expect(
     missing_docs,

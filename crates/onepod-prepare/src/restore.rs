@@ -1,6 +1,6 @@
 //! Stage restore: finds out whether the database is kept, restored or new, and restores it. No other stage has read it before.
 //!
-//! `backup::decision` has the rules.
+//! `onepod_backup::decision` has the rules.
 
 use std::time::Duration;
 

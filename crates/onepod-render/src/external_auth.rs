@@ -105,7 +105,7 @@ pub(super) fn plan(
 /// not have, and errors about values of a wrong type.
 fn check(keys: &KnownKeys, entry: &mut Map<String, Value>, release: &str) -> (Vec<String>, Vec<String>) {
     let (mut warnings, mut errors) = (Vec::new(), Vec::new());
-    // `settings/external_auth.rs` made this one.
+    // `onepod-settings/src/external_auth.rs` made this one.
     for (name, value) in entry.iter_mut().filter(|(name, _)| *name != "encryption") {
         let one = Override::new(&[name], value.clone());
         warnings.extend(keys.warning(&one, release));

@@ -15,7 +15,7 @@
 //! ```
 //!
 //! Servers and providers have the keys of the release's `ldap_auth.conf` and `saml_auth.conf`. Here are the rules that hold for every
-//! release, and defaults that are safer than the driver's; `prepare/render/external_auth.rs` writes the files.
+//! release, and defaults that are safer than the driver's; `onepod-render/src/external_auth.rs` writes the files.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! The user's own files: reads the directory that `ONEPOD_FILES` names. Its tree is that of the pod, as in
 //! `etc/one/vmm_exec/vmm_execrc` and `var/lib/one/remotes/hooks/alert.sh`.
 //!
-//! Here are only the rules that hold for every release; `prepare/render/extra_files.rs` compares the files with those of the image.
+//! Here are only the rules that hold for every release; `onepod-render/src/extra_files.rs` compares the files with those of the image.
 
 use std::fmt;
 use std::fs;

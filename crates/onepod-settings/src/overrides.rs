@@ -14,7 +14,7 @@
 //! ```
 //!
 //! Pure: text in, values or every error out. Whether the installed release has a key, and whether a value has the right type,
-//! is checked against its files, in `prepare/render/known.rs`.
+//! is checked against its files, in `onepod-render/src/known.rs`.
 
 use std::fmt;
 

@@ -1,7 +1,7 @@
 //! OpenNebula's configuration files, and what they do not say themselves.
 //!
 //! Which keys a file has and what type their values have is read from the files of the installed release
-//! (`prepare/render/known.rs`). Here are the keys that onepod decides, the keys that only OpenNebula's code names, and the
+//! (`onepod-render/src/known.rs`). Here are the keys that onepod decides, the keys that only OpenNebula's code names, and the
 //! names by which lists and secrets are recognized.
 
 /// One configuration file below `/etc/one`.
@@ -51,7 +51,7 @@ pub const FILES: &[File] = &[
     ),
 ];
 
-/// Files of login drivers, which are written as a whole: `settings/external_auth.rs`. Both may hold passwords or decide who may log in.
+/// Files of login drivers, which are written as a whole: `onepod-settings/src/external_auth.rs`. Both may hold passwords or decide who may log in.
 pub const LDAP: File = File {
     mode: 0o600,
     ..file("auth", "auth/ldap_auth.conf", Grammar::Symbols)

@@ -68,7 +68,7 @@ impl StageState {
 }
 
 words! {
-    /// The state of a service, a task or a timer, as `supervisor/machine.rs` explains them.
+    /// The state of a service, a task or a timer, as `onepod-supervisor/src/machine.rs` explains them.
     #[derive(Default)]
     ServiceState {
         #[default]
