@@ -7,10 +7,7 @@ on:
     branches: [main]
     paths:
       - image/**
-      - crates/oned-conf/**
-      - crates/one-xmlrpc/**
-      - crates/onepod/**
-      - crates/onepod-*/**
+      - crates/**
       - Cargo.toml
       - Cargo.lock
       - rust-toolchain.toml
