@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Signal, getuid, kill_process};
+use rustix::process::{Resource, Signal, getrlimit, getuid, kill_process, setrlimit};
 
 use crate::pod::{Pod, Process, Services, TIMEOUT, until};
 
@@ -359,6 +359,10 @@ impl Drop for Flood {
 /// The kubelet waits 1 s by default, and some set no more. The test's own threads compete for the same processors.
 #[test]
 fn probes_are_answered_at_once_under_a_flood_of_silent_connections() {
+    // A login shell usually allows 1024 open files. The flood needs more, and container runtimes give the pod more.
+    let mut limit = getrlimit(Resource::Nofile);
+    limit.current = limit.maximum;
+    setrlimit(Resource::Nofile, limit).unwrap();
     let pod = Services::new().good("a", "essential = true").start();
     pod.until_ok("/startupz");
     let flood = Flood::start(pod.listen, 3000);

@@ -47,11 +47,11 @@ impl MariaDb {
     fn folders(&self) -> [String; 3] {
         let root = self.folder.path().display();
         // mariadbd only runs as root when it is told to.
-        let user = std::env::var("USER").ok().filter(|user| !user.is_empty());
+        let user = rustix::process::geteuid().as_raw();
         [
             format!("--datadir={root}/data"),
             format!("--tmpdir={root}/tmp"),
-            format!("--user={}", user.unwrap_or_else(|| "root".to_owned())),
+            format!("--user={user}"),
         ]
     }
 
