@@ -18,8 +18,6 @@ use crate::{process, wait};
 const MIN_LENGTH: usize = 12;
 /// A process that lives for less than this may be missed.
 const SCAN_INTERVAL: Duration = Duration::from_millis(15);
-/// After so many scans, processes with unchanged arguments are read again: one may have executed itself with another environment.
-const FULL_SCAN_EVERY: u32 = 20;
 const LOG_LINES: usize = 60;
 
 /// A text, and where it was found.
@@ -122,15 +120,8 @@ impl ProcessWatcher {
         let thread = std::thread::spawn({
             let (seen, stop) = (Arc::clone(&seen), Arc::clone(&stop));
             move || {
-                let mut known = Arguments::new();
-                for scan in (0..FULL_SCAN_EVERY)
-                    .cycle()
-                    .take_while(|_| !stop.load(Ordering::Relaxed))
-                {
-                    if scan == 0 {
-                        known.clear();
-                    }
-                    record(&seen, &mut known);
+                while !stop.load(Ordering::Relaxed) {
+                    record(&seen);
                     wait::pause(SCAN_INTERVAL);
                 }
             }
@@ -145,7 +136,7 @@ impl ProcessWatcher {
     /// What was recorded so far.
     #[must_use]
     pub fn texts(&self) -> BTreeSet<Text> {
-        record(&self.seen, &mut Arguments::new());
+        record(&self.seen);
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
@@ -159,23 +150,17 @@ impl Drop for ProcessWatcher {
     }
 }
 
-/// The arguments with which each process was recorded.
-type Arguments = BTreeMap<u32, Vec<u8>>;
-
-fn record(seen: &Mutex<BTreeSet<Text>>, known: &mut Arguments) {
+fn record(seen: &Mutex<BTreeSet<Text>>) {
     for pid in process::pids() {
-        let read = |file| fs::read(format!("/proc/{pid}/{file}")).ok();
-        let Some(arguments) = read("cmdline").filter(|now| known.get(&pid) != Some(now)) else {
-            continue;
-        };
-        let environment = read("environ").unwrap_or_default();
-        let name = process::name(pid).unwrap_or_default();
-        let texts = [("arguments", &arguments), ("environment", &environment)].map(|(what, bytes)| {
-            let text = String::from_utf8_lossy(bytes).replace('\0', " ");
-            (format!("{what} of {name}"), text)
-        });
-        seen.lock().unwrap_or_else(PoisonError::into_inner).extend(texts);
-        known.insert(pid, arguments);
+        for (file, what) in [("cmdline", "arguments"), ("environ", "environment")] {
+            if let Ok(bytes) = fs::read(format!("/proc/{pid}/{file}")) {
+                let text = String::from_utf8_lossy(&bytes).replace('\0', " ");
+                let place = format!("{what} of {}", process::name(pid).unwrap_or_default());
+                seen.lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .insert((place, text));
+            }
+        }
     }
 }
 
