@@ -185,10 +185,6 @@ impl StatusBoard {
         shared.follow_readiness();
     }
 
-    pub fn phase(&self) -> Phase {
-        self.lock().status.phase
-    }
-
     /// Records that there are several front-ends, and that this one may not yet be active.
     pub fn expect_others(&self) {
         self.lock().status.role = Some(Role::Unavailable);
