@@ -48,7 +48,7 @@ RUN --mount=type=bind,from=key,target=/mnt/key --mount=type=bind,source=image/in
     --mount=type=bind,source=image/check.sh,target=/mnt/check.sh --mount=type=secret,id=auth \
     bash /mnt/install.sh && bash /mnt/check.sh
 COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
-COPY --chmod=0644 image/services.toml /usr/share/onepod/services.toml
+COPY --chmod=0644 image/services.toml image/keep-alive.cjs /usr/share/onepod/
 # Fails if a program of an installed service is missing.
 RUN ["/usr/local/bin/onepod", "check", "--image"]
 

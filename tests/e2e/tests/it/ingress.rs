@@ -150,18 +150,15 @@ fn upload(release: &mut Release, certificate: &Certificate) -> Result<()> {
     let opened = output(&mut command)?.text();
     ensure!(opened.contains("101 Switching Protocols"), "WebSocket: {opened}");
 
-    // The controller has been seen to answer 502 once while the pod was ready.
-    let session = until("a login through the controller", ROUTE_TIMEOUT, || {
-        certificate.log_in(release)
-    })?;
     let mut file = NamedTempFile::new()?;
     std::io::copy(&mut File::open("/dev/urandom")?.take(UPLOAD_SIZE), &mut file)?;
-    let mut command = certificate.curl(address, "/fireedge/api/image/upload");
-    command
-        .arg("--config")
-        .arg(session.path())
-        .args(["--form", &format!("files=@{}", file.path().display())]);
-    let answer = run(&mut command)?;
+    // Other scenarios change the routes and the network policies of this controller meanwhile. A limit on the size fails each time.
+    let answer = until("an upload through the controller", ROUTE_TIMEOUT, || {
+        let session = certificate.log_in(release)?;
+        let mut command = certificate.curl(address, "/fireedge/api/image/upload");
+        command.arg("--config").arg(session.path());
+        run(command.args(["--form", &format!("files=@{}", file.path().display())]))
+    })?;
     let parsed: Value = serde_json::from_str(&answer).unwrap_or_default();
     let uploaded = parsed["data"][0]
         .as_str()

@@ -1,10 +1,12 @@
 //! The ports that the image exposes, and those on which a container can be reached.
 
 use std::collections::BTreeSet;
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use support::pod::Identity;
+use support::process::run;
 use support::wait::until;
 
 use crate::sockets::{self, Ports};
@@ -44,9 +46,18 @@ fn ports_are_the_exposed_ones() -> Result<()> {
                 "open and not exposed: {}",
                 unexposed.join(", ")
             );
+            outlasts_idle_connections_of_proxies()?;
             container.stop()
         },
     )
+}
+
+/// Each response of FireEdge but its first announces how long it keeps the connection.
+fn outlasts_idle_connections_of_proxies() -> Result<()> {
+    let head =
+        run(Command::new("curl").args(["--silent", "--head", "--noproxy", "*", "http://127.0.0.1:2616/"]))?;
+    ensure!(head.contains("Keep-Alive: timeout=620"), "{head}");
+    Ok(())
 }
 
 /// Open ports with their programs. The kernel gives an ephemeral port to a UDP socket that only sends.
