@@ -128,6 +128,10 @@ impl Release {
         let outcome = if result.is_ok() { "passed" } else { "FAILED" };
         let seconds = start.elapsed().as_secs_f64();
         println!("{}: {name}: {outcome} in {seconds:.1} s", self.cluster.namespace);
+        // The events and logs that follow a failure are long, and logs of CI are cut.
+        if let Err(error) = &result {
+            println!("  {:.500}", self.secrets.redact(&error.root_cause().to_string()));
+        }
         result
     }
 
