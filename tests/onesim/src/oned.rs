@@ -45,6 +45,7 @@ pub(crate) struct Oned {
     store: Store,
     /// Calls and the scheduler change objects one at a time.
     turn: Mutex<()>,
+    downloads: calls::Downloads,
 }
 
 /// The program `oned`: returns the exit code.
@@ -137,6 +138,7 @@ fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
         log,
         store,
         turn: Mutex::new(()),
+        downloads: calls::Downloads::default(),
     });
     let mut drivers = Drivers::default();
     managers::load(&oned, &mut drivers)?;

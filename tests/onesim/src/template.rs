@@ -19,6 +19,31 @@ pub(crate) struct Template {
 }
 
 impl Template {
+    /// Calls also take templates as XML.
+    pub(crate) fn of_xml(root: &Element) -> Self {
+        let value = |element: &Element| {
+            let keys = element
+                .children
+                .iter()
+                .filter(|key| key.cdata || !key.text.is_empty());
+            if element.children.is_empty() {
+                Value::Single(element.text.trim().to_owned())
+            } else {
+                Value::Vector(
+                    keys.map(|key| (key.name.clone(), key.text.trim().to_owned()))
+                        .collect(),
+                )
+            }
+        };
+        let attributes = root
+            .children
+            .iter()
+            .map(|child| (child.name.clone(), value(child)));
+        Self {
+            attributes: attributes.collect(),
+        }
+    }
+
     pub(crate) fn parse(text: &str) -> Result<Self, SyntaxError> {
         let attributes = one_template::read(text)?
             .attributes
@@ -43,6 +68,13 @@ impl Template {
             Value::Single(v) if n == name => Some(v.as_str()),
             _ => None,
         })
+    }
+
+    /// Removes an attribute, and returns its value or an empty text.
+    pub(crate) fn take(&mut self, name: &str) -> String {
+        let value = self.get(name).unwrap_or_default().to_owned();
+        self.attributes.retain(|(known, _)| known != name);
+        value
     }
 
     pub(crate) fn set(&mut self, name: &str, value: impl Into<String>) {

@@ -15,7 +15,12 @@ use crate::store::Store;
 use crate::template::Template;
 use crate::xml::Element;
 
+mod changes;
+mod images;
 mod methods;
+mod networks;
+
+pub(crate) use images::{Downloads, finish_downloads};
 
 /// Error codes of the API.
 pub(crate) mod code {
@@ -78,6 +83,9 @@ impl Context<'_> {
     }
 
     fn template(&self, at: usize) -> Result<Template, Failure> {
+        if let Some(root) = crate::xml::parse(self.text(at)?) {
+            return Ok(Template::of_xml(&root));
+        }
         Template::parse(self.text(at)?).map_err(|e| {
             let text = format!(
                 "Cannot parse template: {} at line {}, columns 0:0",

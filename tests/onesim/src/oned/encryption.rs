@@ -1,4 +1,4 @@
-//! Encrypted attributes of users: `one_key` is the key, and there is no initialization vector. A value that another key has
+//! Encrypted attributes: `one_key` is the key, and there is no initialization vector. A value that another key has
 //! encrypted is shown as it is.
 
 use aes::Aes256;
@@ -24,9 +24,9 @@ pub(super) fn encrypt(text: &str, key: &str, vector: &[u8]) -> Option<String> {
     Some(STANDARD.encode(cipher.encrypt_padded_vec_mut::<Pkcs7>(text.as_bytes())))
 }
 
-/// Encrypts the attributes of a user's template that oned.conf lists, unless they are encrypted already.
-pub(super) fn encrypt_template(oned: &Oned, user: &mut Element) {
-    change(oned, user, |value, key| {
+/// Encrypts the attributes of an object's template that oned.conf lists, unless they are encrypted already.
+pub(super) fn encrypt_template(oned: &Oned, object: &mut Element) {
+    change(oned, object, |value, key| {
         decrypt(value, key, &NO_VECTOR)
             .is_none()
             .then(|| encrypt(value, key, &NO_VECTOR))
@@ -34,17 +34,16 @@ pub(super) fn encrypt_template(oned: &Oned, user: &mut Element) {
     });
 }
 
-pub(super) fn decrypt_template(oned: &Oned, user: &mut Element) {
-    change(oned, user, |value, key| decrypt(value, key, &NO_VECTOR));
+pub(super) fn decrypt_template(oned: &Oned, object: &mut Element) {
+    change(oned, object, |value, key| decrypt(value, key, &NO_VECTOR));
 }
 
-fn change(oned: &Oned, user: &mut Element, new: impl Fn(&str, &str) -> Option<String>) {
+fn change(oned: &Oned, object: &mut Element, new: impl Fn(&str, &str) -> Option<String>) {
     let key = std::fs::read_to_string(oned.place.auth().join("one_key")).unwrap_or_default();
-    let Some(template) = user.child_mut("TEMPLATE") else {
-        return;
-    };
-    for name in oned.config.all("USER_ENCRYPTED_ATTR") {
-        if let Some(attribute) = template.child_mut(name)
+    let list = format!("{}_ENCRYPTED_ATTR", object.name.replace("VMTEMPLATE", "VM"));
+    for path in oned.config.all(&list) {
+        let mut names = ["TEMPLATE"].into_iter().chain(path.split('/'));
+        if let Some(attribute) = names.try_fold(&mut *object, |element, name| element.child_mut(name))
             && let Some(text) = new(&attribute.text, &key)
         {
             attribute.text = text;

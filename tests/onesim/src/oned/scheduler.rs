@@ -63,6 +63,7 @@ pub(crate) fn run(oned: &Arc<Oned>) {
             let _turn = oned.turn.lock();
             // After a failure of the database the next tick tries again.
             let _ = monitor_hosts(&oned, &mut scheduler).and_then(|()| place(&oned, &mut scheduler));
+            let _ = super::calls::finish_downloads(&oned);
         }
     });
 }
@@ -207,7 +208,12 @@ fn refuse(oned: &Oned, mut vm: Element, why: &str) -> Result<(), DbError> {
 }
 
 /// Puts a VM on a host; with the dummy drivers prolog, boot and running follow at once. Returns the last LCM state.
-fn deploy(oned: &Oned, mut vm: Element, mut host: Element, datastore: &Element) -> Result<i64, DbError> {
+pub(crate) fn deploy(
+    oned: &Oned,
+    mut vm: Element,
+    mut host: Element,
+    datastore: &Element,
+) -> Result<i64, DbError> {
     let store = &oned.store;
     let oid = vm.number_at("ID").unwrap_or(-1);
     let vmm = host.text_at("VM_MAD").to_owned();

@@ -1,14 +1,14 @@
 //! The methods that clients use. All other pools only have `info`.
 
-use super::{Context, Failure, Outcome, code};
+use super::{Context, Failure, Outcome, changes, code, images, networks};
 use crate::clock;
-use crate::db::DbError;
-use crate::objects::{self, ALL, CLUSTER, DATASTORE, HOST, IMAGE, Kind, USER, VM, ZONE};
+use crate::objects::{self, ALL, DATASTORE, HOST, Kind, TEMPLATE, USER, VM, ZONE};
 use crate::oned::bootstrap::add_driver_attributes;
 use crate::oned::encryption::{decrypt_template, encrypt_template};
 use crate::oned::random_hex;
-use crate::oned::scheduler::monitor_datastore;
+use crate::oned::scheduler::{deploy, monitor_datastore};
 use crate::oned::session::sha256;
+use crate::rpc::Value;
 use crate::xml::Element;
 
 pub(super) type Method = Box<dyn Fn(&Context<'_>) -> Outcome>;
@@ -23,21 +23,24 @@ pub(super) fn find(name: &str) -> Option<Method> {
         "userpool.info" => user_pool,
         "user.passwd" => change_password,
         "user.allocate" => allocate_user,
-        "user.update" => update_user,
         "host.allocate" => allocate_host,
         "host.status" => set_host_status,
-        "host.delete" => delete_host,
-        "image.allocate" => allocate_image,
+        "image.allocate" => images::allocate,
+        "vn.allocate" => networks::allocate,
+        "vn.add_ar" => networks::add_range,
+        "vn.update_ar" => networks::update_range,
+        "vn.rm_ar" => networks::remove_range,
+        "vn.hold" => networks::hold,
+        "vm.deploy" => deploy_vm,
         "datastore.allocate" => allocate_datastore,
         "vm.allocate" => allocate_vm,
         "vm.action" => act_on_vm,
         "vm.recover" => recover_vm,
         "zone.enable" => enable_zone,
-        "zone.update" => update_zone,
         "vmpool.info" => |c| vm_pool(c, "short_body"),
         "vmpool.infoextended" => |c| vm_pool(c, "body"),
         "vmpool.calculateshowback" => |_| Ok("".into()),
-        _ => return find_info(name),
+        _ => return changes::find(name).or_else(|| find_info(name)),
     };
     Some(Box::new(method))
 }
@@ -47,13 +50,22 @@ fn find_info(name: &str) -> Option<Method> {
     let object = name.strip_suffix(".info")?;
     ALL.iter().find_map(|kind| -> Option<Method> {
         if kind.call == object {
-            Some(Box::new(|c| Ok(c.object(*kind, c.int(1)?)?.render().into())))
+            Some(Box::new(|c| info(c, *kind)))
         } else if object.strip_suffix("pool") == Some(kind.call) {
             Some(Box::new(|c| pool(c, *kind, "body", None)))
         } else {
             None
         }
     })
+}
+
+/// The last parameter asks for encrypted attributes in clear.
+fn info(context: &Context<'_>, kind: Kind) -> Outcome {
+    let mut body = context.object(kind, context.int(1)?)?;
+    if context.flag(if kind == TEMPLATE { 3 } else { 2 }) {
+        decrypt_template(context.oned, &mut body);
+    }
+    Ok(body.render().into())
 }
 
 /// This column of the objects of a pool, as the table has it. The parameters behind the filter are a range of ids, or with a negative
@@ -125,20 +137,6 @@ fn enable_zone(context: &Context<'_>) -> Outcome {
     let oid = context.int(1)?;
     let mut zone = context.object(ZONE, oid)?;
     zone.set("STATE", i64::from(!context.flag(2)));
-    context.store().update(ZONE, &zone)?;
-    Ok(oid.into())
-}
-
-fn update_zone(context: &Context<'_>) -> Outcome {
-    let oid = context.int(1)?;
-    let mut zone = context.object(ZONE, oid)?;
-    if let Some(template) = zone.child_mut("TEMPLATE") {
-        let attributes = context.template(2)?.to_xml("TEMPLATE");
-        attributes
-            .children
-            .into_iter()
-            .for_each(|child| template.replace(child));
-    }
     context.store().update(ZONE, &zone)?;
     Ok(oid.into())
 }
@@ -218,27 +216,16 @@ fn allocate_user(context: &Context<'_>) -> Outcome {
     let oid = context.store().next_id(USER)?;
     let body = objects::user(oid, name, &stored, driver, 1, &random_hex());
     context.store().insert(USER, &body)?;
-    Ok(oid.into())
-}
-
-/// Adds attributes to a user's template, or replaces all of them.
-fn update_user(context: &Context<'_>) -> Outcome {
-    let oid = context.int(1)?;
-    let attributes = context.template(2)?.to_xml("TEMPLATE");
-    let mut user = context.object(USER, oid)?;
-    match user.child_mut("TEMPLATE") {
-        Some(template) if context.int(3)? == 1 => {
-            attributes
-                .children
-                .into_iter()
-                .for_each(|child| template.replace(child));
-            template.children.sort_by(|a, b| a.name.cmp(&b.name));
-        }
-        _ => user.replace(attributes),
+    if let Some(Value::Array(groups)) = context.call.parameters.get(4) {
+        let mut groups = groups.iter().filter_map(Value::int);
+        groups
+            .next()
+            .map(|primary| changes::set_primary_group(context, oid, primary))
+            .transpose()?;
+        groups.try_for_each(|group| {
+            changes::set_member(context, USER, oid, ("GROUPS", group), changes::Member::In)
+        })?;
     }
-    encrypt_template(context.oned, &mut user);
-    // oned reports success whatever the database answers (7.4.0, `SharedAPI::update`).
-    let _ = context.store().update(USER, &user);
     Ok(oid.into())
 }
 
@@ -257,7 +244,7 @@ fn allocate_host(context: &Context<'_>) -> Outcome {
     context.check_name(HOST, name)?;
     let oid = context.store().next_id(HOST)?;
     context.store().insert(HOST, &objects::host(oid, name, im, vmm))?;
-    add_to_cluster(context, "HOSTS", oid)?;
+    changes::join_cluster(context, HOST, oid, context.int(4).unwrap_or(0).max(0))?;
     Ok(oid.into())
 }
 
@@ -275,52 +262,44 @@ fn set_host_status(context: &Context<'_>) -> Outcome {
     Ok(oid.into())
 }
 
-fn delete_host(context: &Context<'_>) -> Outcome {
-    let oid = context.int(1)?;
-    context.object(HOST, oid)?;
-    let mut cluster = context.object(CLUSTER, 0)?;
-    if let Some(members) = cluster.child_mut("HOSTS") {
-        members.children.retain(|member| member.text != oid.to_string());
-    }
-    context.store().update(CLUSTER, &cluster)?;
-    context.store().delete(HOST, oid)?;
-    Ok(oid.into())
-}
-
-/// The image is ready at once, and no file is copied. The one at `PATH` stays, as with the real drivers.
-fn allocate_image(context: &Context<'_>) -> Outcome {
-    let (template, datastore) = (context.template(1)?, context.object(DATASTORE, context.int(2)?)?);
-    let name = template.get("NAME").unwrap_or_default();
-    context.check_name(IMAGE, name)?;
-    let oid = context.store().next_id(IMAGE)?;
-    let mut image = objects::image(oid, &context.caller, name, &datastore, None, clock::now());
-    image.replace(Element::cdata("PATH", template.get("PATH").unwrap_or_default()));
-    context.store().insert(IMAGE, &image)?;
-    Ok(oid.into())
-}
-
 fn allocate_datastore(context: &Context<'_>) -> Outcome {
     let mut template = context.template(1)?;
     let name = template.get("NAME").unwrap_or_default().to_owned();
     context.check_name(DATASTORE, &name)?;
     template.attributes.retain(|(name, _)| name != "NAME");
+    let kind = template.get("TYPE").unwrap_or("IMAGE_DS").to_uppercase();
+    template.set("TYPE", kind);
     add_driver_attributes(&mut template, &context.oned.config);
     let oid = context.store().next_id(DATASTORE)?;
     let base = context.oned.config.get("DATASTORE_LOCATION");
-    let body = objects::datastore(oid, &context.caller, &name, base, &template);
+    let mut body = objects::datastore(oid, &context.caller, &name, base, &template);
+    body.replace(Element::new("CLUSTERS"));
+    encrypt_template(context.oned, &mut body);
     context.store().insert(DATASTORE, &body)?;
-    add_to_cluster(context, "DATASTORES", oid)?;
-    monitor_datastore(context.oned, body)?;
+    changes::join_cluster(context, DATASTORE, oid, context.int(2).unwrap_or(0).max(0))?;
+    monitor_datastore(context.oned, context.object(DATASTORE, oid)?)?;
     Ok(oid.into())
 }
 
-/// Adds a member to a list of the default cluster.
-fn add_to_cluster(context: &Context<'_>, list: &str, oid: i64) -> Result<(), DbError> {
-    let mut cluster = context.store().get(CLUSTER, 0)?.unwrap_or_default();
-    if let Some(members) = cluster.child_mut(list) {
-        members.children.push(Element::leaf("ID", oid));
+fn deploy_vm(context: &Context<'_>) -> Outcome {
+    let (vm, host) = (
+        context.object(VM, context.int(1)?)?,
+        context.object(HOST, context.int(2)?)?,
+    );
+    let driver = host.text_at("VM_MAD");
+    if context.oned.config.named("VM_MAD", driver, "NAME").is_none() {
+        return Err(Failure::new(
+            code::INTERNAL,
+            format!("Cannot find vmm driver: {driver}"),
+        ));
     }
-    context.store().update(CLUSTER, &cluster)
+    deploy(
+        context.oned,
+        vm,
+        host,
+        &context.object(DATASTORE, context.int(4)?)?,
+    )?;
+    Ok(context.int(1)?.into())
 }
 
 fn allocate_vm(context: &Context<'_>) -> Outcome {

@@ -1,0 +1,251 @@
+//! The calls that all kinds of objects have in common: their attributes, owners, permissions, memberships, and their deletion. Nothing
+//! is refused because it is in use.
+
+use super::methods::Method;
+use super::{Context, Failure, Outcome, code};
+use crate::objects::{self, ALL, CLUSTER, DATASTORE, GROUP, HOST, IMAGE, Kind, NETWORK, TEMPLATE, USER};
+use crate::oned::encryption::encrypt_template;
+use crate::xml::Element;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Member {
+    In,
+    Out,
+}
+
+pub(super) fn find(name: &str) -> Option<Method> {
+    let (object, verb) = name.split_once('.')?;
+    let method: fn(&Context<'_>, Kind) -> Result<(), Failure> = match (object, verb) {
+        ("acl", "info") => return Some(Box::new(rules)),
+        ("acl", "addrule") => return Some(Box::new(add_rule)),
+        ("group" | "cluster" | "template", "allocate") => {
+            let kind = *ALL.iter().find(|kind| kind.call == object)?;
+            return Some(Box::new(move |c| allocate(c, kind)));
+        }
+        (_, "update") => update,
+        (_, "delete") => delete,
+        (_, "chown") => chown,
+        (_, "chmod") => chmod,
+        ("user", "chgrp") => |c, _| set_primary_group(c, c.int(1)?, c.int(2)?),
+        ("user", "addgroup") => |c, _| set_member(c, USER, c.int(1)?, ("GROUPS", c.int(2)?), Member::In),
+        ("user", "delgroup") => |c, _| set_member(c, USER, c.int(1)?, ("GROUPS", c.int(2)?), Member::Out),
+        ("cluster", "addhost") => |c, _| join_cluster(c, HOST, c.int(2)?, c.int(1)?),
+        ("cluster", "adddatastore") => |c, _| join_cluster(c, DATASTORE, c.int(2)?, c.int(1)?),
+        ("cluster", "addvnet") => |c, _| join_cluster(c, NETWORK, c.int(2)?, c.int(1)?),
+        ("cluster", "deldatastore") => |c, _| leave_cluster(c, DATASTORE, c.int(2)?, c.int(1)?),
+        ("cluster", "delvnet") => |c, _| leave_cluster(c, NETWORK, c.int(2)?, c.int(1)?),
+        _ => return None,
+    };
+    let kind = *ALL.iter().find(|kind| kind.call == object)?;
+    Some(Box::new(move |c| {
+        method(c, kind)?;
+        Ok(c.int(1)?.into())
+    }))
+}
+
+/// Changes a stored object.
+pub(super) fn edit(
+    context: &Context<'_>,
+    kind: Kind,
+    oid: i64,
+    change: impl FnOnce(&mut Element),
+) -> Result<(), Failure> {
+    let mut body = context.object(kind, oid)?;
+    change(&mut body);
+    Ok(context.store().update(kind, &body)?)
+}
+
+fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
+    let mut template = (kind == TEMPLATE)
+        .then(|| context.template(1))
+        .transpose()?
+        .unwrap_or_default();
+    let name = if kind == TEMPLATE {
+        template.take("NAME")
+    } else {
+        context.text(1)?.to_owned()
+    };
+    context.check_name(kind, &name)?;
+    let oid = context.store().next_id(kind)?;
+    let mut body = match kind {
+        GROUP => objects::group(oid, "", &[]),
+        CLUSTER => objects::default_cluster(&[]),
+        _ => {
+            objects::plain(kind, oid, &context.caller, "").with(Element::leaf("REGTIME", crate::clock::now()))
+        }
+    };
+    body.set("ID", oid);
+    body.set("NAME", name);
+    if kind == TEMPLATE {
+        body.replace(template.to_xml("TEMPLATE"));
+        encrypt_template(context.oned, &mut body);
+    }
+    context.store().insert(kind, &body)?;
+    Ok(oid.into())
+}
+
+/// Merging replaces all attributes of a name, and an empty vector removes them.
+fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+    let (mut body, mut new) = (
+        context.object(kind, context.int(1)?)?,
+        context.template(2)?.to_xml("TEMPLATE"),
+    );
+    if context.int(3)? == 1 {
+        let mut kept = body.child("TEMPLATE").cloned().unwrap_or_default().children;
+        kept.retain(|attribute| new.child(&attribute.name).is_none());
+        new.children.extend(kept);
+    }
+    new.children
+        .retain(|attribute| attribute.cdata || !attribute.children.is_empty());
+    new.children.sort_by(|a, b| a.name.cmp(&b.name));
+    for name in ["IM_MAD", "VM_MAD", "DS_MAD", "TM_MAD"] {
+        if let (Some(_), Some(driver)) = (body.child(name), new.child(name)) {
+            body.replace(driver.clone());
+        }
+    }
+    body.replace(new);
+    encrypt_template(context.oned, &mut body);
+    // oned reports success whatever the database answers (7.4.0, `SharedAPI::update`).
+    let _ = context.store().update(kind, &body);
+    Ok(())
+}
+
+fn delete(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+    let (oid, body) = (context.int(1)?, context.object(kind, context.int(1)?)?);
+    let clusters = body
+        .child("CLUSTERS")
+        .map_or(&[][..], |list| &list.children)
+        .iter()
+        .chain(body.child("CLUSTER_ID"));
+    for cluster in clusters.filter_map(|id| id.text.parse().ok()) {
+        leave_cluster(context, kind, oid, cluster)?;
+    }
+    if let (IMAGE, Some(datastore)) = (kind, body.number_at("DATASTORE_ID")) {
+        set_member(context, DATASTORE, datastore, ("IMAGES", oid), Member::Out)?;
+    }
+    Ok(context.store().delete(kind, oid)?)
+}
+
+fn chown(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+    for (at, owner, [id, name]) in [(2, USER, ["UID", "UNAME"]), (3, GROUP, ["GID", "GNAME"])] {
+        if let new @ 0.. = context.int(at)? {
+            let owner = context.object(owner, new)?;
+            edit(context, kind, context.int(1)?, |body| {
+                body.set(id, new);
+                body.set(name, owner.text_at("NAME"));
+            })?;
+        }
+    }
+    Ok(())
+}
+
+fn chmod(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+    let bits = (2..11).map(|at| context.int(at)).collect::<Result<Vec<_>, _>>()?;
+    edit(context, kind, context.int(1)?, |body| {
+        let rights = body
+            .child_mut("PERMISSIONS")
+            .into_iter()
+            .flat_map(|rights| &mut rights.children);
+        rights
+            .zip(bits)
+            .filter(|(_, bit)| *bit >= 0)
+            .for_each(|(right, bit)| right.text = bit.to_string());
+    })
+}
+
+/// Adds an id to a list of an object, or removes it.
+pub(super) fn set_member(
+    context: &Context<'_>,
+    kind: Kind,
+    oid: i64,
+    (list, id): (&str, i64),
+    member: Member,
+) -> Result<(), Failure> {
+    edit(context, kind, oid, |body| {
+        if let Some(list) = body.child_mut(list) {
+            list.children.retain(|other| other.text != id.to_string());
+            list.children
+                .extend((member == Member::In).then(|| Element::leaf("ID", id)));
+        }
+    })
+}
+
+/// The user leaves the primary group that it had.
+pub(super) fn set_primary_group(context: &Context<'_>, user: i64, group: i64) -> Result<(), Failure> {
+    let (old, name) = (
+        context.object(USER, user)?.number_at("GID").unwrap_or(1),
+        context.object(GROUP, group)?,
+    );
+    set_member(context, USER, user, ("GROUPS", old), Member::Out)?;
+    set_member(context, USER, user, ("GROUPS", group), Member::In)?;
+    edit(context, USER, user, |body| {
+        body.set("GID", group);
+        body.set("GNAME", name.text_at("NAME"));
+    })
+}
+
+pub(super) fn join_cluster(context: &Context<'_>, kind: Kind, oid: i64, cluster: i64) -> Result<(), Failure> {
+    if kind == HOST {
+        leave_cluster(
+            context,
+            kind,
+            oid,
+            context.object(kind, oid)?.number_at("CLUSTER_ID").unwrap_or(0),
+        )?;
+        let name = context.object(CLUSTER, cluster)?;
+        edit(context, kind, oid, |body| {
+            body.set("CLUSTER_ID", cluster);
+            body.set("CLUSTER", name.text_at("NAME"));
+        })?;
+    }
+    set_member(
+        context,
+        CLUSTER,
+        cluster,
+        (&format!("{}S", kind.root), oid),
+        Member::In,
+    )?;
+    set_member(context, kind, oid, ("CLUSTERS", cluster), Member::In)
+}
+
+fn leave_cluster(context: &Context<'_>, kind: Kind, oid: i64, cluster: i64) -> Result<(), Failure> {
+    set_member(
+        context,
+        CLUSTER,
+        cluster,
+        (&format!("{}S", kind.root), oid),
+        Member::Out,
+    )?;
+    set_member(context, kind, oid, ("CLUSTERS", cluster), Member::Out)
+}
+
+fn rules(context: &Context<'_>) -> Outcome {
+    let mut pool = Element::new("ACL_POOL");
+    for row in context
+        .store()
+        .db
+        .query("SELECT oid, userset, resource, rights FROM acl", &[])?
+    {
+        let bits = ["USER", "RESOURCE", "RIGHTS"].into_iter().zip(row.iter().skip(1));
+        let bits =
+            bits.map(|(name, bits)| Element::leaf(name, format!("{:x}", bits.parse::<i64>().unwrap_or(0))));
+        let id = row.iter().take(1).map(|oid| Element::leaf("ID", oid));
+        pool.children
+            .push(id.chain(bits).fold(Element::new("ACL"), Element::with));
+    }
+    Ok(pool.render().into())
+}
+
+/// The table refuses a rule that exists.
+fn add_rule(context: &Context<'_>) -> Outcome {
+    let oid = context.store().last_id("acl")? + 1;
+    let mut row = vec![("oid", oid.to_string()), ("zone", "0".to_owned())];
+    for (at, column) in [(1, "userset"), (2, "resource"), (3, "rights")] {
+        let bits = i64::from_str_radix(context.text(at)?, 16)
+            .map_err(|_| Failure::new(code::INTERNAL, "Rule is malformed"))?;
+        row.push((column, bits.to_string()));
+    }
+    context.store().insert_rows("acl", &[row])?;
+    context.store().set_last_id("acl", oid)?;
+    Ok(oid.into())
+}
