@@ -262,6 +262,14 @@ files: {}
 #  /var/lib/one/remotes/hooks/alert.sh: {configMapKeyRef: {name: my-hooks, key: alert.sh}}
 #  /var/lib/one/remotes/tm/linstor: {configMapRef: {name: linstor-tm}}
 
+# Clusters, hosts, datastores, networks, images, VM templates, groups and users, each a map by name. Keys in upper case are OpenNebula's
+# attributes. The front-end applies changes without a restart, and deletes only what has "ensure: absent". See docs/declared-cloud.md.
+# @schema cloud
+cloud: {}
+#  hosts: {kvm-1: {IM_MAD: kvm, VM_MAD: kvm}}
+#  networks: {guests: {VN_MAD: bridge, BRIDGE: br0, AR: [{TYPE: IP4, IP: 192.0.2.100, SIZE: 10}]}}
+#  users: {alice: {groups: [users], password: {secretKeyRef: {name: opennebula-cloud, key: alice}}}}
+
 log:
   # text or json.
   # @schema {"enum": ["text", "json"]}

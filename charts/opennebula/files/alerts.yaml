@@ -138,6 +138,19 @@ groups:
             {{ $value }} virtual machines or images wait for drivers that are gone. For the commands that continue them: "kubectl -n {{ $labels.namespace }}
             exec {{ $labels.pod }} -c opennebula -- onepod recover".
 
+      # Half an hour is enough for most downloads. A clone or a quiesced zone is paused, and has no alert.
+      - alert: OpenNebulaNotAsDeclared
+        expr: |-
+          max by (namespace, pod) (onepod_declared_state{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", state!~"in-sync|paused"}) == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Objects in the cloud {{ $labels.namespace }}/{{ $labels.pod }} are not as its values declare them
+          description: >-
+            A change has failed, or somebody has changed an object by hand. For the objects and the reasons: "kubectl -n {{ $labels.namespace }}
+            exec {{ $labels.pod }} -c opennebula -- onepod status".
+
       # Ten minutes are two starts of a service (start_within_seconds in services.toml). A service that keeps failing alternates between these
       # states. Essential services and the task credentials have other alerts.
       - alert: OpenNebulaServiceNotReady

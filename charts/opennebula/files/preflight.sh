@@ -60,5 +60,20 @@ if [ -f "${ONEPOD_CONFIG:-}" ]; then
   done <"$PREFLIGHT/work/passwords"
 fi
 
+if [ -f /run/config/cloud/cloud.yaml ]; then
+  /usr/local/bin/onepod cloud --help >/dev/null 2>&1 || refuse "This image cannot apply the value cloud: upgrade it together with the chart."
+  is_there "$PREFLIGHT/installed" || PREFLIGHT_CLOUD_LATER_KEYS=${PREFLIGHT_CLOUD_KEYS:-}
+  export ONEPOD_CLOUD_SECRETS="$PREFLIGHT/work/cloud"
+  for key in ${PREFLIGHT_CLOUD_KEYS:-}; do
+    mkdir -p "$ONEPOD_CLOUD_SECRETS/${key%/*}"
+    [ ! -f "/run/secrets/cloud/$key" ] || ln -s "/run/secrets/cloud/$key" "$ONEPOD_CLOUD_SECRETS/$key"
+  done
+  for key in ${PREFLIGHT_CLOUD_LATER_KEYS:-}; do
+    [ ! -e "$ONEPOD_CLOUD_SECRETS/$key" ] || continue
+    echo stand-in-of-the-preflight >"$ONEPOD_CLOUD_SECRETS/$key"
+    echo "Warning: nothing of the value cloud is applied until the Secret ${key%/*} has the key ${key#*/}."
+  done
+fi
+
 plan=$(/usr/local/bin/onepod check 2>&1) || refuse "$plan"
 printf '%s\n' "$plan" | sed -n '/^Warnings:/,$s/^  /Warning: /p'

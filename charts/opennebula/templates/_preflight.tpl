@@ -4,7 +4,7 @@ release's ConfigMaps and Secrets by KIND/NAME), later (names that may not exist 
 */}}
 
 {{- define "opennebula.preflight.releaseObjects" -}}
-{{- range list "configmap" "configmap-known-hosts" "files" "overrides" "secret-passwords" "extra-objects" -}}
+{{- range list "cloud" "configmap" "configmap-known-hosts" "files" "overrides" "secret-passwords" "extra-objects" -}}
 {{- range regexSplit "(?m)^---" (include (printf "%s/%s.yaml" $.root.Template.BasePath .) $.root) -1 -}}
 {{- $object := fromYaml . -}}
 {{- $name := dig "metadata" "name" "" $object | toString -}}
@@ -94,6 +94,12 @@ release's ConfigMaps and Secrets by KIND/NAME), later (names that may not exist 
 {{- $env := list (dict "name" "PREFLIGHT" "value" "/run/preflight") -}}
 {{- if .root.Values.mariadb.enabled -}}
 {{- with .root.Values.mariadb.auth.existingSecret }}{{ $env = append $env (dict "name" "PREFLIGHT_MARIADB_SOURCE" "value" .) }}{{ end -}}
+{{- end -}}
+{{- $later := list -}}
+{{- $references := include "opennebula.cloud.references" .root | splitList " " | compact -}}
+{{- range $references }}{{ if or (not $.root.Chart.IsRoot) (hasKey $.later (dir .)) }}{{ $later = append $later . }}{{ end }}{{ end -}}
+{{- range $name, $list := dict "PREFLIGHT_CLOUD_KEYS" $references "PREFLIGHT_CLOUD_LATER_KEYS" $later -}}
+{{- if $list }}{{ $env = append $env (dict "name" $name "value" (join " " $list)) }}{{ end -}}
 {{- end -}}
 {{- range $frontEnd.env -}}
 {{- if and (kindIs "map" .) (not (hasKey (.valueFrom | default dict) "resourceFieldRef")) }}{{ $env = append $env . }}{{ end -}}

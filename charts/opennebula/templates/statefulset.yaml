@@ -4,6 +4,7 @@
 {{- $database := include "opennebula.database" . | fromYaml -}}
 {{- $overrides := include "opennebula.configFile" . -}}
 {{- $ownFiles := include "opennebula.files.access" (dict "root" . "name" "files") | fromYaml -}}
+{{- $cloud := include "opennebula.cloud.access" . | fromYaml -}}
 {{- $address := include "opennebula.address" . | fromYaml -}}
 {{- $hasStandby := not (empty (include "opennebula.hasStandby" .)) -}}
 {{- $innerMounts := include "opennebula.innerMounts" . -}}
@@ -289,6 +290,7 @@ spec:
             {{- with $ownFiles.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+            {{- toYaml $cloud.volumeMounts | nindent 12 }}
             {{- with .Values.extraVolumeMounts }}
             {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 12 }}
             {{- end }}
@@ -386,6 +388,7 @@ spec:
         {{- with $ownFiles.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+        {{- toYaml $cloud.volumes | nindent 8 }}
         {{- with .Values.extraVolumes }}
         {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 8 }}
         {{- end }}

@@ -7,10 +7,12 @@ use std::time::Duration;
 use hyper::body::Incoming;
 
 use crate::error::Refusal;
-use crate::stream::{self, Streamed};
+use crate::stream::{self, Events, Streamed};
 use crate::transport::{self, TransportError};
 use crate::wire::{self, Answer, Argument, Value};
-use crate::{Credentials, Endpoint, Error, Host, Object, Pool, RaftState, RaftStatus, User, Zone, document};
+use crate::{
+    Credentials, Element, Endpoint, Error, Host, Object, Pool, RaftState, RaftStatus, User, Zone, document,
+};
 
 /// Unless [`Client::with_timeout`] sets another.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -244,13 +246,38 @@ impl Client {
         arguments: &[Argument<'_>],
         visit: impl FnMut(&Object),
     ) -> Result<usize, Error> {
-        let method = pool.method;
-        let read =
-            async |body| stream::document(body, async |document| pool.read(document, visit).await).await;
+        let read = async |document| pool.read(document, visit).await;
+        self.stream(pool.method, arguments, read).await
+    }
+
+    /// Makes any call that answers with a document, and calls `visit` for each child of its root while they arrive.
+    pub async fn elements(
+        &self,
+        method: &'static str,
+        arguments: &[Argument<'_>],
+        visit: impl FnMut(Element),
+    ) -> Result<(), Error> {
+        let read = async |document: Events| document.children(visit).await;
+        self.stream(method, arguments, read).await
+    }
+
+    /// Makes any call, and ignores the value of its answer.
+    pub async fn execute(&self, method: &'static str, arguments: &[Argument<'_>]) -> Result<(), Error> {
+        self.call(method, arguments).await.map(drop)
+    }
+
+    /// Makes a call that answers with a document, and reads that while it arrives.
+    async fn stream<T>(
+        &self,
+        method: &'static str,
+        arguments: &[Argument<'_>],
+        read: impl AsyncFnOnce(Events) -> Result<T, String>,
+    ) -> Result<T, Error> {
+        let read = async |body| stream::document(body, read).await;
         let answer = self.post(method, arguments, read).await?;
         let malformed = |reason| Error::Malformed { method, reason };
         match answer.map_err(malformed)? {
-            Streamed::Document(count) => Ok(count),
+            Streamed::Document(value) => Ok(value),
             Streamed::Other(text) => match value_of(method, &text)? {
                 Value::Text(_) => Err(malformed("the document is not in a <string>".to_owned())),
                 _ => Err(malformed("the value is not a string".to_owned())),

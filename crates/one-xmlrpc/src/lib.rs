@@ -24,3 +24,5 @@ pub use endpoint::{Endpoint, EndpointError};
 pub use error::{Error, Refusal};
 pub use objects::{Object, Pool};
 pub use transport::TransportError;
+pub use wire::Argument;
+pub use xml::Element;

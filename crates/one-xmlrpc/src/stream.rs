@@ -11,7 +11,7 @@ use quick_xml::{Reader, escape};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader, DuplexStream, Take, duplex};
 
 use crate::transport::TransportError;
-use crate::xml::{DEPTH_LIMIT, describe, resolve};
+use crate::xml::{DEPTH_LIMIT, Element, describe, resolve};
 
 /// Bytes between two steps.
 const BUFFER: usize = 64 * 1024;
@@ -184,6 +184,33 @@ impl Events {
     /// Begins to count the bytes again: the ones before are no longer in memory.
     pub(crate) fn allow_more(&mut self) {
         self.reader.get_mut().set_limit(LIMIT);
+    }
+
+    /// Calls `visit` for each child of the root element, which is in memory only until then.
+    pub(crate) async fn children(mut self, mut visit: impl FnMut(Element)) -> Result<(), String> {
+        let mut open: Vec<Element> = Vec::new();
+        loop {
+            match self.next().await? {
+                (2.., Event::Start(start)) => open.push(Element {
+                    name: start.name().as_ref().to_owned(),
+                    ..Element::default()
+                }),
+                (_, Event::End(_)) => match (open.pop(), open.last_mut()) {
+                    (Some(element), Some(parent)) => parent.children.push(element),
+                    (Some(element), None) => {
+                        visit(element);
+                        self.allow_more();
+                    }
+                    (None, _) => {}
+                },
+                (_, Event::Eof) => return Ok(()),
+                (_, event) => {
+                    if let Some(element) = open.last_mut() {
+                        element.text.push_str(&text(&event)?);
+                    }
+                }
+            }
+        }
     }
 
     /// The next event, and how many elements are open after it.

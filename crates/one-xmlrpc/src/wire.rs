@@ -4,11 +4,17 @@
 
 use crate::xml::{self, Element, escape_into, is_space, shorten};
 
+/// A parameter of a call. It has no `Debug`, because it can be a password.
 #[derive(Clone, Copy)]
-pub(crate) enum Argument<'a> {
+pub enum Argument<'a> {
+    /// `string`
     Text(&'a str),
+    /// `i4`
     Int(i32),
+    /// `boolean`
     Bool(bool),
+    /// An `array` of `i4`.
+    Ints(&'a [i32]),
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -52,6 +58,15 @@ pub(crate) fn request(method: &str, arguments: &[Argument<'_>]) -> String {
                 xml.push_str("<i4>");
                 xml.push_str(&number.to_string());
                 xml.push_str("</i4>");
+            }
+            Argument::Ints(numbers) => {
+                xml.push_str("<array><data>");
+                xml.extend(
+                    numbers
+                        .iter()
+                        .map(|number| format!("<value><i4>{number}</i4></value>")),
+                );
+                xml.push_str("</data></array>");
             }
         }
         xml.push_str("</value></param>");

@@ -36,14 +36,45 @@ pub(crate) fn escape_into(out: &mut String, text: &str) {
 
 /// An element. Errors of its methods quote names of elements only: the text may hold passwords.
 #[derive(Debug, Default)]
-pub(crate) struct Element {
-    pub(crate) name: String,
+pub struct Element {
+    /// Its tag.
+    pub name: String,
     /// All text directly inside, with CDATA sections and references resolved.
-    pub(crate) text: String,
-    pub(crate) children: Vec<Element>,
+    pub text: String,
+    /// In the order of the document.
+    pub children: Vec<Element>,
+}
+
+impl std::str::FromStr for Element {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        parse(text)
+    }
 }
 
 impl Element {
+    /// The first element at a path below this one, such as `HOST_SHARE/MAX_MEM`.
+    #[must_use]
+    pub fn find(&self, path: &str) -> Option<&Self> {
+        path.split('/').try_fold(self, |element, name| {
+            element.children.iter().find(|child| child.name == name)
+        })
+    }
+
+    /// The text at a path, without white space around it. Empty if there is no such element.
+    #[must_use]
+    pub fn text_at(&self, path: &str) -> &str {
+        self.find(path)
+            .map_or("", |element| element.text.trim_matches(is_space))
+    }
+
+    /// The elements directly below a path.
+    #[must_use]
+    pub fn children_at(&self, path: &str) -> &[Self] {
+        self.find(path).map_or(&[], |element| &element.children)
+    }
+
     /// The element itself, if it has this name.
     pub(crate) fn named(self, name: &str) -> Result<Self, String> {
         if self.name == name {

@@ -1,4 +1,4 @@
-//! What onepod does with a running OpenNebula through its API: zones, operations, hosts, datastores, and their metrics.
+//! What onepod does with a running OpenNebula through its API: zones, operations, hosts, declared objects, and metrics.
 
 #![expect(
     missing_docs,
@@ -7,6 +7,7 @@
 )]
 
 pub mod datastores;
+pub mod declared;
 pub mod exporter;
 pub mod hosts;
 pub mod leader;

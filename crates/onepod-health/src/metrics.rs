@@ -4,6 +4,7 @@
 
 use std::fmt;
 
+use onepod_status::declared::DeclaredState;
 use onepod_status::probes::{BOUNDS, ProbeStats};
 use onepod_status::view::{Phase, Role, Status};
 use onepod_status::{DatabaseLock, ObjectKind, ServiceState, StageState};
@@ -56,6 +57,7 @@ impl Collector for Scrape {
         self.database(&mut out)?;
         self.lease(&mut out)?;
         self.interrupted(&mut out)?;
+        self.declared(&mut out)?;
         self.backup(&mut out)?;
         self.process(&mut out)
     }
@@ -318,6 +320,24 @@ impl Scrape {
             ObjectKind::ALL
                 .iter()
                 .filter_map(|object| Some((vec![("object", object.name())], number(*object)?))),
+        )
+    }
+
+    fn declared(&self, out: &mut Out<'_>) -> fmt::Result {
+        let Some(declared) = &self.status.declared else {
+            return Ok(());
+        };
+        out.gauge(
+            "onepod_declared_state",
+            "1 for the state of the declared cloud.",
+            DeclaredState::ALL
+                .iter()
+                .map(|state| (vec![("state", state.name())], u64::from(*state == declared.state))),
+        )?;
+        out.gauge(
+            "onepod_declared_differences",
+            "Objects that are not as declared, or errors in the declaration.",
+            [(vec![], u64::try_from(declared.differing).unwrap_or(u64::MAX))],
         )
     }
 

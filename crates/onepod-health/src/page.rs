@@ -79,6 +79,10 @@ impl Page<'_> {
         let datastores: Vec<_> = datastores
             .map(|one| format!("{} ({}): {}", one.name, one.id, one.problem))
             .collect();
+        let declared = status.declared.iter().flat_map(|declared| &declared.objects);
+        let declared: Vec<_> = declared
+            .map(|one| format!("{}: {}", one.path, one.state.name()))
+            .collect();
         html! {
             (DOCTYPE)
             html lang="en" {
@@ -104,6 +108,7 @@ impl Page<'_> {
                         (alert("reasons", "Not ready because", &status.reasons))
                         (alert("quiesced", "Changes are refused", status.quiesced.as_ref().map(|view| view.message.clone()).as_slice()))
                         (alert("datastores", "Unusable datastores", &datastores))
+                        (alert("declared", "Not as declared", &declared))
                         (section("services", "Services and tasks", &self.services()))
                         @if !status.plan.is_empty() { (section("order", "Start order", &self.order())) }
                         (section("start", "Start timeline", &self.start()))

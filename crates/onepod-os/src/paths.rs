@@ -152,6 +152,10 @@ paths! {
     run_onepod = "run/onepod"
     /// The socket on which onepod takes commands.
     control = "run/onepod/control"
+    /// Held while a declared cloud is applied.
+    declared_lock = "run/onepod/cloud.lock"
+    /// The result of its last pass, for the status.
+    declared_report = "run/onepod/cloud.json"
     /// The configuration of the SSH server.
     sshd_config = "run/onepod/sshd_config"
     /// The configuration that the SSH client reads after its user's own.

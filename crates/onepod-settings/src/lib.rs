@@ -328,6 +328,14 @@ impl Settings {
         &self.service_environment
     }
 
+    /// The file with the declared cloud, and the directory with its secrets. Their content cannot keep a front-end from starting.
+    pub fn cloud_files(&self) -> [PathBuf; 2] {
+        ["ONEPOD_CLOUD", "ONEPOD_CLOUD_SECRETS"].map(|name| {
+            let row = self.rows.iter().find(|row| row.name == name);
+            row.map(|row| PathBuf::from(&row.value)).unwrap_or_default()
+        })
+    }
+
     /// A setting's name and where its value came from, for messages: `ONE_KEY (environment)`.
     pub fn origin(&self, name: &str) -> String {
         match self.rows.iter().find(|row| row.name == name) {

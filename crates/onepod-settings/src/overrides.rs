@@ -20,7 +20,7 @@ use std::fmt;
 
 use serde_json::{Map, Number, Value};
 
-pub(super) mod document;
+pub mod document;
 pub mod mask;
 mod place;
 

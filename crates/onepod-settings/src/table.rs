@@ -31,6 +31,10 @@ pub(crate) enum Form {
 /// Where the health endpoint listens, and where `onepod status` and `onepod probe` look for it.
 pub const LISTEN_ADDRESS: &str = "[::]:8080";
 
+/// Where the chart mounts the declared cloud and its Secrets. It sets no variable for them, which earlier images would refuse.
+pub const CLOUD_FILE: &str = "/run/config/cloud/cloud.yaml";
+pub const CLOUD_SECRETS: &str = "/run/secrets/cloud";
+
 pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEADMIN_PASSWORD",
@@ -366,6 +370,18 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEPOD_FILES",
         default: "none",
         description: "Directory with files of your own, each at its path in the pod: below etc/one and var/lib/one/remotes, and var/lib/one/.ssh/config. Several have colons between them.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_CLOUD",
+        default: CLOUD_FILE,
+        description: "Path of a YAML file that declares hosts, networks, users and other objects below cloud. It is applied at each start, and when it changes. The default file may be missing.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_CLOUD_SECRETS",
+        default: CLOUD_SECRETS,
+        description: "Directory with a file NAME/KEY for each secretKeyRef of that file.",
         form: Form::Plain,
     },
 ];

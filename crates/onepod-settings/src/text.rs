@@ -3,7 +3,7 @@
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// The text of a file in UTF-8, or in UTF-16 with a byte order mark, which is what PowerShell's `>` writes.
-pub(crate) fn decode(bytes: &[u8]) -> Option<String> {
+pub fn decode(bytes: &[u8]) -> Option<String> {
     String::from_utf8(with_line_feeds(&as_utf8(bytes)?)).ok()
 }
 

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 
+pub mod declared;
 mod errors;
 pub mod probes;
 mod reasons;
@@ -333,6 +334,10 @@ impl StatusBoard {
     /// Returns the previous value.
     pub fn replace_quiesced(&self, quiesced: Option<QuiescedView>) -> Option<QuiescedView> {
         std::mem::replace(&mut self.lock().status.quiesced, quiesced)
+    }
+
+    pub fn set_declared(&self, declared: Option<declared::DeclaredView>) {
+        self.lock().status.declared = declared;
     }
 
     pub fn set_raft_skipped_records(&self, count: u64) {

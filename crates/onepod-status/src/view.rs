@@ -7,6 +7,8 @@ use onepod_os::files::versioned::Versioned;
 use onepod_os::format::{bytes, span};
 use serde::{Deserialize, Serialize};
 
+use crate::declared::DeclaredView;
+
 /// An enum whose values have one word each, for `/status`, the metrics, the log and people.
 macro_rules! words {
     ($(#[$attribute:meta])* $type:ident { $($(#[$variant_attribute:meta])* $variant:ident $word:literal)* }) => {
@@ -35,6 +37,8 @@ macro_rules! words {
         }
     };
 }
+
+pub(crate) use words;
 
 words! {
     /// What the pod as a whole is doing.
@@ -191,6 +195,9 @@ pub struct Status {
     /// `None` unless onepod has made OpenNebula refuse changes.
     #[serde(default)]
     pub quiesced: Option<QuiescedView>,
+    /// `None` if no cloud is declared, and before the first pass.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub declared: Option<DeclaredView>,
     /// Oldest first.
     #[serde(default)]
     pub errors: Vec<ErrorView>,
@@ -209,6 +216,13 @@ impl Status {
         }
         for error in &mut self.errors {
             error.last_line = None;
+        }
+        for object in self
+            .declared
+            .iter_mut()
+            .flat_map(|declared| &mut declared.objects)
+        {
+            object.reason = None;
         }
         self
     }

@@ -9,9 +9,9 @@ use onepod_os::wakeups;
 use onepod_settings::schema::schema;
 
 use crate::commands::{
-    CommandResult, EXIT_USAGE, backup, check, discover, drill, dump, host, import, layout, logs, print,
-    print_error, probe, proxy, quiesce, recover, render, restart, restore, route, run, secrets, ssh_key,
-    status, verify,
+    CommandResult, EXIT_USAGE, backup, check, cloud, discover, drill, dump, host, import, layout, logs,
+    print, print_error, probe, proxy, quiesce, recover, render, restart, restore, route, run, secrets,
+    ssh_key, status, verify,
 };
 
 /// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
@@ -257,6 +257,25 @@ Examples:
         #[command(subcommand)]
         command: host::Command,
     },
+    /// Plan, apply or export declared hosts, networks, images, users and other objects
+    #[command(after_help = "\
+The front-end applies the key cloud of its values by itself, at its start and when they change. Only \"ensure: absent\" deletes.
+
+Exit codes:
+   0  all objects are as declared, or the export is printed
+   1  apply has left a difference, or OpenNebula cannot be reached; the reason is printed
+   2  plan has found a difference
+  64  the declaration or an argument is not valid; nothing was changed
+
+Examples:
+  kubectl exec service/opennebula-api -- onepod cloud plan
+  kubectl exec --stdin service/opennebula-api -- onepod cloud plan --file - < values.yaml
+  kubectl exec service/opennebula-api -- onepod cloud apply
+  kubectl exec service/opennebula-api -- onepod cloud export > cloud.yaml")]
+    Cloud {
+        #[command(subcommand)]
+        command: cloud::Command,
+    },
     /// Print the front-end's public ssh keys for the hypervisors
     SshKey(ssh_key::Args),
     /// Test-restore the latest backup (the chart's drill)
@@ -407,6 +426,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Dump(args) => block_on(dump::run(&args, &paths)),
         Command::Import(args) => block_on(import::run(&args, &paths)),
         Command::Host { command } => block_on(host::run(command, &paths)),
+        Command::Cloud { command } => block_on(cloud::run(command, &paths)),
         Command::SshKey(args) => ssh_key::run(&args, &paths),
         Command::Secrets(args) => block_on(secrets::run(args, &paths)),
         Command::Discover(args) => block_on(discover::run(args)),

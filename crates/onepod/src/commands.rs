@@ -9,6 +9,7 @@ use onepod_os::log::visible::visible;
 
 pub(crate) mod backup;
 pub(crate) mod check;
+pub(crate) mod cloud;
 pub(crate) mod discover;
 pub(crate) mod drill;
 pub(crate) mod dump;

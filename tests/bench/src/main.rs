@@ -47,6 +47,9 @@ enum Verb {
     /// Backups of the image, in namespaces of their own
     #[command(hide = true)]
     Backups(front_end::Args),
+    /// Declared clouds of growing size, in namespaces of their own
+    #[command(hide = true)]
+    Declared(front_end::Args),
 }
 
 #[derive(Debug, clap::Args)]
@@ -80,6 +83,7 @@ fn main() -> ExitCode {
         Verb::Idle(args) => measure::idle::watch(&args),
         Verb::Metrics(args) => measure::metrics::read(&args),
         Verb::Backups(args) => measure::backup::back_up(&args),
+        Verb::Declared(args) => measure::declared::apply(&args),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,

@@ -11,6 +11,7 @@ use crate::peers::Peer;
 use crate::table::{Table, print};
 
 pub(crate) mod backup;
+pub(crate) mod declared;
 mod edit;
 pub(crate) mod front_end;
 pub(crate) mod idle;
@@ -24,13 +25,14 @@ mod weight;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 9] = [
+const MEASUREMENTS: [Measurement; 10] = [
     ("weight", weight::measure),
     ("restart", restart::measure),
     ("start", start::measure),
     ("idle", idle::measure),
     ("metrics", metrics::measure),
     ("backup", backup::measure),
+    ("declared", declared::measure),
     ("probe", probe::measure),
     ("logs", logs::measure),
     ("edit", edit::measure),

@@ -541,6 +541,28 @@ tests:
                 exec FULLNAME-0 -c opennebula -- onepod recover".
       - {alertname: OpenNebulaOperationsInterrupted, eval_time: 65m}
 
+  - name: a download fails and is repeated, then the zone is quiesced
+    interval: 1m
+    input_series:
+      - series: onepod_declared_state{namespace="NAMESPACE", pod="FULLNAME-0", state="pending"}
+        values: 1x19 0x40
+      - series: onepod_declared_state{namespace="NAMESPACE", pod="FULLNAME-0", state="failed"}
+        values: 0x19 1x19 0x20
+      - series: onepod_declared_state{namespace="NAMESPACE", pod="FULLNAME-0", state="paused"}
+        values: 0x39 1x20
+    alert_rule_test:
+      - {alertname: OpenNebulaNotAsDeclared, eval_time: 29m}
+      - alertname: OpenNebulaNotAsDeclared
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0}
+            exp_annotations:
+              summary: Objects in the cloud NAMESPACE/FULLNAME-0 are not as its values declare them
+              description: >-
+                A change has failed, or somebody has changed an object by hand. For the objects and the reasons: "kubectl -n NAMESPACE
+                exec FULLNAME-0 -c opennebula -- onepod status".
+      - {alertname: OpenNebulaNotAsDeclared, eval_time: 45m}
+
   - name: quiesced for an upgrade, and later forgotten
     interval: 1m
     input_series:

@@ -11,6 +11,7 @@ spec:
 
 {{- define "opennebula.verify.podSpec" -}}
 {{- $fullname := include "opennebula.fullname" . -}}
+{{- $cloud := and (include "opennebula.cloud.isDeclared" .) (include "opennebula.cloud.access" . | fromYaml) -}}
 containers:
   - name: verify
     args:
@@ -32,8 +33,14 @@ containers:
       - name: secrets
         mountPath: /run/secrets/opennebula
         readOnly: true
+      {{- with $cloud }}
+      {{- toYaml .volumeMounts | nindent 6 }}
+      {{- end }}
 volumes:
   - name: secrets
     projected:
       {{- include "opennebula.projected" (list (merge (dict "path" "oneadmin-password") (include "opennebula.password" . | fromYaml))) | nindent 6 }}
+  {{- with $cloud }}
+  {{- toYaml .volumes | nindent 2 }}
+  {{- end }}
 {{- end }}

@@ -112,6 +112,12 @@ fn full_board() -> StatusBoard {
         since: Timestamp::UNIX_EPOCH,
         operations: vec![OperationView::new(ObjectKind::Image, 4, "LOCKED")],
     });
+    board.set_declared(Some(onepod_status::declared::DeclaredView {
+        state: DeclaredState::Drifted,
+        checked_at: Timestamp::UNIX_EPOCH,
+        differing: 3,
+        objects: Vec::new(),
+    }));
     board.set_raft_skipped_records(5);
     board.replace_quiesced(Some(onepod_cloud::quiesce::Until::NextStart.view()));
     board.set_remotes(RemotesReport {
@@ -149,6 +155,8 @@ fn every_value_of_the_board_has_a_series() {
         ("onepod_ready", 1.0),
         ("onepod_interrupted_operations{object=\"VM\"}", 0.0),
         ("onepod_interrupted_operations{object=\"image\"}", 1.0),
+        ("onepod_declared_state{state=\"drifted\"}", 1.0),
+        ("onepod_declared_differences", 3.0),
         ("onepod_raft_skipped_records", 5.0),
         ("onepod_quiesced", 1.0),
         ("onepod_service_state{service=\"oned\",state=\"ready\"}", 1.0),

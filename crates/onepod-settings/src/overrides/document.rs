@@ -82,7 +82,7 @@ fn count(name: &str, value: &Value) -> Result<usize, String> {
 
 /// The parser's message without what is meant for programmers. Its first line says what is wrong and where, the others quote
 /// the text, which may hold secrets.
-fn yaml_error(message: &str) -> String {
+pub fn yaml_error(message: &str) -> String {
     let line = message.lines().next().unwrap_or_default();
     let line = line.strip_prefix("error: ").unwrap_or(line);
     let line = line.split(", set DuplicateKeyPolicy").next().unwrap_or(line);

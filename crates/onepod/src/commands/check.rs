@@ -1,4 +1,4 @@
-//! `onepod check`: validates the settings and services.toml, and prints the plan of a start or the changes in OpenNebula's files.
+//! `onepod check`: validates the settings, services.toml and the declared cloud, and prints the plan of a start or the changes in OpenNebula's files.
 //!
 //! Writes nothing and connects to nothing. With `--image`, checks only what the image has, for the image's build.
 
@@ -6,6 +6,7 @@ use std::env;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
+use onepod_cloud::declared::Source;
 use onepod_os::paths::Paths;
 use onepod_render as render;
 use onepod_settings::{self as settings, Settings, reference};
@@ -54,6 +55,9 @@ fn check(
     match services(paths) {
         Ok(config) => {
             let settings = settings::load_with_services(environment, &config.names())
+                .map_err(|errors| errors.to_string())?;
+            Source::from(settings.cloud_files())
+                .load()
                 .map_err(|errors| errors.to_string())?;
             let config = config.with_settings(&settings);
             show(&settings, &config, paths)

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use hyper::Uri;
 use one_xmlrpc::{Client, Credentials, Endpoint};
+use onepod_cloud::declared::Source;
 use onepod_settings::Secret;
 
 use self::checks::{Check, Context};
@@ -21,6 +22,12 @@ mod checks;
 mod tests;
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// A plan reads all pools.
+const PLAN_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The kubelet needs up to this long to give changed values to a running pod.
+const PROPAGATION_TIME: Duration = Duration::from_secs(90);
 
 /// Arguments of `onepod verify`. The password is never an argument: see `ONEADMIN_PASSWORD` and `ONEADMIN_PASSWORD_FILE`.
 #[derive(Debug, clap::Args)]
@@ -43,6 +50,8 @@ pub(crate) struct Args {
     /// How long to retry failed checks, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
+    #[command(flatten)]
+    cloud: Source,
 }
 
 pub(crate) async fn run(args: Args) -> CommandResult {
@@ -80,6 +89,7 @@ async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, 
     let mut checks = [Check::Version, Check::Login, Check::Hosts]
         .map(|check| (check, api.clone()))
         .to_vec();
+    checks.extend((!args.cloud.is_empty()).then(|| (Check::Declared, api.clone())));
     checks.extend(args.oneflow.map(|base| (Check::OneFlow, base + "/service")));
     checks.extend(args.onegate.map(|base| (Check::OneGate, base + "/")));
     if let Some(base) = args.fireedge {
@@ -91,6 +101,7 @@ async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, 
         user: args.user,
         password,
         password_origin: origin,
+        cloud: args.cloud,
     };
     let deadline = Instant::now() + Duration::from_secs(args.timeout);
     let rows = checks
@@ -101,12 +112,16 @@ async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, 
 
 /// Retries a check until it passes or the deadline is reached, and returns the last attempt.
 async fn repeat(check: Check, target: String, context: &Context, deadline: Instant) -> Row {
+    let (interval, deadline) = match check {
+        Check::Declared => (PLAN_INTERVAL, deadline + PROPAGATION_TIME),
+        _ => (RETRY_INTERVAL, deadline),
+    };
     let mut attempts = 1;
     loop {
         let begin = Instant::now();
         let outcome = check.attempt(&target, context).await;
         let took = begin.elapsed();
-        if outcome.is_ok() || Instant::now() + RETRY_INTERVAL >= deadline {
+        if outcome.is_ok() || Instant::now() + interval >= deadline {
             return Row {
                 name: check.name(),
                 target,
@@ -115,7 +130,7 @@ async fn repeat(check: Check, target: String, context: &Context, deadline: Insta
                 attempts,
             };
         }
-        tokio::time::sleep(RETRY_INTERVAL).await;
+        tokio::time::sleep(interval).await;
         attempts += 1;
     }
 }

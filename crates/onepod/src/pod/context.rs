@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use one_xmlrpc::Endpoint;
 use onepod_backup::create::Backups;
 use onepod_backup::report;
+use onepod_cloud::declared;
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_cloud::hosts::sync::HostSync;
 use onepod_cloud::recover::Interrupted;
@@ -14,9 +15,10 @@ use onepod_os::process::tool::Tools;
 use onepod_prepare::{self as prepare, Prepared};
 use onepod_settings::Settings;
 use onepod_status::StatusBoard;
-use onepod_supervisor::SupervisorContext;
 use onepod_supervisor::handle::Handle;
 use onepod_supervisor::services::Config;
+use onepod_supervisor::{PodReadiness, SupervisorContext};
+use tokio::sync::watch;
 
 use super::resume::Resume;
 use crate::reconcile::Reconciler;
@@ -34,6 +36,7 @@ pub(super) struct Context {
     pub(super) resume: Resume,
     pub(super) host_sync: HostSync,
     pub(super) settle: Settle,
+    readiness: watch::Receiver<PodReadiness>,
     is_bootstrapping: AtomicBool,
 }
 
@@ -81,6 +84,7 @@ impl Context {
             oned,
             cloud_metrics,
             interrupted,
+            readiness: supervisor.readiness.subscribe(),
             is_bootstrapping: prepared.bootstrapping.into(),
         })
     }
@@ -91,6 +95,17 @@ impl Context {
             paths: self.paths.clone(),
             tools: self.tools.clone(),
             board: self.board.clone(),
+        }
+    }
+
+    pub(super) fn declared_cloud(&self) -> declared::Watch {
+        declared::Watch {
+            source: self.settings.cloud_files().into(),
+            oned: self.oned.clone(),
+            paths: self.paths.clone(),
+            tools: self.tools.clone(),
+            board: self.board.clone(),
+            readiness: self.readiness.clone(),
         }
     }
 

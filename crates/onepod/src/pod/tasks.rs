@@ -35,6 +35,7 @@ const TASKS: &[Task] = &[
     Background(|cx| Box::pin(async move { cx.resume.when_reachable().await })),
     Background(|cx| Box::pin(async move { recover::watch(&cx.paths, &cx.oned, &cx.board, &cx.interrupted).await })),
     Background(|cx| Box::pin(async move { leader::watch(&cx.paths, &cx.oned, &cx.handle).await })),
+    Background(|cx| Box::pin(cx.declared_cloud().run())),
     Builtin("backup", |cx, trigger| Box::pin(back_up(cx, trigger))),
     Builtin("backup-check", |cx, _| Box::pin(async move { cx.backups().check().await })),
     Builtin("bootstrap", |cx, _| Box::pin(async move { cx.confirm_bootstrap().await })),

@@ -73,6 +73,7 @@ pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
             "number or percentage",
             json!({"type": ["integer", "string"], "minimum": 0, "pattern": "^(100|[1-9]?[0-9])%$"}),
         ),
+        "cloud" => ("map of objects by kind and name", cloud()),
         "boolean" => ("boolean", json!({"type": "boolean"})),
         "stringMap" => ("map of texts", string_map()),
         "labels" => ("map of labels", labels()),
@@ -146,6 +147,27 @@ fn quantity(pattern: &str) -> Value {
 
 fn optional(words: &[&'static str]) -> Vec<&'static str> {
     [&[""], words].concat()
+}
+
+/// Only its outline: onepod checks the objects, in the preflight.
+fn cloud() -> Value {
+    let kinds = [
+        "clusters",
+        "hosts",
+        "datastores",
+        "networks",
+        "images",
+        "templates",
+        "groups",
+        "users",
+    ];
+    let object = json!({"type": ["object", "null"]});
+    let section = json!({"type": ["object", "null"], "additionalProperties": object});
+    let sections: serde_json::Map<_, _> = kinds
+        .into_iter()
+        .map(|kind| (kind.to_owned(), section.clone()))
+        .collect();
+    json!({"type": "object", "additionalProperties": false, "properties": sections})
 }
 
 fn string_map() -> Value {

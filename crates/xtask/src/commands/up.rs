@@ -41,6 +41,8 @@ fn install(repo: &Repo, cluster: &Access) -> Result<()> {
     let status = cluster
         .helm(["upgrade", "--install", RELEASE])
         .arg(repo.root.join("charts/opennebula"))
+        .arg("--values")
+        .arg(repo.root.join("examples/demo.yaml"))
         .args(["--set", "ingress.enabled=true", "--set", &hostname])
         // The image was built for this machine, whatever the published one has.
         .args(["--set", r"nodeSelector.kubernetes\.io/arch=null"])
@@ -83,6 +85,7 @@ Sunstone    http://{HOSTNAME}:{port}/   with this line in /etc/hosts:   {address
 user        oneadmin
 password    {kubectl} get secret {RELEASE} -o go-template='{{{{index .data \"oneadmin-password\" | base64decode}}}}{{{{\"\\n\"}}}}'
 status      {kubectl} exec statefulset/{RELEASE} -- onepod status
+cloud       examples/demo.yaml declares it; after a change, run make up again
 objects     {kubectl} get pods,services,ingress
 remove it   make down
 "

@@ -129,10 +129,11 @@ fn stages() -> BTreeSet<String> {
 }
 
 /// The values that a label of onepod's metrics can have; `None` if they are not a fixed set.
-fn values_of(label: &str) -> Option<BTreeSet<String>> {
+fn values_of(metric: &str, label: &str) -> Option<BTreeSet<String>> {
     let services: Value = toml::from_str(&text("image/services.toml")).unwrap();
     let keys = |table: &str| services[table].as_object().unwrap().keys().cloned();
     let row = match label {
+        "state" if metric == "onepod_declared_state" => "| `onepod_declared_state{",
         "state" => "| `onepod_service_state{",
         "phase" => "| `onepod_phase{",
         "role" => "| `onepod_role{",
@@ -171,7 +172,9 @@ fn errors(selector: &Selector, metrics: &BTreeMap<String, Labels>) -> Vec<String
         if !labels.contains(label) {
             errors.push(format!("{name} has no label {label}"));
         }
-        let Some(known) = values_of(label) else { continue };
+        let Some(known) = values_of(name, label) else {
+            continue;
+        };
         let alternatives = if operator.ends_with('~') {
             value.split('|').collect()
         } else {

@@ -34,6 +34,7 @@ mod browser;
 mod cluster;
 mod connections;
 mod database;
+mod declared;
 mod failed_upgrade;
 mod forward;
 mod gitops;

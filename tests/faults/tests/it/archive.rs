@@ -15,6 +15,7 @@ use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::backup::{back_up, configure, lose_everything, restart, set_secret};
+use crate::declared;
 use crate::fault;
 use crate::repository::{give, restic};
 
@@ -162,7 +163,14 @@ fn a_clone_leaves_its_original_alone() -> Result<()> {
         lose_everything(bed)?;
         bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
         bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
+        declared::declare(bed, "cloud: {hosts: {new-host: {}}}")?;
         let front_end = bed.start_again()?;
+        declared::wait_for(&front_end, "paused")?;
+        let refusal = front_end.exec(&[], &["onepod", "cloud", "apply"])?;
+        ensure!(
+            refusal.code == 1 && refusal.stderr.contains("is a clone"),
+            "{refusal:?}"
+        );
         // It stays a clone without the setting.
         bed.pod.environment.remove("ONEPOD_RESTORE_CLONE");
         ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);

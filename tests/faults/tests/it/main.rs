@@ -20,6 +20,7 @@ mod clock;
 mod credentials;
 mod dashboards;
 mod database;
+mod declared;
 mod drivers;
 mod encryption;
 mod files;

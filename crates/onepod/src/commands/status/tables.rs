@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use jiff::Timestamp;
 use onepod_os::format::{count, mebibytes, seconds, span};
+use onepod_status::declared::DeclaredState;
 use onepod_status::view::{Phase, Role, Status, with_line};
 use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
 use onepod_supervisor::services::Kind;
@@ -27,6 +28,7 @@ pub(super) fn all(status: &Status, now: Timestamp, view: View) -> String {
         remotes(status, view),
         files(status, view),
         datastores(status, view),
+        declared(status, now, view),
         errors(status, now, view),
         counts(status),
     ];
@@ -296,6 +298,37 @@ fn datastores(status: &Status, view: View) -> String {
         ]);
     }
     table.render(view)
+}
+
+fn declared(status: &Status, now: Timestamp, view: View) -> String {
+    let Some(declared) = &status.declared else {
+        return String::new();
+    };
+    let colour = |state| match state {
+        DeclaredState::Invalid | DeclaredState::Failed => Colour::Bad,
+        DeclaredState::Drifted | DeclaredState::Paused => Colour::Warn,
+        DeclaredState::Pending | DeclaredState::Blocked => Colour::Busy,
+        DeclaredState::InSync => Colour::Good,
+    };
+    let mut table = Table::new(["NOT AS DECLARED", "STATE", "REASON"], &[]);
+    for object in &declared.objects {
+        let reason = object.reason.as_deref().unwrap_or_default();
+        table.push([
+            cell(&object.path),
+            coloured(object.state.name(), colour(object.state)),
+            cell(reason),
+        ]);
+    }
+    let unlisted = match declared.differing.saturating_sub(declared.objects.len()) {
+        0 => String::new(),
+        count => format!("and {count} more: see `onepod cloud plan`\n"),
+    };
+    let state = paint(declared.state.name(), colour(declared.state), view);
+    let age = span(now.duration_since(declared.checked_at));
+    format!(
+        "Declared cloud: {state}, checked {age} ago\n{}{unlisted}",
+        table.render(view)
+    )
 }
 
 fn errors(status: &Status, now: Timestamp, view: View) -> String {

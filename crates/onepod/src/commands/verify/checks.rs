@@ -7,9 +7,13 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use one_xmlrpc::{Client, Error, Object, Pool, UserRef};
+use onepod_cloud::declared::{self, Source, report};
 use onepod_os::format;
 use onepod_os::http::{self, Ask};
+use onepod_os::paths::Paths;
+use onepod_planner::Options;
 use onepod_settings::Secret;
+use onepod_status::declared::DeclaredObjectView;
 use serde_json::{Value, json};
 
 /// For one request, including name resolution.
@@ -32,6 +36,7 @@ pub(super) struct Context {
     pub(super) password: Secret,
     /// Where the password came from, for messages.
     pub(super) password_origin: String,
+    pub(super) cloud: Source,
 }
 
 #[derive(Clone, Copy)]
@@ -39,6 +44,8 @@ pub(super) enum Check {
     Version,
     Login,
     Hosts,
+    /// Plans by itself, because the front-end may not have the new values yet.
+    Declared,
     OneFlow,
     /// Expects a request for a token, which only VMs have.
     OneGate,
@@ -53,6 +60,7 @@ impl Check {
             Self::Version => "API version",
             Self::Login => "API login",
             Self::Hosts => "API hosts",
+            Self::Declared => "Declared cloud",
             Self::OneFlow => "OneFlow",
             Self::OneGate => "OneGate",
             Self::FireEdgePage => "FireEdge page",
@@ -80,6 +88,7 @@ impl Check {
                 let count = format::count(hosts, "host", "hosts");
                 Ok(format!("{count}, {monitored} monitored"))
             }
+            Self::Declared => as_declared(context).await,
             Self::OneFlow => oneflow(url, context).await,
             Self::OneGate => match status(url, Ask::get()).await? {
                 401 => Ok("HTTP 401, token required".to_owned()),
@@ -95,6 +104,33 @@ impl Check {
             Self::FireEdgeLogin => fireedge_login(url, context).await,
         }
     }
+}
+
+async fn as_declared(context: &Context) -> Result<String, String> {
+    let declaration = context.cloud.load().map_err(|errors| errors.to_string())?;
+    let plan = declared::plan(
+        &context.client,
+        &declaration,
+        Options::default(),
+        &Paths::new("/"),
+    )
+    .await;
+    let view = report::view(&plan);
+    if view.objects.is_empty() {
+        return Ok(format::count(declaration.count(), "object", "objects"));
+    }
+    let line = |object: &DeclaredObjectView| {
+        format!(
+            "\n  - {}: {}",
+            object.path,
+            object.reason.as_deref().unwrap_or_default()
+        )
+    };
+    let lines: String = view.objects.iter().map(line).collect();
+    Err(format!(
+        "{} not as declared; `onepod status` shows what the front-end has tried{lines}",
+        view.differing
+    ))
 }
 
 async fn status(url: &str, ask: Ask) -> Result<u16, String> {

@@ -13,7 +13,7 @@ use crate::release::{Release, scenario};
 use crate::shell::{Shell, blocks};
 
 const PAGE: &str = include_str!("../../../../../docs/tutorial.md");
-const INSTALL: &str = "## 1. Install, and add a host";
+const INSTALL: &str = "## 2. Install, and boot a guest";
 
 #[test]
 #[cfg_attr(
@@ -24,15 +24,9 @@ fn tutorial() -> Result<()> {
     scenario(tutorial, |release| {
         let hosts = Hosts::start(release, NETWORK)?;
         let shell = reader_shell(release, &hosts)?;
-        release.step("from no installation to a monitored host", |release| {
+        release.step("from nothing to a qcow2 guest that calls OneGate", |release| {
+            shell.play(PAGE, "## 1. Describe your lab")?;
             shell.play(PAGE, INSTALL)?;
-            let host = show(release, "host", &hosts.first.address)?;
-            let memory = host["HOST_SHARE"]["TOTAL_MEM"].as_str().unwrap_or("0");
-            ensure!(host["STATE"] == "2" && memory != "0", "{host}");
-            Ok(())
-        })?;
-        release.step("a qcow2 guest boots with context and calls OneGate", |release| {
-            shell.play(PAGE, "## 2. Boot a guest")?;
             let vm = wait_for_guest(release, "first")?;
             ensure!(vm["TEMPLATE"]["DISK"][0]["FORMAT"] == "qcow2", "{vm}");
             Ok(())
@@ -67,8 +61,8 @@ fn tutorial() -> Result<()> {
 }
 
 #[test]
-fn three_commands_lead_to_a_monitored_host() {
-    let commands = commands(INSTALL).unwrap().replace("\\\n", "");
+fn three_commands_lead_to_a_guest() {
+    let commands = blocks(PAGE, INSTALL).unwrap()[0].1.replace("\\\n", "");
     assert!(
         commands.lines().count() <= 3 && !commands.contains([';', '&']),
         "{commands}"
@@ -122,6 +116,8 @@ fn commands(heading: &str) -> Result<String> {
 fn reader_shell(release: &Release, hosts: &Hosts) -> Result<Shell> {
     let mut shell = Shell::new(release)?;
     symlink(&hosts.first.ssh, shell.directory.path().join("ssh"))?;
+    let examples = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples");
+    symlink(examples, shell.directory.path().join("examples"))?;
     shell.variables = vec![
         // The node has the image under the chart's default name.
         ("REGISTRY", "docker.io/pablodelarco".to_owned()),

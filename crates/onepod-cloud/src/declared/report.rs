@@ -1,0 +1,84 @@
+//! The result of a pass, which its process leaves in a file for the status.
+
+use jiff::Timestamp;
+use onepod_os::files::{self, FileError};
+use onepod_os::format;
+use onepod_os::paths::Paths;
+use onepod_planner::{Action, Change, Hold, Plan};
+use onepod_status::declared::{DeclaredObjectView, DeclaredState, DeclaredView};
+
+use super::DeclaredError;
+
+/// Keeps `/status` small when a whole cloud differs.
+const MAX_LISTED: usize = 20;
+
+pub fn view(result: &Result<Plan, DeclaredError>) -> DeclaredView {
+    let object = |path: &str, state, reason: String| DeclaredObjectView {
+        path: path.to_owned(),
+        state,
+        reason: Some(reason),
+    };
+    let mut objects = match result {
+        Ok(plan) => plan
+            .changes
+            .iter()
+            .map(|change| object(&change.path, state(change), reason(change)))
+            .collect(),
+        Err(DeclaredError::Invalid(invalid)) => invalid
+            .0
+            .iter()
+            .map(|problem| object(&problem.path, DeclaredState::Invalid, problem.message.clone()))
+            .collect(),
+        Err(error @ DeclaredError::Paused(_)) => {
+            vec![object("cloud", DeclaredState::Paused, error.to_string())]
+        }
+        Err(error) => vec![object("cloud", DeclaredState::Failed, error.to_string())],
+    };
+    objects.sort_by_key(|object| DeclaredState::ALL.iter().position(|state| *state == object.state));
+    let differing = objects.len();
+    objects.truncate(MAX_LISTED);
+    DeclaredView {
+        state: objects.first().map_or(DeclaredState::InSync, |worst| worst.state),
+        checked_at: Timestamp::now(),
+        differing,
+        objects,
+    }
+}
+
+fn state(change: &Change) -> DeclaredState {
+    match change.hold {
+        Some(Hold::Failed(_)) => DeclaredState::Failed,
+        Some(Hold::Busy(_)) => DeclaredState::Pending,
+        Some(Hold::Dependency(_)) => DeclaredState::Blocked,
+        Some(Hold::Manual(_)) | None => DeclaredState::Drifted,
+    }
+}
+
+fn reason(change: &Change) -> String {
+    let keys: Vec<_> = change
+        .differences
+        .iter()
+        .map(|difference| &difference.key)
+        .collect();
+    match (&change.hold, change.action) {
+        (Some(hold), _) => hold.reason().to_owned(),
+        (None, Action::Create | Action::Retry) => "it does not exist".to_owned(),
+        (None, Action::Update) => format!("it differs in {}", format::list(&keys)),
+        (None, Action::Delete) => "it exists".to_owned(),
+    }
+}
+
+pub fn save(view: &DeclaredView, paths: &Paths) -> Result<(), FileError> {
+    files::write(
+        &paths.declared_report(),
+        &serde_json::to_vec(view).unwrap_or_default(),
+        0o600,
+    )
+}
+
+/// Removes the file, so that each result is seen once.
+pub(super) fn take(paths: &Paths) -> Option<DeclaredView> {
+    let bytes = files::read(&paths.declared_report()).ok()??;
+    files::remove(&paths.declared_report()).ok()?;
+    serde_json::from_slice(&bytes).ok()
+}

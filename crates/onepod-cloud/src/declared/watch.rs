@@ -1,0 +1,254 @@
+//! Applies the declared cloud at the start and when its files change, and reports drift in between.
+//!
+//! Each pass is a process of its own: its memory returns to the system, and no file can stall or end the supervisor.
+
+use std::ffi::OsString;
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::ValueEnum;
+use one_xmlrpc::Endpoint;
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::{self, Ended, Tool, Tools};
+use onepod_os::wakeups;
+use onepod_status::StatusBoard;
+use onepod_status::declared::{DeclaredState, DeclaredView};
+use onepod_supervisor::PodReadiness;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until};
+
+use super::{DeclaredError, Source, probe, report};
+
+const DRIFT_INTERVAL: Duration = Duration::from_mins(5);
+const PENDING_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
+const RETRY_INTERVALS: (Duration, Duration) = (Duration::from_secs(10), Duration::from_mins(15));
+const PASS_TIMEOUT: Duration = Duration::from_hours(1);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Pass {
+    /// Changes nothing.
+    Check,
+    /// Applies, and leaves failed downloads to be reported.
+    Continue,
+    /// Applies, and begins failed downloads again.
+    Apply,
+}
+
+pub struct Watch {
+    pub source: Source,
+    pub oned: Endpoint,
+    pub paths: Paths,
+    pub tools: Tools,
+    pub board: StatusBoard,
+    pub readiness: watch::Receiver<PodReadiness>,
+}
+
+/// Inode, size and time of change of each file.
+type Fingerprint = Vec<Option<(u64, u64, i64, i64)>>;
+
+impl Watch {
+    /// Runs until it is dropped.
+    pub async fn run(mut self) {
+        let (mut fingerprint, mut schedule) = (None, Schedule::new(Instant::now()));
+        let mut last = None;
+        self.tools
+            .inherited
+            .extend(probe::variables_of_oned().map(|(name, _, value)| (name, value)));
+        while self
+            .readiness
+            .wait_for(|now| *now == PodReadiness::Ready)
+            .await
+            .is_ok()
+        {
+            let now = self.fingerprint();
+            if fingerprint.as_ref() != Some(&now) {
+                // A result that is left over is one of other files.
+                report::take(&self.paths);
+                (fingerprint, schedule) = (Some(now.clone()), Schedule::new(Instant::now()));
+            }
+            if self.source.is_empty() {
+                self.board.set_declared(None);
+            } else if let Some(view) = self.result(&schedule, &now).await {
+                schedule.follow(view.state, Instant::now());
+                log(&view, last.as_ref());
+                self.board.set_declared(Some(view.clone()));
+                last = Some(view);
+            }
+            sleep_until(wakeups::next(wakeups::BEAT)).await;
+        }
+    }
+
+    /// That of a pass that is due, or that which `onepod cloud apply` has left.
+    async fn result(&self, schedule: &Schedule, fingerprint: &Fingerprint) -> Option<DeclaredView> {
+        if Instant::now() < schedule.due {
+            return report::take(&self.paths);
+        }
+        let is_outdated = async {
+            while self.fingerprint() == *fingerprint {
+                sleep_until(wakeups::next(wakeups::BEAT)).await;
+            }
+        };
+        let mut readiness = self.readiness.clone();
+        let ended = tokio::select! {
+            ended = tool::run(&self.tools, self.tool(schedule.pass)) => ended.and_then(Ended::success),
+            () = is_outdated => return None,
+            _ = readiness.wait_for(|now| *now == PodReadiness::Stopping) => return None,
+        };
+        match ended {
+            Ok(()) => report::take(&self.paths),
+            Err(error) => Some(report::view(&Err(DeclaredError::Other(error.to_string())))),
+        }
+    }
+
+    fn tool(&self, pass: Pass) -> Tool {
+        let mut tool = Tool::new("cloud", "/proc/self/exe", PASS_TIMEOUT);
+        let pass = pass.to_possible_value().map(|value| value.get_name().to_owned());
+        tool.arguments = [
+            "cloud".to_owned(),
+            "pass".to_owned(),
+            pass.unwrap_or_default(),
+            format!("--api={}", self.oned),
+        ]
+        .map(OsString::from)
+        .into();
+        for (option, path) in [
+            ("--root", self.paths.root()),
+            ("--file", &self.source.file),
+            ("--secrets", &self.source.secrets),
+        ] {
+            tool.arguments.extend([option.into(), path.into()]);
+        }
+        tool
+    }
+
+    fn fingerprint(&self) -> Fingerprint {
+        let entries = |directory: PathBuf| {
+            let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+            // The kubelet's own entries.
+            entries
+                .filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b".."))
+                .map(|entry| entry.path())
+        };
+        let mut files: Vec<_> = entries(self.source.secrets.clone()).flat_map(entries).collect();
+        files.sort();
+        files.push(self.source.file.clone());
+        let facts = |file: fs::Metadata| (file.ino(), file.size(), file.ctime(), file.ctime_nsec());
+        files
+            .iter()
+            .map(|path| fs::metadata(path).ok().map(facts))
+            .collect()
+    }
+}
+
+/// Logs what is new.
+fn log(view: &DeclaredView, last: Option<&DeclaredView>) {
+    if view.state == DeclaredState::InSync && last.is_none_or(|last| last.state != view.state) {
+        tracing::info!("cloud: all objects are as declared");
+    }
+    for object in view
+        .objects
+        .iter()
+        .filter(|object| last.is_none_or(|last| !last.objects.contains(object)))
+    {
+        let line = format!(
+            "{}: {}: {}",
+            object.path,
+            object.state.name(),
+            object.reason.as_deref().unwrap_or_default()
+        );
+        match object.state {
+            DeclaredState::Invalid | DeclaredState::Failed | DeclaredState::Drifted => {
+                tracing::warn!("{line}");
+            }
+            _ => tracing::info!("{line}"),
+        }
+    }
+}
+
+/// The next pass for one version of the files.
+#[derive(Debug)]
+struct Schedule {
+    pass: Pass,
+    due: Instant,
+    since: Instant,
+}
+
+impl Schedule {
+    fn new(now: Instant) -> Self {
+        Self {
+            pass: Pass::Apply,
+            due: now,
+            since: now,
+        }
+    }
+
+    /// Once the files are applied, later passes only report: an operator's change stays until the next apply. Until then the waits
+    /// grow with the time since the first attempt.
+    fn follow(&mut self, state: DeclaredState, now: Instant) {
+        let age = now - self.since;
+        let (pass, wait) = match state {
+            _ if self.pass == Pass::Check => (Pass::Check, DRIFT_INTERVAL),
+            DeclaredState::InSync | DeclaredState::Drifted | DeclaredState::Blocked => {
+                (Pass::Check, DRIFT_INTERVAL)
+            }
+            DeclaredState::Pending => (
+                Pass::Continue,
+                (age / 8).clamp(PENDING_INTERVALS.0, PENDING_INTERVALS.1),
+            ),
+            DeclaredState::Paused => (
+                self.pass,
+                (age / 8).clamp(PENDING_INTERVALS.0, PENDING_INTERVALS.1),
+            ),
+            DeclaredState::Failed | DeclaredState::Invalid => {
+                (Pass::Apply, age.clamp(RETRY_INTERVALS.0, RETRY_INTERVALS.1))
+            }
+        };
+        (self.pass, self.due) = (pass, now + wait);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn passes(states: &[DeclaredState]) -> Vec<(Pass, u64)> {
+        let mut schedule = Schedule::new(Instant::now());
+        let next = |state: &DeclaredState| {
+            let now = schedule.due;
+            schedule.follow(*state, now);
+            (schedule.pass, (schedule.due - now).as_secs())
+        };
+        states.iter().map(next).collect()
+    }
+
+    #[test]
+    fn failures_are_retried_with_backoff() {
+        let waits: Vec<_> = passes(&[DeclaredState::Failed; 10])
+            .into_iter()
+            .map(|(_, wait)| wait)
+            .collect();
+        assert_eq!(waits, [10, 10, 20, 40, 80, 160, 320, 640, 900, 900]);
+    }
+
+    #[test]
+    fn a_download_is_reported_before_it_is_repeated_and_drift_is_only_reported() {
+        use DeclaredState::{Drifted, Failed, InSync, Paused, Pending};
+        let passes: Vec<_> = passes(&[Paused, Pending, Failed, InSync, Drifted, Failed])
+            .into_iter()
+            .map(|(pass, _)| pass)
+            .collect();
+        assert_eq!(
+            passes,
+            [
+                Pass::Apply,
+                Pass::Continue,
+                Pass::Apply,
+                Pass::Check,
+                Pass::Check,
+                Pass::Check
+            ]
+        );
+    }
+}

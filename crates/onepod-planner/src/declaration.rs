@@ -1,0 +1,216 @@
+//! The objects that a user has declared below `cloud`, checked as far as that is possible without OpenNebula.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use crate::Kind;
+use crate::attributes::{Attributes, Item, Vector, get, merged};
+use crate::secrets::Secrets;
+use crate::state::{REFERENCES, is_literal};
+
+mod read;
+mod validate;
+
+#[derive(Default)]
+pub struct Declaration {
+    pub(crate) objects: BTreeMap<(Kind, String), Declared>,
+    pub(crate) secrets: Secrets,
+}
+
+/// An option that is `None` or empty is left as it is.
+#[derive(Default)]
+pub(crate) struct Declared {
+    pub(crate) is_absent: bool,
+    pub(crate) attributes: BTreeMap<String, Wanted>,
+    pub(crate) ranges: Vec<Range>,
+    /// Its clusters, a user's groups with the primary one first, or an image's datastore.
+    pub(crate) parents: Option<Vec<String>>,
+    pub(crate) owner: Option<String>,
+    pub(crate) group: Option<String>,
+    pub(crate) permissions: Option<String>,
+    pub(crate) app: Option<String>,
+    pub(crate) marketplace: Option<String>,
+    pub(crate) password: Option<String>,
+    pub(crate) driver: Option<String>,
+}
+
+pub(crate) enum Wanted {
+    /// These items and no others.
+    Exactly(Vec<Item>),
+    /// These keys of a vector, whose other keys stay.
+    Keys(Vector),
+}
+
+pub(crate) struct Range {
+    pub(crate) is_absent: bool,
+    pub(crate) keys: Vector,
+}
+
+/// A name in the values that means another object.
+pub(crate) struct Reference<'a> {
+    /// Its key below the object that refers.
+    pub(crate) key: String,
+    pub(crate) kind: Kind,
+    pub(crate) name: &'a str,
+    /// The owner that a VM template names. With one, the object need not be declared.
+    pub(crate) owner: Option<&'a str>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
+pub struct Problem {
+    /// In the values, such as `cloud.networks.guests.AR[0].SIZE`.
+    pub path: String,
+    pub message: String,
+}
+
+/// Why nothing of a declaration is applied; never empty.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Invalid(pub Vec<Problem>);
+
+impl Declaration {
+    /// Reads the key `cloud` of a YAML document. `secret` gets the name and the key of a `secretKeyRef`, and its error is a clause.
+    pub fn parse(yaml: &str, secret: &dyn Fn(&str, &str) -> Result<String, String>) -> Result<Self, Invalid> {
+        let (declaration, mut problems) = read::document(yaml, secret);
+        problems.extend(validate::all(&declaration));
+        if problems.is_empty() {
+            Ok(declaration)
+        } else {
+            Err(Invalid(problems))
+        }
+    }
+
+    /// The number of objects.
+    pub fn count(&self) -> usize {
+        self.objects.len()
+    }
+
+    /// A message of oned or of a driver without the declared secrets.
+    pub fn hide_secrets(&self, text: &str) -> String {
+        self.secrets.hide_in(text)
+    }
+
+    pub(crate) fn get(&self, kind: Kind, name: &str) -> Option<&Declared> {
+        self.objects.get(&(kind, name.to_owned()))
+    }
+}
+
+impl Declared {
+    pub(crate) fn text(&self, attribute: &str) -> &str {
+        match self.attributes.get(attribute) {
+            Some(Wanted::Exactly(items)) => match items.as_slice() {
+                [Item::Text(text), ..] => text,
+                _ => "",
+            },
+            _ => "",
+        }
+    }
+
+    /// The declared attributes as they should be on an object that has `existing`.
+    pub(crate) fn over(&self, existing: &Attributes) -> Attributes {
+        let wanted = self.attributes.iter();
+        Attributes(
+            wanted
+                .map(|(name, wanted)| (name.clone(), wanted.over(existing.items(name))))
+                .collect(),
+        )
+    }
+
+    pub(crate) fn references(&self, kind: Kind) -> Vec<Reference<'_>> {
+        let (key, parent) = parent(kind);
+        let parents = self.parents.iter().flatten().map(|name| (key, parent, name));
+        let options = parents
+            .chain(self.owner.iter().map(|name| ("owner", Kind::User, name)))
+            .chain(self.group.iter().map(|name| ("group", Kind::Group, name)));
+        let mut all: Vec<_> = options
+            .map(|(key, kind, name)| Reference {
+                key: key.to_owned(),
+                kind,
+                name,
+                owner: None,
+            })
+            .collect();
+        for (attribute, key, target) in REFERENCES.into_iter().filter(|_| kind == Kind::Template) {
+            let Some(Wanted::Exactly(items)) = self.attributes.get(attribute) else {
+                continue;
+            };
+            for (index, item) in items.iter().enumerate() {
+                if let Item::Vector(device) = item
+                    && is_literal(get(device, key))
+                    && !["ID", "UID"]
+                        .iter()
+                        .any(|end| device.contains_key(&format!("{key}_{end}")))
+                {
+                    all.push(Reference {
+                        key: format!("{attribute}[{index}].{key}"),
+                        kind: target,
+                        name: get(device, key),
+                        owner: device.get(&format!("{key}_UNAME")).map(String::as_str),
+                    });
+                }
+            }
+        }
+        all
+    }
+}
+
+impl Reference<'_> {
+    /// The declared object that it means.
+    pub(crate) fn target<'a>(&self, declaration: &'a Declaration) -> Option<&'a Declared> {
+        let is_meant = |target: &&Declared| {
+            self.owner
+                .is_none_or(|owner| owner == target.owner.as_deref().unwrap_or("oneadmin"))
+        };
+        declaration.get(self.kind, self.name).filter(is_meant)
+    }
+}
+
+impl Wanted {
+    fn over(&self, existing: &[Item]) -> Vec<Item> {
+        let (first, rest) = match existing {
+            [Item::Vector(first), rest @ ..] => (first, rest),
+            _ => (&Vector::new(), &[][..]),
+        };
+        let mut items = match self {
+            Self::Exactly(items) => items.clone(),
+            Self::Keys(keys) => [&[Item::Vector(merged(first, keys))], rest].concat(),
+        };
+        items.retain(|item| !matches!(item, Item::Vector(vector) if vector.is_empty()));
+        items
+    }
+}
+
+/// The option that names the parents of a kind, and their kind.
+pub(crate) fn parent(kind: Kind) -> (&'static str, Kind) {
+    match kind {
+        Kind::User => ("groups", Kind::Group),
+        Kind::Host => ("cluster", Kind::Cluster),
+        Kind::Image => ("datastore", Kind::Datastore),
+        _ => ("clusters", Kind::Cluster),
+    }
+}
+
+impl Problem {
+    pub fn new(path: impl Into<String>, message: impl Into<String>) -> Self {
+        Self {
+            path: path.into(),
+            message: message.into(),
+        }
+    }
+}
+
+impl fmt::Display for Invalid {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const MAX_SHOWN: usize = 50;
+        let count = onepod_os::format::count(self.0.len(), "error", "errors");
+        write!(f, "invalid cloud: {count}, nothing was changed")?;
+        for Problem { path, message } in self.0.iter().take(MAX_SHOWN) {
+            write!(f, "\n  - {path}: {message}")?;
+        }
+        if self.0.len() > MAX_SHOWN {
+            f.write_str("\n  - …")?;
+        }
+        Ok(())
+    }
+}
+
+impl std::error::Error for Invalid {}

@@ -1,0 +1,315 @@
+//! From YAML to a declaration. Keys in upper case are OpenNebula's attributes, the others are options.
+
+use onepod_settings::overrides::document::yaml_error;
+use onepod_settings::table::nearest_of;
+use serde_json::{Map, Value};
+
+use super::{Declaration, Declared, Problem, Range, Wanted};
+use crate::Kind;
+use crate::attributes::{self, Item, Vector, yes_or_no};
+
+/// Helm keeps 53 bits of a number.
+const MAX_EXACT_NUMBER: f64 = 9_007_199_254_740_991.0;
+
+/// Enough for a file of the largest size, and a limit for aliases.
+const MAX_NODES: usize = 1_000_000;
+
+type SecretSource<'a> = &'a dyn Fn(&str, &str) -> Result<String, String>;
+
+/// What could be read, and the problems of the rest.
+pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Vec<Problem>) {
+    let mut reader = Reader {
+        secret,
+        declaration: Declaration::default(),
+        problems: Vec::new(),
+    };
+    let options = serde_saphyr::options! {
+        leading_zero_numbers_as_strings: true,
+        budget: serde_saphyr::budget! { max_nodes: MAX_NODES, max_events: 2 * MAX_NODES },
+    };
+    match serde_saphyr::from_str_with_options::<Value>(yaml, options) {
+        Ok(values) => match values.get("cloud") {
+            Some(cloud) => reader.sections(cloud),
+            None => reader.refuse("cloud", "the file must have this key, as Helm's values do"),
+        },
+        Err(error) => reader.refuse(
+            "cloud",
+            format!("not valid YAML: {}", yaml_error(&error.to_string())),
+        ),
+    }
+    (reader.declaration, reader.problems)
+}
+
+struct Reader<'a> {
+    secret: SecretSource<'a>,
+    declaration: Declaration,
+    problems: Vec<Problem>,
+}
+
+impl Reader<'_> {
+    fn refuse(&mut self, path: &str, message: impl Into<String>) {
+        self.problems.push(Problem::new(path, message));
+    }
+
+    fn checked<T>(&mut self, path: &str, result: Result<T, String>) -> Option<T> {
+        result.map_err(|message| self.refuse(path, message)).ok()
+    }
+
+    /// The entries of a map with their paths. Null is an empty map.
+    fn entries<'v>(&mut self, path: &str, value: &'v Value) -> Vec<(String, &'v str, &'v Value)> {
+        if !value.is_object() && !value.is_null() {
+            self.refuse(path, "must be a map, such as {NAME: value} or {}");
+        }
+        let entries = value.as_object().into_iter().flatten();
+        entries
+            .map(|(key, value)| (format!("{path}.{key}"), key.as_str(), value))
+            .collect()
+    }
+
+    fn sections(&mut self, cloud: &Value) {
+        for (path, section, objects) in self.entries("cloud", cloud) {
+            let Some(kind) = Kind::ALL.into_iter().find(|kind| kind.section() == section) else {
+                self.refuse(
+                    &path,
+                    format!("must be one of {}", Kind::ALL.map(Kind::section).join(", ")),
+                );
+                continue;
+            };
+            for (path, name, object) in self.entries(&path, objects) {
+                let declared = self.object(kind, &path, object);
+                self.declaration.objects.insert((kind, name.to_owned()), declared);
+            }
+        }
+    }
+
+    fn object(&mut self, kind: Kind, path: &str, object: &Value) -> Declared {
+        let is_absent = self.is_absent(path, object);
+        let mut declared = Declared {
+            is_absent,
+            ..Declared::default()
+        };
+        for (path, key, value) in self.entries(path, object) {
+            // Of an absent object only the owner counts, so its Secrets may be gone.
+            if value.is_null() || key == "ensure" || is_absent && key != "owner" {
+                continue;
+            }
+            if kind.options().contains(&key) {
+                self.option(&path, key, value, &mut declared);
+            } else if !attributes::is_name(key) {
+                self.refuse(&path, unknown_key(key, kind.options()));
+            } else if kind.is_derived(key) {
+                self.refuse(&path, "OpenNebula sets this attribute itself: remove it");
+            } else if (kind, key) == (Kind::Network, "AR") {
+                declared.ranges = items(&path, value)
+                    .map(|(path, range)| self.range(&path, range))
+                    .collect();
+            } else if let Some(wanted) = self.attribute(&path, key, value) {
+                declared.attributes.insert(key.to_owned(), wanted);
+            }
+        }
+        declared
+    }
+
+    fn is_absent(&mut self, path: &str, object: &Value) -> bool {
+        let ensure = &object["ensure"];
+        if !ensure.is_null() && ensure != "absent" && ensure != "present" {
+            self.refuse(&format!("{path}.ensure"), "must be present or absent");
+        }
+        ensure == "absent"
+    }
+
+    fn option(&mut self, path: &str, key: &str, value: &Value, declared: &mut Declared) {
+        match key {
+            "clusters" | "groups" => {
+                let names = items(path, value).filter_map(|(path, name)| self.checked(&path, scalar(name)));
+                declared.parents = Some(names.collect());
+            }
+            "permissions" => declared.permissions = self.checked(path, permissions(value)),
+            "password" if secret_reference(value).is_none() => {
+                self.refuse(
+                    path,
+                    "must come from a Secret: {secretKeyRef: {name: SECRET, key: KEY}}",
+                );
+            }
+            "password" => declared.password = self.text(path, value),
+            _ => {
+                let name = self.checked(path, scalar(value));
+                match key {
+                    "owner" => declared.owner = name,
+                    "group" => declared.group = name,
+                    "app" => declared.app = name,
+                    "marketplace" => declared.marketplace = name,
+                    "driver" => declared.driver = name,
+                    _ => declared.parents = name.map(|name| vec![name]),
+                }
+            }
+        }
+    }
+
+    fn attribute(&mut self, path: &str, name: &str, value: &Value) -> Option<Wanted> {
+        let is_vector = |value: &Value| value.is_object() && secret_reference(value).is_none();
+        if is_vector(value) && !attributes::is_device(name) {
+            return Some(Wanted::Keys(self.vector(path, value, &[])));
+        }
+        let mut all = Vec::new();
+        for (path, item) in items(path, value) {
+            if is_vector(item) {
+                all.push(Item::Vector(attributes::merged(
+                    &Vector::new(),
+                    &self.vector(&path, item, &[]),
+                )));
+            } else {
+                all.extend(
+                    Some(self.text(&path, item)?)
+                        .filter(|text| !text.is_empty())
+                        .map(Item::Text),
+                );
+            }
+        }
+        Some(Wanted::Exactly(all))
+    }
+
+    fn range(&mut self, path: &str, range: &Value) -> Range {
+        Range {
+            is_absent: self.is_absent(path, range),
+            keys: self.vector(path, range, &["ensure"]),
+        }
+    }
+
+    fn vector(&mut self, path: &str, value: &Value, options: &[&str]) -> Vector {
+        let mut vector = Vector::new();
+        for (path, key, value) in self.entries(path, value) {
+            if value.is_null() || options.contains(&key) {
+                continue;
+            }
+            if attributes::is_name(key) {
+                vector.extend(self.text(&path, value).map(|text| (key.to_owned(), text)));
+            } else {
+                self.refuse(&path, unknown_key(key, options));
+            }
+        }
+        vector
+    }
+
+    /// A value as oned will store it.
+    fn text(&mut self, path: &str, value: &Value) -> Option<String> {
+        let Some(reference) = secret_reference(value) else {
+            return self.checked(path, scalar(value).and_then(|text| as_stored(&text)));
+        };
+        let part = |name| {
+            reference
+                .get(name)
+                .and_then(|part| scalar(part).ok())
+                .filter(|part| is_file_name(part))
+        };
+        let text = match (part("name"), part("key"), reference.len()) {
+            (Some(name), Some(key), 2) => {
+                (self.secret)(&name, &key).and_then(|text| match as_stored(&text)? {
+                    text if text.is_empty() => Err(format!(
+                        "the key {key} of Secret {name} is empty: give it a value"
+                    )),
+                    text => Ok(text),
+                })
+            }
+            _ => Err(
+                "must be {secretKeyRef: {name: SECRET, key: KEY}}, with letters, digits and ._- in both"
+                    .to_owned(),
+            ),
+        };
+        let text = self.checked(path, text)?;
+        self.declaration.secrets.0.insert(text.clone());
+        Some(text)
+    }
+}
+
+/// The items of a list with their paths. Anything else is a list of one.
+fn items<'v>(path: &str, value: &'v Value) -> impl Iterator<Item = (String, &'v Value)> + use<'v> {
+    let all: Vec<_> = match value.as_array() {
+        Some(list) => list
+            .iter()
+            .enumerate()
+            .map(|(index, item)| (format!("{path}[{index}]"), item))
+            .collect(),
+        None => vec![(path.to_owned(), value)],
+    };
+    all.into_iter()
+}
+
+fn secret_reference(value: &Value) -> Option<&Map<String, Value>> {
+    value
+        .as_object()
+        .filter(|map| map.len() == 1)?
+        .get("secretKeyRef")?
+        .as_object()
+}
+
+fn is_file_name(name: &str) -> bool {
+    !matches!(name, "" | ".")
+        && !name.starts_with("..")
+        && name
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}
+
+fn scalar(value: &Value) -> Result<String, String> {
+    match value {
+        Value::String(text) => Ok(text.clone()),
+        // YAML makes booleans of OpenNebula's YES and NO.
+        Value::Bool(is) => Ok(yes_or_no(*is).to_owned()),
+        Value::Number(number) => match number.as_f64().filter(|number| number.abs() <= MAX_EXACT_NUMBER) {
+            Some(number) => Ok(number.to_string()),
+            None => Err("is a number with more digits than Helm keeps: put it in quotes".to_owned()),
+        },
+        _ => Err("must be a single value, not a list or a map".to_owned()),
+    }
+}
+
+/// oned trims values, and keeps them in CDATA sections without escaping their end.
+fn as_stored(text: &str) -> Result<String, String> {
+    let is_refused =
+        |c: &char| c.is_ascii_control() && !"\t\n\r\x7f".contains(*c) || matches!(c, '\u{fffe}'..);
+    if text.contains("]]>") {
+        return Err(
+            "OpenNebula cannot store \"]]>\": encode the text, as for START_SCRIPT_BASE64".to_owned(),
+        );
+    }
+    if let Some(character) = text.chars().find(is_refused) {
+        let code = u32::from(character);
+        return Err(format!(
+            "OpenNebula's API cannot carry the character U+{code:04X}: remove it"
+        ));
+    }
+    Ok(text
+        .replace("\r\n", "\n")
+        .replace('\r', "\n")
+        .trim_ascii()
+        .to_owned())
+}
+
+fn permissions(value: &Value) -> Result<String, String> {
+    let Some(text) = value.as_str() else {
+        return Err("must be in quotes, such as \"640\": YAML reads 0640 as 416".to_owned());
+    };
+    // Without quotes, Helm would have made another number of it.
+    if text.len() != 3 || !text.bytes().all(|digit| (b'0'..=b'7').contains(&digit)) {
+        return Err("must be three octal digits in quotes, such as \"640\"".to_owned());
+    }
+    Ok(text.to_owned())
+}
+
+fn unknown_key(key: &str, options: &[&str]) -> String {
+    let upper = key.to_ascii_uppercase();
+    match nearest_of(key, options) {
+        Some(option) => format!("there is no such option: did you mean {option}?"),
+        None if options.is_empty() && attributes::is_name(&upper) => {
+            format!("attributes are in upper case: write {upper}")
+        }
+        None if options.is_empty() => {
+            "the name of an attribute must have only A to Z, digits and _".to_owned()
+        }
+        None => format!(
+            "must be an attribute of OpenNebula in upper case, or one of {}",
+            options.join(", ")
+        ),
+    }
+}

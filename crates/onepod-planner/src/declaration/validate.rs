@@ -1,0 +1,275 @@
+//! The rules of a declaration that need no running OpenNebula, so that the preflight applies them.
+
+use std::collections::BTreeMap;
+
+use onepod_settings::table::nearest_of;
+
+use super::{Declaration, Declared, Problem, Range, Reference};
+use crate::attributes::get;
+use crate::state::IMAGE_TYPES;
+use crate::{Kind, ranges};
+
+/// The key below an object, and what is wrong with it.
+type Finding = (String, String);
+
+pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let mut spellings = BTreeMap::new();
+    for ((kind, name), declared) in &declaration.objects {
+        let (kind, path) = (*kind, kind.path(name));
+        if let Some(other) = spellings.insert((kind, name.to_lowercase()), name) {
+            let message =
+                format!("differs only in case from {other}, and the database ignores case: rename one");
+            problems.push(Problem::new(&path, message));
+        }
+        problems.extend(name_problem(kind, name, declared).map(|message| Problem::new(&path, message)));
+        let references = declared.references(kind).into_iter();
+        let mut findings: Vec<_> = references
+            .filter_map(|reference| unknown(reference, declared, declaration))
+            .collect();
+        findings.extend(of_kind(kind, declared));
+        for (index, range) in declared.ranges.iter().enumerate() {
+            findings.extend(of_range(range).map(|(key, message)| (format!("AR[{index}].{key}"), message)));
+        }
+        problems.extend(
+            findings
+                .into_iter()
+                .map(|(key, message)| Problem::new(format!("{path}.{key}"), message)),
+        );
+    }
+    problems.extend(overlaps(declaration));
+    problems
+}
+
+/// 7.4.0, `PoolObjectSQL::name_is_valid` and `src/host/HostPool.cc`.
+fn name_problem(kind: Kind, name: &str, declared: &Declared) -> Option<String> {
+    let is_refused = |c: &char| match kind {
+        Kind::Host => !c.is_ascii_alphanumeric() && !"-._".contains(*c),
+        Kind::User | Kind::Group if *c == ' ' => true,
+        _ => c.is_control() || "&|:\\\";/'#{}$<>".contains(*c) || *c >= '\u{fffe}',
+    };
+    let lengths = if kind == Kind::Host { 2..=63 } else { 1..=128 };
+    let is_built_in = kind
+        .built_in()
+        .iter()
+        .any(|known| known.eq_ignore_ascii_case(name));
+    if let Some(character) = name.chars().find(is_refused) {
+        Some(format!(
+            "the name of a {} must not contain {character:?}",
+            kind.noun()
+        ))
+    } else if !lengths.contains(&name.len()) || name.trim() != name {
+        Some(format!(
+            "the name must have {} to {} bytes, without blanks around it",
+            lengths.start(),
+            lengths.end()
+        ))
+    } else if kind == Kind::User && is_built_in {
+        Some(
+            "the front-end manages this user itself: remove it, and see docs/credentials.md for its password"
+                .to_owned(),
+        )
+    } else if declared.is_absent && is_built_in && kind != Kind::Datastore {
+        Some(format!(
+            "OpenNebula cannot delete this {}: remove \"ensure: absent\"",
+            kind.noun()
+        ))
+    } else {
+        None
+    }
+}
+
+fn unknown(reference: Reference<'_>, from: &Declared, declaration: &Declaration) -> Option<Finding> {
+    let (kind, name) = (reference.kind, reference.name);
+    let message = match reference.target(declaration) {
+        Some(target) if target.is_absent && !from.is_absent => format!(
+            "{} has \"ensure: absent\": change one of the two",
+            kind.path(name)
+        ),
+        None if reference.owner.is_none() && !kind.built_in().contains(&name) => {
+            let declared = declaration.objects.keys().filter(|(other, _)| *other == kind);
+            let names = declared
+                .map(|(_, name)| name.as_str())
+                .chain(kind.built_in().iter().copied());
+            let advice = match nearest_of(name, names) {
+                Some(nearest) => format!("did you mean {nearest:?}?"),
+                None => format!("add it to cloud.{}, as {{}} if it exists already", kind.section()),
+            };
+            format!("the {} {name:?} is not declared: {advice}", kind.noun())
+        }
+        _ => return None,
+    };
+    Some((reference.key, message))
+}
+
+fn of_kind(kind: Kind, declared: &Declared) -> Vec<Finding> {
+    let has = |name: &str| !declared.text(name).is_empty();
+    let is = |name: &str, word: &str| declared.text(name).eq_ignore_ascii_case(word);
+    let is_other = |name: &str, words: &[&str]| has(name) && !words.iter().any(|word| is(name, word));
+    let is_copied = has("PATH") || declared.app.is_some();
+    let password = declared.password.as_deref().unwrap_or_default();
+    let rules = match kind {
+        Kind::User => vec![
+            (
+                "groups",
+                declared.parents.as_ref().is_some_and(Vec::is_empty),
+                "must name the primary group at least",
+            ),
+            (
+                "password",
+                password.contains(char::is_whitespace),
+                "must not contain blanks",
+            ),
+            (
+                "password",
+                password.len() > 256 && declared.driver.is_none(),
+                "must have at most 256 bytes",
+            ),
+            (
+                "PASSWORD",
+                has("PASSWORD"),
+                "would be an attribute that others can read: write password",
+            ),
+        ],
+        Kind::Datastore => vec![
+            (
+                "TYPE",
+                is_other("TYPE", &["IMAGE_DS", "SYSTEM_DS", "FILE_DS", "BACKUP_DS"]),
+                "must be IMAGE_DS, SYSTEM_DS, FILE_DS or BACKUP_DS",
+            ),
+            (
+                "DS_MAD",
+                is("TYPE", "SYSTEM_DS") && has("DS_MAD"),
+                "a system datastore has only TM_MAD: remove it",
+            ),
+        ],
+        Kind::Network => vec![
+            (
+                "VLAN_ID",
+                has("VLAN_ID") && is("AUTOMATIC_VLAN_ID", "YES"),
+                "AUTOMATIC_VLAN_ID chooses it: remove one",
+            ),
+            (
+                "OUTER_VLAN_ID",
+                has("OUTER_VLAN_ID") && is("AUTOMATIC_OUTER_VLAN_ID", "YES"),
+                "AUTOMATIC_OUTER_VLAN_ID chooses it: remove one",
+            ),
+        ],
+        Kind::Image => vec![
+            (
+                "TYPE",
+                is_other("TYPE", &IMAGE_TYPES),
+                "must be OS, CDROM, DATABLOCK, KERNEL, RAMDISK, CONTEXT or FILESYSTEM",
+            ),
+            (
+                "PERSISTENT",
+                is_other("PERSISTENT", &["YES", "NO"]),
+                "must be YES or NO",
+            ),
+            (
+                "app",
+                has("PATH") && declared.app.is_some(),
+                "an image has either PATH or app: remove one",
+            ),
+            (
+                "marketplace",
+                declared.marketplace.is_some() && declared.app.is_none(),
+                "needs app, the appliance's name",
+            ),
+            (
+                "SIZE",
+                is_copied && has("SIZE"),
+                "follows from the file: set it in a template's DISK instead",
+            ),
+            (
+                "FORMAT",
+                is_copied && has("FORMAT"),
+                "follows from the file: remove it",
+            ),
+        ],
+        _ => Vec::new(),
+    };
+    let broken = rules.into_iter().filter(|(_, is_broken, _)| *is_broken);
+    broken
+        .map(|(key, _, message)| (key.to_owned(), message.to_owned()))
+        .collect()
+}
+
+/// The first problem of a range.
+fn of_range(range: &Range) -> Option<Finding> {
+    let keys = &range.keys;
+    let has = |key: &str| !get(keys, key).is_empty();
+    let finding = |key: &str, message: &str| Some((key.to_owned(), message.to_owned()));
+    let kind = get(keys, "TYPE").to_ascii_uppercase();
+    if let Some(key) = ranges::DERIVED.into_iter().find(|key| has(key)) {
+        return finding(key, "OpenNebula sets this attribute itself: remove it");
+    }
+    if has("SIZE") && ranges::size(keys).is_none_or(|size| size == 0) {
+        return finding("SIZE", "must be a number of addresses, 1 or more");
+    }
+    let is_needed = |is_of_type: bool| is_of_type && !has("IPAM_MAD");
+    for (key, is_needed, example) in [
+        ("IP", is_needed(kind.starts_with("IP4")), "192.0.2.100"),
+        ("IP6", is_needed(kind.ends_with("_STATIC")), "2001:db8::100"),
+        ("MAC", false, "02:00:00:00:00:01"),
+    ] {
+        if (is_needed || has(key)) && ranges::span(keys, key).is_none() {
+            return finding(key, &format!("must be the first address, such as {example}"));
+        }
+    }
+    if range.is_absent {
+        let is_named = ranges::first_address(keys).is_some();
+        return if is_named {
+            None
+        } else {
+            finding("ensure", "needs the first address of the range: IP, IP6 or MAC")
+        };
+    }
+    if !ranges::TYPES.contains(&kind.as_str()) {
+        return finding("TYPE", &format!("must be one of {}", ranges::TYPES.join(", ")));
+    }
+    if !has("SIZE") && kind != "IP6_STATIC" {
+        return finding("SIZE", "must be a number of addresses, 1 or more");
+    }
+    let is_too_long = ranges::span(keys, "IP").is_some_and(|span| *span.end() > u32::MAX.into());
+    if is_too_long {
+        finding("SIZE", "reaches beyond 255.255.255.255")
+    } else {
+        None
+    }
+}
+
+/// Ranges of one network, or of networks on the same bridge and VLAN, that have an address in common.
+fn overlaps(declaration: &Declaration) -> Vec<Problem> {
+    let mut segments: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for ((kind, name), network) in &declaration.objects {
+        let link = ["BRIDGE", "PHYDEV", "VLAN_ID", "OUTER_VLAN_ID"].map(|key| network.text(key));
+        let is_own = link[0].is_empty() || network.text("AUTOMATIC_VLAN_ID").eq_ignore_ascii_case("YES");
+        // Clusters in different places have bridges of the same name.
+        let segment = segments
+            .entry((link, is_own.then_some(name), &network.parents))
+            .or_default();
+        for (index, range) in network.ranges.iter().enumerate() {
+            segment.push((format!("{}.AR[{index}]", kind.path(name)), name, range));
+        }
+    }
+    let mut problems = Vec::new();
+    for segment in segments.values() {
+        for (index, (path, network, range)) in segment.iter().enumerate() {
+            let first = ranges::first_address(&range.keys);
+            let conflict = segment[..index].iter().find(|(_, other_network, other)| {
+                let is_twice = network == other_network
+                    && first.is_some()
+                    && first == ranges::first_address(&other.keys);
+                is_twice || !range.is_absent && !other.is_absent && ranges::overlap(&range.keys, &other.keys)
+            });
+            if let Some((other, ..)) = conflict {
+                problems.push(Problem::new(
+                    path,
+                    format!("overlaps {other}: change the first address or the SIZE of one"),
+                ));
+            }
+        }
+    }
+    problems
+}

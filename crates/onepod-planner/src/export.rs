@@ -1,0 +1,299 @@
+//! An existing cloud as values, without secrets and without what OpenNebula maintains itself.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use crate::attributes::{self, Item, Vector, get};
+use crate::declaration::parent;
+use crate::secrets::looks_secret;
+use crate::state::{ONEADMIN, Object};
+use crate::{Declaration, Kind, State, ranges};
+
+/// What the vendor's probes and monitord write into the template of a host, beside names that begin with `KVM_` or `TOTAL`.
+const OF_PROBES: [&str; 13] = [
+    "ARCH",
+    "CGROUPS_VERSION",
+    "CPUSPEED",
+    "HOSTNAME",
+    "HYPERVISOR",
+    "LXC_PROFILES",
+    "MEMORY_ENCRYPTION",
+    "MODELNAME",
+    "PCI",
+    "VERSION",
+    "VM",
+    "WILDS",
+    "ZOMBIES",
+];
+
+#[derive(Debug, Default)]
+pub struct Export {
+    pub yaml: String,
+    /// What is left out, a line each.
+    pub omissions: Vec<String>,
+}
+
+/// Values that `declaration` takes from Secrets are left out too.
+pub fn export(state: &State, declaration: &Declaration) -> Export {
+    let mut writer = Writer {
+        state,
+        declaration,
+        export: Export::default(),
+    };
+    writer.line(0, "cloud:");
+    for kind in Kind::ALL {
+        let mut objects: Vec<_> = state
+            .all(kind)
+            .filter(|object| kind != Kind::User || object.id > 1)
+            .collect();
+        objects.sort_by_key(|object| (&object.name, object.owner));
+        let mut names = BTreeSet::new();
+        for object in objects {
+            let path = kind.path(&object.name);
+            if let Some(reason) = obstacle(kind, object) {
+                writer.omit(&path, reason);
+            } else if names.insert(object.name.to_lowercase()) {
+                if names.len() == 1 {
+                    writer.line(1, &format!("{}:", kind.section()));
+                }
+                writer.object(kind, object);
+            } else {
+                writer.omit(
+                    &path,
+                    &format!("{} {} has the name of another one", kind.noun(), object.id),
+                );
+            }
+        }
+    }
+    writer.export
+}
+
+/// Why an object could not be created from values.
+fn obstacle(kind: Kind, object: &Object) -> Option<&'static str> {
+    let text = |name| object.attributes.text(name);
+    let has_origin = !text("FROM_APP_NAME").is_empty()
+        || text("PATH").contains("://")
+        || text("PATH").is_empty() && text("TYPE") == "DATABLOCK" && text("SAVED_VM_ID").is_empty();
+    match kind {
+        Kind::Network if !object.field("PARENT_NETWORK_ID").is_empty() => Some("it is a reservation"),
+        Kind::Image if !has_origin => Some("it has neither a URL nor an app"),
+        _ => None,
+    }
+}
+
+fn is_exported(kind: Kind, object: &Object, name: &str) -> bool {
+    let text = |name| object.attributes.text(name);
+    let is_from_app = !text("FROM_APP_NAME").is_empty();
+    match (kind, name) {
+        _ if kind.is_derived(name) => false,
+        (Kind::Host, _) => {
+            !OF_PROBES.contains(&name) && !name.starts_with("KVM_") && !name.starts_with("TOTAL")
+        }
+        (Kind::Network, "AUTOMATIC_VLAN_ID" | "AUTOMATIC_OUTER_VLAN_ID") => text(name) == "YES",
+        (Kind::Network, "VLAN_ID") => text("AUTOMATIC_VLAN_ID") == "NO",
+        (Kind::Network, "OUTER_VLAN_ID") => text("AUTOMATIC_OUTER_VLAN_ID") == "NO",
+        (Kind::Network, "AR") | (Kind::Image, "SOURCE" | "DRIVER") => false,
+        (Kind::Image, "PATH" | "MD5") => !is_from_app,
+        (Kind::Image, "SIZE" | "FORMAT" | "FS") => text("PATH").is_empty() && !is_from_app,
+        _ => true,
+    }
+}
+
+struct Writer<'a> {
+    state: &'a State,
+    declaration: &'a Declaration,
+    export: Export,
+}
+
+impl Writer<'_> {
+    fn line(&mut self, depth: usize, text: &str) {
+        let _ = writeln!(self.export.yaml, "{}{text}", "  ".repeat(depth));
+    }
+
+    fn omit(&mut self, path: &str, reason: &str) {
+        self.export.omissions.push(format!("{path}: {reason}"));
+    }
+
+    fn object(&mut self, kind: Kind, object: &Object) {
+        let path = kind.path(&object.name);
+        let mut lines = self.options(kind, object);
+        for (name, items) in object
+            .attributes
+            .0
+            .iter()
+            .filter(|(name, _)| is_exported(kind, object, name))
+        {
+            let items = if kind == Kind::Template {
+                self.state.by_name(name, items, object.owner)
+            } else {
+                items.clone()
+            };
+            lines.extend(self.attribute(&path, name, &items));
+        }
+        let ranges: Vec<_> = object
+            .ranges
+            .iter()
+            .map(|range| Item::Vector(range_keys(range)))
+            .collect();
+        lines.extend(self.attribute(&path, "AR", &ranges));
+        self.line(
+            2,
+            &format!(
+                "{}:{}",
+                scalar(&object.name),
+                if lines.is_empty() { " {}" } else { "" }
+            ),
+        );
+        for line in lines {
+            self.line(3, &line);
+        }
+    }
+
+    fn options(&self, kind: Kind, object: &Object) -> Vec<String> {
+        let (key, parent_kind) = parent(kind);
+        let name = |kind, id| self.state.name(kind, id);
+        let mut parents: Vec<_> = object
+            .parents
+            .iter()
+            .map(|id| name(parent_kind, Some(*id)))
+            .collect();
+        parents.sort_by_key(|parent| {
+            (
+                kind == Kind::User && *parent != name(Kind::Group, object.group),
+                *parent,
+            )
+        });
+        let parents = parents.into_iter().map(scalar).collect::<Vec<_>>().join(", ");
+        let text = |text: &str| {
+            if text.is_empty() {
+                String::new()
+            } else {
+                scalar(text)
+            }
+        };
+        let all = [
+            (
+                key,
+                if key.ends_with('s') {
+                    format!("[{parents}]")
+                } else {
+                    parents
+                },
+            ),
+            ("app", text(object.attributes.text("FROM_APP_NAME"))),
+            ("driver", text(object.field("AUTH_DRIVER"))),
+            (
+                "owner",
+                text(name(Kind::User, object.owner.filter(|id| *id != ONEADMIN))),
+            ),
+            (
+                "group",
+                text(name(Kind::Group, object.group.filter(|id| *id != ONEADMIN))),
+            ),
+            ("permissions", format!("\"{}\"", object.permissions)),
+        ];
+        let given = all
+            .into_iter()
+            .filter(|(key, value)| kind.options().contains(key) && !value.is_empty());
+        given.map(|(key, value)| format!("{key}: {value}")).collect()
+    }
+
+    fn attribute(&mut self, path: &str, name: &str, items: &[Item]) -> Vec<String> {
+        let is_list = items.len() > 1 || name == "AR";
+        let mut lines = Vec::new();
+        for item in items {
+            let own: Vec<_> = match item {
+                Item::Text(text) => self.value(path, name, text).into_iter().collect(),
+                Item::Vector(vector) => {
+                    let entry = |(key, text): (&String, &String)| {
+                        Some(format!(
+                            "{}: {}",
+                            scalar(key),
+                            self.value(path, &format!("{name}.{key}"), text)?
+                        ))
+                    };
+                    vector.iter().filter_map(entry).collect()
+                }
+            };
+            if let (Item::Text(_), false) = (item, is_list) {
+                return own
+                    .iter()
+                    .map(|value| format!("{}: {value}", scalar(name)))
+                    .collect();
+            }
+            let indent = |index| {
+                if !is_list {
+                    "  "
+                } else if index == 0 {
+                    "  - "
+                } else {
+                    "    "
+                }
+            };
+            lines.extend(
+                own.iter()
+                    .enumerate()
+                    .map(|(index, line)| format!("{}{line}", indent(index))),
+            );
+        }
+        if !lines.is_empty() {
+            lines.insert(0, format!("{}:", scalar(name)));
+        }
+        lines
+    }
+
+    fn value(&mut self, path: &str, key: &str, text: &str) -> Option<String> {
+        let is_known = [&self.state.decrypted, &self.declaration.secrets]
+            .iter()
+            .any(|secrets| secrets.0.contains(text));
+        let reason = if is_known || looks_secret(key, text) {
+            "it is a secret; add it with a secretKeyRef"
+        } else if !key.split('.').all(attributes::is_name) {
+            "its name is not in upper case"
+        } else {
+            return Some(scalar(text));
+        };
+        self.omit(&format!("{path}.{key}"), reason);
+        None
+    }
+}
+
+/// Without what oned would choose again.
+fn range_keys(range: &Vector) -> Vector {
+    let octets = get(range, "IP")
+        .split('.')
+        .filter_map(|octet| octet.parse::<u8>().ok());
+    let default_mac = octets.fold("02:00".to_owned(), |mac, octet| format!("{mac}:{octet:02x}"));
+    let mut keys = range.clone();
+    keys.retain(|key, value| match key.as_str() {
+        "MAC" => *value != default_mac,
+        "SHARED" => value != "NO",
+        key => !ranges::DERIVED.contains(&key),
+    });
+    keys
+}
+
+/// A text that Helm and onepod both read as this text.
+fn scalar(text: &str) -> String {
+    const KEYWORDS: [&str; 11] = [
+        "y", "n", "yes", "no", "on", "off", "true", "false", "null", "inf", "nan",
+    ];
+    let is_number = text.parse::<i32>().is_ok_and(|number| number.to_string() == text);
+    let is_word = text.starts_with(|first: char| first.is_ascii_alphabetic() || first == '/')
+        && text
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"_-./".contains(&byte))
+        && !KEYWORDS.iter().any(|keyword| keyword.eq_ignore_ascii_case(text));
+    if is_number || is_word {
+        return text.to_owned();
+    }
+    let escaped = text.chars().map(|character| match character {
+        '"' | '\\' => format!("\\{character}"),
+        '\n' => "\\n".to_owned(),
+        _ if character.is_control() || matches!(character, '\u{2028}' | '\u{2029}' | '\u{feff}') => {
+            format!("\\u{:04x}", u32::from(character))
+        }
+        _ => character.to_string(),
+    });
+    format!("\"{}\"", escaped.collect::<String>())
+}

@@ -1,0 +1,27 @@
+//! Compares a declared cloud with OpenNebula's objects, and plans the calls that lead from one to the other.
+//!
+//! Pure: it reads no file and makes no call. A plan has only the calls that can be made now, and a new object gets nothing but its
+//! `allocate`; the caller reads the objects again and plans again until no call is left. An interrupted run therefore needs no record.
+
+#![expect(
+    missing_docs,
+    clippy::must_use_candidate,
+    reason = "public only for the other crates of onepod"
+)]
+
+mod attributes;
+mod declaration;
+mod export;
+mod kind;
+mod plan;
+mod ranges;
+mod secrets;
+mod state;
+#[cfg(test)]
+mod tests;
+
+pub use declaration::{Declaration, Invalid, Problem};
+pub use export::{Export, export};
+pub use kind::Kind;
+pub use plan::{Action, Argument, Call, Change, Difference, Hold, Needs, Options, Plan, needs, plan};
+pub use state::State;

@@ -1,0 +1,227 @@
+//! A plan: what differs between the declaration and OpenNebula, and the calls that can be made now.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use crate::declaration::{Invalid, Problem};
+use crate::secrets::looks_encrypted;
+use crate::{Declaration, Kind, State};
+
+mod create;
+mod delete;
+mod draft;
+mod ranges;
+mod update;
+
+use draft::Draft;
+
+/// It has no `Debug`, because calls contain secrets.
+#[derive(Default, Serialize)]
+pub struct Plan {
+    /// In the order of their calls: dependencies first, deletions last.
+    pub changes: Vec<Change>,
+    /// A digest of each `ensure: absent` that has been carried out, to be kept for [`State::deleted`].
+    #[serde(skip)]
+    pub deleted: BTreeSet<String>,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Options {
+    /// Whether an image whose download has failed is deleted, to be created again.
+    pub retries_downloads: bool,
+    /// Whether `ensure: absent` also deletes what somebody has created since it was carried out.
+    pub deletes_again: bool,
+}
+
+#[derive(Serialize)]
+pub struct Change {
+    pub path: String,
+    pub kind: Kind,
+    pub name: String,
+    pub action: Action,
+    pub differences: Vec<Difference>,
+    /// Why there are no calls.
+    #[serde(flatten)]
+    pub hold: Option<Hold>,
+    #[serde(skip)]
+    pub calls: Vec<Call>,
+    /// The directory of the datastore, while an image is copied into it.
+    #[serde(skip)]
+    pub download: Option<String>,
+    /// What oned will read before it answers the call.
+    #[serde(skip)]
+    pub url: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Action {
+    Create,
+    Update,
+    Delete,
+    /// Deletes an image without a file, which the next plan creates again.
+    Retry,
+}
+
+/// Secrets are `***`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Difference {
+    /// Below the object in the values, such as `CONTEXT.NETWORK` or `owner`.
+    pub key: String,
+    pub from: Option<String>,
+    pub to: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[serde(tag = "hold", content = "reason", rename_all = "lowercase")]
+pub enum Hold {
+    /// Another change comes first.
+    Dependency(String),
+    /// OpenNebula is working on it.
+    Busy(String),
+    /// Only `onepod cloud apply` makes this change.
+    Manual(String),
+    Failed(String),
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub struct Call {
+    pub method: &'static str,
+    pub arguments: Vec<Argument>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub enum Argument {
+    Int(i32),
+    Ints(Vec<i32>),
+    Bool(bool),
+    Text(String),
+    /// A password that nobody knows, which the caller generates.
+    RandomPassword,
+}
+
+/// What a plan or an export needs beside the pools of the eight kinds.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Needs {
+    pub vms: bool,
+    pub apps: bool,
+    /// Objects for [`State::decrypt`].
+    pub decrypted: Vec<(Kind, i32)>,
+}
+
+/// Fails if the declaration contradicts what exists, so that none of it may be applied.
+pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Result<Plan, Invalid> {
+    let (mut plan, mut problems) = (Plan::default(), Vec::new());
+    let present = declaration
+        .objects
+        .iter()
+        .filter(|(_, declared)| !declared.is_absent);
+    let absent = declaration
+        .objects
+        .iter()
+        .rev()
+        .filter(|(_, declared)| declared.is_absent);
+    // The objects whose changes can proceed.
+    let mut changing = BTreeMap::new();
+    for ((kind, name), declared) in present.chain(absent) {
+        let existing = state.find(*kind, name, declared.owner.as_deref());
+        let mut draft = Draft::new(*kind, name, declared, declaration, state, options);
+        match existing {
+            Some(object) if object.name != *name => {
+                let message = format!(
+                    "differs only in case from the existing {:?}: use that name",
+                    object.name
+                );
+                draft.problems.push(Problem::new(kind.path(name), message));
+            }
+            Some(object) if *kind == Kind::User && object.id <= 1 => {
+                let message = "the front-end manages this user itself: remove it";
+                draft.problems.push(Problem::new(kind.path(name), message));
+            }
+            _ if declared.is_absent => delete::plan(&mut draft, existing, &changing),
+            Some(object) => update::plan(&mut draft, object),
+            None => create::plan(&mut draft),
+        }
+        problems.append(&mut draft.problems);
+        plan.deleted.append(&mut draft.deleted);
+        if let Some(change) = draft.finish() {
+            if let (Some(object), None | Some(Hold::Dependency(_) | Hold::Busy(_))) = (existing, &change.hold)
+            {
+                changing.insert((*kind, object.id), change.path.clone());
+            }
+            plan.changes.push(change);
+        }
+    }
+    if problems.is_empty() {
+        Ok(plan)
+    } else {
+        Err(Invalid(problems))
+    }
+}
+
+pub fn needs(declaration: &Declaration, state: &State) -> Needs {
+    let mut needs = Needs::default();
+    for ((kind, name), declared) in &declaration.objects {
+        let Some(object) = state.find(*kind, name, declared.owner.as_deref()) else {
+            needs.apps |= declared.app.is_some();
+            continue;
+        };
+        let wanted = declared.over(&object.attributes);
+        let differing: Vec<_> = wanted
+            .0
+            .iter()
+            .filter(|(name, items)| *items != object.attributes.items(name))
+            .collect();
+        needs.vms |= declared.is_absent
+            || *kind == Kind::Datastore
+                && differing
+                    .iter()
+                    .any(|(name, _)| update::DRIVERS.contains(&name.as_str()));
+        let wanted: BTreeSet<_> = wanted.flat().map(|(_, text)| text).collect();
+        let is_hidden = |(name, _): &(&String, _)| {
+            let stored = crate::attributes::flat(name, object.attributes.items(name), true);
+            stored
+                .into_values()
+                .any(|text| looks_encrypted(text) && !wanted.contains(text))
+        };
+        if differing.iter().any(is_hidden) {
+            needs.decrypted.push((*kind, object.id));
+        }
+    }
+    needs
+}
+
+impl Needs {
+    /// An export leaves out what is encrypted, and only oned knows what that is.
+    pub fn of_export(state: &State) -> Self {
+        let objects = Kind::ALL
+            .into_iter()
+            .flat_map(|kind| state.all(kind).map(move |object| (kind, object)));
+        let hidden = objects.filter(|(kind, object)| {
+            object
+                .attributes
+                .flat()
+                .any(|(path, text)| looks_encrypted(text) && !kind.is_derived(&path))
+        });
+        Self {
+            decrypted: hidden.map(|(kind, object)| (kind, object.id)).collect(),
+            ..Self::default()
+        }
+    }
+}
+
+impl Change {
+    /// Whether oned asks another server before it answers the call: for the size of a new image.
+    pub fn is_slow(&self) -> bool {
+        (self.kind, self.action) == (Kind::Image, Action::Create)
+    }
+}
+
+impl Hold {
+    pub fn reason(&self) -> &str {
+        let (Self::Dependency(reason) | Self::Busy(reason) | Self::Manual(reason) | Self::Failed(reason)) =
+            self;
+        reason
+    }
+}

@@ -1,0 +1,222 @@
+//! The change of one object while it is planned.
+
+use std::collections::BTreeSet;
+
+use onepod_os::format::hexadecimal;
+use sha2::{Digest as _, Sha256};
+
+use super::{Action, Argument, Call, Change, Difference, Hold, Options, update};
+use crate::attributes::{self, Attributes, Item};
+use crate::declaration::{Declared, Problem};
+use crate::secrets::{HIDDEN, looks_secret};
+use crate::state::{ONEADMIN, Object, REFERENCES};
+use crate::{Declaration, Kind, State};
+
+pub(super) struct Draft<'a> {
+    pub(super) kind: Kind,
+    pub(super) name: &'a str,
+    pub(super) declared: &'a Declared,
+    pub(super) declaration: &'a Declaration,
+    pub(super) state: &'a State,
+    pub(super) options: Options,
+    pub(super) change: Change,
+    pub(super) problems: Vec<Problem>,
+    pub(super) deleted: BTreeSet<String>,
+}
+
+impl<'a> Draft<'a> {
+    pub(super) fn new(
+        kind: Kind,
+        name: &'a str,
+        declared: &'a Declared,
+        declaration: &'a Declaration,
+        state: &'a State,
+        options: Options,
+    ) -> Self {
+        let change = Change {
+            path: kind.path(name),
+            kind,
+            name: name.to_owned(),
+            action: Action::Update,
+            differences: Vec::new(),
+            hold: None,
+            calls: Vec::new(),
+            download: None,
+            url: None,
+        };
+        Self {
+            kind,
+            name,
+            declared,
+            declaration,
+            state,
+            options,
+            change,
+            problems: Vec::new(),
+            deleted: BTreeSet::new(),
+        }
+    }
+
+    /// `None` if the object is as declared. One that is held gets none of its calls.
+    pub(super) fn finish(mut self) -> Option<Change> {
+        let Change {
+            calls,
+            differences,
+            hold,
+            ..
+        } = &self.change;
+        if calls.is_empty() && differences.is_empty() && hold.is_none() {
+            return None;
+        }
+        if self.state.follows_master && matches!(self.kind, Kind::User | Kind::Group) {
+            self.fail("users and groups belong to the master of the federation: declare it there");
+        }
+        if self.change.hold.is_some() {
+            self.change.calls.clear();
+        }
+        Some(self.change)
+    }
+
+    pub(super) fn call(&mut self, method: &'static str, arguments: impl Into<Vec<Argument>>) {
+        self.change.calls.push(Call {
+            method,
+            arguments: arguments.into(),
+        });
+    }
+
+    /// The first hold stays, unless it would hide a failure.
+    pub(super) fn hold(&mut self, hold: Hold) {
+        let is_failure = |hold: &Hold| matches!(hold, Hold::Failed(_));
+        if self
+            .change
+            .hold
+            .as_ref()
+            .is_none_or(|first| is_failure(&hold) && !is_failure(first))
+        {
+            self.change.hold = Some(hold);
+        }
+    }
+
+    pub(super) fn fail(&mut self, reason: impl Into<String>) {
+        self.hold(Hold::Failed(reason.into()));
+    }
+
+    pub(super) fn refuse_change(&mut self, key: &str) {
+        let noun = self.kind.noun();
+        self.fail(format!(
+            "{key} of an existing {noun} cannot change: restore its value, or declare another {noun}"
+        ));
+    }
+
+    /// The object that a reference means. Without it, this change is held.
+    pub(super) fn resolve(&mut self, kind: Kind, name: &str) -> Option<&'a Object> {
+        let declared = self.declaration.get(kind, name);
+        let found = self.state.find(
+            kind,
+            name,
+            declared.and_then(|declared| declared.owner.as_deref()),
+        );
+        // A group with users counts as finished.
+        let found = found.filter(|group| {
+            kind != Kind::Group || declared.is_none() || !update::is_new_group(group, self.state)
+        });
+        match (found, declared) {
+            (None, Some(_)) => self.hold(Hold::Dependency(format!("needs {}", kind.path(name)))),
+            (None, None) => self.fail(format!(
+                "there is no {} {name:?} any more: name another one",
+                kind.noun()
+            )),
+            _ => {}
+        }
+        found
+    }
+
+    pub(super) fn ids(&mut self, kind: Kind, names: &[String]) -> Vec<i32> {
+        names
+            .iter()
+            .filter_map(|name| self.resolve(kind, name))
+            .map(|object| object.id)
+            .collect()
+    }
+
+    /// Notes a difference, and returns whether there is one. An empty text is a missing one.
+    pub(super) fn differs(&mut self, key: &str, from: &str, to: &str) -> bool {
+        if from == to {
+            return false;
+        }
+        let is_secret = [from, to].into_iter().any(|text| {
+            looks_secret(key, text)
+                || self.declaration.secrets.0.contains(text)
+                || self.state.decrypted.0.contains(text)
+        });
+        let [from, to] = [from, to]
+            .map(|text| (!text.is_empty()).then(|| if is_secret { HIDDEN } else { text }.to_owned()));
+        self.change.differences.push(Difference {
+            key: key.to_owned(),
+            from,
+            to,
+        });
+        true
+    }
+
+    pub(super) fn items_differ(&mut self, name: &str, from: &[Item], to: &[Item]) -> bool {
+        if from == to {
+            return false;
+        }
+        let is_numbered = from.len().max(to.len()) > 1;
+        let [from, to] = [from, to].map(|items| attributes::flat(name, items, is_numbered));
+        for key in from.keys().chain(to.keys()).collect::<BTreeSet<_>>() {
+            self.differs(key, from.get(key).unwrap_or(&""), to.get(key).unwrap_or(&""));
+        }
+        true
+    }
+
+    /// The declared attributes for an object that has `existing`. References get their owners, because oned would look for the names
+    /// among the objects of whoever instantiates the template.
+    pub(super) fn wanted(&mut self, existing: &Attributes) -> Attributes {
+        let mut wanted = self.declared.over(existing);
+        if self.kind != Kind::Template {
+            return wanted;
+        }
+        for reference in self.declared.references(self.kind) {
+            if reference.kind.is_named_by_owner() && reference.target(self.declaration).is_some() {
+                self.resolve(reference.kind, reference.name);
+            }
+        }
+        for (attribute, key, kind) in REFERENCES {
+            for item in wanted.0.get_mut(attribute).into_iter().flatten() {
+                let Item::Vector(device) = item else { continue };
+                let owner = self
+                    .declaration
+                    .get(kind, attributes::get(device, key))
+                    .and_then(|target| target.owner.as_deref());
+                let owner = owner.map_or(Some(ONEADMIN), |owner| {
+                    self.resolve(Kind::User, owner).map(|user| user.id)
+                });
+                if let Some(named) = self
+                    .state
+                    .by_name(attribute, std::slice::from_ref(item), owner)
+                    .pop()
+                {
+                    *item = named;
+                }
+            }
+        }
+        wanted
+    }
+
+    /// Keeps the record of an `ensure: absent`. A value that was left in must not destroy what somebody has created under the same
+    /// name since.
+    pub(super) fn record_absent(&mut self, what: &str, exists: bool) {
+        let owner = self.declared.owner.as_deref().unwrap_or_default();
+        let digest = hexadecimal(&Sha256::digest(format!("{}/{owner}/{what}", self.change.path))[..6]);
+        let was_deleted = self.state.deleted.contains(&digest);
+        if was_deleted || !exists {
+            self.deleted.insert(digest);
+        }
+        if exists && was_deleted && !self.options.deletes_again {
+            let reason = "it was created after \"ensure: absent\" was carried out: remove that entry, or delete it with `onepod cloud apply`";
+            self.hold(Hold::Manual(reason.to_owned()));
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The address ranges of a network. They are added to a network that is ready, never with `allocate`: those appear only when its driver
+//! has answered, and a bad one leaves the network in the state ERROR.
+
+use super::Argument::{Int, Text};
+use super::Draft;
+use crate::attributes::{Attributes, Item, Vector, get, merged};
+use crate::declaration::Problem;
+use crate::ranges;
+use crate::state::Object;
+
+/// Without a network, only the differences are noted.
+pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
+    let declared = &draft.declared.ranges;
+    let existing = network.map_or(&[][..], |network| &network.ranges);
+    let keys: Vec<_> = declared.iter().map(|range| &range.keys).collect();
+    let matches = ranges::matches(&keys, existing);
+    let undeclared = existing
+        .iter()
+        .enumerate()
+        .filter(|(index, _)| !matches.contains(&Some(*index)));
+    let undeclared: Vec<_> = undeclared.map(|(_, range)| range).collect();
+    let mut order: Vec<_> = declared.iter().zip(&matches).enumerate().collect();
+    // Addresses become free before another range takes them.
+    order.sort_by_key(|(_, (range, found))| (!range.is_absent, found.is_none()));
+    for (index, (range, found)) in order {
+        let (key, found) = (format!("AR[{index}]"), found.map(|found| &existing[found]));
+        let call = if range.is_absent {
+            draft.record_absent(ranges::label(&range.keys), found.is_some());
+            found.map(|found| remove(draft, &key, found))
+        } else {
+            set(draft, &key, &range.keys, found, &undeclared)
+        };
+        if let (Some((method, argument)), Some(network)) = (call, network) {
+            draft.call(method, [Int(network.id), argument]);
+        }
+    }
+}
+
+type Call = (&'static str, super::Argument);
+
+fn remove(draft: &mut Draft<'_>, key: &str, range: &Vector) -> Call {
+    draft.differs(key, ranges::label(range), "");
+    if ranges::leased_size(range) > 0 {
+        draft.fail(format!("{key} has leases, and stays: `onevnet show` lists them"));
+    }
+    ("one.vn.rm_ar", Int(get(range, "AR_ID").parse().unwrap_or(-1)))
+}
+
+fn set(
+    draft: &mut Draft<'_>,
+    key: &str,
+    declared: &Vector,
+    found: Option<&Vector>,
+    undeclared: &[&Vector],
+) -> Option<Call> {
+    let none = Vector::new();
+    let existing = found.unwrap_or(&none);
+    let differing: Vector = declared
+        .iter()
+        .filter(|(name, value)| !ranges::is_same(name, value, get(existing, name)))
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect();
+    if differing.is_empty() {
+        return None;
+    }
+    for (name, value) in &differing {
+        draft.differs(&format!("{key}.{name}"), get(existing, name), value);
+        if found.is_some() && ranges::IMMUTABLE.contains(&name.as_str()) {
+            draft.fail(format!(
+                "{key}.{name} of an existing range cannot change: restore its value, or add another range"
+            ));
+        }
+    }
+    // 7.4.0 crashes if an attribute that NICs inherit changes: `trigger_updatevnet` does not find the virtual machine -1.
+    if ranges::has_held_lease(existing) && differing.keys().any(|name| name != "SIZE") {
+        draft.fail(format!("only the SIZE of {key} can change while it has held addresses: `onevnet release` them first, and hold them again afterwards"));
+    }
+    // `update_ar` replaces all attributes of the range.
+    let mut wanted = merged(existing, &differing);
+    wanted.remove("ALLOCATED");
+    let path = format!("{}.{key}", draft.change.path);
+    let leased = ranges::leased_size(existing);
+    if ranges::size(&wanted).is_some_and(|size| size < leased) {
+        let message =
+            format!("must be {leased} or more, because of the range's leases: `onevnet show` lists them");
+        draft.problems.push(Problem::new(format!("{path}.SIZE"), message));
+    }
+    if let Some(other) = undeclared
+        .iter()
+        .find(|other| ranges::overlap(&wanted, other) && !ranges::overlap(existing, other))
+    {
+        let first = ranges::label(other);
+        let message = format!(
+            "overlaps the existing range from {first}: list that one too, and shrink it or give it \"ensure: absent\""
+        );
+        draft.problems.push(Problem::new(path, message));
+    }
+    let template = Attributes([("AR".to_owned(), vec![Item::Vector(wanted)])].into());
+    Some((
+        if found.is_some() {
+            "one.vn.update_ar"
+        } else {
+            "one.vn.add_ar"
+        },
+        Text(template.to_xml()),
+    ))
+}

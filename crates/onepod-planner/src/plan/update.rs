@@ -1,0 +1,292 @@
+//! The calls that make an existing object as it is declared. What is not declared stays, and so does the state of a host.
+
+use onepod_os::format::hexadecimal;
+use sha2::{Digest as _, Sha256};
+
+use super::Argument::{Bool, Int, Text};
+use super::{Action, Draft, Hold, delete, ranges};
+use crate::attributes::{Attributes, Item, Vector, merged};
+use crate::declaration::parent;
+use crate::state::Object;
+use crate::{Kind, State};
+
+/// The attributes of a datastore that say how its files are stored.
+pub(super) const DRIVERS: [&str; 2] = ["DS_MAD", "TM_MAD"];
+
+/// The mode of `update` that keeps other attributes.
+const MERGE: i32 = 1;
+
+/// oned stores these words in upper case.
+const WORDS: [&str; 5] = [
+    "TYPE",
+    "DISK_TYPE",
+    "PERSISTENT",
+    "AUTOMATIC_VLAN_ID",
+    "AUTOMATIC_OUTER_VLAN_ID",
+];
+
+/// `enum ImageState` and `enum VirtualNetworkState` of 7.4.0.
+mod states {
+    pub(super) const ERROR: i32 = 5;
+    pub(super) const IMAGE_LOCKED: [i32; 3] = [4, 9, 10];
+    pub(super) const IMAGE_DELETE: i32 = 7;
+    pub(super) const NETWORK_BUSY: [i32; 4] = [0, 2, 3, 4];
+}
+
+pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
+    if draft.kind == Kind::Image && is_unfinished_image(draft, object) {
+        return;
+    }
+    if is_busy(draft.kind, object) {
+        draft.hold(Hold::Busy("its driver is running".to_owned()));
+    } else if draft.kind == Kind::Network && object.state == states::ERROR {
+        let error = draft.declaration.hide_secrets(object.attributes.text("ERROR"));
+        draft.fail(format!("its driver has failed: {error}. See `onevnet recover`"));
+    }
+    attributes(draft, object);
+    parents(draft, object);
+    ownership(draft, object);
+    match draft.kind {
+        Kind::User => login(draft, object),
+        Kind::Network => ranges::plan(draft, Some(object)),
+        _ => {}
+    }
+}
+
+pub(super) fn is_busy(kind: Kind, object: &Object) -> bool {
+    match kind {
+        Kind::Network => states::NETWORK_BUSY.contains(&object.state),
+        Kind::Image => object.state == states::IMAGE_DELETE,
+        _ => false,
+    }
+}
+
+/// Whether a group is as `allocate` leaves it: without the ACL and the views that the vendor's clients add, and without users.
+pub(super) fn is_new_group(group: &Object, state: &State) -> bool {
+    group.id >= 100
+        && group.attributes.0.is_empty()
+        && !state.all(Kind::User).any(|user| user.parents.contains(&group.id))
+}
+
+/// Plans an image whose download runs or has failed. One without `SOURCE` has no file, so deleting it loses nothing.
+fn is_unfinished_image(draft: &mut Draft<'_>, image: &Object) -> bool {
+    let is_locked = states::IMAGE_LOCKED.contains(&image.state);
+    let has_file = !image.attributes.text("SOURCE").is_empty();
+    let registered = image.field("REGTIME").parse().unwrap_or(i64::MAX);
+    let failure = match image.state {
+        states::ERROR => draft.declaration.hide_secrets(image.attributes.text("ERROR")),
+        _ if !is_locked || has_file => return false,
+        _ if draft.state.started_at.is_some_and(|started| registered < started) => {
+            "a restart has ended its download".to_owned()
+        }
+        _ => {
+            let datastore = image
+                .parents
+                .first()
+                .and_then(|id| draft.state.get(Kind::Datastore, *id));
+            draft.change.action = Action::Create;
+            draft.change.download = datastore.map(|datastore| datastore.field("BASE_PATH").to_owned());
+            draft.hold(Hold::Busy("downloading".to_owned()));
+            return true;
+        }
+    };
+    let has_origin = draft.declared.app.is_some()
+        || ["PATH", "SIZE"]
+            .iter()
+            .any(|name| !draft.declared.text(name).is_empty());
+    if has_file || !has_origin || image.usage.is_some() {
+        draft.fail(format!("{failure}. See `oneimage show {}`", image.id));
+    } else if draft.options.retries_downloads {
+        draft.change.action = Action::Retry;
+        draft.call(Kind::Image.methods().delete, [Int(image.id), Bool(true)]);
+    } else {
+        draft.fail(failure);
+    }
+    true
+}
+
+fn attributes(draft: &mut Draft<'_>, object: &Object) {
+    let (kind, id) = (draft.kind, Int(object.id));
+    let mut changed = Attributes::default();
+    let mut wanted = draft.wanted(&object.attributes);
+    if kind == Kind::Group && is_new_group(object, draft.state) {
+        group_defaults(draft, object, &mut wanted);
+    }
+    for (name, items) in wanted.0 {
+        let existing = match kind {
+            Kind::Template => draft
+                .state
+                .by_name(&name, object.attributes.items(&name), object.owner),
+            _ => object.attributes.items(&name).to_vec(),
+        };
+        let word = draft.declared.text(&name).to_ascii_uppercase();
+        let is_same_word =
+            WORDS.contains(&name.as_str()) && !word.is_empty() && word == object.attributes.text(&name);
+        if is_same_word || !draft.items_differ(&name, &existing, &items) {
+            continue;
+        }
+        match (kind, name.as_str()) {
+            (Kind::Datastore, "TYPE")
+            | (Kind::Network, "AUTOMATIC_VLAN_ID" | "AUTOMATIC_OUTER_VLAN_ID")
+            | (Kind::Image, "PATH" | "SOURCE" | "SIZE" | "FORMAT" | "FS") => draft.refuse_change(&name),
+            (Kind::Image, "TYPE") => draft.call("one.image.chtype", [id.clone(), Text(word)]),
+            (Kind::Image, "PERSISTENT") => {
+                draft.call("one.image.persistent", [id.clone(), Bool(word == "YES")]);
+            }
+            _ => {
+                // oned accepts it, and the new driver does not find the files.
+                if kind == Kind::Datastore
+                    && DRIVERS.contains(&name.as_str())
+                    && let Some((user, _)) = delete::users(kind, object, draft.state).into_iter().next()
+                {
+                    draft.fail(format!(
+                        "{name} cannot change while the datastore is used by {user}: declare another one"
+                    ));
+                }
+                changed.0.insert(name, items);
+            }
+        }
+    }
+    if let Some(app) = &draft.declared.app
+        && draft.differs("app", object.attributes.text("FROM_APP_NAME"), app)
+    {
+        draft.refuse_change("app");
+    }
+    if !changed.0.is_empty() {
+        draft.call(kind.methods().update, [id, Text(changed.to_xml()), Int(MERGE)]);
+    }
+}
+
+/// As `onegroup create` (7.4.0, `group.rb`). The views come last, because they show that the group is finished.
+fn group_defaults(draft: &mut Draft<'_>, group: &Object, wanted: &mut Attributes) {
+    // VM+IMAGE+TEMPLATE+DOCUMENT+SECGROUP+VROUTER+VMGROUP+BACKUPJOB/*, in the bits of `acl.rb`.
+    const RESOURCES: i64 = 0x0125_4294_0000_0000;
+    const GROUP: i64 = 0x2_0000_0000;
+    const CREATE: i64 = 8;
+    let rule = [GROUP | i64::from(group.id), RESOURCES, CREATE].map(|bits| format!("{bits:x}"));
+    if !draft.state.acls.contains(&rule) {
+        draft.differs(
+            "acl",
+            "",
+            "members may create virtual machines, images and templates",
+        );
+        draft.call("one.acl.addrule", rule.map(Text));
+    }
+    let views = [
+        ("VIEWS", "cloud"),
+        ("DEFAULT_VIEW", "cloud"),
+        ("GROUP_ADMIN_VIEWS", "groupadmin"),
+        ("GROUP_ADMIN_DEFAULT_VIEW", "groupadmin"),
+    ];
+    let views = Vector::from(views.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    let views = match wanted.items("FIREEDGE") {
+        [Item::Vector(declared), ..] => merged(&views, declared),
+        _ => views,
+    };
+    wanted.0.insert("FIREEDGE".to_owned(), vec![Item::Vector(views)]);
+}
+
+/// Membership is declared on the members alone, so that a cluster or a group never loses one by omission.
+fn parents(draft: &mut Draft<'_>, object: &Object) {
+    let (kind, state) = (draft.kind, draft.state);
+    let Some(names) = &draft.declared.parents else {
+        return;
+    };
+    let (key, parent_kind) = parent(kind);
+    let wanted = draft.ids(parent_kind, names);
+    let mut existing = object.parents.clone();
+    existing.sort_by_key(|id| Some(*id) != object.group || kind != Kind::User);
+    let existing_names: Vec<_> = existing
+        .iter()
+        .map(|id| state.name(parent_kind, Some(*id)))
+        .collect();
+    let is_other_primary =
+        kind == Kind::User && existing_names.first().copied() != names.first().map(String::as_str);
+    let has_all = names.iter().all(|name| existing_names.contains(&name.as_str()));
+    if has_all && !is_other_primary && existing.iter().all(|id| wanted.contains(id)) {
+        return;
+    }
+    draft.differs(key, &existing_names.join(", "), &names.join(", "));
+    let (add, remove) = match kind {
+        Kind::Image => return draft.refuse_change(key),
+        // It also changes the other groups, which the next plan sees.
+        Kind::User if is_other_primary => {
+            let primary = wanted.first().copied().unwrap_or_default();
+            return draft.call("one.user.chgrp", [Int(object.id), Int(primary)]);
+        }
+        Kind::User => ("one.user.addgroup", Some("one.user.delgroup")),
+        Kind::Host => ("one.cluster.addhost", None),
+        Kind::Datastore => ("one.cluster.adddatastore", Some("one.cluster.deldatastore")),
+        _ => ("one.cluster.addvnet", Some("one.cluster.delvnet")),
+    };
+    let added = wanted
+        .iter()
+        .filter(|id| !existing.contains(id))
+        .map(|id| (add, *id));
+    let removed = existing
+        .iter()
+        .filter(|id| !wanted.contains(id))
+        .filter_map(|id| Some((remove?, *id)));
+    for (method, parent) in added.chain(removed) {
+        let ids = if kind == Kind::User {
+            [object.id, parent]
+        } else {
+            [parent, object.id]
+        };
+        draft.call(method, ids.map(Int));
+    }
+}
+
+fn ownership(draft: &mut Draft<'_>, object: &Object) {
+    const UNCHANGED: i32 = -1;
+    let (declared, state, methods) = (draft.declared, draft.state, draft.kind.methods());
+    let options = [
+        ("owner", Kind::User, &declared.owner, object.owner),
+        ("group", Kind::Group, &declared.group, object.group),
+    ];
+    let [owner, group] = options.map(|(key, kind, name, existing)| {
+        let Some(name) = name else { return UNCHANGED };
+        let id = draft.resolve(kind, name).map(|found| found.id);
+        if id == existing {
+            return UNCHANGED;
+        }
+        draft.differs(key, state.name(kind, existing), name);
+        id.unwrap_or(UNCHANGED)
+    });
+    if [owner, group] != [UNCHANGED; 2] {
+        draft.call(methods.chown, [object.id, owner, group].map(Int));
+    }
+    if let Some(permissions) = &declared.permissions
+        && draft.differs("permissions", &object.permissions, permissions)
+    {
+        let bits = permissions
+            .bytes()
+            .flat_map(|digit| [4, 2, 1].map(|bit| i32::from(digit & bit != 0)));
+        draft.call(
+            methods.chmod,
+            [object.id].into_iter().chain(bits).map(Int).collect::<Vec<_>>(),
+        );
+    }
+}
+
+/// The password is compared first, because setting it revokes the user's login tokens.
+fn login(draft: &mut Draft<'_>, user: &Object) {
+    let (declared, id) = (draft.declared, Int(user.id));
+    let driver = declared.driver.as_deref().unwrap_or(user.field("AUTH_DRIVER"));
+    let password = declared.password.as_deref().unwrap_or_default();
+    let stored = if driver == "core" {
+        hexadecimal(&Sha256::digest(password))
+    } else {
+        password.to_owned()
+    };
+    let has_other_password =
+        !password.is_empty() && draft.differs("password", user.field("PASSWORD"), &stored);
+    if draft.differs("driver", user.field("AUTH_DRIVER"), driver) {
+        draft.call(
+            "one.user.chauth",
+            [id, Text(driver.to_owned()), Text(password.to_owned())],
+        );
+    } else if has_other_password {
+        draft.call("one.user.passwd", [id, Text(password.to_owned())]);
+    }
+}

@@ -1,0 +1,97 @@
+//! Address ranges: which addresses one has, and which existing range a declared one means. oned checks neither.
+
+use std::net::IpAddr;
+use std::ops::RangeInclusive;
+
+use crate::attributes::{Vector, get};
+
+pub(crate) const TYPES: [&str; 6] = ["IP4", "IP6", "IP6_STATIC", "IP4_6", "IP4_6_STATIC", "ETHER"];
+
+/// `update_ar` keeps these without an error (7.4.0, `AddressRange::update_attributes`).
+pub(crate) const IMMUTABLE: [&str; 6] = ["TYPE", "IP", "IP6", "MAC", "SHARED", "IPAM_MAD"];
+
+/// What oned adds to a range.
+pub(crate) const DERIVED: [&str; 4] = ["AR_ID", "ALLOCATED", "NEXT_INDEX", "PARENT_NETWORK_AR_ID"];
+
+/// Whether two spellings of a key's value mean the same.
+pub(crate) fn is_same(key: &str, one: &str, other: &str) -> bool {
+    match (one.parse::<IpAddr>(), other.parse::<IpAddr>()) {
+        (Ok(one), Ok(other)) => one == other,
+        _ if IMMUTABLE.contains(&key) => one.eq_ignore_ascii_case(other),
+        _ => one == other,
+    }
+}
+
+/// The key that identifies a range, and its value. Without one, ranges of a type count in their order.
+pub(crate) fn first_address(range: &Vector) -> Option<(&'static str, &str)> {
+    let keys = ["IP", "IP6", "MAC", "GLOBAL_PREFIX", "ULA_PREFIX"];
+    keys.into_iter()
+        .map(|key| (key, get(range, key)))
+        .find(|(_, value)| !value.is_empty())
+}
+
+/// For people, such as `192.0.2.100`.
+pub(crate) fn label(range: &Vector) -> &str {
+    first_address(range).map_or(get(range, "TYPE"), |(_, address)| address)
+}
+
+/// The index of the existing range for each declared one.
+pub(crate) fn matches(declared: &[&Vector], existing: &[Vector]) -> Vec<Option<usize>> {
+    let mut found = vec![None; declared.len()];
+    let mut order: Vec<_> = declared.iter().enumerate().collect();
+    order.sort_by_key(|(_, range)| first_address(range).is_none());
+    for (index, range) in order {
+        let (key, value) = first_address(range).unwrap_or(("TYPE", get(range, "TYPE")));
+        found[index] = (0..existing.len())
+            .find(|other| is_same(key, value, get(&existing[*other], key)) && !found.contains(&Some(*other)));
+    }
+    found
+}
+
+pub(crate) fn size(range: &Vector) -> Option<u64> {
+    get(range, "SIZE").parse().ok()
+}
+
+/// The size that the last lease needs. `ALLOCATED` has the index and the holder of each lease.
+pub(crate) fn leased_size(range: &Vector) -> u64 {
+    let indexes = get(range, "ALLOCATED").split_ascii_whitespace().step_by(2);
+    indexes
+        .filter_map(|index| index.parse::<u64>().ok()?.checked_add(1))
+        .max()
+        .unwrap_or(0)
+}
+
+/// Whether `onevnet hold` has taken an address, which is a lease of the virtual machine -1.
+pub(crate) fn has_held_lease(range: &Vector) -> bool {
+    let holders = get(range, "ALLOCATED")
+        .split_ascii_whitespace()
+        .skip(1)
+        .step_by(2);
+    holders
+        .filter_map(|holder| holder.parse::<u64>().ok())
+        .any(|holder| holder & 0xffff_ffff == 0xffff_ffff)
+}
+
+/// Whether two ranges can give out the same address, and are not meant to.
+pub(crate) fn overlap(one: &Vector, other: &Vector) -> bool {
+    let is_shared = |range| get(range, "SHARED").eq_ignore_ascii_case("YES");
+    let meet = |key| match (span(one, key), span(other, key)) {
+        (Some(one), Some(other)) => one.start() <= other.end() && other.start() <= one.end(),
+        _ => false,
+    };
+    !is_shared(one) && !is_shared(other) && ["IP", "IP6", "MAC"].into_iter().any(meet)
+}
+
+/// The addresses of a range as numbers; `None` if it has no valid address for this key.
+pub(crate) fn span(range: &Vector, key: &str) -> Option<RangeInclusive<u128>> {
+    let text = get(range, key);
+    let first = match (key, text.parse()) {
+        ("IP", Ok(IpAddr::V4(address))) => address.to_bits().into(),
+        ("IP6", Ok(IpAddr::V6(address))) => address.to_bits(),
+        ("MAC", _) if text.split(':').map(str::len).eq([2; 6]) => {
+            u128::from_str_radix(&text.replace(':', ""), 16).ok()?
+        }
+        _ => return None,
+    };
+    Some(first..=first.saturating_add(size(range).unwrap_or(1).checked_sub(1)?.into()))
+}

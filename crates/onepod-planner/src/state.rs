@@ -1,0 +1,308 @@
+//! The objects that OpenNebula has, from the documents of its pools.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use one_xmlrpc::Element;
+
+use crate::Kind;
+use crate::attributes::{self, Attributes, Item, Vector, get, yes_or_no};
+use crate::secrets::Secrets;
+
+/// The user who applies, and who owns what has no `owner`.
+pub(crate) const ONEADMIN: i32 = 0;
+
+/// In the order of `enum ImageType` (`include/Image.h`).
+pub(crate) const IMAGE_TYPES: [&str; 8] = [
+    "OS",
+    "CDROM",
+    "DATABLOCK",
+    "KERNEL",
+    "RAMDISK",
+    "CONTEXT",
+    "BACKUP",
+    "FILESYSTEM",
+];
+
+/// The vectors of a VM template that name an object, with the key for its name. `_ID`, `_UID` and `_UNAME` follow that key.
+pub(crate) const REFERENCES: [(&str, &str, Kind); 3] = [
+    ("DISK", "IMAGE", Kind::Image),
+    ("NIC", "NETWORK", Kind::Network),
+    ("NIC_ALIAS", "NETWORK", Kind::Network),
+];
+
+#[derive(Default)]
+pub struct State {
+    objects: BTreeMap<(Kind, i32), Object>,
+    /// Ids by names in lower case, because `MySQL` ignores case.
+    ids: BTreeMap<(Kind, String), Vec<i32>>,
+    /// The lowest id of a virtual machine that uses an object.
+    pub(crate) vms: BTreeMap<(Kind, i32), i32>,
+    pub(crate) apps: Vec<App>,
+    /// User, resource and rights of each ACL, in hexadecimal digits.
+    pub(crate) acls: BTreeSet<[String; 3]>,
+    pub(crate) decrypted: Secrets,
+    /// When oned started, in seconds since 1970. Older downloads have ended with its predecessor.
+    pub started_at: Option<i64>,
+    /// Whether users and groups belong to the master of a federation.
+    pub follows_master: bool,
+    /// See [`crate::Plan::deleted`].
+    pub deleted: BTreeSet<String>,
+}
+
+pub(crate) struct Object {
+    pub(crate) id: i32,
+    pub(crate) name: String,
+    /// With those that oned moves out of the template, such as an image's `PATH`.
+    pub(crate) attributes: Attributes,
+    pub(crate) state: i32,
+    pub(crate) owner: Option<i32>,
+    pub(crate) group: Option<i32>,
+    pub(crate) permissions: String,
+    /// Its clusters, a user's groups, or an image's datastore.
+    pub(crate) parents: Vec<i32>,
+    pub(crate) ranges: Vec<Vector>,
+    /// What uses it, as far as its own document says.
+    pub(crate) usage: Option<&'static str>,
+    fields: Vector,
+}
+
+pub(crate) struct App {
+    pub(crate) id: i32,
+    pub(crate) name: String,
+    pub(crate) marketplace: String,
+    /// The attributes of its image, in Base64.
+    pub(crate) template: String,
+}
+
+impl State {
+    /// Adds a child of a pool's document, and ignores those that are not needed, such as quotas.
+    pub fn add(&mut self, element: &Element) {
+        let Some(id) = number(element, "ID") else {
+            return;
+        };
+        let text = |path| element.text_at(path).to_owned();
+        match (Kind::of_element(&element.name), element.name.as_str()) {
+            (Some(kind), _) => {
+                self.ids
+                    .entry((kind, element.text_at("NAME").to_lowercase()))
+                    .or_default()
+                    .push(id);
+                self.objects.insert((kind, id), Object::of(kind, id, element));
+            }
+            (_, "VM") => self.add_vm(id, element),
+            (_, "ACL") => drop(self.acls.insert(["USER", "RESOURCE", "RIGHTS"].map(text))),
+            // 1 is an image (`include/MarketPlaceApp.h`).
+            (_, "MARKETPLACEAPP") if element.text_at("TYPE") == "1" => self.apps.push(App {
+                id,
+                name: text("NAME"),
+                marketplace: text("MARKETPLACE"),
+                template: text("APPTEMPLATE64"),
+            }),
+            _ => {}
+        }
+    }
+
+    /// Takes the decrypted `TEMPLATE` of an object, because pools have ciphertext.
+    pub fn decrypt(&mut self, kind: Kind, id: i32, template: &Element) {
+        let Some(object) = self.objects.get_mut(&(kind, id)) else {
+            return;
+        };
+        let clear = Attributes::of(&template.children);
+        let stored: BTreeMap<_, _> = object.attributes.flat().collect();
+        let changed = clear.flat().filter(|(path, text)| stored.get(path) != Some(text));
+        self.decrypted.0.extend(changed.map(|(_, text)| text.to_owned()));
+        object.attributes.0.extend(clear.0);
+    }
+
+    fn add_vm(&mut self, id: i32, vm: &Element) {
+        let mut used = vec![(Kind::User, number(vm, "UID")), (Kind::Group, number(vm, "GID"))];
+        // A virtual machine that is stopped or undeployed still has files in its system datastore.
+        let last = vm.children_at("HISTORY_RECORDS").last();
+        used.push((Kind::Datastore, last.and_then(|record| number(record, "DS_ID"))));
+        let disks = vm
+            .children_at("TEMPLATE")
+            .iter()
+            .filter(|device| device.name == "DISK");
+        used.extend(disks.map(|disk| (Kind::Datastore, number(disk, "DATASTORE_ID"))));
+        for (kind, object) in used {
+            if let Some(object) = object {
+                let lowest = self.vms.entry((kind, object)).or_insert(id);
+                *lowest = id.min(*lowest);
+            }
+        }
+    }
+
+    pub(crate) fn all(&self, kind: Kind) -> impl Iterator<Item = &Object> {
+        self.objects
+            .range((kind, i32::MIN)..=(kind, i32::MAX))
+            .map(|(_, object)| object)
+    }
+
+    pub(crate) fn get(&self, kind: Kind, id: i32) -> Option<&Object> {
+        self.objects.get(&(kind, id))
+    }
+
+    /// The objects with this name in any case, of all owners.
+    pub(crate) fn named(&self, kind: Kind, name: &str) -> impl Iterator<Item = &Object> {
+        let ids = self.ids.get(&(kind, name.to_lowercase())).into_iter().flatten();
+        ids.filter_map(move |id| self.get(kind, *id))
+    }
+
+    /// The object that a name in the values means. Where each owner has their own names, it is the owner's, or else oneadmin's, who
+    /// has not handed it over yet. That of any other user is never taken: they could have made it to get its secrets.
+    pub(crate) fn find(&self, kind: Kind, name: &str, owner: Option<&str>) -> Option<&Object> {
+        if kind == Kind::User && name == "oneadmin" {
+            return self.get(kind, ONEADMIN);
+        }
+        let of = |owner: Option<i32>| {
+            let found = self
+                .named(kind, name)
+                .filter(|object| owner.is_none() || object.owner == owner);
+            found.max_by_key(|object| object.name == name)
+        };
+        if !kind.is_named_by_owner() {
+            return of(None);
+        }
+        let owner = owner.and_then(|owner| self.find(Kind::User, owner, None));
+        owner
+            .and_then(|owner| of(Some(owner.id)))
+            .or_else(|| of(Some(ONEADMIN)))
+    }
+
+    /// Empty for an object that is gone.
+    pub(crate) fn name(&self, kind: Kind, id: Option<i32>) -> &str {
+        id.and_then(|id| self.get(kind, id))
+            .map_or("", |object| &object.name)
+    }
+
+    /// An attribute of a VM template with one spelling for its references: by name and owner. `owner` is for names without one.
+    pub(crate) fn by_name(&self, attribute: &str, items: &[Item], owner: Option<i32>) -> Vec<Item> {
+        let mut items = items.to_vec();
+        let Some((_, key, kind)) = REFERENCES.into_iter().find(|(name, ..)| *name == attribute) else {
+            return items;
+        };
+        let [id_key, uid_key, uname_key] = ["ID", "UID", "UNAME"].map(|end| format!("{key}_{end}"));
+        for item in &mut items {
+            let Item::Vector(device) = item else { continue };
+            let mut owner = get(device, &uid_key).parse().ok().or(owner);
+            if let Some(object) = get(device, &id_key)
+                .parse()
+                .ok()
+                .and_then(|id| self.get(kind, id))
+            {
+                device.retain(|name, _| *name != id_key && *name != uname_key);
+                device.insert(key.to_owned(), object.name.clone());
+                owner = object.owner;
+            }
+            let owner = self.name(Kind::User, owner);
+            if is_literal(get(device, key)) && !device.contains_key(&uname_key) && !owner.is_empty() {
+                device.remove(&uid_key);
+                device.insert(uname_key.clone(), owner.to_owned());
+            }
+        }
+        items
+    }
+}
+
+impl Object {
+    fn of(kind: Kind, id: i32, element: &Element) -> Self {
+        let ids = |path| {
+            element
+                .children_at(path)
+                .iter()
+                .filter_map(|id| id.text.trim().parse().ok())
+                .collect()
+        };
+        let field = |name: &&str| ((*name).to_owned(), element.text_at(name).to_owned());
+        let fields: &[&str] = match kind {
+            Kind::User => &["PASSWORD", "AUTH_DRIVER"],
+            Kind::Datastore => &["TOTAL_MB", "BASE_PATH"],
+            Kind::Network => &["PARENT_NETWORK_ID"],
+            Kind::Image => &["REGTIME"],
+            _ => &[],
+        };
+        Self {
+            id,
+            name: element.text_at("NAME").to_owned(),
+            attributes: attributes_of(kind, element),
+            state: number(element, "STATE").unwrap_or(0),
+            owner: number(element, "UID"),
+            group: number(element, "GID"),
+            permissions: permissions(element),
+            parents: match kind {
+                Kind::User => ids("GROUPS"),
+                Kind::Host => number(element, "CLUSTER_ID").into_iter().collect(),
+                Kind::Image => number(element, "DATASTORE_ID").into_iter().collect(),
+                _ => ids("CLUSTERS"),
+            },
+            ranges: element
+                .children_at("AR_POOL")
+                .iter()
+                .map(attributes::vector)
+                .collect(),
+            usage: usage(element),
+            fields: fields.iter().map(field).collect(),
+        }
+    }
+
+    /// An element of its document outside of the template.
+    pub(crate) fn field(&self, name: &str) -> &str {
+        get(&self.fields, name)
+    }
+}
+
+/// Whether a reference is a name, and not a variable that OneFlow or the user fills in.
+pub(crate) fn is_literal(name: &str) -> bool {
+    !name.is_empty() && !name.contains('$')
+}
+
+fn number(element: &Element, path: &str) -> Option<i32> {
+    element.text_at(path).parse().ok()
+}
+
+fn attributes_of(kind: Kind, element: &Element) -> Attributes {
+    let mut attributes = Attributes::of(element.children_at("TEMPLATE"));
+    let switch = |path| yes_or_no(element.text_at(path) == "1");
+    match kind {
+        Kind::Network => {
+            attributes.set("AUTOMATIC_VLAN_ID", switch("VLAN_ID_AUTOMATIC"));
+            attributes.set("AUTOMATIC_OUTER_VLAN_ID", switch("OUTER_VLAN_ID_AUTOMATIC"));
+        }
+        Kind::Image => {
+            let index = element.text_at("TYPE").parse().unwrap_or(usize::MAX);
+            attributes.set("TYPE", IMAGE_TYPES.get(index).unwrap_or(&""));
+            attributes.set("PERSISTENT", switch("PERSISTENT"));
+            for name in ["PATH", "SOURCE", "SIZE", "FORMAT", "FS"] {
+                attributes.set(name, element.text_at(name));
+            }
+        }
+        _ => {}
+    }
+    attributes
+}
+
+/// Three octal digits; empty for kinds without permissions.
+fn permissions(element: &Element) -> String {
+    let Some(bits) = element.find("PERMISSIONS") else {
+        return String::new();
+    };
+    let digit = |who: &str| {
+        let bit = |right| i32::from(bits.text_at(&format!("{who}_{right}")) == "1");
+        (4 * bit("U") + 2 * bit("M") + bit("A")).to_string()
+    };
+    ["OWNER", "GROUP", "OTHER"].map(digit).concat()
+}
+
+fn usage(element: &Element) -> Option<&'static str> {
+    let lists = [
+        ("VMS", "virtual machines"),
+        ("VROUTERS", "virtual routers"),
+        ("CLONES", "a running clone"),
+        ("APP_CLONES", "a running export"),
+    ];
+    let listed = lists
+        .into_iter()
+        .find(|(list, _)| !element.children_at(list).is_empty());
+    let has_leases = number(element, "USED_LEASES").is_some_and(|count| count > 0);
+    listed.map(|(_, what)| what).or(has_leases.then_some("leases"))
+}

@@ -1,0 +1,286 @@
+//! The planner on documents in oned's form. tests/faults runs it against oned itself.
+
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use serde_json::json;
+
+use super::*;
+
+const BUILT_IN: &str = "
+    <GROUP><ID>0</ID><NAME>oneadmin</NAME></GROUP><GROUP><ID>1</ID><NAME>users</NAME></GROUP>
+    <USER><ID>0</ID><GID>0</GID><NAME>oneadmin</NAME></USER><USER><ID>1</ID><GID>0</GID><NAME>serveradmin</NAME></USER>
+    <USER><ID>2</ID><GID>1</GID><GROUPS><ID>1</ID></GROUPS><NAME>tenant</NAME><AUTH_DRIVER>core</AUTH_DRIVER></USER>
+    <CLUSTER><ID>0</ID><NAME>default</NAME></CLUSTER>
+    <DATASTORE><ID>1</ID><UID>0</UID><GID>0</GID><NAME>default</NAME><PERMISSIONS/><TOTAL_MB>9</TOTAL_MB></DATASTORE>";
+
+fn state(objects: &str) -> State {
+    let pool: one_xmlrpc::Element = format!("<POOL>{BUILT_IN}{objects}</POOL>").parse().unwrap();
+    let mut state = State::default();
+    pool.children.iter().for_each(|object| state.add(object));
+    state
+}
+
+fn parse(yaml: &str) -> Result<Declaration, Invalid> {
+    Declaration::parse(yaml, &|name, key| match (name, key) {
+        ("logins", "blank") => Ok("two words".to_owned()),
+        ("logins", _) => Ok("s3cret\n".to_owned()),
+        _ => Err("it is missing".to_owned()),
+    })
+}
+
+fn planned(cloud: &str, state: &State) -> Vec<Change> {
+    let options = Options {
+        retries_downloads: true,
+        deletes_again: true,
+    };
+    plan(&parse(&format!("cloud: {cloud}")).unwrap(), state, options)
+        .unwrap()
+        .changes
+}
+
+fn methods(changes: &[Change]) -> Vec<&str> {
+    changes
+        .iter()
+        .flat_map(|change| &change.calls)
+        .map(|call| call.method)
+        .collect()
+}
+
+fn text(change: &Change, argument: usize) -> &str {
+    match &change.calls[0].arguments[argument] {
+        Argument::Text(text) => text,
+        _ => panic!("argument {argument} is not a text"),
+    }
+}
+
+fn template(owner: i32, name: &str, attributes: &str) -> String {
+    format!(
+        "<VMTEMPLATE><ID>{owner}</ID><UID>{owner}</UID><GID>0</GID><NAME>{name}</NAME><PERMISSIONS/>{attributes}</VMTEMPLATE>"
+    )
+}
+
+#[test]
+fn bad_input_is_named_by_its_path() {
+    let range = |keys: &str| format!("{{networks: {{a: {{AR: [{keys}]}}}}}}");
+    let two = "{TYPE: IP4, IP: 192.0.2.1, SIZE: 10}, {TYPE: IP4, IP: 192.0.2.10, SIZE: 1}";
+    let bridged = "{BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 1}}";
+    #[rustfmt::skip]
+    let cases = [
+        ("{host: {}}", "cloud.host: must be one of"),
+        ("{hosts: [kvm-1]}", "cloud.hosts: must be a map"),
+        ("{hosts: {kvm-1: {cluster: defualt}}}", "cloud.hosts.kvm-1.cluster: the cluster \"defualt\" is not declared: did you mean"),
+        ("{hosts: {kvm-1: {clusters: [default]}}}", "cloud.hosts.kvm-1.clusters: there is no such option: did you mean cluster?"),
+        ("{hosts: {'a b': {}}}", "cloud.hosts.a b: the name of a host must not contain ' '"),
+        ("{templates: {t: {DISK: [{SIZE: 1}, {IMAGE: x}]}}}", "cloud.templates.t.DISK[1].IMAGE: the image \"x\" is not declared"),
+        ("{images: {x: {ensure: absent}}, templates: {t: {DISK: {IMAGE: x}}}}", "cloud.templates.t.DISK[0].IMAGE: cloud.images.x has"),
+        ("{templates: {t: {memory: 1}}}", "cloud.templates.t.memory: must be an attribute of OpenNebula in upper case"),
+        ("{templates: {t: {OS: {arch: x}}}}", "cloud.templates.t.OS.arch: attributes are in upper case: write ARCH"),
+        ("{templates: {t: {OS: {A: {B: 1}}}}}", "cloud.templates.t.OS.A: must be a single value"),
+        ("{templates: {t: {A: 'a]]>b'}}}", "cloud.templates.t.A: OpenNebula cannot store"),
+        ("{templates: {t: {A: \"\\0\"}}}", "cloud.templates.t.A: OpenNebula's API cannot carry the character U+0000"),
+        ("{templates: {t: {A: 12345678901234567890}}}", "cloud.templates.t.A: is a number with more digits"),
+        ("{templates: {t: {permissions: 644}}}", "cloud.templates.t.permissions: must be in quotes"),
+        ("{templates: {t: {permissions: 0644}}}", "cloud.templates.t.permissions: must be three octal digits in quotes"),
+        ("{templates: {t: {ensure: deleted}}}", "cloud.templates.t.ensure: must be present or absent"),
+        ("{groups: {Dev: {}, dev: {}}}", "cloud.groups.dev: differs only in case from Dev"),
+        ("{groups: {users: {ensure: absent}}}", "cloud.groups.users: OpenNebula cannot delete"),
+        ("{users: {oneadmin: {}}}", "cloud.users.oneadmin: the front-end manages this user"),
+        ("{users: {ServerAdmin: {}}}", "cloud.users.ServerAdmin: the front-end manages this user"),
+        ("{users: {a: {password: plain}}}", "cloud.users.a.password: must come from a Secret"),
+        ("{users: {a: {password: {secretKeyRef: {name: other, key: a}}}}}", "cloud.users.a.password: it is missing"),
+        ("{users: {a: {password: {secretKeyRef: {name: logins, key: ../a}}}}}", "cloud.users.a.password: must be {secretKeyRef"),
+        ("{users: {a: {password: {secretKeyRef: {name: logins, key: blank}}}}}", "cloud.users.a.password: must not contain blanks"),
+        ("{datastores: {d: {SHARED: YES}}}", "cloud.datastores.d.SHARED: OpenNebula sets this attribute itself"),
+        ("{images: {i: {PATH: 'http://a/b', SIZE: 1}}}", "cloud.images.i.SIZE: follows from the file"),
+        (&range(two), "cloud.networks.a.AR[1]: overlaps cloud.networks.a.AR[0]"),
+        (&format!("{{networks: {{a: {bridged}, b: {bridged}}}}}"), "cloud.networks.b.AR[0]: overlaps cloud.networks.a.AR[0]"),
+        (&range("{TYPE: IP4, IP: 192.0.2.300, SIZE: 1}"), "cloud.networks.a.AR[0].IP: must be the first address"),
+        (&range("{TYPE: IP4, IP: 192.0.2.1}"), "cloud.networks.a.AR[0].SIZE: must be a number"),
+        (&range("{IP: 192.0.2.1, SIZE: 1}"), "cloud.networks.a.AR[0].TYPE: must be one of"),
+        (&range("{TYPE: ETHER, ensure: absent}"), "cloud.networks.a.AR[0].ensure: needs the first address"),
+        ("{groups: {a: {}, a: {}}}", "cloud: not valid YAML"),
+    ];
+    for (cloud, expected) in cases {
+        let error = parse(&format!("cloud: {cloud}"))
+            .err()
+            .unwrap_or_else(|| panic!("{cloud} is accepted"));
+        assert!(
+            error.0.len() == 1 && error.to_string().contains(expected),
+            "{cloud}: {error}"
+        );
+    }
+    assert!(parse("hosts: {}").is_err_and(|error| error.to_string().contains("must have this key")));
+}
+
+#[test]
+fn the_examples_are_valid_and_can_begin() {
+    for yaml in [
+        include_str!("../../../examples/demo.yaml"),
+        include_str!("../../../examples/lab.yaml"),
+        include_str!("../../../examples/production.yaml"),
+    ] {
+        let yaml = yaml.replace("opennebula-cloud", "logins");
+        let plan = plan(&parse(&yaml).unwrap(), &state(""), Options::default()).unwrap();
+        assert!(
+            methods(&plan.changes)
+                .iter()
+                .any(|method| method.ends_with(".allocate"))
+        );
+        assert!(
+            matches!(plan.changes.last().unwrap().hold, Some(Hold::Dependency(_))),
+            "the template waits"
+        );
+    }
+}
+
+#[test]
+fn a_tenants_object_of_the_same_name_is_not_taken() {
+    let state = state(&template(2, "t", ""));
+    assert_eq!(
+        methods(&planned("{templates: {t: {CPU: 1}}}", &state)),
+        ["one.template.allocate"]
+    );
+    assert_eq!(
+        methods(&planned("{templates: {t: {ensure: absent}}}", &state)),
+        [""; 0]
+    );
+    let own = planned(
+        "{users: {tenant: {}}, templates: {t: {CPU: 1, owner: tenant}}}",
+        &state,
+    );
+    assert_eq!(methods(&own), ["one.template.update"]);
+    let of_oneadmin = self::state(&template(0, "t", ""));
+    let absent = planned(
+        "{users: {tenant: {}}, templates: {t: {ensure: absent, owner: tenant}}}",
+        &of_oneadmin,
+    );
+    assert_eq!(methods(&absent), [""; 0]);
+}
+
+#[test]
+fn a_map_keeps_other_keys_and_a_list_is_exact() {
+    let existing = "<TEMPLATE><CPU>1</CPU><OLD>x</OLD><OS><ARCH>a</ARCH><BOOT>b</BOOT></OS><DISK><SIZE>1</SIZE></DISK></TEMPLATE>";
+    let changes = planned(
+        "{templates: {t: {CPU: 1.0, OLD: '', OS: {ARCH: c}, DISK: {TYPE: swap}}}}",
+        &state(&template(0, "t", existing)),
+    );
+    assert_eq!(
+        text(&changes[0], 1).replace("<![CDATA[", "").replace("]]>", ""),
+        "<TEMPLATE><DISK><TYPE>swap</TYPE></DISK><OLD><_/></OLD><OS><ARCH>c</ARCH><BOOT>b</BOOT></OS></TEMPLATE>"
+    );
+}
+
+#[test]
+fn a_slave_changes_no_user() {
+    let mut state = state("");
+    state.follows_master = true;
+    let changes = planned("{users: {new: {}, tenant: {}}, clusters: {own: {}}}", &state);
+    assert_eq!(methods(&changes), ["one.cluster.allocate"]);
+    assert!(changes.len() == 2 && changes[0].hold.as_ref().unwrap().reason().contains("master"));
+}
+
+#[test]
+fn an_image_comes_from_the_app_of_its_marketplace() {
+    let app = |id: i32, marketplace: &str| {
+        format!(
+            "<MARKETPLACEAPP><ID>{id}</ID><NAME>Alpine</NAME><TYPE>1</TYPE><MARKETPLACE>{marketplace}</MARKETPLACE>\
+             <APPTEMPLATE64>VFlQRT0i\nT1MiCg==</APPTEMPLATE64></MARKETPLACEAPP>"
+        )
+    };
+    let state = state(&(app(4, "public") + &app(5, "own")));
+    let changes = planned("{images: {i: {app: Alpine, marketplace: own}}}", &state);
+    assert_eq!(
+        text(&changes[0], 0),
+        "NAME = \"i\"\nFROM_APP = \"5\"\nTYPE=\"OS\"\n\n"
+    );
+    let changes = planned("{images: {i: {app: Alpine}}}", &state);
+    assert!(
+        changes[0]
+            .hold
+            .as_ref()
+            .unwrap()
+            .reason()
+            .contains("several apps")
+    );
+}
+
+#[test]
+fn a_failed_image_is_deleted_only_without_a_file() {
+    let image = |source: &str| {
+        state(&format!(
+            "<IMAGE><ID>3</ID><UID>0</UID><NAME>i</NAME><STATE>5</STATE><SOURCE>{source}</SOURCE></IMAGE>"
+        ))
+    };
+    let cloud = "{images: {i: {PATH: 'http://a/b'}}}";
+    assert_eq!(methods(&planned(cloud, &image(""))), ["one.image.delete"]);
+    assert_eq!(
+        methods(&planned(cloud, &image("/var/lib/one/datastores/1/a"))),
+        [""; 0]
+    );
+    assert_eq!(methods(&planned("{images: {i: {}}}", &image(""))), [""; 0]);
+}
+
+#[test]
+fn secrets_are_in_no_plan_and_no_export() {
+    let cloud = "{templates: {t: {A: {secretKeyRef: {name: logins, key: a}}, DB_PASS: n3w, URL: 'https://me:n3w@host/'}}}";
+    let existing = "<TEMPLATE><A>0ld</A><B>s3cret</B><DB_PASS>0ld</DB_PASS><CONTEXT><TOKEN>YES</TOKEN></CONTEXT></TEMPLATE>";
+    let state = state(&template(0, "t", existing));
+    let shown = serde_json::to_string(&planned(cloud, &state)).unwrap();
+    assert!(
+        !["s3cret", "n3w", "0ld"]
+            .iter()
+            .any(|secret| shown.contains(secret)),
+        "{shown}"
+    );
+    let Export { yaml, omissions } = export(&state, &parse(&format!("cloud: {cloud}")).unwrap());
+    assert!(
+        !yaml.contains("s3cret") && !yaml.contains("DB_PASS") && yaml.contains("TOKEN"),
+        "{yaml}"
+    );
+    assert_eq!(omissions.len(), 2, "{omissions:?}");
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 300, rng_seed: RngSeed::Fixed(37), failure_persistence: None, ..ProptestConfig::default() })]
+
+    /// Through the declaration, the call, oned's document, the export and the declaration again.
+    #[test]
+    fn a_text_stays_that_text(value in r#"[-a-z0-9"'\\\n\t #:=,\[\]<&ñ€\u{85}\u{2028}.]{1,12}|y|No|null|~|010|1\.10|1e3|0x1f"#) {
+        let stored = value.trim_ascii();
+        prop_assume!(!stored.is_empty());
+        let cloud = json!({"templates": {"t": {"A": value, "V": {"K": value}}}}).to_string();
+        let cloud = cloud.replace('\u{85}', "\\u0085").replace('\u{2028}', "\\u2028");
+        let changes = planned(&cloud, &state(""));
+        let sent: one_xmlrpc::Element = text(&changes[0], 0).parse().unwrap();
+        prop_assert_eq!([sent.text_at("A"), sent.text_at("V/K")], [stored; 2]);
+        let state = state(&template(0, "t", text(&changes[0], 0)));
+        prop_assert!(planned(&cloud, &state).is_empty());
+        let exported = export(&state, &Declaration::default()).yaml;
+        let again = parse(&exported).unwrap();
+        prop_assert_eq!(again.get(Kind::Template, "t").unwrap().text("A"), stored);
+        prop_assert!(plan(&again, &state, Options::default()).unwrap().changes.is_empty(), "{}", exported);
+    }
+
+    #[test]
+    fn ranges_are_never_removed_by_omission_and_never_added_over_another(
+        existing in prop::collection::btree_set(0_u8..8, 0..4),
+        declared in prop::collection::vec((0_u8..80, 1_u8..12), 0..4),
+    ) {
+        let range = |first: &u8| format!("<AR><AR_ID>{first}</AR_ID><TYPE>IP4</TYPE><IP>192.0.2.{}</IP><SIZE>10</SIZE></AR>", first * 10);
+        let ranges: String = existing.iter().map(range).collect();
+        let state = state(&format!("<VNET><ID>0</ID><UID>0</UID><NAME>n</NAME><STATE>1</STATE><AR_POOL>{ranges}</AR_POOL></VNET>"));
+        let ranges: Vec<_> = declared.iter().map(|(first, size)| json!({"TYPE": "IP4", "IP": format!("192.0.2.{first}"), "SIZE": size})).collect();
+        let plan = parse(&json!({"cloud": {"networks": {"n": {"AR": ranges}}}}).to_string())
+            .and_then(|declaration| plan(&declaration, &state, Options::default()));
+
+        let kept = existing.iter().map(|first| (first * 10, 10)).filter(|(first, _)| declared.iter().all(|(other, _)| other != first));
+        let mut addresses: Vec<u8> = kept.chain(declared.iter().copied()).flat_map(|(first, size)| first..first + size).collect();
+        addresses.sort_unstable();
+        prop_assert_eq!(plan.is_ok(), addresses.windows(2).all(|pair| pair[0] != pair[1]));
+        if let Ok(plan) = plan {
+            let new = declared.iter().filter(|(first, _)| first % 10 != 0 || !existing.contains(&(first / 10))).count();
+            let calls = methods(&plan.changes);
+            prop_assert_eq!(calls.iter().filter(|method| **method != "one.vn.update_ar").collect::<Vec<_>>(), vec![&"one.vn.add_ar"; new]);
+        }
+    }
+}

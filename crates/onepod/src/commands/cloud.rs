@@ -1,0 +1,157 @@
+//! `onepod cloud`: plans, applies and exports declared objects.
+
+use std::env;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use onepod_backup::memory;
+use onepod_cloud::declared::{self, Apply, DeclaredError, Pass, Source, report};
+use onepod_os::log::visible::visible;
+use onepod_os::paths::Paths;
+use onepod_planner::{Options, Plan};
+use onepod_settings as settings;
+
+use super::quiesce::Api;
+use super::terminal::View;
+use super::{CommandResult, Failure, discover, print, print_error, usage};
+
+mod diff;
+
+/// As in `terraform plan -detailed-exitcode`.
+const EXIT_DRIFT: u8 = 2;
+
+/// Long enough for the driver of a new network. The next pass looks at what takes longer.
+const PASS_WAIT: Duration = Duration::from_secs(3);
+
+const BY_HAND: Options = Options {
+    retries_downloads: true,
+    deletes_again: true,
+};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// Show what differs from the declaration, and change nothing
+    Plan {
+        #[command(flatten)]
+        target: Target,
+        /// Print JSON, on one line
+        #[arg(long)]
+        json: bool,
+    },
+    /// Make OpenNebula as it is declared, and wait for downloads
+    Apply {
+        #[command(flatten)]
+        target: Target,
+        /// How long to wait for OpenNebula's drivers, which continue afterwards
+        #[arg(long, value_name = "TIME", default_value = "1h", value_parser = discover::duration)]
+        timeout: Duration,
+    },
+    /// Print the existing objects as values, without secrets
+    Export(Target),
+    /// One pass of the running front-end
+    #[command(hide = true)]
+    Pass {
+        pass: Pass,
+        #[command(flatten)]
+        target: Target,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Target {
+    #[command(flatten)]
+    source: Source,
+    #[command(flatten)]
+    api: Api,
+}
+
+pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
+    match command {
+        Command::Plan { target, json } => {
+            let options = Options {
+                retries_downloads: false,
+                ..BY_HAND
+            };
+            let plan = target.plan(options, paths).await.map_err(failure)?;
+            print(&if json {
+                diff::json(&plan)?
+            } else {
+                diff::text(&plan, View::of_stdout())
+            });
+            Ok(if plan.changes.is_empty() {
+                ExitCode::SUCCESS
+            } else {
+                ExitCode::from(EXIT_DRIFT)
+            })
+        }
+        Command::Apply { target, timeout } => {
+            let result = target.apply(BY_HAND, timeout, paths).await;
+            if target.is_of_front_end() {
+                report::save(&report::view(&result), paths)?;
+            }
+            let rest = result.map_err(failure)?;
+            print(&diff::text(&rest, View::of_stdout()));
+            Ok(ExitCode::from(u8::from(!rest.changes.is_empty())))
+        }
+        Command::Export(target) => {
+            let client = target.api.log_in(paths).await?;
+            // Without a valid declaration, the values of its Secrets could not be recognized.
+            let export = declared::export(&client, &target.source.load().map_err(usage)?).await?;
+            print(&export.yaml);
+            for omission in export.omissions {
+                print_error(&format!("left out {omission}"));
+            }
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::Pass { pass, target } => {
+            let options = Options {
+                retries_downloads: pass == Pass::Apply,
+                deletes_again: false,
+            };
+            let result = match pass {
+                Pass::Check => target.plan(options, paths).await,
+                Pass::Continue | Pass::Apply => target.apply(options, PASS_WAIT, paths).await,
+            };
+            report::save(&report::view(&result), paths)?;
+            Ok(ExitCode::SUCCESS)
+        }
+    }
+}
+
+impl Target {
+    async fn plan(&self, options: Options, paths: &Paths) -> Result<Plan, DeclaredError> {
+        let declaration = self.source.load()?;
+        let client = self.api.log_in(paths).await.map_err(DeclaredError::Other)?;
+        declared::plan(&client, &declaration, options, paths).await
+    }
+
+    async fn apply(&self, options: Options, timeout: Duration, paths: &Paths) -> Result<Plan, DeclaredError> {
+        let declaration = &self.source.load()?;
+        if memory::is_clone(paths).map_err(|error| DeclaredError::Other(error.to_string()))? {
+            return Err(DeclaredError::Paused("this installation is a clone"));
+        }
+        let client = self.api.log_in(paths).await.map_err(DeclaredError::Other)?;
+        let progress = &|line: &str| print(&format!("{}\n", visible(line)));
+        Apply {
+            declaration,
+            options,
+            timeout,
+            paths,
+            progress,
+        }
+        .run(&client)
+        .await
+    }
+
+    /// Whether the status of the front-end is about this file.
+    fn is_of_front_end(&self) -> bool {
+        settings::load(env::vars_os()).is_ok_and(|settings| settings.cloud_files()[0] == self.source.file)
+    }
+}
+
+fn failure(error: DeclaredError) -> Failure {
+    match error {
+        DeclaredError::Invalid(_) => usage(error),
+        _ => error.into(),
+    }
+}

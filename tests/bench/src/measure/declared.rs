@@ -1,0 +1,102 @@
+//! The declared cloud: what a pass costs when nothing has changed, for a large cloud and a tenth of it.
+
+use std::fs;
+use std::process::Command;
+
+use anyhow::{Result, ensure};
+use support::calls::{self, Kill};
+use support::image::is_simulated;
+
+use super::Bench;
+use super::front_end::{Args, FrontEnd, figure, isolated};
+use crate::process::{cost_of_run, max_memory_kb};
+use crate::stats::median;
+use crate::table::{Line, Table, print};
+
+/// Numbers of hosts. There are a fifth as many networks, and half as many users.
+const SIZES: [u32; 3] = [0, 100, 1000];
+
+const RUNS: u32 = 5;
+
+pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
+    let Some(rootfs) = &bench.rootfs else {
+        print("bench: skips declared, which needs --rootfs");
+        return Ok(Vec::new());
+    };
+    let figures = isolated("declared", rootfs, bench)?;
+    let packages = if is_simulated(rootfs) { "Simulated" } else { "Real" };
+    let table = |name: &str, unit, method: &str, goal: &str| {
+        let line = |hosts: u32| {
+            let values = figures.get(&format!("{name}-{hosts}")).map(Vec::as_slice);
+            let size = format!("{hosts} hosts, {} networks, {} users", hosts / 5, hosts / 2);
+            Line::new(size, median(values.unwrap_or_default()), "")
+        };
+        Table {
+            title: format!("Declared cloud: {name} of an unchanged pass"),
+            method: format!("{packages} OpenNebula, a real MariaDB; the hosts are not monitored. {method}"),
+            unit,
+            goal: Some(goal.to_owned()),
+            lines: SIZES.map(line).into(),
+        }
+    };
+    Ok(vec![
+        table("calls", "calls", "Counted by a proxy.", "≤ 20"),
+        table(
+            "memory",
+            "MiB",
+            "The largest resident set of its process.",
+            "≤ 20 MiB above an empty cloud",
+        ),
+        table("time", "ms", &format!("Mean of {RUNS}."), "linear growth"),
+    ])
+}
+
+/// Runs in the namespaces, and prints figures.
+pub(crate) fn apply(args: &Args) -> Result<()> {
+    let mut front_end = FrontEnd::new(args)?;
+    let (mut container, _) = front_end.start()?;
+    container.wait_started()?;
+    let bed = &front_end.bed;
+    let (file, root) = (bed.pod.volume().join("cloud.yaml"), bed.pod.path("root-of-pass"));
+    fs::create_dir_all(root.join("run/onepod"))?;
+    // Outside of the container, where its resources can be measured.
+    let pass = || {
+        let mut command = Command::new(bed.image.root().join("usr/local/bin/onepod"));
+        command
+            .args(["cloud", "apply", "--root"])
+            .arg(&root)
+            .arg("--file")
+            .arg(&file);
+        command.env("ONEADMIN_PASSWORD", &bed.oneadmin);
+        command
+    };
+    for hosts in SIZES {
+        fs::write(&file, declaration(hosts))?;
+        support::process::run(&mut pass())?;
+        let second = calls::cloud(&container, "apply --file /var/lib/one/cloud.yaml", Kill::Never)?;
+        ensure!(second.code == 0 && second.writes().is_empty(), "{second:?}");
+        figure(
+            &format!("calls-{hosts}"),
+            u32::try_from(second.calls.len())?.into(),
+        );
+        figure(&format!("memory-{hosts}"), max_memory_kb(&pass())? / 1024.0);
+        figure(&format!("time-{hosts}"), cost_of_run(RUNS, pass)?.wall_ms);
+    }
+    container.stop()
+}
+
+fn declaration(hosts: u32) -> String {
+    let section = |count: u32, line: fn(u32) -> String| (0..count).map(line).collect::<Vec<_>>().join(", ");
+    format!(
+        "cloud: {{hosts: {{{}}}, networks: {{{}}}, users: {{{}}}}}",
+        section(hosts, |n| format!(
+            "host-{n}: {{IM_MAD: dummy, cluster: default, RACK: r{n}}}"
+        )),
+        section(hosts / 5, |n| format!(
+            "net-{n}: {{VN_MAD: bridge, AR: {{TYPE: IP4, IP: 10.{n}.0.1, SIZE: 250}}}}"
+        )),
+        section(hosts / 2, |n| format!(
+            "user-{n}: {{groups: [users], EMAIL: u{n}@example.org}}"
+        )),
+    )
+}

@@ -1,0 +1,47 @@
+cloud:
+  groups:
+    developers: {FIREEDGE: {DEFAULT_VIEW: user, VIEWS: "user,cloud"}}
+    auditors: {}
+  users:
+    alice:
+      groups: [developers, auditors]
+      password: {secretKeyRef: {name: logins, key: alice}}
+      SSH_PASSPHRASE: {secretKeyRef: {name: logins, key: passphrase}}
+    bob: {driver: ldap}
+  clusters:
+    east: {RESERVED_CPU: 100}
+    west: {}
+  hosts:
+    kvm-1: {IM_MAD: dummy, VM_MAD: kvm, cluster: east, RACK: a1}
+    kvm-2: {IM_MAD: dummy}
+  datastores:
+    default: {SAFE_DIRS: /var/tmp /srv, clusters: [default, east]}
+    scratch: {TYPE: system_ds, TM_MAD: dummy, clusters: [east]}
+    pictures: {TYPE: IMAGE_DS, DS_MAD: fs, TM_MAD: local, clusters: [east, west], owner: alice, group: developers, permissions: "664"}
+  networks:
+    guests:
+      VN_MAD: bridge
+      BRIDGE: br0
+      GATEWAY: 192.0.2.1
+      AR:
+        - {TYPE: IP4, IP: 192.0.2.100, SIZE: 10}
+        - {TYPE: IP6_STATIC, IP6: "2001:DB8:0::100", PREFIX_LENGTH: 64, SIZE: 10}
+        - {TYPE: ETHER, SIZE: 5}
+        - {TYPE: ETHER, SIZE: 6}
+      clusters: [east, west]
+      permissions: "644"
+    tagged: {VN_MAD: 802.1Q, PHYDEV: eth0, AUTOMATIC_VLAN_ID: YES, owner: alice}
+  images:
+    system: {PATH: "http://127.0.0.1:8099/system.img", datastore: pictures, DEV_PREFIX: vd, owner: alice, permissions: "644"}
+    blank: {TYPE: DATABLOCK, SIZE: 1, PERSISTENT: YES}
+  templates:
+    small:
+      CPU: 0.5
+      MEMORY: 1048576
+      DESCRIPTION: "a \"quote\", <b>&amp;</b> $x # ñ\nsecond line \\\" and a backslash\\"
+      DISK: [{IMAGE: system}, {TYPE: swap, SIZE: 64}]
+      NIC: {NETWORK: guests}
+      CONTEXT:
+        NETWORK: YES
+        PASSWORD: {secretKeyRef: {name: logins, key: passphrase}}
+      group: developers

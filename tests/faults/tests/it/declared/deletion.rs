@@ -1,0 +1,169 @@
+//! What the declared cloud must not destroy.
+
+use super::*;
+
+fn absent(objects: &[(&str, &[&str])]) -> String {
+    let section = |(kind, names): &(&str, &[&str])| {
+        let names: String = names
+            .iter()
+            .map(|name| format!("    {name}: {{ensure: absent}}\n"))
+            .collect();
+        format!("  {kind}:\n{names}")
+    };
+    format!("cloud:\n{}", objects.iter().map(section).collect::<String>())
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn used_objects_stay() -> Result<()> {
+    fault(used_objects_stay, |bed| {
+        declare(bed, "cloud: {}")?;
+        let (front_end, _) = start(bed)?;
+        by_hand(bed, &front_end, "apply", CLOUD, 0)?;
+        let network = id(bed, "network", "guests")?;
+        bed.call(
+            "one.vn.hold",
+            &[Int(network), Text("LEASES = [IP = 192.0.2.107]")],
+        )?;
+        let vm = allocate_vm(&bed.session(), "CPU = 1\nMEMORY = 64")?;
+        let (host, datastore) = (id(bed, "host", "kvm-1")?, id(bed, "datastore", "scratch")?);
+        bed.call(
+            "one.vm.deploy",
+            &[Int(vm), Int(host), Bool(false), Int(datastore)],
+        )?;
+
+        refused_changes_write_nothing(bed, &front_end)?;
+
+        let used = absent(&[
+            ("groups", &["auditors"]),
+            ("users", &["alice"]),
+            ("clusters", &["east"]),
+            ("hosts", &["kvm-1"]),
+            ("datastores", &["scratch", "pictures"]),
+            ("networks", &["guests"]),
+        ]) + "  images: {system: {ensure: absent, owner: alice}}";
+        let run = by_hand(bed, &front_end, "apply", &used, 1)?;
+        ensure!(
+            run.writes().is_empty() && run.output.matches("and stays").count() == 8,
+            "{run:#?}"
+        );
+
+        // Each is used only by the next.
+        let unused = absent(&[
+            ("groups", &["developers"]),
+            ("users", &["alice"]),
+            ("hosts", &["kvm-2"]),
+            ("datastores", &["pictures"]),
+            ("templates", &["small"]),
+        ]) + "  images: {system: {ensure: absent, owner: alice}}\n  networks: {tagged: {ensure: absent, owner: alice}}";
+        declare(bed, &unused)?;
+        until("the last deletion", APPLY_TIMEOUT, || {
+            ensure!(
+                id(bed, "group", "developers").is_err(),
+                "{}",
+                front_end.status()?["declared"]
+            );
+            Ok(())
+        })?;
+        let second = by_hand(bed, &front_end, "apply", &unused, 0)?;
+        ensure!(
+            second.writes().iter().all(|method| *method == "one.zone.update"),
+            "{second:#?}"
+        );
+        info(bed, "image", "blank")?;
+
+        // The entry is left in, and somebody uses the name again.
+        bed.call("one.template.allocate", &[Text("NAME = small")])?;
+        declare(bed, &unused)?;
+        expect(
+            &wait_for(&front_end, "drifted")?,
+            &["cloud.templates.small", "was created after"],
+        )?;
+        info(bed, "template", "small")?;
+        front_end.exec(&[], &["onepod", "cloud", "apply"])?.success()?;
+        ensure!(
+            info(bed, "template", "small").is_err(),
+            "an apply by hand has left it"
+        );
+        wait_for(&front_end, "in-sync").map(drop)
+    })
+}
+
+fn refused_changes_write_nothing(bed: &mut TestBed, front_end: &Container) -> Result<()> {
+    for (from, to, code, message) in [
+        (
+            "192.0.2.100, SIZE: 10",
+            "192.0.2.100, SIZE: 7",
+            64,
+            "cloud.networks.guests.AR[0].SIZE: must be 8 or more",
+        ),
+        (
+            "192.0.2.100, SIZE: 10",
+            "192.0.2.105, SIZE: 10",
+            64,
+            "overlaps the existing range from 192.0.2.100",
+        ),
+        (
+            "    bob:",
+            "    Bob:",
+            64,
+            "cloud.users.Bob: differs only in case",
+        ),
+        (
+            "key: alice}",
+            "key: gone}",
+            64,
+            "cloud.users.alice.password: the Secret logins with the key gone is missing",
+        ),
+        (
+            "192.0.2.100, SIZE: 10",
+            "192.0.2.100, ensure: absent",
+            1,
+            "AR[0] has leases",
+        ),
+        (
+            "192.0.2.100, SIZE: 10",
+            "192.0.2.100, SIZE: 10, DNS: 192.0.2.2",
+            1,
+            "while it has held addresses",
+        ),
+        (
+            "system.img",
+            "newer.img",
+            1,
+            "PATH of an existing image cannot change",
+        ),
+        (
+            "datastore: pictures",
+            "datastore: default",
+            1,
+            "datastore of an existing image cannot change",
+        ),
+        (
+            "VLAN_ID: YES",
+            "VLAN_ID: NO",
+            1,
+            "AUTOMATIC_VLAN_ID of an existing network cannot change",
+        ),
+        (
+            "TM_MAD: dummy",
+            "TM_MAD: local",
+            1,
+            "TM_MAD cannot change while the datastore is used by virtual machine 0",
+        ),
+        (
+            "DS_MAD: fs",
+            "DS_MAD: dummy",
+            1,
+            "DS_MAD cannot change while the datastore is used by the image system",
+        ),
+    ] {
+        let run = by_hand(bed, front_end, "apply", &CLOUD.replace(from, to), code)?;
+        expect(&run.output, &[message])?;
+        ensure!(run.writes().is_empty(), "{run:#?}");
+    }
+    Ok(())
+}

@@ -1,0 +1,100 @@
+//! Declared images whose servers fail.
+
+use support::image::is_simulated;
+
+use super::*;
+
+const IMAGE: &str = "cloud:
+  groups: {unrelated: {}}
+  images: {system: {PATH: {secretKeyRef: {name: logins, key: url}}}}
+  templates: {small: {DISK: {IMAGE: system}}}
+";
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn failures_are_repeated() -> Result<()> {
+    fault(failures_are_repeated, |bed| {
+        let server = WebServer::start()?;
+        server.set(WebServer::NOT_FOUND);
+        write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
+        declare(bed, IMAGE)?;
+        let mut front_end = bed.start()?;
+        front_end.wait_started()?;
+        let status = wait_for(&front_end, "failed")?;
+        expect(&status, &["cloud.images.system", "404"])?;
+        ensure!(!status.contains("system.img"), "{status}");
+        info(bed, "group", "unrelated")?;
+
+        // It would hold a thread of oned's API for ever.
+        server.set(WebServer::SILENT);
+        let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
+        ensure!(
+            run.writes().is_empty() && run.output.contains("timed out"),
+            "{run:#?}"
+        );
+
+        server.set(WebServer::BREAKS);
+        let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
+        expect(&run.output, &["failed: "])?;
+        expect(&info(bed, "image", "system")?, &["<STATE>5</STATE>"])?;
+
+        server.set(WebServer::STALLS);
+        declare(bed, IMAGE)?;
+        expect(&wait_for(&front_end, "pending")?, &["downloading"])?;
+        let run = by_hand(bed, &front_end, "apply --timeout 7s", IMAGE, 1)?;
+        expect(&run.output, &["cloud.images.system: downloading ("])?;
+
+        // The front-end finds the download ended, and repeats it by itself.
+        server.set(WebServer::WORKS);
+        front_end.signal_service(&front_end.service("oned")?, rustix::process::Signal::KILL)?;
+        until("a new download", APPLY_TIMEOUT, || {
+            expect(&info(bed, "image", "system")?, &["<STATE>1</STATE>"])
+        })?;
+        wait_for(&front_end, "in-sync")?;
+        info(bed, "template", "small")?;
+        if is_simulated(bed.image.root()) {
+            return Ok(());
+        }
+        from_a_marketplace(bed, &front_end)
+    })
+}
+
+/// The simulator has no marketplace drivers.
+fn from_a_marketplace(bed: &mut TestBed, front_end: &Container) -> Result<()> {
+    const APP: &str =
+        "cloud: {images: {copy: {app: Tiny 1.0, marketplace: own, PERSISTENT: YES, LABELS: apps}}}";
+    expect(
+        &by_hand(bed, front_end, "apply", APP, 1)?.output,
+        &["no marketplace lists"],
+    )?;
+    let market =
+        "NAME = own\nMARKET_MAD = http\nBASE_URL = \"http://127.0.0.1:8099/\"\nPUBLIC_DIR = /var/tmp";
+    let market = bed.call("one.market.allocate", &[Text(market)])?.parse()?;
+    let app = format!(
+        "NAME = \"Tiny 1.0\"\nTYPE = IMAGE\nORIGIN_ID = {}",
+        id(bed, "image", "system")?
+    );
+    let app = until("the app", APPLY_TIMEOUT, || {
+        bed.call("one.marketapp.allocate", &[Text(&app), Int(market)])
+    })?;
+    until("its export", APPLY_TIMEOUT, || {
+        expect(
+            &bed.call("one.marketapp.info", &[Int(app.parse()?)])?,
+            &["<STATE>1</STATE>"],
+        )
+    })?;
+    by_hand(bed, front_end, "apply", APP, 0)?;
+    expect(
+        &info(bed, "image", "copy")?,
+        &[
+            "<STATE>1</STATE>",
+            "<PERSISTENT>1</PERSISTENT>",
+            "<LABELS><![CDATA[apps]]>",
+        ],
+    )?;
+    let export = front_end.exec(&[], &["onepod", "cloud", "export"])?.success()?;
+    expect(&export, &["app: \"Tiny 1.0\""])
+}
