@@ -1,5 +1,6 @@
 //! The declared cloud: its files, and the calls that `onepod-planner` plans for it.
 
+use std::fs;
 use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 
@@ -87,6 +88,28 @@ impl Source {
             Invalid(vec![Problem::new("cloud", message)])
         })?;
         Declaration::parse(&yaml, &|name, key| self.secret(name, key))
+    }
+
+    /// The values of all mounted Secrets, also of those that the file no longer refers to.
+    pub fn secret_values(&self) -> impl Iterator<Item = String> {
+        let read = |path: PathBuf| decode(&regular::read(&path, MAX_SECRET_BYTES).ok()?).ok();
+        self.secret_files()
+            .into_iter()
+            .filter_map(read)
+            .map(|text| text.trim().to_owned())
+    }
+
+    fn secret_files(&self) -> Vec<PathBuf> {
+        let entries = |directory: PathBuf| {
+            let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+            // The kubelet's own entries.
+            entries
+                .filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b".."))
+                .map(|entry| entry.path())
+        };
+        let mut files: Vec<_> = entries(self.secrets.clone()).flat_map(entries).collect();
+        files.sort();
+        files
     }
 
     fn secret(&self, name: &str, key: &str) -> Result<String, String> {

@@ -29,15 +29,15 @@ const OF_PROBES: [&str; 13] = [
 #[derive(Debug, Default)]
 pub struct Export {
     pub yaml: String,
-    /// What is left out, a line each.
-    pub omissions: Vec<String>,
+    /// What is left out or must be corrected, a line each.
+    pub warnings: Vec<String>,
 }
 
-/// Values that `declaration` takes from Secrets are left out too.
-pub fn export(state: &State, declaration: &Declaration) -> Export {
+/// Attributes with one of the values in `secrets` are left out too.
+pub fn export(state: &State, secrets: &BTreeSet<String>) -> Export {
     let mut writer = Writer {
         state,
-        declaration,
+        secrets,
         export: Export::default(),
     };
     writer.line(0, "cloud:");
@@ -60,10 +60,22 @@ pub fn export(state: &State, declaration: &Declaration) -> Export {
             } else {
                 writer.omit(
                     &path,
-                    &format!("{} {} has the name of another one", kind.noun(), object.id),
+                    &format!(
+                        "{} {} has the name of another one, or one that differs only in case",
+                        kind.noun(),
+                        object.id
+                    ),
                 );
             }
         }
+    }
+    // oned accepts more than a declaration may have, such as ranges that overlap.
+    if let Err(invalid) = Declaration::parse(&writer.export.yaml, &|_, _| Ok(String::new())) {
+        let problems = invalid
+            .0
+            .iter()
+            .map(|problem| format!("correct {}: {}", problem.path, problem.message));
+        writer.export.warnings.extend(problems);
     }
     writer.export
 }
@@ -101,7 +113,7 @@ fn is_exported(kind: Kind, object: &Object, name: &str) -> bool {
 
 struct Writer<'a> {
     state: &'a State,
-    declaration: &'a Declaration,
+    secrets: &'a BTreeSet<String>,
     export: Export,
 }
 
@@ -111,7 +123,7 @@ impl Writer<'_> {
     }
 
     fn omit(&mut self, path: &str, reason: &str) {
-        self.export.omissions.push(format!("{path}: {reason}"));
+        self.export.warnings.push(format!("left out {path}: {reason}"));
     }
 
     fn object(&mut self, kind: Kind, object: &Object) {
@@ -243,9 +255,7 @@ impl Writer<'_> {
     }
 
     fn value(&mut self, path: &str, key: &str, text: &str) -> Option<String> {
-        let is_known = [&self.state.decrypted, &self.declaration.secrets]
-            .iter()
-            .any(|secrets| secrets.0.contains(text));
+        let is_known = self.state.decrypted.0.contains(text) || self.secrets.contains(text);
         let reason = if is_known || looks_secret(key, text) {
             "it is a secret; add it with a secretKeyRef"
         } else if !key.split('.').all(attributes::is_name) {

@@ -126,6 +126,8 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
     let mut changing = BTreeMap::new();
     for ((kind, name), declared) in present.chain(absent) {
         let existing = state.find(*kind, name, declared.owner.as_deref());
+        // A name in another case is another object, which nobody has asked to delete.
+        let existing = existing.filter(|object| !declared.is_absent || object.name == *name);
         let mut draft = Draft::new(*kind, name, declared, declaration, state, options);
         match existing {
             Some(object) if object.name != *name => {

@@ -171,6 +171,26 @@ fn a_map_keeps_other_keys_and_a_list_is_exact() {
 }
 
 #[test]
+fn an_absent_name_does_not_mean_one_in_another_case() {
+    let declaration = parse("cloud: {templates: {t: {ensure: absent}}}").unwrap();
+    let plan = plan(&declaration, &state(&template(0, "T", "")), Options::default()).unwrap();
+    assert_eq!((plan.changes.len(), plan.deleted.len()), (0, 1));
+}
+
+#[test]
+fn an_export_says_what_a_plan_would_refuse() {
+    let range = "<AR><TYPE>IP4</TYPE><IP>192.0.2.1</IP><SIZE>2</SIZE></AR>";
+    let network = format!(
+        "<VNET><ID>0</ID><UID>0</UID><NAME>n</NAME><PERMISSIONS/><AR_POOL>{range}{range}</AR_POOL></VNET>"
+    );
+    let warnings = export(&state(&network), &[].into()).warnings;
+    assert!(
+        warnings.len() == 1 && warnings[0].starts_with("correct cloud.networks.n.AR[1]: overlaps"),
+        "{warnings:?}"
+    );
+}
+
+#[test]
 fn a_slave_changes_no_user() {
     let mut state = state("");
     state.follows_master = true;
@@ -232,12 +252,12 @@ fn secrets_are_in_no_plan_and_no_export() {
             .any(|secret| shown.contains(secret)),
         "{shown}"
     );
-    let Export { yaml, omissions } = export(&state, &parse(&format!("cloud: {cloud}")).unwrap());
+    let Export { yaml, warnings } = export(&state, &["s3cret".to_owned()].into());
     assert!(
         !yaml.contains("s3cret") && !yaml.contains("DB_PASS") && yaml.contains("TOKEN"),
         "{yaml}"
     );
-    assert_eq!(omissions.len(), 2, "{omissions:?}");
+    assert_eq!(warnings.len(), 2, "{warnings:?}");
 }
 
 proptest! {
@@ -255,7 +275,7 @@ proptest! {
         prop_assert_eq!([sent.text_at("A"), sent.text_at("V/K")], [stored; 2]);
         let state = state(&template(0, "t", text(&changes[0], 0)));
         prop_assert!(planned(&cloud, &state).is_empty());
-        let exported = export(&state, &Declaration::default()).yaml;
+        let exported = export(&state, &[].into()).yaml;
         let again = parse(&exported).unwrap();
         prop_assert_eq!(again.get(Kind::Template, "t").unwrap().text("A"), stored);
         prop_assert!(plan(&again, &state, Options::default()).unwrap().changes.is_empty(), "{}", exported);

@@ -10,7 +10,7 @@ use onepod_os::paths::Paths;
 use onepod_planner::{Declaration, Export, Kind, Needs, Options, Plan, State};
 use onepod_settings::federation;
 
-use super::DeclaredError;
+use super::{DeclaredError, Source};
 
 /// The attribute of the zone with [`Plan::deleted`]. In the database, it reaches a standby and is restored with the objects.
 pub(super) const DELETED: &str = "ONEPOD_DELETED";
@@ -33,11 +33,11 @@ pub async fn plan(
     Ok(onepod_planner::plan(declaration, &state, options)?)
 }
 
-pub async fn export(client: &Client, declaration: &Declaration) -> Result<Export, Error> {
+pub async fn export(client: &Client, source: &Source) -> Result<Export, Error> {
     let client = client.clone().with_timeout(API_TIMEOUT);
     let mut state = pools(&client).await?;
     complete(&client, Needs::of_export(&state), &mut state).await?;
-    Ok(onepod_planner::export(&state, declaration))
+    Ok(onepod_planner::export(&state, &source.secret_values().collect()))
 }
 
 pub(super) async fn state(

@@ -5,7 +5,6 @@
 use std::ffi::OsString;
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ValueEnum;
@@ -66,6 +65,8 @@ impl Watch {
             if fingerprint.as_ref() != Some(&now) {
                 // A result that is left over is one of other files.
                 report::take(&self.paths);
+                // oned logs the URL of an image, and the start of each call.
+                self.tools.log.hide(self.source.secret_values());
                 (fingerprint, schedule) = (Some(now.clone()), Schedule::new(Instant::now()));
             }
             if self.source.is_empty() {
@@ -124,15 +125,7 @@ impl Watch {
     }
 
     fn fingerprint(&self) -> Fingerprint {
-        let entries = |directory: PathBuf| {
-            let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-            // The kubelet's own entries.
-            entries
-                .filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b".."))
-                .map(|entry| entry.path())
-        };
-        let mut files: Vec<_> = entries(self.source.secrets.clone()).flat_map(entries).collect();
-        files.sort();
+        let mut files = self.source.secret_files();
         files.push(self.source.file.clone());
         let facts = |file: fs::Metadata| (file.ino(), file.size(), file.ctime(), file.ctime_nsec());
         files

@@ -86,6 +86,9 @@ pub fn yaml_error(message: &str) -> String {
     let line = message.lines().next().unwrap_or_default();
     let line = line.strip_prefix("error: ").unwrap_or(line);
     let line = line.split(", set DuplicateKeyPolicy").next().unwrap_or(line);
+    if line.contains("from_str_multiple") {
+        return "the file has several documents: remove the \"---\" between them".to_owned();
+    }
     line.replace("expected mapping start", "must be a map, {NAME: value}")
         .replace(
             "cannot deserialize null into string; use Option<String>",

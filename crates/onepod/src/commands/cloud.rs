@@ -95,12 +95,9 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         }
         Command::Export(target) => {
             let client = target.api.log_in(paths).await?;
-            // Without a valid declaration, the values of its Secrets could not be recognized.
-            let export = declared::export(&client, &target.source.load().map_err(usage)?).await?;
+            let export = declared::export(&client, &target.source).await?;
             print(&export.yaml);
-            for omission in export.omissions {
-                print_error(&format!("left out {omission}"));
-            }
+            export.warnings.iter().for_each(|warning| print_error(warning));
             Ok(ExitCode::SUCCESS)
         }
         Command::Pass { pass, target } => {

@@ -102,9 +102,11 @@ pub(crate) fn blocks<'a>(page: &'a str, heading: &str) -> Result<Vec<(&'a str, S
     let section = section.split("\n## ").next().unwrap_or_default();
     let blocks = section.split("```").skip(1).step_by(2).map(|block| {
         let (language, text) = block.split_once('\n').unwrap_or_default();
+        // A block in a list is indented like its closing fence.
+        let indent = text.rsplit('\n').next().unwrap_or_default();
         let lines: Vec<&str> = text
             .lines()
-            .map(|line| line.strip_prefix("   ").unwrap_or(line))
+            .map(|line| line.strip_prefix(indent).unwrap_or(line))
             .collect();
         (language, lines.join("\n"))
     });

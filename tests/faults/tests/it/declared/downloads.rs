@@ -55,6 +55,10 @@ fn failures_are_repeated() -> Result<()> {
         })?;
         wait_for(&front_end, "in-sync")?;
         info(bed, "template", "small")?;
+        ensure!(
+            !front_end.output().contains("system.img"),
+            "the log has the secret URL"
+        );
         if is_simulated(bed.image.root()) {
             return Ok(());
         }
