@@ -241,11 +241,12 @@ fn datastores(store: &Store, config: &Config, owner: &Owner) -> Result<(), DbErr
         }
         template.set("TM_MAD", "local");
         add_driver_attributes(&mut template, config);
-        insert(
-            store,
-            DATASTORE,
-            &objects::datastore(oid, owner, name, base, &template),
-        )?;
+        let mut body = objects::datastore(oid, owner, name, base, &template);
+        // The real daemon measures them 15 s after its start.
+        if kind != "SYSTEM_DS" {
+            super::scheduler::set_space(&mut body);
+        }
+        insert(store, DATASTORE, &body)?;
         let ids: Vec<i64> = (0..=oid).collect();
         store.update(CLUSTER, &objects::default_cluster(&ids))?;
         let relation = "INSERT INTO cluster_datastore_relation (cid, oid) VALUES (0, ?)";

@@ -133,14 +133,7 @@ pub(crate) fn monitor_datastore(oned: &Oned, mut datastore: Element) -> Result<(
     if datastore.text_at("TYPE") == "1" && datastore.text_at("TEMPLATE/SHARED") != "YES" {
         return Ok(());
     }
-    // As the dummy driver reports it.
-    for (name, value) in [
-        ("TOTAL_MB", 4_796_800),
-        ("FREE_MB", 3_333_260),
-        ("USED_MB", 1_429_920),
-    ] {
-        datastore.set(name, value);
-    }
+    set_space(&mut datastore);
     oned.store.update(DATASTORE, &datastore)?;
     let (oid, name) = (datastore.text_at("ID"), datastore.text_at("NAME"));
     oned.log.info(
@@ -148,6 +141,17 @@ pub(crate) fn monitor_datastore(oned: &Oned, mut datastore: Element) -> Result<(
         &format!("Datastore {name} ({oid}) successfully monitored."),
     );
     Ok(())
+}
+
+/// As the dummy driver reports it.
+pub(crate) fn set_space(datastore: &mut Element) {
+    for (name, value) in [
+        ("TOTAL_MB", 4_796_800),
+        ("FREE_MB", 3_333_260),
+        ("USED_MB", 1_429_920),
+    ] {
+        datastore.set(name, value);
+    }
 }
 
 fn place(oned: &Oned, scheduler: &mut Scheduler) -> Result<(), DbError> {
