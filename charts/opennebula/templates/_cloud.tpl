@@ -21,12 +21,12 @@
 {{- $secrets := dict (print $fullname "-cloud") true -}}
 {{- range include "opennebula.cloud.references" . | splitList " " | compact }}{{ $_ := set $secrets (dir .) true }}{{ end -}}
 volumeMounts:
-  - {name: cloud, mountPath: /run/config/cloud, readOnly: true}
+  - {name: onepod-cloud, mountPath: /run/config/cloud, readOnly: true}
   {{- range $name, $_ := $secrets }}
   - {name: cloud-{{ sha256sum $name | trunc 8 }}, mountPath: /run/secrets/cloud/{{ $name }}, readOnly: true}
   {{- end }}
 volumes:
-  - {name: cloud, secret: {secretName: {{ $fullname }}-declared, optional: true, defaultMode: 288}}
+  - {name: onepod-cloud, secret: {secretName: {{ $fullname }}-declared, optional: true, defaultMode: 288}}
   {{- range $name, $_ := $secrets }}
   - {name: cloud-{{ sha256sum $name | trunc 8 }}, secret: {secretName: {{ quote $name }}, optional: true, defaultMode: 288}}
   {{- end }}
