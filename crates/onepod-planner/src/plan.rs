@@ -122,6 +122,8 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
         .iter()
         .rev()
         .filter(|(_, declared)| declared.is_absent);
+    // An entry ends only when its object is declared again: another file that is applied by hand knows nothing of it.
+    plan.deleted.clone_from(&state.deleted);
     // The objects whose changes can proceed.
     let mut changing = BTreeMap::new();
     for ((kind, name), declared) in present.chain(absent) {
@@ -147,6 +149,12 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
         }
         problems.append(&mut draft.problems);
         plan.deleted.append(&mut draft.deleted);
+        if !declared.is_absent {
+            let ranges = declared.ranges.iter().filter(|range| !range.is_absent);
+            for what in ranges.map(|range| crate::ranges::label(&range.keys)).chain([""]) {
+                plan.deleted.remove(&draft.digest(what));
+            }
+        }
         if let Some(change) = draft.finish() {
             if let (Some(object), None | Some(Hold::Dependency(_) | Hold::Busy(_))) = (existing, &change.hold)
             {

@@ -191,6 +191,25 @@ fn an_export_says_what_a_plan_would_refuse() {
 }
 
 #[test]
+fn a_deletion_is_remembered_until_its_object_is_declared_again() {
+    let run = |cloud: &str, state: &State| {
+        plan(
+            &parse(&format!("cloud: {cloud}")).unwrap(),
+            state,
+            Options::default(),
+        )
+        .unwrap()
+    };
+    let absent = "{templates: {t: {ensure: absent}}}";
+    let mut recreated = state(&template(0, "t", ""));
+    recreated.deleted = run(absent, &state("")).deleted;
+    recreated.deleted = run("{groups: {other: {}}}", &recreated).deleted;
+    assert_eq!(methods(&run(absent, &recreated).changes), [""; 0]);
+    recreated.deleted = run("{templates: {t: {}}}", &recreated).deleted;
+    assert_eq!(methods(&run(absent, &recreated).changes), ["one.template.delete"]);
+}
+
+#[test]
 fn a_slave_changes_no_user() {
     let mut state = state("");
     state.follows_master = true;

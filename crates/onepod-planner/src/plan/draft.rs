@@ -172,7 +172,7 @@ impl<'a> Draft<'a> {
     }
 
     /// The declared attributes for an object that has `existing`. References get their owners, because oned would look for the names
-    /// among the objects of whoever instantiates the template.
+    /// among the objects of the user who instantiates the template.
     pub(super) fn wanted(&mut self, existing: &Attributes) -> Attributes {
         let mut wanted = self.declared.over(existing);
         if self.kind != Kind::Template {
@@ -205,13 +205,18 @@ impl<'a> Draft<'a> {
         wanted
     }
 
+    /// Stands for the object, or for its range from the address `what`, in the record of deletions.
+    pub(super) fn digest(&self, what: &str) -> String {
+        let owner = self.declared.owner.as_deref().unwrap_or_default();
+        hexadecimal(&Sha256::digest(format!("{}/{owner}/{what}", self.change.path))[..6])
+    }
+
     /// Keeps the record of an `ensure: absent`. A value that was left in must not destroy what somebody has created under the same
     /// name since.
     pub(super) fn record_absent(&mut self, what: &str, exists: bool) {
-        let owner = self.declared.owner.as_deref().unwrap_or_default();
-        let digest = hexadecimal(&Sha256::digest(format!("{}/{owner}/{what}", self.change.path))[..6]);
+        let digest = self.digest(what);
         let was_deleted = self.state.deleted.contains(&digest);
-        if was_deleted || !exists {
+        if !exists {
             self.deleted.insert(digest);
         }
         if exists && was_deleted && !self.options.deletes_again {
