@@ -222,6 +222,14 @@ impl Needs {
 }
 
 impl Change {
+    /// The attributes that differ.
+    pub fn keys(&self) -> Vec<&str> {
+        self.differences
+            .iter()
+            .map(|difference| difference.key.as_str())
+            .collect()
+    }
+
     /// Whether oned asks another server before it answers the call: for the size of a new image.
     pub fn is_slow(&self) -> bool {
         (self.kind, self.action) == (Kind::Image, Action::Create)

@@ -29,7 +29,10 @@ pub struct DeclaredView {
     pub checked_at: Timestamp,
     /// The number of objects that are not as declared.
     pub differing: usize,
-    /// The first of them.
+    /// Those of them that are created as soon as OpenNebula accepts them.
+    #[serde(default)]
+    pub waiting: usize,
+    /// The first of those that differ.
     pub objects: Vec<DeclaredObjectView>,
 }
 

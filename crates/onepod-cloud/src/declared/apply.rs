@@ -140,15 +140,10 @@ fn hold_repetition(change: &mut Change, attempts: &Attempts) {
     if let Some((calls, error)) = attempts.get(&change.path)
         && *calls == change.calls
     {
-        let keys: Vec<_> = change
-            .differences
-            .iter()
-            .map(|difference| &difference.key)
-            .collect();
         let ignored = || {
             format!(
                 "OpenNebula accepts the change, but does not keep {}: remove it",
-                format::list(&keys)
+                format::list(&change.keys())
             )
         };
         change.hold = Some(Hold::Failed(error.clone().unwrap_or_else(ignored)));
@@ -176,14 +171,9 @@ async fn make_calls(client: &Client, change: &Change) -> Result<(), DeclaredErro
 }
 
 fn done(change: &Change) -> String {
-    let keys: Vec<_> = change
-        .differences
-        .iter()
-        .map(|difference| difference.key.as_str())
-        .collect();
     match change.action {
         Action::Create => format!("{}: created", change.path),
-        Action::Update => format!("{}: changed {}", change.path, keys.join(", ")),
+        Action::Update => format!("{}: changed {}", change.path, change.keys().join(", ")),
         Action::Delete => format!("{}: deleted", change.path),
         Action::Retry => format!("{}: the download has failed, and is repeated", change.path),
     }

@@ -41,8 +41,18 @@ pub fn view(result: &Result<Plan, DeclaredError>) -> DeclaredView {
         state: objects.first().map_or(DeclaredState::InSync, |worst| worst.state),
         checked_at: Timestamp::now(),
         differing,
+        waiting: result
+            .iter()
+            .flat_map(|plan| &plan.changes)
+            .filter(|change| waits_for_oned(change))
+            .count(),
         objects,
     }
+}
+
+/// An image that is being downloaded exists already.
+fn waits_for_oned(change: &Change) -> bool {
+    change.action == Action::Create && matches!(change.hold, Some(Hold::Busy(_))) && change.download.is_none()
 }
 
 fn state(change: &Change) -> DeclaredState {
@@ -55,15 +65,10 @@ fn state(change: &Change) -> DeclaredState {
 }
 
 fn reason(change: &Change) -> String {
-    let keys: Vec<_> = change
-        .differences
-        .iter()
-        .map(|difference| &difference.key)
-        .collect();
     match (&change.hold, change.action) {
         (Some(hold), _) => hold.reason().to_owned(),
         (None, Action::Create | Action::Retry) => "it does not exist".to_owned(),
-        (None, Action::Update) => format!("it differs in {}", format::list(&keys)),
+        (None, Action::Update) => format!("it differs in {}", format::list(&change.keys())),
         (None, Action::Delete) => "it exists".to_owned(),
     }
 }

@@ -116,6 +116,7 @@ fn full_board() -> StatusBoard {
         state: DeclaredState::Drifted,
         checked_at: Timestamp::UNIX_EPOCH,
         differing: 3,
+        waiting: 0,
         objects: Vec::new(),
     }));
     board.set_raft_skipped_records(5);

@@ -16,6 +16,7 @@ use super::terminal::View;
 use super::{CommandResult, Failure, discover, print, print_error, usage};
 
 mod diff;
+pub(super) mod wait;
 
 /// As in `terraform plan -detailed-exitcode`.
 const EXIT_DRIFT: u8 = 2;

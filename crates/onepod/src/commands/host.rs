@@ -8,7 +8,7 @@ use onepod_os::paths::Paths;
 use onepod_render as render;
 use onepod_settings as settings;
 
-use super::{CommandResult, print, ssh_key, usage};
+use super::{CommandResult, cloud, print, ssh_key, usage};
 
 mod add;
 mod check;
@@ -16,6 +16,8 @@ mod check;
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     /// Print the script that prepares a machine as a hypervisor; run it there as root
+    ///
+    /// Right after a start it first waits, for a minute at most, until the declared objects exist, so that the next command can use them.
     JoinScript {
         #[command(flatten)]
         package: NodePackage,
@@ -35,6 +37,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
             let settings = settings::load(env::vars_os()).map_err(usage)?;
             let keys = ssh_key::public_keys(paths);
             let script = join::script(&package, &render::release(paths), &keys, &settings, paths)?;
+            cloud::wait::until_created(&settings.cloud_files().into(), paths).await;
             print(&if cloud_init {
                 join::cloud_init(&script)
             } else {

@@ -66,6 +66,28 @@ fn failures_are_repeated() -> Result<()> {
     })
 }
 
+/// The tutorial's next command uses the template.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn joining_waits_for_objects() -> Result<()> {
+    fault(joining_waits_for_objects, |bed| {
+        let server = WebServer::start()?;
+        server.set(WebServer::STALLS);
+        write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
+        declare(bed, IMAGE)?;
+        bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", "127.0.0.2");
+        let mut front_end = bed.start()?;
+        front_end.wait_ready()?;
+        let joined = front_end.exec(&[], &["onepod", "host", "join-script"])?;
+        ensure!(!joined.stderr.contains("do not exist yet"), "{joined:?}");
+        joined.success()?;
+        info(bed, "template", "small").map(drop)
+    })
+}
+
 /// The simulator has no marketplace drivers.
 fn from_a_marketplace(bed: &mut TestBed, front_end: &Container) -> Result<()> {
     const APP: &str =
