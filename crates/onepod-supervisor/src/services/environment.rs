@@ -11,7 +11,7 @@ use onepod_settings as settings;
 use onepod_settings::overrides::mask;
 use onepod_settings::trust;
 
-const PASSED: [&str; 11] = [
+const PASSED: [&str; 12] = [
     "TZ",
     "LANG",
     "LANGUAGE",
@@ -23,6 +23,8 @@ const PASSED: [&str; 11] = [
     "REQUESTS_CA_BUNDLE",
     "CURL_CA_BUNDLE",
     "AWS_CA_BUNDLE",
+    // The image loads its cache of bytecode with it.
+    "RUBYOPT",
 ];
 
 /// Also passed in lower case.

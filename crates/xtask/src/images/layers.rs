@@ -89,7 +89,8 @@ fn instructions(history: &Value) -> Vec<String> {
 }
 
 fn describe(instruction: &str) -> String {
-    const KNOWN: [(&str, &str); 4] = [
+    const KNOWN: [(&str, &str); 5] = [
+        ("compile_bytecode.rb", "the cache of Ruby's bytecode"),
         ("--image", "`onepod check --image`, which writes nothing"),
         ("install.sh", "packages (`image/install.sh`)"),
         ("services.toml", "`services.toml`"),

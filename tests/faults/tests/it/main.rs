@@ -16,6 +16,7 @@
 
 mod archive;
 mod backup;
+mod bytecode;
 mod clock;
 mod credentials;
 mod dashboards;
