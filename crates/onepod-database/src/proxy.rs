@@ -23,6 +23,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicI32;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use onepod_os::files::{self, FileError, failed};
 use onepod_os::process::reaper::Reaper;
@@ -38,12 +39,14 @@ use tokio::time;
 use super::lock::{LeaseState, Proof};
 use super::{server, thread};
 
+mod activity;
 mod auth;
 mod fail_stop;
 mod handshake;
 mod hold;
 mod packet;
 pub(crate) mod relay;
+mod socket;
 mod statement;
 mod upstream;
 
@@ -53,6 +56,8 @@ use relay::Relay;
 
 /// Where the client libraries connect when the server is [`MySql::SOCKET_HOST`], unless this variable names another socket.
 pub const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";
+
+const QUIET_TIME: Duration = Duration::from_millis(250);
 
 /// What the proxy of a pod that runs oned needs to recognize it, to let it wait, and to kill it.
 #[derive(Debug)]
@@ -68,6 +73,18 @@ pub struct Supervision {
 pub struct Proxy {
     socket: PathBuf,
     task: JoinHandle<()>,
+    traffic: Traffic,
+}
+
+/// The statements of all clients of a proxy.
+#[derive(Debug, Clone)]
+pub struct Traffic(Arc<Relay>);
+
+impl Traffic {
+    /// Whether no statement is in flight, and none was for a while: oned makes one change with several, and without a transaction.
+    pub fn is_quiet(&self) -> bool {
+        self.0.activity.is_quiet_for(QUIET_TIME)
+    }
 }
 
 impl Proxy {
@@ -83,8 +100,13 @@ impl Proxy {
             relay: Arc::new(Relay::new(server, proof)),
             oned: None,
         };
+        let traffic = Traffic(Arc::clone(&acceptor.relay));
         let task = tokio::spawn(acceptor.run());
-        Ok(Some(Self { socket, task }))
+        Ok(Some(Self {
+            socket,
+            task,
+            traffic,
+        }))
     }
 
     /// For the pod, also on the server's port: a client of `MariaDB` that gets a port as an argument, as from `onedb`, takes no socket
@@ -111,8 +133,17 @@ impl Proxy {
             oned: supervision.map(|supervision| Oned::new(supervision, &relay)),
             relay,
         };
+        let traffic = Traffic(Arc::clone(&acceptor.relay));
         let task = runtime.spawn(acceptor.run());
-        Ok(Self { socket, task })
+        Ok(Self {
+            socket,
+            task,
+            traffic,
+        })
+    }
+
+    pub fn traffic(&self) -> Traffic {
+        self.traffic.clone()
     }
 
     pub fn socket(&self) -> &Path {

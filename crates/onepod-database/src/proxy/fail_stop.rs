@@ -31,6 +31,7 @@ use tokio::time;
 use super::handshake::Login;
 use super::packet::{self, Answer, Packet, QUIT, error_packet, read, server_error};
 use super::relay::{Relay, accept, greet};
+use super::socket::Socket;
 use super::statement::{Attempts, Failure, Kind, Verdict};
 use super::upstream::{BUFFER_SIZE, Opened, Session, UpstreamError, from_server};
 use crate::lock::{Proof, sessions};
@@ -76,7 +77,10 @@ impl From<io::Error> for End {
 }
 
 impl FailStop {
-    pub(super) async fn serve(self: Arc<Self>, pid: Pid, mut client: UnixStream) {
+    pub(super) async fn serve(self: Arc<Self>, pid: Pid, client: UnixStream) {
+        let Ok(mut client) = Socket::new(client) else {
+            return;
+        };
         let Err(End::Kill(reason)) = self.run(&mut client).await else {
             return;
         };
@@ -90,7 +94,7 @@ impl FailStop {
         let _ = tokio::io::copy(&mut client, &mut tokio::io::sink()).await;
     }
 
-    async fn run(&self, client: &mut UnixStream) -> Result<(), End> {
+    async fn run(&self, client: &mut Socket) -> Result<(), End> {
         let upstream = &self.relay.upstream;
         let opened = unless_closed(client, self.open()).await?;
         let login = greet(client, &opened.greeting).await?;
@@ -111,7 +115,7 @@ impl FailStop {
         accept(client, &link.login, &session.accepted).await?;
 
         let mut session = Some(session);
-        let (from_client, to_client) = client.split();
+        let (from_client, to_client) = tokio::io::split(client);
         let mut from_client = BufReader::with_capacity(BUFFER_SIZE, from_client);
         let mut to_client = BufWriter::with_capacity(BUFFER_SIZE, to_client);
         loop {
@@ -122,6 +126,7 @@ impl FailStop {
                 }
                 return Ok(());
             }
+            let _in_flight = self.relay.activity.begin();
             let is_answered = tokio::select! {
                 // The statement of an oned that has ended must not be sent any more. One that lives sends nothing before its answer.
                 biased;
@@ -171,10 +176,7 @@ fn lease_is_lost() -> End {
 }
 
 /// For work during which oned sends nothing.
-async fn unless_closed<T>(
-    client: &mut UnixStream,
-    work: impl Future<Output = Result<T, End>>,
-) -> Result<T, End> {
+async fn unless_closed<T>(client: &mut Socket, work: impl Future<Output = Result<T, End>>) -> Result<T, End> {
     tokio::select! {
         _ = read(client) => Err(End::Closed),
         done = work => done,

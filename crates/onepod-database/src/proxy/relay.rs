@@ -1,11 +1,13 @@
 //! Sessions of every program but oned: after the login, requests and answers are copied as they are.
 
 use std::io;
+use std::sync::{Mutex, PoisonError};
 
 use onepod_settings::MySql;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::time;
 
+use super::activity::Activity;
 use super::auth::{CACHING_SHA2, FAST_SUCCESS};
 use super::handshake::{Greeting, Login};
 use super::packet::{CONNECTION_ERROR, ERROR, OK, error_packet, read, write};
@@ -17,6 +19,7 @@ use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 #[derive(Debug)]
 pub(crate) struct Relay {
     pub(super) upstream: Upstream,
+    pub(super) activity: Activity,
     /// That of this front-end's lease, if programs may write.
     proof: Option<Proof>,
 }
@@ -25,6 +28,7 @@ impl Relay {
     pub(crate) fn new(server: &MySql, proof: Option<Proof>) -> Self {
         Self {
             upstream: Upstream::new(server),
+            activity: Activity::default(),
             proof,
         }
     }
@@ -38,7 +42,7 @@ impl Relay {
         match self.log_in(&mut client, &mut number).await {
             Ok(server) => {
                 // Either side may close the connection at any time.
-                let _ = copy(client, server, self.proof.as_ref()).await;
+                let _ = copy(client, server, self.proof.as_ref(), &self.activity).await;
                 Ok(())
             }
             Err(error) => {
@@ -123,12 +127,16 @@ async fn copy(
     client: impl AsyncRead + AsyncWrite,
     server: impl AsyncRead + AsyncWrite,
     proof: Option<&Proof>,
+    activity: &Activity,
 ) -> io::Result<()> {
     let (mut from_client, mut to_client) = tokio::io::split(client);
     let (mut from_server, mut to_server) = tokio::io::split(server);
+    let unanswered = Mutex::new(None);
+    let set_unanswered = |request| *unanswered.lock().unwrap_or_else(PoisonError::into_inner) = request;
     let requests = async {
         let (mut buffer, mut is_first) = (Vec::with_capacity(2 * BUFFER_SIZE), true);
         while from_client.read_buf(&mut buffer).await? > 0 {
+            set_unanswered(Some(activity.begin()));
             let may_send = match proof {
                 None => true,
                 Some(proof) if is_first => proof.renewed().await,
@@ -145,9 +153,19 @@ async fn copy(
         }
         to_server.shutdown().await
     };
+    let answers = async {
+        let mut buffer = Vec::with_capacity(2 * BUFFER_SIZE);
+        while from_server.read_buf(&mut buffer).await? > 0 {
+            set_unanswered(None);
+            to_client.write_all(&buffer).await?;
+            to_client.flush().await?;
+            buffer.clear();
+        }
+        Ok(())
+    };
     tokio::select! {
         ended = requests => ended,
-        ended = tokio::io::copy(&mut from_server, &mut to_client) => ended.map(drop),
+        ended = answers => ended,
     }
 }
 
@@ -163,7 +181,8 @@ mod tests {
         for has_lease in [true, false] {
             let ((mut program, client), (server, mut database)) = (duplex(64), duplex(64));
             let (proof, mut asked) = Proof::new(watch::channel(time::Instant::now() + REQUEST_TIMEOUT).1);
-            let copying = tokio::spawn(async move { copy(client, server, Some(&proof)).await });
+            let copying =
+                tokio::spawn(async move { copy(client, server, Some(&proof), &Activity::default()).await });
             write(&mut program, 0, b"\x03DELETE").await.unwrap();
             let renewed = asked.recv().await.unwrap();
             if has_lease {

@@ -1,0 +1,61 @@
+//! Whether statements pass the proxy, for a stop that must not cut one off.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+#[derive(Debug, Default)]
+pub(super) struct Activity(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    in_flight: usize,
+    last_answer: Option<Instant>,
+}
+
+/// A statement that has no answer yet.
+#[derive(Debug)]
+pub(super) struct InFlight<'a>(&'a Activity);
+
+impl Activity {
+    pub(super) fn begin(&self) -> InFlight<'_> {
+        self.lock().in_flight += 1;
+        InFlight(self)
+    }
+
+    pub(super) fn is_quiet_for(&self, time: Duration) -> bool {
+        let state = self.lock();
+        state.in_flight == 0 && state.last_answer.is_none_or(|last| last.elapsed() >= time)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        let mut state = self.0.lock();
+        state.in_flight -= 1;
+        state.last_answer = Some(Instant::now());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn quiet_begins_with_the_last_answer() {
+        let (activity, second) = (Activity::default(), Duration::from_secs(1));
+        let (slow, fast) = (activity.begin(), activity.begin());
+        drop(fast);
+        tokio::time::advance(second * 9).await;
+        assert!(!activity.is_quiet_for(second));
+        drop(slow);
+        assert!(!activity.is_quiet_for(second));
+        tokio::time::advance(second).await;
+        assert!(activity.is_quiet_for(second));
+    }
+}
