@@ -308,13 +308,9 @@ server.on('upgrade', (request, socket) => {
   socket.resume()
 })
 
-const scale = () => {
-  const file = '/usr/lib/onesim/time-scale'
-  const given = process.env.ONESIM_TIME_SCALE || (fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '1')
-  return Number(given) >= 0 ? Number(given) : 1
-}
+// As the real one (7.0.2 and 7.4.0, src/server/index.js).
 for (const signal of ['SIGTERM', 'SIGINT']) {
-  process.on(signal, () => setTimeout(() => process.exit(0), 2000 * scale()))
+  process.on(signal, () => process.exit(0))
 }
 
 const port = Number(conf.port || 2616)
