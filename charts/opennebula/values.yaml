@@ -286,6 +286,18 @@ maintenance:
   # ready. `onepod run` in the pod starts the front-end manually.
   enabled: false
 
+# OpenNebula keeps terminated virtual machines for ever. See docs/housekeeping.md.
+purge:
+  # Delete those that were terminated more than this many days ago, with their accounting records. 0: none.
+  # @schema {"minimum": 0, "maximum": 10000}
+  afterDays: 0
+  # Virtual machines that still exist, and were created before that age, lose all but their last two accounting records, which can
+  # lower their past showback. Read that page first.
+  history: false
+  # In the syntax of backup.schedule. It should follow the backup.
+  # @schema cron
+  schedule: "0 4 * * *"
+
 # @section Database
 # Choose exactly one: the dependency `mariadb`, your own server, or mariadb-operator.
 
@@ -602,6 +614,10 @@ hypervisors:
     onegate: 30030
   # Guests reach OneGate through a proxy on their hypervisor, and need no route to the front-end.
   onegateProxy: false
+  # Drivers that start, such as [kvm]. Empty: all of the release, which are kvm, qemu and lxc. Each one less saves memory, and shortens a
+  # start and a failover.
+  # @schema {"items": {"type": "string", "pattern": "^[^, ]+$"}}
+  drivers: []
 
 # Access by host name, to the web interface and the other services.
 ingress:

@@ -151,6 +151,33 @@ groups:
             A change has failed, or somebody has changed an object by hand. For the objects and the reasons: "kubectl -n {{ $labels.namespace }}
             exec {{ $labels.pod }} -c opennebula -- onepod status".
 
+      # Another pod may have been active a week ago. The monitoring history reaches its size in the first 12 hours.
+      - alert: OpenNebulaDatabaseGrows
+        expr: |-
+          sum by (namespace, pod) (max by (namespace, pod, table) (onepod_database_size_bytes{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"})) > 1073741824
+          > on (namespace) group_left ()
+          1.5 * sum by (namespace) (max by (namespace, table) (max_over_time(onepod_database_size_bytes{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"}[1d] offset 6d)))
+        for: 3h
+        labels:
+          severity: warning
+        annotations:
+          summary: The database of the cloud {{ $labels.namespace }}/{{ $labels.pod }} has grown by more than half in a week
+          description: >-
+            It has {{ $value | humanize1024 }}B. For the size of each table, see growth in "kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }}
+            -c opennebula -- onepod status --json".
+
+      - alert: OpenNebulaFinishedVmsPileUp
+        expr: |-
+          max by (namespace, pod) (onepod_database_finished_vms{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"}) > 100000
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The database of the cloud {{ $labels.namespace }}/{{ $labels.pod }} has over 100,000 terminated virtual machines
+          description: >-
+            They slow down accounting, backups and upgrades. Set purge.afterDays to delete the old ones, and check its timer with "kubectl -n
+            {{ $labels.namespace }} exec {{ $labels.pod }} -c opennebula -- onepod status".
+
       # Ten minutes are two starts of a service (start_within_seconds in services.toml). A service that keeps failing alternates between these
       # states. Essential services and the task credentials have other alerts.
       - alert: OpenNebulaServiceNotReady
@@ -220,16 +247,16 @@ groups:
             "kubectl -n {{ $labels.namespace }} get pod {{ $labels.pod }} -o wide", and the service that logs most with sum by (service)
             (rate(onepod_log_records_total[5m])).
 
-      # Showback and backups run once a day.
+      # Showback, backups and the purge run once a day.
       - alert: OpenNebulaTimerFails
         expr: |-
           (
-            max by (namespace, pod, timer) (increase(onepod_timer_failures_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer!~"showback|backup|backup-check"}[1h]))
-            / max by (namespace, pod, timer) (increase(onepod_timer_runs_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer!~"showback|backup|backup-check"}[1h]))
+            max by (namespace, pod, timer) (increase(onepod_timer_failures_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer!~"showback|backup|backup-check|purge"}[1h]))
+            / max by (namespace, pod, timer) (increase(onepod_timer_runs_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer!~"showback|backup|backup-check|purge"}[1h]))
             > 0.5
           ) or (
-            max by (namespace, pod, timer) (increase(onepod_timer_failures_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer=~"showback|backup|backup-check"}[25h]))
-            / max by (namespace, pod, timer) (increase(onepod_timer_runs_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer=~"showback|backup|backup-check"}[25h]))
+            max by (namespace, pod, timer) (increase(onepod_timer_failures_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer=~"showback|backup|backup-check|purge"}[25h]))
+            / max by (namespace, pod, timer) (increase(onepod_timer_runs_total{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", timer=~"showback|backup|backup-check|purge"}[25h]))
             > 0.5
           )
         labels:

@@ -60,6 +60,16 @@ ONEPOD_BACKUP_INCLUDE: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with .Values.purge }}
+{{- if .afterDays }}
+ONEPOD_PURGE_AFTER_DAYS: {{ .afterDays | int | quote }}
+ONEPOD_PURGE_HISTORY: {{ ternary "yes" "no" .history | quote }}
+ONEPOD_PURGE_SCHEDULE: {{ .schedule | quote }}
+{{- end }}
+{{- end }}
+{{- with .Values.hypervisors.drivers }}
+OPENNEBULA_HYPERVISOR_DRIVERS: {{ join "," . | quote }}
+{{- end }}
 {{- with .Values.restore.startEmpty }}
 ONEPOD_START_EMPTY: {{ . | quote }}
 {{- end }}

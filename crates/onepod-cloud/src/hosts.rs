@@ -8,6 +8,7 @@ use one_xmlrpc::{Client, Object, Pool};
 use onepod_settings as settings;
 
 pub mod check;
+pub mod drivers;
 pub mod join;
 mod monitor_log;
 pub mod register;

@@ -12,6 +12,7 @@ pub mod exporter;
 pub mod hosts;
 pub mod leader;
 pub mod operations;
+pub mod purge;
 pub mod quiesce;
 pub mod raft;
 pub mod recover;

@@ -1,8 +1,14 @@
 //! The operations of OpenNebula's drivers: which virtual machines and images are in one, by their states.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 use one_xmlrpc::{Client, Error, Object, Pool};
+use onepod_database::objects;
+use onepod_settings::MySql;
 use onepod_status::{ObjectKind, OperationView};
+
+const DATABASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// States of virtual machines in which drivers work: those of `enum VmState`, ACTIVE and CLONING.
 const ACTIVE: i32 = 3;
@@ -100,6 +106,22 @@ pub async fn all(client: &Client) -> Result<Vec<OperationView>, Error> {
         let vms = virtual_machines("one.vmpool.info", state);
         client.objects(&vms, |vm| found.extend(of_vm(vm))).await?;
     }
+    found.extend(of_images(client).await?);
+    Ok(found)
+}
+
+/// The same, and faster in a large cloud: oned can only list all running virtual machines, but the database has their states in columns.
+pub(crate) async fn all_with_database(client: &Client, server: &MySql) -> Result<Vec<OperationView>, Error> {
+    let states = tokio::time::timeout(DATABASE_TIMEOUT, objects::vm_states(server, [ACTIVE, CLONING])).await;
+    let is_busy = |(state, lcm_state): &(i32, usize)| vm_operation(*state, *lcm_state).is_some();
+    match states {
+        Ok(Ok(states)) if !states.iter().any(is_busy) => of_images(client).await,
+        _ => all(client).await,
+    }
+}
+
+async fn of_images(client: &Client) -> Result<Vec<OperationView>, Error> {
+    let mut found = Vec::new();
     client
         .objects(&IMAGES, |image| found.extend(of_image(image)))
         .await?;
@@ -161,14 +183,22 @@ const fn virtual_machines(method: &'static str, state: i32) -> Pool {
 }
 
 fn of_vm(vm: &Object) -> Option<OperationView> {
-    let state = match vm.parse(1)? {
-        ACTIVE => *LCM_STATES
-            .get(vm.parse::<usize>(2)?)
-            .unwrap_or(&"an unknown state"),
+    let name = vm_operation(vm.parse(1)?, vm.parse(2).unwrap_or(0))?;
+    Some(OperationView::new(
+        ObjectKind::Vm,
+        vm.parse(0).unwrap_or(-1),
+        name,
+    ))
+}
+
+/// The name of a state of virtual machines in which a driver works.
+fn vm_operation(state: i32, lcm_state: usize) -> Option<&'static str> {
+    let name = match state {
+        ACTIVE => *LCM_STATES.get(lcm_state).unwrap_or(&"an unknown state"),
         CLONING => "CLONING",
         _ => return None,
     };
-    (!is_stable(state)).then(|| OperationView::new(ObjectKind::Vm, vm.parse(0).unwrap_or(-1), state))
+    (!is_stable(name)).then_some(name)
 }
 
 /// Whether no driver works on a virtual machine in this state.

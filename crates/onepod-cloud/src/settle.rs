@@ -9,8 +9,7 @@ use std::time::Duration;
 use one_xmlrpc::Endpoint;
 use onepod_os::format;
 use onepod_os::paths::Paths;
-use onepod_settings::auth;
-use onepod_settings::federation;
+use onepod_settings::{Database, auth, federation};
 use onepod_status::OperationView;
 use tokio::time::{Instant, sleep};
 
@@ -25,35 +24,37 @@ const MAX_SILENCE: Duration = Duration::from_secs(30);
 pub struct Settle {
     oned: Endpoint,
     paths: Paths,
+    database: Database,
     interrupted: Interrupted,
     /// What the log has named last; several services wait at the same time.
     logged: Mutex<Vec<OperationView>>,
 }
 
 impl Settle {
-    pub fn new(oned: Endpoint, paths: Paths, interrupted: Interrupted) -> Self {
+    pub fn new(oned: Endpoint, paths: Paths, database: Database, interrupted: Interrupted) -> Self {
         Self {
             oned,
             paths,
+            database,
             interrupted,
             logged: Mutex::default(),
         }
     }
 
-    /// Returns at once if no driver works. The caller limits the time.
-    pub async fn wait(&self) {
+    /// Returns at once if no driver works, with whether oned has confirmed that. The caller limits the time.
+    pub async fn wait(&self) -> bool {
         let mut last_seen = None;
         loop {
             if let Some(running) = self.running().await {
                 self.log(&running);
                 if running.is_empty() {
-                    return;
+                    return true;
                 }
                 last_seen = Some(Instant::now());
             } else if last_seen.is_none_or(|time: Instant| time.elapsed() > MAX_SILENCE)
                 && !is_transferring().await
             {
-                return;
+                return false;
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -66,7 +67,13 @@ impl Settle {
         if !is_single && !client.raft_state().await.ok()?.leads() {
             return Some(Vec::new());
         }
-        let mut running = operations::all(&client).await.ok()?;
+        let running = match &self.database {
+            Database::MySql(server) => {
+                operations::all_with_database(&client, &server.clone().with_reloaded_password()).await
+            }
+            Database::Sqlite => operations::all(&client).await,
+        };
+        let mut running = running.ok()?;
         // Those of an earlier oned never end, unless somebody has retried one: it then has the same state as before.
         if is_single && !running.is_empty() && !is_transferring().await {
             match &*self.interrupted.borrow() {

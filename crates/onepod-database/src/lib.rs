@@ -18,6 +18,7 @@ pub mod clone;
 pub mod contents;
 pub mod dump;
 pub mod encryption;
+pub mod growth;
 pub mod installation;
 pub mod lock;
 pub mod migration;

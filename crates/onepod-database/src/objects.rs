@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use mysql_async::prelude::Queryable as _;
 use onepod_os::paths::Paths;
-use onepod_settings::Settings;
+use onepod_settings::{MySql, Settings};
 
+use super::mysql::{self, MySqlError};
 use super::query;
 
 /// Rows by table, such as `vm_pool`. Deleted virtual machines count too.
@@ -26,6 +28,14 @@ pub async fn count(settings: &Settings, paths: &Paths) -> Result<Objects, String
         .into_iter()
         .filter_map(|(pool, number)| Some((pool, number.parse().ok()?)));
     Ok(numbers.collect())
+}
+
+/// Each pair of `STATE` and `LCM_STATE` that a virtual machine in one of the two states has.
+pub async fn vm_states(server: &MySql, [one, other]: [i32; 2]) -> Result<Vec<(i32, usize)>, MySqlError> {
+    let name = server.name();
+    let query =
+        format!("SELECT DISTINCT state, lcm_state FROM `{name}`.vm_pool WHERE state IN ({one}, {other})");
+    mysql::with_connection(server, async |connection| Ok(connection.query(query).await?)).await
 }
 
 /// An image whose file is on the front-end.

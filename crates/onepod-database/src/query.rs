@@ -12,7 +12,12 @@ pub(super) async fn pairs(
     paths: &Paths,
 ) -> Result<Vec<(String, String)>, String> {
     match settings.database() {
-        Database::Sqlite => sqlite::pairs(&paths.sqlite(), query),
+        Database::Sqlite => {
+            // It waits for oned's lock.
+            let (file, query) = (paths.sqlite(), query.to_owned());
+            let rows = tokio::task::spawn_blocking(move || sqlite::pairs(&file, &query)).await;
+            rows.map_err(|error| error.to_string())?
+        }
         Database::MySql(server) => mysql::with_connection(server, async |connection| {
             mysql::pairs(connection, server, query).await
         })

@@ -55,6 +55,7 @@ impl Collector for Scrape {
         self.probes(&mut out)?;
         self.timers(&mut out)?;
         self.database(&mut out)?;
+        self.growth(&mut out)?;
         self.lease(&mut out)?;
         self.interrupted(&mut out)?;
         self.declared(&mut out)?;
@@ -320,6 +321,25 @@ impl Scrape {
             ObjectKind::ALL
                 .iter()
                 .filter_map(|object| Some((vec![("object", object.name())], number(*object)?))),
+        )
+    }
+
+    fn growth(&self, out: &mut Out<'_>) -> fmt::Result {
+        let Some(growth) = &self.status.growth else {
+            return Ok(());
+        };
+        out.gauge(
+            "onepod_database_size_bytes",
+            "Size of the tables that grow with time, and of all others.",
+            growth
+                .bytes
+                .iter()
+                .map(|(table, bytes)| (vec![("table", table.as_str())], *bytes)),
+        )?;
+        out.gauge(
+            "onepod_database_finished_vms",
+            "Terminated virtual machines that are still in the database.",
+            [(vec![], growth.finished_vms)],
         )
     }
 

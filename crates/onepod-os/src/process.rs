@@ -2,8 +2,10 @@
 
 pub mod drain;
 pub mod identity;
+pub mod idle;
 pub mod reaper;
 pub mod signals;
+mod stat;
 pub mod tool;
 
 /// The environment of every program, unless its unit sets other values. oned's drivers do not start without `HOME` (7.4.0,

@@ -86,6 +86,12 @@ pub enum Problem {
         key: String,
         names: String,
     },
+    #[error("{setting}: this release has no driver {name:?}: choose from {names}")]
+    NoSuchDriver {
+        setting: &'static str,
+        name: String,
+        names: String,
+    },
     /// OpenNebula cannot work with the value.
     #[error("ONEPOD_CONFIG, {setting} {reason}")]
     Conflict { setting: String, reason: String },

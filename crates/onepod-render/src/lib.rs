@@ -29,6 +29,7 @@ mod dropped;
 mod error;
 mod external_auth;
 pub mod extra_files;
+mod hypervisors;
 mod known;
 mod lists;
 mod own;
@@ -173,6 +174,7 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
                 value,
             }));
         }
+        edits.extend(hypervisors::edit(file, settings, &old).map_err(failed)?);
         if !errors.is_empty() {
             continue;
         }

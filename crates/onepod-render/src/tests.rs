@@ -32,7 +32,7 @@ fn load(environment: &[(&str, &str)]) -> Settings {
 }
 
 /// Settings with a file of overrides.
-fn load_with(environment: &[(&str, &str)], overrides: &str) -> Settings {
+pub(crate) fn load_with(environment: &[(&str, &str)], overrides: &str) -> Settings {
     let dir = TempDir::new().unwrap();
     let path = dir.path().join("config.yaml");
     fs::write(&path, overrides).unwrap();
@@ -40,7 +40,7 @@ fn load_with(environment: &[(&str, &str)], overrides: &str) -> Settings {
 }
 
 /// A file of OpenNebula 7.0.2, or of another release, with the settings in it.
-fn edited(section: &str, text: &str, settings: &Settings) -> Result<String, String> {
+pub(crate) fn edited(section: &str, text: &str, settings: &Settings) -> Result<String, String> {
     edited_in("7.0.2", section, text, settings)
 }
 

@@ -32,6 +32,7 @@ mod metrics;
 pub mod onegate_proxy;
 pub mod overrides;
 mod pem;
+mod purge;
 mod raw;
 pub mod redaction;
 pub mod reference;
@@ -59,6 +60,7 @@ pub use load::load;
 pub use load::load_with_services;
 pub use metrics::{ObjectMetrics, VmLabel};
 pub use overrides::Overrides;
+pub use purge::Purge;
 pub use raw::is_setting;
 pub use secret::Secret;
 pub(crate) use service_environment::ServiceEnvironment;
@@ -97,6 +99,9 @@ pub struct Settings {
     installation_name: Option<String>,
     start_empty: Option<String>,
     object_metrics: Option<ObjectMetrics>,
+    /// Boxed, because settings are part of large futures.
+    purge: Option<Box<Purge>>,
+    hypervisor_drivers: BTreeSet<String>,
     stop_timeout: Option<Duration>,
     disabled: BTreeSet<String>,
     enabled: BTreeSet<String>,
@@ -284,6 +289,16 @@ impl Settings {
     /// `None`: there are no metrics of OpenNebula's own objects.
     pub fn object_metrics(&self) -> Option<&ObjectMetrics> {
         self.object_metrics.as_ref()
+    }
+
+    /// `None`: nothing is purged.
+    pub fn purge(&self) -> Option<&Purge> {
+        self.purge.as_deref()
+    }
+
+    /// Empty: all that the release has.
+    pub fn hypervisor_drivers(&self) -> &BTreeSet<String> {
+        &self.hypervisor_drivers
     }
 
     /// Replaces the time of services.toml in which all services must stop.

@@ -17,6 +17,7 @@ use super::external_auth::ExternalAuth;
 use super::extra_files::{self, ExtraFile};
 use super::metrics::{self, ObjectMetrics};
 use super::overrides::{Overrides, mask};
+use super::purge::{self, Purge};
 use super::raw::{self, Given, Raw};
 use super::secret::Secret;
 use super::service_environment::{self, ServiceEnvironment};
@@ -135,6 +136,8 @@ impl Resolver<'_> {
             self.refuse("ONEPOD_ENABLE", problem, "Remove it from one of the two.");
         }
         let backup = self.backup(source);
+        let purge = self.purge();
+        let hypervisor_drivers = self.value("OPENNEBULA_HYPERVISOR_DRIVERS", values::driver_names);
         let (config, overrides, external_auth) = self.config_file();
         let restore = self.restore(&overrides);
         let installation_name = self.value("OPENNEBULA_INSTALLATION_NAME", backup::installation_name);
@@ -180,6 +183,8 @@ impl Resolver<'_> {
                 port: metrics_port,
                 vm_labels: vm_labels.unwrap_or_default(),
             }),
+            purge: purge.map(Box::new),
+            hypervisor_drivers: hypervisor_drivers.unwrap_or_default(),
             stop_timeout,
             disabled,
             enabled,
@@ -222,6 +227,17 @@ impl Resolver<'_> {
 
     fn secret(&mut self, name: &str, rule: impl Fn(&str) -> Result<String, InvalidValue>) -> Option<Secret> {
         self.value(name, rule).map(Secret::new)
+    }
+
+    fn purge(&mut self) -> Option<Purge> {
+        let after_days = self.value("ONEPOD_PURGE_AFTER_DAYS", purge::days);
+        let includes_history = self.value_or_default("ONEPOD_PURGE_HISTORY", values::yes_or_no);
+        let schedule = self.value_or_default("ONEPOD_PURGE_SCHEDULE", backup::schedule);
+        Some(Purge {
+            after_days: after_days?,
+            includes_history: includes_history?,
+            schedule: schedule?,
+        })
     }
 
     fn advertised(&mut self) -> Option<Advertised> {

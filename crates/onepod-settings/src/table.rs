@@ -175,6 +175,12 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Line,
     },
     Setting {
+        name: "OPENNEBULA_HYPERVISOR_DRIVERS",
+        default: "all of the release",
+        description: "Drivers for hypervisors that start, separated by commas: kvm, qemu, lxc. Each one less saves memory and shortens the start. Drivers that ONEPOD_CONFIG has values for start too.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "ONEPOD_LISTEN",
         default: LISTEN_ADDRESS,
         description: "Address and port of the health endpoint. [::] are all addresses, those of IPv4 too.",
@@ -334,6 +340,24 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEPOD_METRICS_VM_LABELS",
         default: "none: no such metric",
         description: "Labels of onepod_vm_info, separated by commas: name, user, group, host. Every change of one begins a new time series.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_PURGE_AFTER_DAYS",
+        default: "none: nothing is purged",
+        description: "Virtual machines that were terminated more than this many days ago are deleted from the database, with their accounting records.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_PURGE_HISTORY",
+        default: "no",
+        description: "yes: virtual machines that still exist, and were created before that age, lose all but their last two accounting records.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_PURGE_SCHEDULE",
+        default: "0 4 * * *",
+        description: "When to purge, in the syntax of ONEPOD_BACKUP_SCHEDULE.",
         form: Form::Plain,
     },
     Setting {

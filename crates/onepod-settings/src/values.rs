@@ -150,6 +150,21 @@ pub(super) fn keep_dumps(text: &str) -> Result<usize, InvalidValue> {
     }
 }
 
+/// Whether the release has them is known when its files are edited.
+pub(super) fn driver_names(text: &str) -> Result<BTreeSet<String>, InvalidValue> {
+    let names: BTreeSet<String> = text.split(',').map(|name| name.trim().to_owned()).collect();
+    if names
+        .iter()
+        .any(|name| name.is_empty() || name.contains(char::is_whitespace))
+    {
+        return invalid(
+            format!("\"{text}\" is not a list of drivers"),
+            "Separate their names by commas, as in kvm,qemu.",
+        );
+    }
+    Ok(names)
+}
+
 pub(super) fn pod_uid(text: &str) -> Result<String, InvalidValue> {
     if (8..=64).contains(&text.len()) && text.chars().all(|c| c.is_ascii_hexdigit() || c == '-') {
         return Ok(text.to_owned());

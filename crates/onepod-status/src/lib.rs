@@ -15,6 +15,7 @@ use tokio::sync::Notify;
 
 pub mod declared;
 mod errors;
+pub mod growth;
 pub mod probes;
 mod reasons;
 mod stage;

@@ -8,6 +8,7 @@ use onepod_os::format::{bytes, span};
 use serde::{Deserialize, Serialize};
 
 use crate::declared::DeclaredView;
+use crate::growth::GrowthView;
 
 /// An enum whose values have one word each, for `/status`, the metrics, the log and people.
 macro_rules! words {
@@ -198,6 +199,9 @@ pub struct Status {
     /// `None` if no cloud is declared, and before the first pass.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub declared: Option<DeclaredView>,
+    /// `None` until it was measured, a minute after the start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub growth: Option<GrowthView>,
     /// Oldest first.
     #[serde(default)]
     pub errors: Vec<ErrorView>,

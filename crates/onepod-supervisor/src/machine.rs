@@ -139,7 +139,7 @@ impl Machine {
                 dependents: Vec::new(),
                 state: match unit.presence {
                     Presence::Enabled => State::initial(unit.kind),
-                    Presence::OffByDefault | Presence::Disabled | Presence::NoRepository => State::Off,
+                    Presence::OffByDefault | Presence::Disabled | Presence::Without(_) => State::Off,
                     Presence::Absent => State::Absent,
                 },
                 unit,

@@ -21,6 +21,7 @@ use crate::services::builtin::Trigger;
 use crate::services::{Kind, Unit};
 
 mod run;
+mod stop;
 
 use run::{Reporter, Run};
 

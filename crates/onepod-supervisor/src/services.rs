@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use one_xmlrpc::Endpoint;
-use onepod_settings::Settings;
+use onepod_settings::{CronSchedule, Settings};
 use serde::Deserialize;
 use toml::Table;
 
@@ -22,7 +22,7 @@ mod verify;
 
 pub use onepod_status::Kind;
 use schedule::Schedule;
-pub(crate) use unit::{Exec, Presence, Readiness, Role, Unit};
+pub(crate) use unit::{Ending, Exec, Presence, Readiness, Role, Unit};
 
 /// The content of services.toml.
 #[derive(Debug, Clone)]
@@ -112,19 +112,22 @@ impl Config {
         Err(ConfigError::Invalid { path, errors })
     }
 
-    /// Applies `ONEPOD_STOP_TIMEOUT`, `ONEPOD_ENABLE`, `ONEPOD_DISABLE`, the variables of services and the settings of backups.
+    /// Applies `ONEPOD_STOP_TIMEOUT`, `ONEPOD_ENABLE`, `ONEPOD_DISABLE`, the variables of services and the settings of timers.
     #[must_use]
     pub fn with_settings(mut self, settings: &Settings) -> Self {
         self.stop_timeout = settings.stop_timeout().unwrap_or(self.stop_timeout);
         for unit in &mut self.units {
-            match (&unit.exec, settings.backup()) {
-                (Exec::Builtin(name), None) if name.starts_with("backup") => {
-                    unit.presence = Presence::NoRepository;
+            if let Exec::Builtin(name) = &unit.exec {
+                let cron = |schedule: &CronSchedule| Some(Schedule::Cron(Box::new(schedule.clone())));
+                match (name.as_str(), settings.backup(), settings.purge()) {
+                    ("backup" | "backup-check", None, _) => {
+                        unit.presence = Presence::Without("ONEPOD_BACKUP_REPOSITORY");
+                    }
+                    ("backup", Some(backup), _) => unit.schedule = cron(&backup.schedule),
+                    ("purge", _, None) => unit.presence = Presence::Without("ONEPOD_PURGE_AFTER_DAYS"),
+                    ("purge", _, Some(purge)) => unit.schedule = cron(&purge.schedule),
+                    _ => {}
                 }
-                (Exec::Builtin(name), Some(backup)) if name == "backup" => {
-                    unit.schedule = Some(Schedule::Cron(Box::new(backup.schedule.clone())));
-                }
-                _ => {}
             }
             unit.environment
                 .extend(settings.service_environment().of(&unit.name));

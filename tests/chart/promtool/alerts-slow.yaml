@@ -43,3 +43,35 @@ tests:
               description: >-
                 1 had regular backups, but none for eight days. The metric opennebula_vm_backup_last_timestamp names them. For the
                 schedules: "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onebackupjob list".
+
+  - name: the database doubles on its ninth day, and terminated machines pile up until they are purged
+    interval: 1h
+    input_series:
+      - series: onepod_database_size_bytes{namespace="NAMESPACE", pod="FULLNAME-0", table="vm_pool"}
+        values: 1073741824x199 3221225472x200
+      - series: onepod_database_size_bytes{namespace="NAMESPACE", pod="FULLNAME-0", table="other"}
+        values: 1073741824x400
+      - series: onepod_database_finished_vms{namespace="NAMESPACE", pod="FULLNAME-0"}
+        values: 90000x199 120000x9 500x190
+    alert_rule_test:
+      - {alertname: OpenNebulaDatabaseGrows, eval_time: 199h}
+      - alertname: OpenNebulaDatabaseGrows
+        eval_time: 205h
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0}
+            exp_annotations:
+              summary: The database of the cloud NAMESPACE/FULLNAME-0 has grown by more than half in a week
+              description: >-
+                It has 4GiB. For the size of each table, see growth in "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status --json".
+      - {alertname: OpenNebulaDatabaseGrows, eval_time: 350h}
+      - {alertname: OpenNebulaFinishedVmsPileUp, eval_time: 199h}
+      - alertname: OpenNebulaFinishedVmsPileUp
+        eval_time: 205h
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0}
+            exp_annotations:
+              summary: The database of the cloud NAMESPACE/FULLNAME-0 has over 100,000 terminated virtual machines
+              description: >-
+                They slow down accounting, backups and upgrades. Set purge.afterDays to delete the old ones, and check its timer with "kubectl -n
+                NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
+      - {alertname: OpenNebulaFinishedVmsPileUp, eval_time: 212h}

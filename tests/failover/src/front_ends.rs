@@ -70,6 +70,8 @@ impl FrontEnds {
         has_fuse: bool,
     ) -> Result<Self> {
         bed.pod.set("ONEPOD_STANDBY", "yes");
+        // As the chart does: a stop then waits for operations, and not for an idle oned.
+        bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
         let kubernetes = Kubernetes::start()?;
         let mut all = [
             FrontEnd::new(&bed, "first", 1)?,

@@ -1,4 +1,4 @@
-//! `onedb version`, `backup`, `restore`, `upgrade` and `fsck`.
+//! `onedb version`, `backup`, `restore`, `upgrade`, `fsck`, `purge-done` and `purge-history`.
 //!
 //! Exit codes of `version`: 0 current, 1 not bootstrapped, 2 the database is older, 3 it is newer; 255 is any error. The
 //! migrators are the files of the installation; a simulated one changes only the version rows. fsck finds nothing.
@@ -19,6 +19,7 @@ use crate::release::Release;
 use crate::schema::{self, LOCAL_VERSION, SHARED_VERSION};
 
 mod dump;
+mod purge;
 
 use dump::Backend;
 
@@ -43,8 +44,7 @@ pub(crate) const MIGRATORS: &[(&str, &str)] = &[
 ];
 
 const FLAGS: &str = "-v --verbose -f --force --no-backup --dry";
-const OPTIONS: &str =
-    "-s --sqlite -S --server -P --port -u --username -p --password -d --dbname -t --type -b --backup";
+const OPTIONS: &str = "-s --sqlite -S --server -P --port -u --username -p --password -d --dbname -t --type -b --backup --start --end";
 
 /// A command with a connection to its database.
 struct Tool<'a> {
@@ -109,6 +109,9 @@ fn run(command: &str, arguments: Arguments<'_>) -> Result<(String, u8), String> 
         "upgrade" => tool.upgrade(),
         "backup" => Ok((tool.backup(tool.arguments.positional.first().copied())?.1, 0)),
         "fsck" => tool.fsck(),
+        "purge-done" => purge::done(&tool.db, &tool.arguments),
+        // A simulated virtual machine has one history record, and the last two stay.
+        "purge-history" => Ok((String::new(), 0)),
         other => Err(format!("Command {other} is not simulated")),
     }
 }

@@ -119,6 +119,10 @@ fn full_board() -> StatusBoard {
         waiting: 0,
         objects: Vec::new(),
     }));
+    board.set_growth(onepod_status::growth::GrowthView {
+        bytes: [("vm_pool".to_owned(), 4096)].into(),
+        finished_vms: 12,
+    });
     board.set_raft_skipped_records(5);
     board.replace_quiesced(Some(onepod_cloud::quiesce::Until::NextStart.view()));
     board.set_remotes(RemotesReport {
@@ -158,6 +162,8 @@ fn every_value_of_the_board_has_a_series() {
         ("onepod_interrupted_operations{object=\"image\"}", 1.0),
         ("onepod_declared_state{state=\"drifted\"}", 1.0),
         ("onepod_declared_differences", 3.0),
+        ("onepod_database_size_bytes{table=\"vm_pool\"}", 4096.0),
+        ("onepod_database_finished_vms", 12.0),
         ("onepod_raft_skipped_records", 5.0),
         ("onepod_quiesced", 1.0),
         ("onepod_service_state{service=\"oned\",state=\"ready\"}", 1.0),

@@ -11,6 +11,8 @@ use std::time::Duration;
 use rustix::process::Pid;
 use tokio::time::{self, Instant};
 
+use super::stat::Stat;
+
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Within this time after a process of its work has exited, the service stores the result and starts the next step.
@@ -71,20 +73,10 @@ fn members_in(proc: &Path, group: Pid, process: &str) -> Vec<Pid> {
         .filter_map(Result::ok)
         .filter_map(|entry| {
             let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-            let stat = fs::read(entry.path().join("stat")).ok()?;
-            (name_and_group(&String::from_utf8_lossy(&stat))? == (process, group)).then_some(pid)
+            let stat = Stat::read(&entry.path())?;
+            (stat.state != 'Z' && stat.name == process && stat.group == group).then_some(pid)
         })
         .collect()
-}
-
-/// Fields 2 (comm, in parentheses, which may contain any character) and 5 (pgrp) of `/proc/PID/stat`, or `None` for a zombie
-/// (field 3 is Z). See `proc_pid_stat(5)`.
-fn name_and_group(stat: &str) -> Option<(&str, i32)> {
-    let (begin, end) = (stat.find('(')?, stat.rfind(')')?);
-    let mut fields = stat.get(end + 2..)?.split(' ');
-    let state = fields.next()?;
-    let group = fields.nth(1)?.parse().ok()?;
-    (state != "Z").then_some((stat.get(begin + 1..end)?, group))
 }
 
 #[cfg(test)]
@@ -92,17 +84,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parses_stat_with_any_name() {
-        assert_eq!(name_and_group("7 (a) (b) S 3 5 5 0"), Some(("a) (b", 5)));
-        assert_eq!(name_and_group("7 (terraform) Z 3 5 5 0"), None);
-        assert_eq!(name_and_group("7 (cut"), None);
-    }
-
-    #[test]
     fn finds_processes_of_the_group_only() {
-        let stat = fs::read_to_string("/proc/self/stat").unwrap();
-        let (name, group) = name_and_group(&stat).unwrap();
-        let group = Pid::from_raw(group).unwrap();
+        let stat = Stat::read(Path::new("/proc/self")).unwrap();
+        let (name, group) = (stat.name.as_str(), Pid::from_raw(stat.group).unwrap());
         let proc = Path::new("/proc");
         assert!(members_in(proc, group, name).contains(&rustix::process::getpid()));
         for (proc, group, name) in [

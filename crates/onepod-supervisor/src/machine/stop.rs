@@ -91,7 +91,7 @@ impl Machine {
             return Some(drained);
         };
         let latest = deadline.saturating_sub(self.dependencies_stop_time(index));
-        let wanted = if unit.waits_for_operations {
+        let wanted = if unit.after_operations.is_some() {
             latest
         } else {
             drained.min(latest)

@@ -429,7 +429,7 @@ fn stop_of_the_pod_shortens_the_drain_of_a_restart() {
 fn only_a_stop_of_the_pod_leaves_time_for_operations() {
     for (event, kill_at) in [(Event::Stop, 9_100), (Event::Restart(1), 1_100)] {
         let waiting = Unit {
-            waits_for_operations: true,
+            after_operations: Some(crate::services::Ending::ByItself),
             ..service(&[0])
         };
         let (mut machine, _) = begun(&[service(&[]), waiting]);

@@ -8,16 +8,16 @@ use std::sync::Arc;
 
 use onepod_os::log::capture::{Capture, Lines, Tail};
 use onepod_os::process::ENVIRONMENT;
-use onepod_os::process::drain::{self, Drained};
 use onepod_os::process::reaper::{Reaper, Started};
 use rustix::process::{Pid, Signal};
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::task::AbortHandle;
-use tokio::time::{self, Instant};
+use tokio::time::Instant;
 
+use super::stop;
 use crate::machine::Index;
 use crate::probe::{Probe, notify_socket};
-use crate::services::builtin::{Call, Trigger, WAIT_FOR_OPERATIONS};
+use crate::services::builtin::Trigger;
 use crate::services::{Exec, Readiness, Unit};
 use crate::{ExitKind, Report, RunEvent, SupervisorContext};
 
@@ -104,21 +104,19 @@ impl Run {
         probe.iter().for_each(AbortHandle::abort);
         let reaper = context.reaper.clone();
         let waiting = if let Some(work) = &unit.drain {
-            tokio::spawn(stop_after_process(
+            tokio::spawn(stop::after_process(
                 work.process.clone(),
                 unit.clone(),
                 pid,
                 deadline,
                 reaper,
             ))
-        } else if unit.waits_for_operations && deadline > Instant::now() {
-            let operations = context.builtins.call(WAIT_FOR_OPERATIONS, Trigger::Automatic);
-            tokio::spawn(stop_after_operations(
-                operations,
+        } else if unit.after_operations.is_some() && deadline > Instant::now() {
+            tokio::spawn(stop::after_operations(
                 unit.clone(),
                 pid,
                 deadline,
-                reaper,
+                context.clone(),
             ))
         } else {
             return reaper.signal(pid, unit.stop_signal);
@@ -151,57 +149,6 @@ impl Run {
         probe.iter().chain(&drain).for_each(AbortHandle::abort);
         captures
     }
-}
-
-async fn stop_after_operations(
-    operations: Option<Call>,
-    unit: Unit,
-    pid: Pid,
-    deadline: Instant,
-    reaper: Reaper,
-) {
-    let name = &unit.name;
-    if let Some(operations) = operations
-        && time::timeout_at(deadline, operations).await.is_err()
-    {
-        tracing::warn!(
-            "{name}: cannot wait longer for operations (terminationGracePeriodSeconds, ONEPOD_STOP_TIMEOUT): after the next \
-             start, `onepod recover` lists those that were interrupted"
-        );
-    }
-    reaper.signal(pid, unit.stop_signal);
-    // The state machine would also grant it the time that the operations have not used.
-    time::sleep(unit.stop_timeout).await;
-    tracing::warn!("{name}: did not stop in time, killed");
-    reaper.signal(pid, Signal::KILL);
-}
-
-async fn stop_after_process(process: String, unit: Unit, pid: Pid, deadline: Instant, reaper: Reaper) {
-    if wait_for_work(&unit.name, pid, &process, deadline).await == Drained::TimedOut {
-        // The work has to end before the service: what a service leaves in its process group is killed.
-        for member in drain::members(pid, &process).await {
-            reaper.signal_member(pid, member, Signal::INT);
-        }
-        drain::wait(pid, &process, deadline + unit.stop_timeout / 2).await;
-    }
-    reaper.signal(pid, unit.stop_signal);
-}
-
-async fn wait_for_work(name: &str, pid: Pid, process: &str, deadline: Instant) -> Drained {
-    if drain::members(pid, process).await.is_empty() {
-        return Drained::Idle;
-    }
-    let seconds = deadline.saturating_duration_since(Instant::now()).as_secs();
-    tracing::info!("{name}: waiting for {process} to finish, {seconds} s at most");
-    let drained = drain::wait(pid, process, deadline).await;
-    match drained {
-        Drained::Idle | Drained::Finished => tracing::info!("{name}: {process} has finished"),
-        Drained::TimedOut => tracing::error!(
-            "{name}: {process} was still running after {seconds} s and is interrupted: OpenNebula may not know all \
-             machines that it has made. See docs/oneform.md"
-        ),
-    }
-    drained
 }
 
 fn spawn(

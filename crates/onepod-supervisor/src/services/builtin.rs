@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
 
-/// The function behind `stop.wait_for_operations`.
+/// The function behind `stop.wait_for_operations`. It fails if it cannot tell whether there are any.
 pub const WAIT_FOR_OPERATIONS: &str = "wait-for-operations";
+
+/// The function behind `stop.kill_when_idle`. It fails unless it knows that no statement is on its way to the database.
+pub const EXPECT_NO_STATEMENTS: &str = "expect-no-statements";
 
 /// A running call. It is dropped when the unit has to stop.
 pub type Call = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;

@@ -38,6 +38,7 @@ fn file_of_the_image_is_valid_and_has_the_roles_of_the_vendor() {
         "onegate",
         "onehem",
         "oneks",
+        "purge",
         "showback",
         "sync-hosts",
     ];

@@ -49,7 +49,7 @@ pub struct Unit {
     /// Work that may finish before the stop signal.
     pub(crate) drain: Option<Drain>,
     /// When the pod stops, operations of OpenNebula's drivers may finish before the stop signal.
-    pub(crate) waits_for_operations: bool,
+    pub(crate) after_operations: Option<Ending>,
     pub(crate) success_exit: BTreeSet<i32>,
     pub(crate) logs: Vec<PathBuf>,
     pub(crate) remove_before_start: Vec<PathBuf>,
@@ -65,10 +65,18 @@ pub(crate) enum Presence {
     OffByDefault,
     /// `ONEPOD_DISABLE` names it.
     Disabled,
-    /// A timer for backups, without `ONEPOD_BACKUP_REPOSITORY`.
-    NoRepository,
+    /// It needs this setting.
+    Without(&'static str),
     /// Not installed in this image. No setting can enable it.
     Absent,
+}
+
+/// How a service ends that has waited for the operations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ending {
+    ByItself,
+    /// If they have finished, it is killed after the stop signal as soon as it only waits.
+    KilledWhenIdle,
 }
 
 /// What a unit runs.
@@ -148,7 +156,7 @@ impl Unit {
             Presence::Enabled => return None,
             Presence::OffByDefault => "off by default; ONEPOD_ENABLE switches it on".to_owned(),
             Presence::Disabled => "off by ONEPOD_DISABLE".to_owned(),
-            Presence::NoRepository => "off without ONEPOD_BACKUP_REPOSITORY".to_owned(),
+            Presence::Without(setting) => format!("off without {setting}"),
             Presence::Absent => {
                 let path = self.installed.as_deref().unwrap_or(Path::new(""));
                 let since = self.since.as_ref();
@@ -193,6 +201,13 @@ pub(super) fn read(kind: Kind, name: &str, table: Table, errors: &mut Vec<String
             "cannot be set together with wait_for_process",
         );
     }
+    let ending = match stop.get("kill_when_idle") {
+        Some(true) => Ending::KilledWhenIdle,
+        Some(false) | None => Ending::ByItself,
+    };
+    if ending == Ending::KilledWhenIdle && !waits_for_operations {
+        stop.error("kill_when_idle", "must be set together with wait_for_operations");
+    }
     stop.reject_unknown();
     let unit = Unit {
         name: name.into(),
@@ -219,7 +234,7 @@ pub(super) fn read(kind: Kind, name: &str, table: Table, errors: &mut Vec<String
         stop_signal,
         stop_timeout,
         drain,
-        waits_for_operations,
+        after_operations: waits_for_operations.then_some(ending),
         success_exit: fields.get("success_exit").unwrap_or_else(|| BTreeSet::from([0])),
         logs: fields.paths("logs"),
         remove_before_start: fields.paths("remove_before_start"),

@@ -8,8 +8,10 @@ use onepod_backup::report;
 use onepod_cloud::declared;
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_cloud::hosts::sync::HostSync;
+use onepod_cloud::purge::HistoryPurge;
 use onepod_cloud::recover::Interrupted;
 use onepod_cloud::settle::Settle;
+use onepod_database::proxy::{Proxy, Traffic};
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_prepare::{self as prepare, Prepared};
@@ -36,6 +38,9 @@ pub(super) struct Context {
     pub(super) resume: Resume,
     pub(super) host_sync: HostSync,
     pub(super) settle: Settle,
+    pub(super) history_purge: HistoryPurge,
+    /// `None` without a proxy.
+    pub(super) traffic: Option<Traffic>,
     readiness: watch::Receiver<PodReadiness>,
     is_bootstrapping: AtomicBool,
 }
@@ -75,7 +80,12 @@ impl Context {
                 supervisor.tools(),
                 board.clone(),
             ),
-            settle: Settle::new(oned.clone(), paths.clone(), interrupted.clone()),
+            settle: Settle::new(
+                oned.clone(),
+                paths.clone(),
+                settings.database().clone(),
+                interrupted.clone(),
+            ),
             settings: settings.clone(),
             paths: paths.clone(),
             board: board.clone(),
@@ -84,6 +94,8 @@ impl Context {
             oned,
             cloud_metrics,
             interrupted,
+            history_purge: HistoryPurge::default(),
+            traffic: prepared.proxy.as_ref().map(Proxy::traffic),
             readiness: supervisor.readiness.subscribe(),
             is_bootstrapping: prepared.bootstrapping.into(),
         })
@@ -107,6 +119,15 @@ impl Context {
             board: self.board.clone(),
             readiness: self.readiness.clone(),
         }
+    }
+
+    /// Waits until the pod is ready; `false` if the supervisor ends first.
+    pub(super) async fn is_ready(&self) -> bool {
+        let mut readiness = self.readiness.clone();
+        readiness
+            .wait_for(|now| *now == PodReadiness::Ready)
+            .await
+            .is_ok()
     }
 
     /// Whether oned's first start on its database is not complete.

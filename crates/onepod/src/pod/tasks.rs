@@ -4,11 +4,17 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use onepod_backup::create::Origin;
+use onepod_backup::memory;
 use onepod_cloud::exporter::Exporter;
-use onepod_cloud::{datastores, leader, raft, recover, uploads};
+use onepod_cloud::{datastores, hosts, leader, purge, raft, recover, uploads};
+use onepod_database::growth;
+use onepod_database::proxy::Traffic;
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
-use onepod_supervisor::services::builtin::{Builtins, Call, Trigger, WAIT_FOR_OPERATIONS};
+use onepod_settings::federation;
+use onepod_supervisor::services::builtin::{
+    Builtins, Call, EXPECT_NO_STATEMENTS, Trigger, WAIT_FOR_OPERATIONS,
+};
 use tokio::task::JoinSet;
 
 use super::context::Context;
@@ -36,23 +42,29 @@ const TASKS: &[Task] = &[
     Background(|cx| Box::pin(async move { recover::watch(&cx.paths, &cx.oned, &cx.board, &cx.interrupted).await })),
     Background(|cx| Box::pin(async move { leader::watch(&cx.paths, &cx.oned, &cx.handle).await })),
     Background(|cx| Box::pin(cx.declared_cloud().run())),
+    Background(|cx| Box::pin(async move { growth::watch(&cx.settings, &cx.paths, &cx.board).await })),
+    Background(|cx| Box::pin(report_missing_drivers(cx))),
     Builtin("backup", |cx, trigger| Box::pin(back_up(cx, trigger))),
     Builtin("backup-check", |cx, _| Box::pin(async move { cx.backups().check().await })),
     Builtin("bootstrap", |cx, _| Box::pin(async move { cx.confirm_bootstrap().await })),
     Builtin("check-datastores", |cx, _| Box::pin(check_datastores(cx))),
     Builtin("clean-uploads", |cx, _| Box::pin(async move { uploads::clean(&cx.oned, &cx.paths).await })),
     Builtin("credentials", |cx, _| Box::pin(async move { cx.reconciler.run().await })),
+    Builtin("purge", |cx, _| Box::pin(purge(cx))),
     Builtin("resume", |cx, _| Box::pin(async move { cx.resume.at_start().await })),
     Builtin("resume-after-deadline", |cx, _| Box::pin(async move { cx.resume.after_deadline().await })),
     Local("rotate-logs", |paths| Box::pin(rotate::run(paths.log()))),
     Builtin("sync-hosts", |cx, _| Box::pin(sync_hosts(cx))),
+    Builtin(EXPECT_NO_STATEMENTS, |cx, _| Box::pin(async move { expect_no_statements(&cx) })),
     Builtin(WAIT_FOR_OPERATIONS, |cx, _| Box::pin(wait_for_operations(cx))),
 ];
 
 /// The names that `builtin` accepts in services.toml.
 pub(crate) fn builtin_names() -> Vec<&'static str> {
     let name = |task: &Task| match *task {
-        Builtin(name, _) | Local(name, _) if name != WAIT_FOR_OPERATIONS => Some(name),
+        Builtin(name, _) | Local(name, _) if ![EXPECT_NO_STATEMENTS, WAIT_FOR_OPERATIONS].contains(&name) => {
+            Some(name)
+        }
         _ => None,
     };
     TASKS.iter().filter_map(name).collect()
@@ -106,6 +118,23 @@ async fn check_datastores(cx: Arc<Context>) -> Result<(), String> {
     Ok(())
 }
 
+async fn purge(cx: Arc<Context>) -> Result<(), String> {
+    // A clone is often made to look for what was purged.
+    if memory::is_clone(&cx.paths).map_err(|error| error.to_string())? {
+        tracing::info!("purge: skipped, because this installation is a clone");
+        return Ok(());
+    }
+    let purged = purge::run(&cx.settings, &cx.oned, &cx.paths, &cx.tools, &cx.history_purge).await;
+    growth::measure(&cx.settings, &cx.paths, &cx.board).await;
+    purged.map_err(|error| error.to_string())
+}
+
+async fn report_missing_drivers(cx: Arc<Context>) {
+    if !cx.settings.hypervisor_drivers().is_empty() && cx.is_ready().await {
+        hosts::drivers::report_missing(&cx.oned, &cx.paths, &cx.board).await;
+    }
+}
+
 async fn sync_hosts(cx: Arc<Context>) -> Result<(), String> {
     // The hosts keep the drivers of the release to which a rollback returns.
     if cx.resume.is_provisional() {
@@ -115,8 +144,21 @@ async fn sync_hosts(cx: Arc<Context>) -> Result<(), String> {
 }
 
 async fn wait_for_operations(cx: Arc<Context>) -> Result<(), String> {
-    cx.settle.wait().await;
-    Ok(())
+    cx.history_purge.wait().await;
+    let is_confirmed = cx.settle.wait().await;
+    is_confirmed
+        .then_some(())
+        .ok_or("oned does not answer".to_owned())
+}
+
+fn expect_no_statements(cx: &Context) -> Result<(), String> {
+    // Otherwise oned may be waiting for another server, which has a write from it.
+    let is_alone =
+        federation::is_single(&cx.paths) && matches!(federation::follows_master(&cx.paths), Ok(false));
+    let is_quiet = is_alone && cx.traffic.as_ref().is_some_and(Traffic::is_quiet);
+    is_quiet
+        .then_some(())
+        .ok_or("a statement may be in flight".to_owned())
 }
 
 #[cfg(test)]

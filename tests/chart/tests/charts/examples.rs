@@ -48,3 +48,19 @@ fn documented_values_render() {
     }
     assert!(rendered >= 14, "{rendered}");
 }
+
+#[test]
+fn example_files_render() {
+    let files: Vec<_> = fs::read_dir(helm::repository().join("examples"))
+        .unwrap()
+        .collect();
+    assert!(files.len() >= 6);
+    for file in files {
+        let name = file.unwrap().file_name().into_string().unwrap();
+        let objects = crate::render(&yaml(format!("examples/{name}")));
+        assert!(
+            crate::try_find(&objects, "StatefulSet", RELEASE).is_some(),
+            "{name}"
+        );
+    }
+}

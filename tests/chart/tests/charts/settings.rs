@@ -322,3 +322,28 @@ fn directories_and_images_are_mounted() {
         .to_string();
     assert!(contents.contains("\"iVBORw==\""), "{contents}");
 }
+
+#[test]
+fn purge_and_drivers_are_settings_only_when_chosen() {
+    let chosen = render(&json!({"purge": {"afterDays": 90}, "hypervisors": {"drivers": ["kvm", "qemu"]}}));
+    let unused = render(&json!({"purge": {"history": true}}));
+    for (name, value) in [
+        ("ONEPOD_PURGE_AFTER_DAYS", "90"),
+        ("ONEPOD_PURGE_HISTORY", "no"),
+        ("ONEPOD_PURGE_SCHEDULE", "0 4 * * *"),
+        ("OPENNEBULA_HYPERVISOR_DRIVERS", "kvm,qemu"),
+    ] {
+        assert_eq!(settings(&chosen)[name], value);
+        assert_eq!(settings(&unused).get(name), None);
+    }
+}
+
+#[test]
+fn a_changed_cloud_restarts_no_pod() {
+    let with = |rack| render(&json!({"cloud": {"hosts": {"a": {"RACK": rack}}}}));
+    let (before, after) = (with("1"), with("2"));
+    let template = |objects| find(objects, "StatefulSet", "opennebula").at("/spec/template");
+    assert_eq!(template(&before), template(&after));
+    let file = |objects| find(objects, "Secret", "opennebula-declared").text("/data/cloud.yaml");
+    assert_ne!(file(&before), file(&after));
+}

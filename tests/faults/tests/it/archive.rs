@@ -17,6 +17,7 @@ use support::wait::until;
 use crate::backup::{back_up, configure, lose_everything, restart, set_secret};
 use crate::declared;
 use crate::fault;
+use crate::purge;
 use crate::repository::{give, restic};
 
 /// Replaces `ssh`: notes whom it was to reach.
@@ -173,6 +174,7 @@ fn a_clone_leaves_its_original_alone() -> Result<()> {
         );
         // It stays a clone without the setting.
         bed.pod.environment.remove("ONEPOD_RESTORE_CLONE");
+        bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "1");
         ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
         let mut front_end = restart(bed, front_end)?;
         let status = front_end.exec(&[], &["onepod", "status"])?.success()?;
@@ -180,6 +182,9 @@ fn a_clone_leaves_its_original_alone() -> Result<()> {
             status.contains(&format!("a clone from backup {original}")),
             "{status}"
         );
+        purge::add_finished(bed, "sought", &purge::days_ago(9))?;
+        purge::purge(&front_end)?;
+        ensure!(purge::finished(bed)? == "sought", "a clone has purged");
         let left = bed.database.query(
             "USE opennebula; SELECT (SELECT COUNT(*) FROM host_pool WHERE state <> 8) + (SELECT COUNT(*) FROM hook_pool) + \
              (SELECT COUNT(*) FROM schedaction_pool WHERE time > done)",

@@ -1,11 +1,17 @@
 //! The pod gets SIGTERM while a driver works.
 
-use anyhow::{Result, ensure};
+use std::thread;
+use std::time::Duration;
+
+use anyhow::{Result, anyhow, ensure};
 use rustix::process::Signal;
+use support::wait::until;
 
 use crate::fault;
 use crate::quiesce::{PROLOG, set_state};
+use crate::writes::{is_stored, update};
 
+const SKIPPED: &str = "the rest of its stop is skipped";
 const RUNNING: u32 = 3;
 const WAITING: &str = "stop: waiting for VM 0 (PROLOG)";
 
@@ -34,7 +40,7 @@ fn stop_waits_for_operations_with_sshd_up() -> Result<()> {
             .split_once("all operations have finished")
             .unwrap_or_default();
         ensure!(
-            after.contains("sshd: stopping") && !after.contains("killed"),
+            after.contains("sshd: stopping") && !after.contains("did not stop in time"),
             "{output}"
         );
         Ok(())
@@ -55,7 +61,9 @@ fn operation_outlasts_the_grace_period() -> Result<()> {
         front_end.stop()?;
         let output = front_end.output();
         ensure!(
-            output.contains("oned: cannot wait longer") && !output.contains("did not stop in time"),
+            output.contains("oned: cannot wait longer")
+                && !output.contains("did not stop in time")
+                && !output.contains(SKIPPED),
             "{output}"
         );
         drop(front_end);
@@ -65,6 +73,39 @@ fn operation_outlasts_the_grace_period() -> Result<()> {
         front_end.wait_output("`onepod recover` shows how to continue")?;
         front_end.stop()?;
         ensure!(!front_end.output().contains(WAITING));
+        Ok(())
+    })
+}
+
+/// The rest of oned's stop is only waiting, unless a statement has no answer yet.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn only_an_idle_oned_is_killed() -> Result<()> {
+    fault(only_an_idle_oned_is_killed, |bed| {
+        bed.image.scale_time("1.0")?;
+        bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+        let mut front_end = bed.start_with_data()?;
+        front_end.stop()?;
+        ensure!(front_end.output().contains(SKIPPED), "{}", front_end.output());
+        drop(front_end);
+
+        let mut front_end = bed.start_again()?;
+        ensure!(!front_end.output().contains("left behind"));
+        bed.database.query(
+            "CREATE TRIGGER opennebula.slow BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SET @slept = SLEEP(5)",
+        )?;
+        let session = bed.session();
+        let writer = thread::spawn(move || update(&session, "in flight"));
+        until("the statement", Duration::from_secs(30), || {
+            ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
+            Ok(())
+        })?;
+        front_end.stop()?;
+        writer.join().map_err(|_| anyhow!("the writer panicked"))??;
+        ensure!(is_stored(bed, "in flight")?);
         Ok(())
     })
 }

@@ -1,0 +1,79 @@
+//! The size of the database, and the number of finished virtual machines, which OpenNebula never deletes by itself.
+
+use std::collections::BTreeMap;
+
+use onepod_os::paths::Paths;
+use onepod_os::wakeups::{self, BEAT};
+use onepod_settings::{Database, Settings};
+use onepod_status::StatusBoard;
+use onepod_status::growth::GrowthView;
+use tokio::time::{sleep, sleep_until};
+
+use super::query;
+
+/// The tables that grow with time. All others are counted together.
+const GROWING_TABLES: [&str; 6] = [
+    "history",
+    "hook_log",
+    "host_monitoring",
+    "vm_monitoring",
+    "vm_pool",
+    "vm_showback",
+];
+
+/// Measures every ten minutes, until it is dropped.
+pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
+    // The start has more urgent work.
+    sleep(BEAT * 15).await;
+    loop {
+        measure(settings, paths, board).await;
+        sleep_until(wakeups::next(BEAT * 150)).await;
+    }
+}
+
+/// The last values stay if the database cannot be read, which the lease and the probes report.
+pub async fn measure(settings: &Settings, paths: &Paths, board: &StatusBoard) {
+    match (bytes(settings, paths).await, finished_vms(settings, paths).await) {
+        (Ok(bytes), Ok(finished_vms)) => board.set_growth(GrowthView { bytes, finished_vms }),
+        (Err(error), _) | (_, Err(error)) => tracing::debug!("database: cannot read its size: {error}"),
+    }
+}
+
+/// The number of virtual machines in the state DONE.
+pub async fn finished_vms(settings: &Settings, paths: &Paths) -> Result<u64, String> {
+    let count = "SELECT 'done', CAST(COUNT(*) AS CHAR) FROM vm_pool WHERE state = 6";
+    Ok(numbers(count, settings, paths)
+        .await?
+        .map(|(_, count)| count)
+        .sum())
+}
+
+/// By the server's estimate, which needs no look at the rows.
+async fn bytes(settings: &Settings, paths: &Paths) -> Result<BTreeMap<String, u64>, String> {
+    let sizes = match settings.database() {
+        Database::Sqlite => {
+            "SELECT '', CAST(page_count * page_size AS CHAR) FROM pragma_page_count, pragma_page_size"
+        }
+        Database::MySql(_) => {
+            "SELECT table_name, CAST(COALESCE(data_length + index_length, 0) AS CHAR) FROM information_schema.tables \
+             WHERE table_schema = DATABASE()"
+        }
+    };
+    let mut tables = BTreeMap::new();
+    for (table, bytes) in numbers(sizes, settings, paths).await? {
+        let name = GROWING_TABLES.into_iter().find(|name| *name == table);
+        *tables.entry(name.unwrap_or("other").to_owned()).or_default() += bytes;
+    }
+    Ok(tables)
+}
+
+async fn numbers(
+    query: &str,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<impl Iterator<Item = (String, u64)>, String> {
+    let rows = query::pairs(query, settings, paths).await?;
+    Ok(rows
+        .into_iter()
+        .filter_map(|(name, number)| Some((name, number.parse().ok()?))))
+}

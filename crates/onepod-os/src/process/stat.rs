@@ -1,0 +1,40 @@
+//! The first fields of `/proc/PID/stat`, see `proc_pid_stat(5)`.
+
+use std::fs;
+use std::path::Path;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Stat {
+    pub(super) name: String,
+    /// S sleeps, R runs, Z is a zombie.
+    pub(super) state: char,
+    pub(super) parent: i32,
+    pub(super) group: i32,
+}
+
+impl Stat {
+    /// Reads the directory of a process or a thread; `None` if that has ended.
+    pub(super) fn read(directory: &Path) -> Option<Self> {
+        Self::parse(&String::from_utf8_lossy(&fs::read(directory.join("stat")).ok()?))
+    }
+
+    /// The name is in parentheses, and can contain any character.
+    fn parse(text: &str) -> Option<Self> {
+        let (name, rest) = text.split_once('(')?.1.rsplit_once(") ")?;
+        let mut fields = rest.split(' ');
+        Some(Self {
+            name: name.to_owned(),
+            state: fields.next()?.parse().ok()?,
+            parent: fields.next()?.parse().ok()?,
+            group: fields.next()?.parse().ok()?,
+        })
+    }
+}
+
+#[test]
+fn a_name_can_have_any_character() {
+    let fields = |stat: Stat| (stat.name, stat.state, stat.parent, stat.group);
+    let parsed = Stat::parse("7 (a) (b) S 3 5 5 0").map(fields);
+    assert_eq!(parsed, Some(("a) (b".to_owned(), 'S', 3, 5)));
+    assert_eq!(Stat::parse("7 (cut"), None);
+}

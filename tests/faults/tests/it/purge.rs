@@ -1,0 +1,82 @@
+//! The timer that deletes finished virtual machines.
+
+use anyhow::{Result, ensure};
+use support::container::Container;
+use support::opennebula::allocate_vm;
+use support::testbed::TestBed;
+
+use crate::backup::restart;
+use crate::fault;
+
+/// Creates a virtual machine that was terminated at this time, an SQL expression, with a record of its history.
+pub(crate) fn add_finished(bed: &TestBed, name: &str, time: &str) -> Result<()> {
+    let id = allocate_vm(&bed.session(), &format!("NAME = {name}"))?;
+    let ended = |column| {
+        format!(
+            "{column} = REGEXP_REPLACE(REPLACE({column}, '<ETIME>0<', CONCAT('<ETIME>', {time}, '<')), '<STATE>[0-9]+<', '<STATE>6<')"
+        )
+    };
+    let (body, short_body) = (ended("body"), ended("short_body"));
+    let statements = format!(
+        "USE opennebula; UPDATE vm_pool SET state = 6, {body}, {short_body} WHERE oid = {id};
+         INSERT INTO history VALUES ({id}, 0, '<HISTORY/>', 1, 2)"
+    );
+    bed.database.query(&statements).map(drop)
+}
+
+pub(crate) fn days_ago(days: u32) -> String {
+    format!("UNIX_TIMESTAMP() - {days} * 86400")
+}
+
+pub(crate) fn finished(bed: &TestBed) -> Result<String> {
+    let names = bed
+        .database
+        .query("SELECT name FROM opennebula.vm_pool WHERE state = 6 ORDER BY oid")?;
+    Ok(names.trim().replace('\n', " "))
+}
+
+pub(crate) fn purge(front_end: &Container) -> Result<String> {
+    front_end.exec(&[], &["onepod", "restart", "purge"])?.success()
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn only_old_finished_vms_go() -> Result<()> {
+    fault(only_old_finished_vms_go, |bed| {
+        let front_end = bed.start_with_data()?;
+        add_finished(bed, "old", &days_ago(31))?;
+        add_finished(bed, "recent", &days_ago(29))?;
+        add_finished(bed, "undated", "0")?;
+        ensure!(purge(&front_end).is_err() && finished(bed)? == "old recent undated");
+
+        bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
+        bed.pod.set("ONEPOD_PURGE_HISTORY", "yes");
+        let mut front_end = restart(bed, front_end)?;
+        front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+        let refusal = format!("{:?}", purge(&front_end));
+        ensure!(
+            refusal.contains("quiesced") && finished(bed)?.contains("old"),
+            "{refusal}"
+        );
+        front_end.exec(&[], &["onepod", "resume"])?.success()?;
+
+        for deleted in ["deleted 1 virtual machine;", "deleted 0 virtual machines;"] {
+            purge(&front_end)?;
+            front_end.wait_output(deleted)?;
+            ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
+        }
+        let records = bed.database.query("SELECT COUNT(*) FROM opennebula.history")?;
+        ensure!(records.trim() == "2", "{records} records of history");
+        let metrics = front_end.get("/metrics")?.success()?;
+        for line in [
+            "\nonepod_database_finished_vms 2\n",
+            "\nonepod_database_size_bytes{table=\"vm_pool\"} ",
+        ] {
+            ensure!(metrics.contains(line), "{metrics}");
+        }
+        bed.check_data()
+    })
+}

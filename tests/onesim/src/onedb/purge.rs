@@ -1,0 +1,45 @@
+//! `onedb purge-done`. The real one sends the same statements through oned's API.
+
+use std::fmt::Write as _;
+
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+
+use crate::cli::Arguments;
+use crate::db::Db;
+
+pub(super) fn done(db: &Db, arguments: &Arguments<'_>) -> Result<(String, u8), String> {
+    let start = second(arguments, "--start")?.unwrap_or(0);
+    let end = second(arguments, "--end")?.unwrap_or(Timestamp::now().as_second());
+    let mut output = String::new();
+    for row in db
+        .query("SELECT oid, short_body FROM vm_pool WHERE state = 6", &[])
+        .map_err(|error| error.0)?
+    {
+        let [id, body] = &row[..] else {
+            continue;
+        };
+        let ended = body
+            .split_once("<ETIME>")
+            .and_then(|(_, rest)| rest.split('<').next()?.parse().ok());
+        if (start..end).contains(&ended.unwrap_or(0)) {
+            let _ = write!(output, "VM with ID: {id} purged \r");
+            for statement in [
+                "DELETE FROM vm_pool WHERE oid = ?",
+                "DELETE FROM history WHERE vid = ?",
+            ] {
+                db.run(statement, &[id]).map_err(|error| error.0)?;
+            }
+        }
+    }
+    Ok((output, 0))
+}
+
+fn second(arguments: &Arguments<'_>, option: &str) -> Result<Option<i64>, String> {
+    let parse = |text| TimeZone::UTC.to_timestamp(DateTime::strptime("%Y-%m-%d %H:%M:%S UTC", text)?);
+    let time = arguments.option(&[option]).map(parse).transpose();
+    Ok(time
+        .map_err(|error| format!("invalid argument: {option}: {error}"))?
+        .map(Timestamp::as_second))
+}
