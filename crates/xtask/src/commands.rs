@@ -58,8 +58,11 @@ pub(crate) enum Command {
         #[arg(value_enum)]
         parts: Vec<check::Part>,
     },
-    /// Compares onepod with supervisord, s6, runit and a shell, and rewrites docs/maintainers/benchmarks.md
+    /// Compares onepod with supervisord, s6, runit and a shell, with a repository also with plain oned, and rewrites
+    /// docs/maintainers/benchmarks.md
     Bench {
+        #[command(flatten)]
+        packages: Packages,
         /// More arguments for the benchmark program
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         args: Vec<OsString>,
@@ -120,7 +123,7 @@ impl Command {
             Self::Push(push) => push.run(&repo),
             Self::Test { scope, packages } => test::run(&packages.of(&repo)?, scope),
             Self::Check { parts } => check::run(&repo, &parts),
-            Self::Bench { args } => bench::run(&repo, &args),
+            Self::Bench { packages, args } => bench::run(&repo, &packages.of(&repo)?, &args),
             Self::Image { what } => image::run(
                 &repo,
                 what.unwrap_or_else(|| image::Image::Build(Packages::of_environment())),

@@ -8,6 +8,7 @@
 //! Absolute figures hold for one machine; compare the ratios to onepod's figure. Nothing fails because of a figure.
 
 mod fake_oned;
+mod load;
 mod machine;
 mod measure;
 mod peers;
@@ -50,6 +51,12 @@ enum Verb {
     /// Declared clouds of growing size, in namespaces of their own
     #[command(hide = true)]
     Declared(front_end::Args),
+    /// The image beside its oned alone, in namespaces of their own
+    #[command(hide = true)]
+    Plain(front_end::Args),
+    /// Clouds of growing size, in namespaces of their own
+    #[command(hide = true)]
+    Scale(front_end::Args),
 }
 
 #[derive(Debug, clap::Args)]
@@ -60,8 +67,14 @@ pub(crate) struct Run {
     /// The unpacked image of the front-end (`cargo xtask faults` unpacks it)
     #[arg(long)]
     rootfs: Option<PathBuf>,
+    /// The same with real OpenNebula
+    #[arg(long)]
+    real_rootfs: Option<PathBuf>,
+    /// Virtual machines of the largest cloud with real OpenNebula
+    #[arg(long, default_value_t = measure::scale::VENDORS_VMS)]
+    vms: u32,
     /// How long the idle front-end is watched
-    #[arg(long, default_value_t = 5)]
+    #[arg(long, default_value_t = 2)]
     minutes: u32,
     /// A Python with the packages of tests/bench/exporter/requirements.txt, for the peer of the metrics
     #[arg(long)]
@@ -69,7 +82,7 @@ pub(crate) struct Run {
     /// Also writes the tables to this file
     #[arg(long)]
     report: Option<PathBuf>,
-    /// Only measurements whose name contains this
+    /// Only measurements whose name contains one of these words, separated by commas
     #[arg(long)]
     only: Option<String>,
 }
@@ -83,6 +96,8 @@ fn main() -> ExitCode {
         Verb::Idle(args) => measure::idle::watch(&args),
         Verb::Metrics(args) => measure::metrics::read(&args),
         Verb::Backups(args) => measure::backup::back_up(&args),
+        Verb::Plain(args) => measure::plain::compare(&args),
+        Verb::Scale(args) => measure::scale::grow(&args),
         Verb::Declared(args) => measure::declared::apply(&args),
     };
     match result {
@@ -96,7 +111,6 @@ fn main() -> ExitCode {
 
 fn measure(run: &Run) -> anyhow::Result<()> {
     let text = measure::all(run)?;
-    table::print(&text);
     if let Some(path) = &run.report {
         std::fs::write(path, text).with_context(|| path.display().to_string())?;
     }

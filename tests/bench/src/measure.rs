@@ -1,7 +1,7 @@
 //! The measurements in their order, and the page with their tables. One file per measurement.
 
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 
@@ -17,15 +17,19 @@ pub(crate) mod front_end;
 pub(crate) mod idle;
 mod logs;
 pub(crate) mod metrics;
+pub(crate) mod plain;
 mod probe;
 mod restart;
+pub(crate) mod scale;
 pub(crate) mod start;
 mod weight;
 
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 10] = [
+const MEASUREMENTS: [Measurement; 12] = [
+    ("plain", plain::measure),
+    ("scale", scale::measure),
     ("weight", weight::measure),
     ("restart", restart::measure),
     ("start", start::measure),
@@ -45,9 +49,20 @@ pub(crate) struct Bench {
     pub(crate) onepod: PathBuf,
     /// The unpacked image, if there is one.
     pub(crate) rootfs: Option<PathBuf>,
+    /// The same with real OpenNebula.
+    pub(crate) real_rootfs: Option<PathBuf>,
     pub(crate) minutes: u32,
+    pub(crate) vms: u32,
     /// With the packages of the peers, if there is one.
     pub(crate) python: Option<PathBuf>,
+}
+
+impl Bench {
+    /// For measurements that work with both kinds of packages: the image, and the word for it in a method.
+    pub(crate) fn most_real(&self) -> Option<(&Path, &'static str)> {
+        let real = self.real_rootfs.as_deref().map(|rootfs| (rootfs, "Real"));
+        real.or(self.rootfs.as_deref().map(|rootfs| (rootfs, "Simulated")))
+    }
 }
 
 /// Returns the page.
@@ -60,16 +75,23 @@ pub(crate) fn all(run: &Run) -> Result<String> {
         peers: Peer::all(&onepod),
         onepod,
         rootfs: run.rootfs.clone(),
+        real_rootfs: run.real_rootfs.clone(),
         minutes: run.minutes,
+        vms: run.vms,
         python: run.python.clone(),
     };
     let mut page = introduction();
     for (name, measure) in MEASUREMENTS {
-        if run.only.as_ref().is_some_and(|only| !name.contains(only)) {
+        if run
+            .only
+            .as_ref()
+            .is_some_and(|only| !only.split(',').any(|part| name.contains(part)))
+        {
             continue;
         }
         print(&format!("bench: {name}"));
         for table in measure(&bench).with_context(|| name.to_owned())? {
+            print(&format!("\n{table}"));
             write!(page, "\n{table}")?;
         }
     }
@@ -79,7 +101,8 @@ pub(crate) fn all(run: &Run) -> Result<String> {
 fn introduction() -> String {
     format!(
         "# Benchmarks\n\nWritten by `make bench`; the machine: {}. The figures hold only for this machine, so compare the\n\
-         ratios to onepod's figure. supervisord, s6, runit and tini are those of Debian 12.\n",
+         ratios to the first line of a table. supervisord, s6, runit and tini are those of Debian 12. Figures with simulated OpenNebula only show\n\
+         onepod's own share; [what is tested](../tested-on.md) says which real packages ran.\n",
         machine::describe()
     )
 }

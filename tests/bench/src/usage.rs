@@ -71,7 +71,22 @@ pub(crate) fn cpu_seconds(pid: u32) -> f64 {
     stat.map_or(0, |stat| stat.utime + stat.stime) as f64 / ticks_per_second() as f64
 }
 
-/// The same of this program's children that have exited, in milliseconds.
+/// The same with its descendants, also those that have exited.
+pub(crate) fn cpu_seconds_of_family(pid: u32) -> f64 {
+    let stats = family(pid)
+        .into_iter()
+        .filter_map(|pid| process(pid).ok()?.stat().ok());
+    let ticks = stats.map(|stat| (stat.utime + stat.stime) as f64 + (stat.cutime + stat.cstime) as f64);
+    ticks.sum::<f64>() / ticks_per_second() as f64
+}
+
+/// The proportional set size of a process and its descendants.
+pub(crate) fn mebibytes_of_family(pid: u32) -> f64 {
+    let members = family(pid).into_iter().map(cost_of_process);
+    members.map(|cost| cost.pss_kb).sum::<f64>() / 1024.0
+}
+
+/// User and system time of this program's children that have exited, in milliseconds.
 pub(crate) fn cpu_ms_of_children() -> Result<f64> {
     let stat = Process::myself()?.stat()?;
     Ok((stat.cutime + stat.cstime) as f64 * 1000.0 / ticks_per_second() as f64)

@@ -1,4 +1,4 @@
-//! `bench`: compares onepod with other supervisors on this machine, and rewrites docs/maintainers/benchmarks.md.
+//! `bench`: compares onepod with other supervisors and with plain oned on this machine, and rewrites docs/maintainers/benchmarks.md.
 //!
 //! Other load on the machine distorts the numbers, so nothing here fails because of one.
 
@@ -17,12 +17,22 @@ use crate::sh::cmd;
 /// The profile of the image: without its optimisation, the numbers would mean nothing.
 const PROFILE: &str = "image";
 
-pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
+/// `with_packages` has the repository of real OpenNebula, if there is one.
+pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Result<ExitCode> {
     let mut progress = Progress::start();
     progress.step("packages of the system", || {
         apt::install(repo, &[&apt::SYSTEM[..], &[apt::BENCH]].concat())
     })?;
     let image = images::unpacked(&repo.optimized(), &mut progress)?;
+    let mut real = Vec::<OsString>::new();
+    if with_packages.repository.is_some() {
+        real = vec![
+            "--real-rootfs".into(),
+            images::unpacked(&with_packages.optimized(), &mut progress)?
+                .rootfs
+                .into(),
+        ];
+    }
     progress.step("benchmark program", || {
         cmd("cargo")
             .args(["build", "--locked", "--profile", PROFILE, "--package", "bench"])
@@ -37,6 +47,7 @@ pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
         .arg(programs.join("onepod"))
         .arg("--rootfs")
         .arg(image.rootfs)
+        .args(real)
         .arg("--python")
         .arg(python)
         .arg("--report")

@@ -71,7 +71,9 @@ impl Image {
     /// Unpacks it into the checkout's state, unless it is there.
     pub(super) fn unpack(&self, store: &Store) -> Result<Unpacked> {
         let parent = store.repo.state.join("unpacked");
-        let release = &store.repo.release;
+        // The benchmarks need both kinds of packages at once.
+        let origin = store.repo.repository.as_ref().map_or("", |_| "-real");
+        let release = &format!("{}{origin}", store.repo.release);
         let unpacked = Unpacked {
             rootfs: parent.join(release),
             configuration: parent.join(format!("{release}.json")),

@@ -5,7 +5,6 @@ use std::process::Command;
 
 use anyhow::{Result, ensure};
 use support::calls::{self, Kill};
-use support::image::is_simulated;
 
 use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
@@ -19,12 +18,11 @@ const SIZES: [u32; 3] = [0, 100, 1000];
 const RUNS: u32 = 5;
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
-    let Some(rootfs) = &bench.rootfs else {
+    let Some((rootfs, packages)) = bench.most_real() else {
         print("bench: skips declared, which needs --rootfs");
         return Ok(Vec::new());
     };
     let figures = isolated("declared", rootfs, bench)?;
-    let packages = if is_simulated(rootfs) { "Simulated" } else { "Real" };
     let table = |name: &str, unit, method: &str, goal: &str| {
         let line = |hosts: u32| {
             let values = figures.get(&format!("{name}-{hosts}")).map(Vec::as_slice);

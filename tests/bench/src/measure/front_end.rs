@@ -1,27 +1,32 @@
-//! The whole front-end to measure: the image with the simulated OpenNebula, whose waits are as long as the real one's, and a real
+//! The whole front-end to measure: the image with real OpenNebula or the simulated one, whose waits are as long, and a real
 //! MariaDB, in namespaces of their own.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::fs::{self, File};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
-use support::container::Container;
+use support::container::{Container, Stdout};
 use support::opennebula::Value;
+use support::pod::Pod;
 use support::process::run;
 use support::testbed::TestBed;
 use support::wait::until;
 use support::{mariadb, namespaces};
 
 use super::Bench;
+use crate::load;
 use crate::process::monotonic_ns;
 use crate::table::print;
 
 /// For a start or a stop.
 const TIMEOUT: Duration = Duration::from_mins(1);
+
+const FIGURES_VARIABLE: &str = "BENCH_FIGURES";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -34,6 +39,9 @@ pub(crate) struct Args {
     /// How long to watch an idle front-end
     #[arg(long, default_value_t = 1)]
     pub(crate) minutes: u32,
+    /// Virtual machines of the largest cloud
+    #[arg(long, default_value_t = 0)]
+    pub(crate) vms: u32,
     /// A Python with the packages of tests/bench/exporter
     #[arg(long)]
     pub(crate) python: Option<PathBuf>,
@@ -52,20 +60,24 @@ pub(super) fn isolated(verb: &str, rootfs: &Path, bench: &Bench) -> Result<BTree
     command
         .arg("--work")
         .arg(work.path())
-        .args(["--minutes", &bench.minutes.to_string()]);
+        .args(["--minutes", &bench.minutes.to_string()])
+        .args(["--vms", &bench.vms.to_string()]);
     if let Some(python) = &bench.python {
         command.arg("--python").arg(python);
     }
-    let log = work.path().join("figures");
-    let code = namespaces::run(&mut command, &log, TIMEOUT * (10 + bench.minutes))?;
-    let output = fs::read_to_string(&log)?;
-    ensure!(code == 0, "exit code {code}: {output}");
-    Ok(parse_figures(&output))
+    let figures = work.path().join("figures");
+    let code = namespaces::run_attached(command.env(FIGURES_VARIABLE, &figures))?;
+    ensure!(code == 0, "exit code {code}");
+    Ok(parse_figures(&fs::read_to_string(&figures)?))
 }
 
-/// Prints a figure for [`isolated`].
+/// Records a figure for [`isolated`], and prints it as progress.
 pub(super) fn figure(name: &str, value: f64) {
-    print(&format!("figure {name} {value}"));
+    print(&format!("  {name} {value:.3}"));
+    let open = |path| File::options().create(true).append(true).open(path).ok();
+    if let Some(mut file) = std::env::var_os(FIGURES_VARIABLE).and_then(open) {
+        let _ = writeln!(file, "figure {name} {value}");
+    }
 }
 
 fn parse_figures(output: &str) -> BTreeMap<String, Vec<f64>> {
@@ -106,6 +118,50 @@ impl FrontEnd {
             self.bed.call("one.user.info", &[Value::Int(-1)])
         })?;
         Ok((container, start.elapsed().as_secs_f64()))
+    }
+
+    /// Starts oned as the packages do, with the files that the last container has left; the same result.
+    pub(super) fn start_plain(&mut self) -> Result<(Container, f64)> {
+        let plain = "onepod render && exec env -u RUBYOPT -u MALLOC_MMAP_THRESHOLD_ oned -f";
+        let usual = std::mem::replace(
+            &mut self.bed.pod.command,
+            ["/bin/sh", "-c", plain].map(str::to_owned).to_vec(),
+        );
+        // A killed oned leaves it.
+        let _ = fs::remove_file(self.bed.pod.path("run/lock/one/one"));
+        let started = self.start();
+        self.bed.pod.command = usual;
+        started
+    }
+
+    /// Sets what the chart sets for two replicas, and returns the other pod.
+    pub(super) fn add_standby(&mut self) -> Result<Pod> {
+        if !self.bed.pod.environment.contains_key("DB_TLS") {
+            self.bed.encrypt_database()?;
+        }
+        self.bed.pod.set("ONEPOD_STANDBY", "yes");
+        self.bed.pod.set("ONEPOD_OWN_VOLUME", "yes");
+        self.bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+        self.bed.pod.sibling("second")
+    }
+
+    /// Ends the active front-end with a signal; returns the one of `standby`, with the seconds until it has accepted a write.
+    pub(super) fn fail_over(
+        &self,
+        mut active: Container,
+        standby: &mut Pod,
+        signal: Signal,
+    ) -> Result<(Container, f64)> {
+        standby.replace_empty_dirs()?;
+        let mut next = Container::start(&self.bed.image, standby, Stdout::File)?;
+        next.wait_unready(&["is active"])?;
+        let start = Instant::now();
+        active.signal(signal)?;
+        active.wait()?;
+        until("a write", TIMEOUT, || load::write(&self.bed.session(), 0))?;
+        let seconds = start.elapsed().as_secs_f64();
+        next.wait_started()?;
+        Ok((next, seconds))
     }
 
     /// Starts and stops a new pod on the volume; returns its log. `report` gets the seconds of both.

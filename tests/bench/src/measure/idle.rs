@@ -25,14 +25,14 @@ const FRONT_ENDS: [(&str, &str); 3] = [
 ];
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
-    let Some(rootfs) = &bench.rootfs else {
+    let Some((rootfs, packages)) = bench.most_real() else {
         print("bench: skips the idle front-end, which needs --rootfs");
         return Ok(Vec::new());
     };
     let figures = isolated("idle", rootfs, bench)?;
     let of = |name: &str| figures.get(name).map(Vec::as_slice).unwrap_or_default();
     let method = format!(
-        "All services of the simulated OpenNebula, a real MariaDB, /livez and /readyz every {} s; {} minutes. With a standby, \
+        "{packages} OpenNebula with all services, a real MariaDB, /livez and /readyz every {} s; {} minutes. With a standby, \
          the lease is renewed each second.",
         PROBE_INTERVAL.as_secs(),
         of("wakes-alone").len()
@@ -57,7 +57,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             title: "Idle front-end: memory of PID 1".to_owned(),
             method: method.clone(),
             unit: "kB",
-            goal: Some("≤ 8,192 kB".to_owned()),
+            goal: Some("≤ 8,192 kB; ≤ 10,000 kB when active with a standby".to_owned()),
             lines: FRONT_ENDS
                 .map(|(program, name)| memory(program, &format!("rss-{name}")))
                 .into(),
@@ -66,7 +66,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             title: "Idle front-end: wake-ups of PID 1 a second".to_owned(),
             method,
             unit: "1/s",
-            goal: Some("≤ 1 without probes and log lines".to_owned()),
+            goal: Some("≤ 1 without probes and log lines; ≤ 5 when active with a standby".to_owned()),
             lines: FRONT_ENDS
                 .map(|(program, name)| wakeups(program, &format!("wakes-{name}")))
                 .into(),
@@ -82,11 +82,9 @@ pub(crate) fn watch(args: &Args) -> Result<()> {
     watch_all(&[("alone", &alone)], args.minutes)?;
     alone.stop()?;
 
-    front_end.bed.encrypt_database()?;
-    front_end.bed.pod.set("ONEPOD_STANDBY", "yes");
+    let mut other = front_end.add_standby()?;
     let (mut active, _) = front_end.start()?;
     active.wait_started()?;
-    let mut other = front_end.bed.pod.sibling("second")?;
     let mut standby = Container::start(&front_end.bed.image, &mut other, Stdout::File)?;
     standby.wait_unready(&["is active"])?;
     watch_all(&[("active", &active), ("standby", &standby)], args.minutes)?;

@@ -1,0 +1,189 @@
+//! The front-end with real OpenNebula, beside oned from the same packages without onepod.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use rustix::process::Signal;
+use support::container::Container;
+use support::opennebula::Value::{Empty, Text};
+use support::wait::pause;
+
+use super::Bench;
+use super::front_end::{Args, FrontEnd, figure, isolated};
+use crate::load::{self, CLIENTS};
+use crate::stats::{median, percentile};
+use crate::table::{Line, Table, print};
+use crate::usage::{cpu_seconds, cpu_seconds_of_family, mebibytes_of_family};
+
+const RUNS: usize = 5;
+const LOAD_TIME: Duration = Duration::from_secs(3);
+/// After that the servers have finished their starts.
+const SETTLE_TIME: Duration = Duration::from_secs(2);
+const DRIVERS: &str = "OPENNEBULA_HYPERVISOR_DRIVERS";
+
+const PLAIN: (&str, &str) = ("plain oned", "plain");
+const DEFAULT: (&str, &str) = ("onepod", "default");
+const KVM: (&str, &str) = ("onepod, only KVM", "kvm");
+
+pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
+    let Some(rootfs) = &bench.real_rootfs else {
+        print("bench: skips the comparison with plain oned, which needs ONE_REPOSITORY");
+        return Ok(Vec::new());
+    };
+    let figures = isolated("plain", rootfs, bench)?;
+    let line = |program: &str, name: &str| {
+        let sample = figures.get(name).map(Vec::as_slice).unwrap_or_default();
+        let spread = format!("{:.2} to {:.2}", percentile(sample, 0), percentile(sample, 100));
+        Line::new(program, median(sample), spread)
+    };
+    let lines = |name: &str, setups: &[(&str, &str)]| {
+        let of = |(program, setup): &(&str, &str)| line(program, &format!("{name}-{setup}"));
+        setups.iter().map(of).collect()
+    };
+    let table = |title: &str, method: &str, unit, goal: &str, lines| Table {
+        title: format!("Beside plain oned: {title}"),
+        method: format!(
+            "Real OpenNebula, with all services under onepod; median of {RUNS} runs in turn. {method}"
+        ),
+        unit,
+        goal: Some(goal.to_owned()),
+        lines,
+    };
+    let calls = |method| {
+        format!("{CLIENTS} clients repeat `{method}`, on the same cores as oned and MariaDB; no TLS.")
+    };
+    let all = [PLAIN, DEFAULT, KVM];
+    let start = "From runc's start to the first authenticated call that succeeds, with an existing database.";
+    let failover = vec![
+        line("start of plain oned", "start-plain"),
+        line("planned handover", "handover"),
+        line("lost node", "lost"),
+    ];
+    Ok(vec![
+        table(
+            "reads",
+            &calls("one.user.info"),
+            "1/s",
+            "≥ 0.95 ×",
+            lines("reads", &[PLAIN, DEFAULT]),
+        ),
+        table(
+            "writes",
+            &calls("one.user.update"),
+            "1/s",
+            "≥ 0.95 ×",
+            lines("writes", &[PLAIN, DEFAULT]),
+        ),
+        table("time of a start", start, "s", "≤ 0.85 ×", lines("start", &all)),
+        table(
+            "processor time of a start",
+            "oned, its drivers and PID 1.",
+            "s",
+            "≤ 0.65 ×",
+            lines("cpu", &all),
+        ),
+        table(
+            "memory",
+            "PSS of oned and its drivers.",
+            "MiB",
+            "≤ 0.7 × with only KVM",
+            lines("memory", &all),
+        ),
+        table(
+            "failover",
+            "From SIGTERM or SIGKILL for an idle front-end to the standby's first write; all drivers, TLS, a lease of 7 s, no Kubernetes.",
+            "s",
+            "handover ≤ 1.2 ×; lost node ≤ 7 s + 0.9 ×",
+            failover,
+        ),
+    ])
+}
+
+/// Runs in the namespaces, and records figures.
+pub(crate) fn compare(args: &Args) -> Result<()> {
+    let mut front_end = FrontEnd::new(args)?;
+    front_end.bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    let (mut first, _) = front_end.start()?;
+    first.wait_started()?;
+    let add_user = |client| {
+        let name = format!("client-{client}");
+        let id = front_end.bed.call(
+            "one.user.allocate",
+            &[Text(&name), Text(&name), Text("core"), Empty],
+        )?;
+        Ok(id.parse()?)
+    };
+    let users = (0..CLIENTS).map(add_user).collect::<Result<Vec<i64>>>()?;
+    first.stop()?;
+    for _ in 0..RUNS {
+        // Plain oned gets the files of the run before it, with all drivers.
+        for (_, setup) in [KVM, DEFAULT, PLAIN] {
+            run(&mut front_end, setup, &users)?;
+        }
+    }
+    fail_over(&mut front_end)
+}
+
+fn run(front_end: &mut FrontEnd, setup: &str, users: &[i64]) -> Result<()> {
+    let record = |name: &str, value| figure(&format!("{name}-{setup}"), value);
+    front_end
+        .bed
+        .pod
+        .set(DRIVERS, if setup == KVM.1 { "kvm" } else { "" });
+    let is_plain = setup == PLAIN.1;
+    let (mut container, seconds) = if is_plain {
+        front_end.start_plain()?
+    } else {
+        front_end.bed.pod.replace_empty_dirs()?;
+        front_end.start()?
+    };
+    let oned = if is_plain {
+        record("cpu", cpu_seconds_of_family(container.pid()?));
+        container.pid()?
+    } else {
+        let oned = container.pid_of(&container.service("oned")?)?;
+        record("cpu", cpu_seconds_of_family(oned) + cpu_seconds(container.pid()?));
+        container.wait_started()?;
+        oned
+    };
+    record("start", seconds);
+    pause(SETTLE_TIME);
+    record("memory", mebibytes_of_family(oned));
+    if setup != KVM.1 {
+        let session = front_end.bed.session();
+        let user = |client: u32| users[client as usize];
+        record(
+            "reads",
+            load::rate(LOAD_TIME, |client| load::read(&session, user(client)))?,
+        );
+        record(
+            "writes",
+            load::rate(LOAD_TIME, |client| load::write(&session, user(client)))?,
+        );
+    }
+    if is_plain {
+        container.signal(Signal::KILL)?;
+        return container.wait().map(drop);
+    }
+    container.stop()
+}
+
+fn fail_over(front_end: &mut FrontEnd) -> Result<()> {
+    let mut other = front_end.add_standby()?;
+    let mut third = other.sibling("third")?;
+    third.set("ONEPOD_LISTEN", "0.0.0.0:8082");
+    front_end.bed.pod.replace_empty_dirs()?;
+    let mut active: Container = front_end.start()?.0;
+    active.wait_started()?;
+    for _ in 0..RUNS {
+        for (name, signal, standby) in [
+            ("handover", Signal::TERM, &mut other),
+            ("lost", Signal::KILL, &mut third),
+        ] {
+            let seconds;
+            (active, seconds) = front_end.fail_over(active, standby, signal)?;
+            figure(name, seconds);
+        }
+    }
+    active.stop()
+}

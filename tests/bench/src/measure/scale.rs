@@ -1,0 +1,201 @@
+//! Real OpenNebula with a hundredth, a tenth and all of the cloud that the vendor reports for one front-end.
+
+use std::fs;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use rustix::process::Signal;
+use support::container::{Container, Stdout};
+use support::opennebula::Value::{Bool, Int};
+use support::pod::Pod;
+use support::testbed::TestBed;
+use support::wait::until_every;
+
+use super::Bench;
+use super::front_end::{Args, FrontEnd, figure, isolated};
+use crate::stats::{median, percentile};
+use crate::table::{Line, Table, print};
+use crate::usage::{mebibytes_of_family, peak_kb};
+
+mod cloud;
+
+use cloud::{Cloud, VMS_PER_HOST};
+
+pub(crate) const VENDORS_VMS: u32 = 20_000;
+const TIMEOUT: Duration = Duration::from_mins(10);
+
+/// Name of the figure, title, unit and method.
+#[rustfmt::skip]
+const TABLES: [(&str, &str, &str, &str); 12] = [
+    ("call", "one.vm.info", "ms", "99 in 100 of 300 calls take less."),
+    ("page", "the last page of the virtual machines", "ms", "200 of them, by `one.vmpool.info`; median of 5."),
+    ("hosts", "the list of all hosts", "ms", "`one.hostpool.info`; median of 5."),
+    ("exporter", "a reading of the exporter", "s", "From a ready API to the first complete metrics."),
+    ("memory", "memory of the pod", "MiB", "PSS of all processes, after these calls."),
+    ("onepod", "memory of PID 1", "MiB", "Its largest resident set, with the exporter."),
+    ("database", "the database without monitoring data", "MiB", "Tables and indexes."),
+    ("row", "a virtual machine's row of monitoring data", "bytes", "With its indexes."),
+    ("backup", "a backup", "s", "`onepod backup now`, into a repository in memory."),
+    ("handover", "a planned handover", "s", "From SIGTERM to the standby's first write."),
+    ("start", "a start", "s", "From runc's start to the first call that succeeds."),
+    ("drill", "a drill", "s", "It restores the backup, runs `onedb fsck` and starts oned."),
+];
+
+fn sizes(largest: u32) -> impl Iterator<Item = u32> {
+    let smaller = [VENDORS_VMS / 100, VENDORS_VMS / 10].into_iter();
+    smaller.filter(move |vms| *vms < largest).chain([largest])
+}
+
+pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
+    let Some(rootfs) = &bench.real_rootfs else {
+        print("bench: skips scale, which needs ONE_REPOSITORY");
+        return Ok(Vec::new());
+    };
+    let figures = isolated("scale", rootfs, bench)?;
+    let table = |(name, title, unit, method): (&str, &str, &'static str, &str)| {
+        let line = |vms: u32| {
+            let sample = figures.get(&format!("{name}-{vms}")).map(Vec::as_slice);
+            let size = format!("{} hosts, {vms} virtual machines", vms.div_ceil(VMS_PER_HOST));
+            Line::new(size, median(sample.unwrap_or_default()), "")
+        };
+        Table {
+            title: format!("Scale: {title}"),
+            method: format!("Real OpenNebula with dummy drivers; MariaDB's files are in memory. {method}"),
+            unit,
+            goal: None,
+            lines: sizes(bench.vms).map(line).collect(),
+        }
+    };
+    Ok(TABLES.map(table).into())
+}
+
+/// Runs in the namespaces, and records figures.
+pub(crate) fn grow(args: &Args) -> Result<()> {
+    let mut front_end = FrontEnd::new(args)?;
+    let mut standby = configure(&mut front_end)?;
+    let (mut container, _) = front_end.start()?;
+    container.wait_started()?;
+    let mut cloud = Cloud::new(&front_end.bed)?;
+    for vms in sizes(args.vms) {
+        let record = |name: &str, value: f64| figure(&format!("{name}-{vms}"), value);
+        cloud.grow(&front_end.bed, vms)?;
+        cloud.report(&front_end.bed)?;
+        database(&front_end.bed, &record)?;
+        calls(&front_end.bed, vms, &record)?;
+        record("memory", mebibytes_of_family(container.pid()?));
+        record(
+            "backup",
+            seconds(|| container.exec(&[], &["onepod", "backup", "now"])?.success())?,
+        );
+
+        let (mut next, handover) = front_end.fail_over(container, &mut standby, Signal::TERM)?;
+        record("handover", handover);
+        next.stop()?;
+        drop(next);
+        record("drill", seconds(|| drill(&front_end.bed))?);
+
+        front_end.bed.pod.replace_empty_dirs()?;
+        let start;
+        (container, start) = front_end.start()?;
+        record("start", start);
+        record("exporter", seconds(|| wait_for_metrics(&container, vms))?);
+        record("onepod", peak_kb(container.pid()?) / 1024.0);
+        container.wait_started()?;
+    }
+    container.stop()
+}
+
+/// Returns the pod of the standby.
+fn configure(front_end: &mut FrontEnd) -> Result<Pod> {
+    let bed = &mut front_end.bed;
+    let options = ["--innodb-buffer-pool-size=1G", "--innodb-log-file-size=96M"];
+    bed.database.options.extend(options.map(str::to_owned));
+    bed.image.write("etc/scale.yaml", cloud::CONFIGURATION, 0o644)?;
+    bed.pod.set("ONEPOD_CONFIG", "/etc/scale.yaml");
+    bed.pod.set("ONEPOD_METRICS_INTERVAL", "600");
+    bed.pod.timeouts.ready = TIMEOUT;
+    bed.pod.timeouts.stop = TIMEOUT;
+    let mut standby = front_end.add_standby()?;
+    standby.timeouts = front_end.bed.pod.timeouts;
+    let pod = &mut front_end.bed.pod;
+    pod.add_volume("/backup")?;
+    pod.set("ONEPOD_BACKUP_REPOSITORY", "/backup");
+    pod.set("ONEPOD_BACKUP_PASSWORD", "only for the benchmark");
+    Ok(standby)
+}
+
+fn seconds<T>(work: impl FnOnce() -> Result<T>) -> Result<f64> {
+    let start = Instant::now();
+    work()?;
+    Ok(start.elapsed().as_secs_f64())
+}
+
+fn calls(bed: &TestBed, vms: u32, record: &impl Fn(&str, f64)) -> Result<()> {
+    let times = |count: u32, call: &dyn Fn(u32) -> Result<String>| {
+        let milliseconds = (0..count).map(|number| Ok(seconds(|| call(number))? * 1e3));
+        milliseconds.collect::<Result<Vec<f64>>>()
+    };
+    let one = |number: u32| bed.call("one.vm.info", &[Int((number * 61 % vms).into()), Bool(false)]);
+    record("call", percentile(&times(300, &one)?, 99));
+    let page = [Int(-2), Int(vms.saturating_sub(200).into()), Int(-200), Int(-1)];
+    record(
+        "page",
+        median(&times(5, &|_| bed.call("one.vmpool.info", &page))?),
+    );
+    record(
+        "hosts",
+        median(&times(5, &|_| bed.call("one.hostpool.info", &[]))?),
+    );
+    Ok(())
+}
+
+fn database(bed: &TestBed, record: &impl Fn(&str, f64)) -> Result<()> {
+    let value = |query: &str| -> Result<f64> {
+        let analyze =
+            "USE opennebula; ANALYZE TABLE vm_pool, history, host_pool, network_pool, vm_monitoring";
+        let output = bed.database.query(&format!("{analyze}; {query}"))?;
+        Ok(output.lines().last().context("no result")?.parse()?)
+    };
+    let size = "SELECT SUM(data_length + index_length) FROM information_schema.tables WHERE table_schema = 'opennebula' AND table_name";
+    record(
+        "database",
+        value(&format!("{size} NOT LIKE '%monitoring'"))? / 1024.0 / 1024.0,
+    );
+    record(
+        "row",
+        value(&format!("{size} = 'vm_monitoring'"))? / value("SELECT COUNT(*) FROM vm_monitoring")?,
+    );
+    Ok(())
+}
+
+fn wait_for_metrics(container: &Container, vms: u32) -> Result<()> {
+    until_every(Duration::from_millis(100), "the metrics", TIMEOUT, || {
+        let text = container.get("/metrics/opennebula")?.success()?;
+        ensure!(
+            !text.contains("onepod_pool_success{pool=\"hosts\"} 0"),
+            "the hosts were not read"
+        );
+        let found = text.matches("\nopennebula_vm_state{").count();
+        ensure!(found == vms as usize, "{found} virtual machines");
+        Ok(())
+    })
+}
+
+/// In a pod with a database of its own, as the chart's Job has.
+fn drill(bed: &TestBed) -> Result<()> {
+    bed.database
+        .query("DROP DATABASE IF EXISTS drill; CREATE DATABASE drill; GRANT ALL ON drill.* TO oneadmin")?;
+    let mut pod = bed.pod.sibling("drill")?;
+    pod.add_volume("/backup")?;
+    fs::remove_dir(pod.path("-backup"))?;
+    std::os::unix::fs::symlink(bed.pod.path("-backup"), pod.path("-backup"))?;
+    pod.environment
+        .retain(|name, _| !["ONEPOD_STANDBY", "ONEPOD_OWN_VOLUME"].contains(&name.as_str()));
+    pod.set("DB_NAME", "drill");
+    pod.command = ["/usr/local/bin/onepod", "drill"].map(str::to_owned).to_vec();
+    pod.timeouts.stop = TIMEOUT;
+    let mut container = Container::start(&bed.image, &mut pod, Stdout::File)?;
+    ensure!(container.wait()? == 0, "{}", container.output());
+    drop(container);
+    Ok(fs::remove_dir_all(pod.path(""))?)
+}

@@ -1,0 +1,164 @@
+//! A cloud of dummy hosts and virtual machines in real oned. The vendor's dummy monitoring is a Ruby process for each host, so the
+//! hosts' messages to monitord are sent from here.
+
+use std::fmt::Write as _;
+use std::io::Write as _;
+use std::net::TcpStream;
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Result, ensure};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use flate2::Compression;
+use flate2::write::ZlibEncoder;
+use support::opennebula::Value::{Bool, Int, Text};
+use support::opennebula::call;
+use support::testbed::TestBed;
+use support::wait::{GiveUp, until_every};
+
+use crate::load::{self, CLIENTS};
+use crate::table::print;
+
+/// As in the vendor's own test.
+pub(super) const VMS_PER_HOST: u32 = 16;
+
+/// The vendor's size; monitord must not try to start agents on hosts that are silent between two reports.
+pub(super) const CONFIGURATION: &str = "
+oned:
+  MAX_CONN: 240
+  VM_MAD[NAME=dummy]: {EXECUTABLE: one_vmm_dummy, TYPE: xml}
+monitord:
+  MONITORING_INTERVAL_HOST: 86400
+";
+
+/// Virtual machines that are created before the drivers must have finished with them.
+const BATCH: u32 = 500;
+const TIMEOUT: Duration = Duration::from_mins(5);
+
+const SYSTEM: &str =
+    "HYPERVISOR=dummy\nARCH=x86_64\nTOTALCPU=6400\nTOTALMEMORY=268435456\nCPUSPEED=2400\nVERSION=7\n";
+const HOST_USAGE: &str = "USEDMEMORY=134217728\nFREEMEMORY=134217728\nFREECPU=3200\nUSEDCPU=3200\nNETRX=123456789012\nNETTX=123456789012\n";
+/// What the KVM probes report of a guest.
+const VM_USAGE: &str = "CPU=12.5\nMEMORY=1048576\nNETRX=12345678901\nNETTX=12345678901\nNETRX_BW=1234\nNETTX_BW=1234\n\
+                        DISKRDBYTES=12345678901\nDISKWRBYTES=12345678901\nDISKRDIOPS=1234567\nDISKWRIOPS=1234567\n\
+                        DISKRDBYTES_BW=1234\nDISKWRBYTES_BW=1234\nDISKRDIOPS_BW=12\nDISKWRIOPS_BW=12\n";
+
+const VM: &str = "CPU = 1\nMEMORY = 1024\nDISK = [TYPE = fs, SIZE = 1, FORMAT = raw]\nGRAPHICS = [TYPE = VNC]\n\
+                  CONTEXT = [NETWORK = YES, SET_HOSTNAME = \"$NAME\"]\nNIC = [NETWORK_ID = 0]\n";
+
+#[derive(Debug)]
+pub(super) struct Cloud {
+    hosts: u32,
+    vms: u32,
+    datastore: i64,
+}
+
+impl Cloud {
+    pub(super) fn new(bed: &TestBed) -> Result<Self> {
+        let datastore = "NAME = dummy\nTYPE = SYSTEM_DS\nTM_MAD = dummy";
+        let datastore = bed
+            .call("one.datastore.allocate", &[Text(datastore), Int(-1)])?
+            .parse()?;
+        Ok(Self {
+            hosts: 0,
+            vms: 0,
+            datastore,
+        })
+    }
+
+    pub(super) fn grow(&mut self, bed: &TestBed, vms: u32) -> Result<()> {
+        let (session, hosts) = (bed.session(), vms.div_ceil(VMS_PER_HOST));
+        for host in self.hosts..hosts {
+            let name = format!("host-{host}");
+            bed.call(
+                "one.host.allocate",
+                &[Text(&name), Text("dummy"), Text("dummy"), Int(-1)],
+            )?;
+        }
+        for network in self.vms.div_ceil(250)..vms.div_ceil(250) {
+            let template = format!(
+                "NAME = net-{network}\nVN_MAD = dummy\nBRIDGE = br0\nAR = [TYPE = IP4, IP = 10.{network}.0.1, SIZE = 250]"
+            );
+            bed.call("one.vn.allocate", &[Text(&template), Int(-1)])?;
+        }
+        wait_for(
+            bed,
+            "network_pool WHERE body RLIKE '<STATE>[^0-9]*1'",
+            vms.div_ceil(250),
+        )?;
+        for host in self.hosts..hosts {
+            send("SYSTEM_HOST", host, SYSTEM)?;
+            send("BEACON_HOST", host, "1")?;
+        }
+        wait_for(bed, "host_pool WHERE state = 2", hosts)?;
+        self.hosts = hosts;
+        while self.vms < vms {
+            let end = vms.min(self.vms + BATCH);
+            load::each_client(|client| {
+                let mut numbers = (self.vms + client..end).step_by(CLIENTS as usize);
+                numbers.try_for_each(|number| self.deploy(&session, number))
+            })?;
+            wait_for(bed, "vm_pool WHERE state = 3 AND lcm_state = 3", end)?;
+            self.vms = end;
+            print(&format!("  {end} of {vms} virtual machines run"));
+        }
+        Ok(())
+    }
+
+    fn deploy(&self, session: &str, number: u32) -> Result<()> {
+        let template = VM.replace("NETWORK_ID = 0", &format!("NETWORK_ID = {}", number / 250));
+        let id = call(session, "one.vm.allocate", &[Text(&template), Bool(true)])?.parse()?;
+        let host = Int((number / VMS_PER_HOST).into());
+        call(
+            session,
+            "one.vm.deploy",
+            &[Int(id), host, Bool(false), Int(self.datastore), Text("")],
+        )
+        .map(drop)
+    }
+
+    /// Sends what all hosts report in one period, and waits until it is stored.
+    pub(super) fn report(&self, bed: &TestBed) -> Result<()> {
+        let before = count(bed, "vm_monitoring")?;
+        let usage = BASE64_STANDARD.encode(VM_USAGE);
+        for host in 0..self.hosts {
+            let mut vms = String::new();
+            for id in host * VMS_PER_HOST..self.vms.min((host + 1) * VMS_PER_HOST) {
+                writeln!(
+                    vms,
+                    "VM = [ID = {id}, DEPLOY_ID = one-{id}, MONITOR = \"{usage}\"]"
+                )?;
+            }
+            send("MONITOR_HOST", host, HOST_USAGE)?;
+            send("MONITOR_VM", host, &vms)?;
+        }
+        wait_for(bed, "vm_monitoring", before + self.vms)
+    }
+}
+
+/// The format of `MonitorClient` (7.4.0, `src/im_mad/remotes/lib/monitord_client.rb`).
+fn send(kind: &str, host: u32, text: &str) -> Result<()> {
+    let mut packed = ZlibEncoder::new(Vec::new(), Compression::fast());
+    packed.write_all(text.as_bytes())?;
+    let (payload, now) = (
+        BASE64_STANDARD.encode(packed.finish()?),
+        SystemTime::UNIX_EPOCH.elapsed()?,
+    );
+    let message = format!("{kind} SUCCESS {host} {} {payload}", now.as_secs());
+    Ok(TcpStream::connect("127.0.0.1:4124")?.write_all(message.as_bytes())?)
+}
+
+fn count(bed: &TestBed, rows: &str) -> Result<u32> {
+    let count = bed
+        .database
+        .query(&format!("SELECT COUNT(*) FROM opennebula.{rows}"))?;
+    Ok(count.trim().parse()?)
+}
+
+fn wait_for(bed: &TestBed, rows: &str, expected: u32) -> Result<()> {
+    until_every(Duration::from_millis(250), rows, TIMEOUT, || {
+        let found = count(bed, rows).map_err(|error| GiveUp(error.to_string()))?;
+        ensure!(found >= expected, "{found} of {expected}");
+        Ok(())
+    })
+}
