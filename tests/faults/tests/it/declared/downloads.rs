@@ -78,7 +78,7 @@ fn joining_waits_for_objects() -> Result<()> {
         server.set(WebServer::STALLS);
         write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
         declare(bed, IMAGE)?;
-        bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", "127.0.0.2");
+        bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", "192.0.2.1");
         let mut front_end = bed.start()?;
         front_end.wait_ready()?;
         let joined = front_end.exec(&[], &["onepod", "host", "join-script"])?;
