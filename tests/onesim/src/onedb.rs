@@ -85,6 +85,12 @@ pub(crate) fn main(arguments: &[String]) -> u8 {
 }
 
 fn run(command: &str, arguments: Arguments<'_>) -> Result<(String, u8), String> {
+    match command {
+        "purge-done" => return purge::done(&arguments),
+        // A simulated virtual machine has one history record, and the last two stay.
+        "purge-history" => return Ok((String::new(), 0)),
+        _ => {}
+    }
     let backend = backend(&arguments)?;
     if command == "restore" {
         let file = arguments.positional.first();
@@ -109,9 +115,6 @@ fn run(command: &str, arguments: Arguments<'_>) -> Result<(String, u8), String> 
         "upgrade" => tool.upgrade(),
         "backup" => Ok((tool.backup(tool.arguments.positional.first().copied())?.1, 0)),
         "fsck" => tool.fsck(),
-        "purge-done" => purge::done(&tool.db, &tool.arguments),
-        // A simulated virtual machine has one history record, and the last two stay.
-        "purge-history" => Ok((String::new(), 0)),
         other => Err(format!("Command {other} is not simulated")),
     }
 }

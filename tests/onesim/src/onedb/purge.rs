@@ -1,4 +1,4 @@
-//! `onedb purge-done`. The real one sends the same statements through oned's API.
+//! `onedb purge-done`. The real one sends the same statements through oned's API, so this one connects as oned does.
 
 use std::fmt::Write as _;
 
@@ -7,9 +7,19 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
 use crate::cli::Arguments;
+use crate::config::Config;
 use crate::db::Db;
+use crate::oned::mysql_address;
+use crate::place::Place;
 
-pub(super) fn done(db: &Db, arguments: &Arguments<'_>) -> Result<(String, u8), String> {
+pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
+    let place = Place::from_environment();
+    let config = Config::load(&place)?;
+    let db = match config.get_in("DB", "BACKEND", "") {
+        "sqlite" => Db::sqlite(&place.var().join("one.db"), 2500),
+        _ => Db::existing_mysql(mysql_address(&config)),
+    };
+    let db = db.map_err(|error| error.0)?;
     let start = second(arguments, "--start")?.unwrap_or(0);
     let end = second(arguments, "--end")?.unwrap_or(Timestamp::now().as_second());
     let mut output = String::new();
