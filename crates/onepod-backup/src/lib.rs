@@ -13,10 +13,11 @@
 
 use std::fmt;
 
+use onepod_database::mysql::MySqlError;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
-use onepod_settings::{Backup, Secret, Settings};
+use onepod_settings::{Backup, MySql, Secret, Settings};
 use sha2::{Digest as _, Sha256};
 
 pub mod create;
@@ -47,23 +48,41 @@ pub use restic::Restic;
 
 /// Why a backup or a restore failed, for people. It implements no `Error`, so that every error converts to it.
 #[derive(Debug)]
-pub struct BackupError(String);
+pub struct BackupError {
+    text: String,
+    is_of_server: bool,
+}
 
 impl BackupError {
     pub fn new(text: impl Into<String>) -> Self {
-        Self(text.into())
+        Self {
+            text: text.into(),
+            is_of_server: false,
+        }
+    }
+
+    pub(crate) fn of_server(error: &MySqlError, server: &MySql) -> Self {
+        Self {
+            text: error.describe(server),
+            is_of_server: true,
+        }
+    }
+
+    /// Whether a request to the database server has failed, which may succeed later.
+    pub fn is_of_server(&self) -> bool {
+        self.is_of_server
     }
 }
 
 impl fmt::Display for BackupError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        f.write_str(&self.text)
     }
 }
 
 impl<E: std::error::Error> From<E> for BackupError {
     fn from(error: E) -> Self {
-        Self(error.to_string())
+        Self::new(error.to_string())
     }
 }
 

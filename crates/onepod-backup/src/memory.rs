@@ -102,7 +102,7 @@ pub async fn store(
     {
         row::write(server, &versioned::to_json(installation)?)
             .await
-            .map_err(|error| BackupError::new(error.describe(server)))?;
+            .map_err(|error| BackupError::of_server(&error, server))?;
     }
     keep_on_volume(installation, paths)
 }
@@ -121,7 +121,7 @@ pub async fn in_database(settings: &Settings) -> Result<Option<Installation>, Ba
     };
     match row::read(server).await {
         Ok(text) => Ok(text.map(|text| versioned::parse(text.as_bytes())).transpose()?),
-        Err(error) => Err(BackupError::new(error.describe(server))),
+        Err(error) => Err(BackupError::of_server(&error, server)),
     }
 }
 
@@ -175,7 +175,7 @@ pub(super) async fn erase(settings: &Settings, paths: &Paths) -> Result<(), Back
     if let Database::MySql(server) = settings.database() {
         row::remove(server)
             .await
-            .map_err(|error| BackupError::new(error.describe(server)))?;
+            .map_err(|error| BackupError::of_server(&error, server))?;
     }
     Ok(files::remove(&paths.installation())?)
 }

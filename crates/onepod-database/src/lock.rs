@@ -109,6 +109,15 @@ impl Guard {
         std::future::pending().await
     }
 
+    /// Waits while the lease is suspended. Returns whether this front-end may write, or has lost the lease for good.
+    pub async fn is_held_again(&self) -> bool {
+        let Some(mut state) = self.lease_state() else {
+            return true;
+        };
+        let settled = state.wait_for(|state| !matches!(state, LeaseState::Fenced(_)));
+        settled.await.is_ok_and(|state| *state == LeaseState::Held)
+    }
+
     /// Releases the lease, so that the next front-end need not wait for its end. Call it only after everything that writes
     /// to the database has stopped.
     pub async fn release(self) {

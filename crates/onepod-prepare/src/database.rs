@@ -3,7 +3,11 @@
 //! It writes onepod's own tables (the lease, the mark of the bootstrap), and empties a database whose bootstrap was
 //! interrupted. All other tables belong to oned and the migration.
 
+use std::fmt::Display;
+
 use onepod_backup::decision::Content;
+use onepod_backup::installation::Installation;
+use onepod_backup::{BackupError, memory};
 use onepod_database::bootstrap::{self, Mark};
 use onepod_database::contents::{Charsets, Contents};
 use onepod_database::lock::acquire::LeaseRequest;
@@ -19,6 +23,7 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Restore, Settings};
 use onepod_status::{DatabaseLock, DatabaseView, Stage, StatusBoard};
+use tokio::time;
 
 use crate::admit::dumps;
 use crate::marker::Marker;
@@ -144,9 +149,49 @@ impl OpenDatabase {
         self.state = state;
     }
 
+    /// Repeats a step whose errors are the server's, for as long as this front-end keeps the lease. A start waits for a server that goes
+    /// away, as it does for one that was never there.
+    pub(crate) async fn retry<T, E: Display>(
+        &self,
+        stage: &Stage,
+        is_of_server: impl Fn(&E) -> bool,
+        step: impl AsyncFn() -> Result<T, E>,
+    ) -> Result<T, E> {
+        let mut attempt = 0;
+        loop {
+            let error = match step().await {
+                Err(error) if self.guard.proof().is_some() && is_of_server(&error) => error,
+                result => return result,
+            };
+            stage.waiting(&error.to_string());
+            time::sleep(mysql::retry_delay(attempt)).await;
+            attempt = attempt.saturating_add(1);
+            if !self.guard.is_held_again().await {
+                return Err(error);
+            }
+        }
+    }
+
+    /// Records the installation in the database and on the volume.
+    pub(crate) async fn store(
+        &self,
+        installation: &Installation,
+        paths: &Paths,
+        stage: &Stage,
+    ) -> Result<(), BackupError> {
+        let store = async || memory::store(installation, &self.settings, paths).await;
+        self.retry(stage, BackupError::is_of_server, store).await
+    }
+
     /// Judges the database once more, after its content was replaced.
-    pub(crate) async fn refresh(&mut self, paths: &Paths, board: &StatusBoard) -> Result<(), String> {
-        self.contents = inspect(&self.settings, paths).await?;
+    pub(crate) async fn refresh(
+        &mut self,
+        paths: &Paths,
+        board: &StatusBoard,
+        stage: &Stage,
+    ) -> Result<(), String> {
+        let inspect = async || inspect(&self.settings, paths).await;
+        self.contents = self.retry(stage, |_| true, inspect).await?;
         let needed = Schema::installed(paths)?;
         self.set_state(DatabaseState::new(&self.contents, Some(&needed)), paths, board);
         Ok(())
@@ -235,11 +280,16 @@ impl OpenDatabase {
             ));
             match self.settings.database() {
                 Database::Sqlite => sqlite::set_aside(&paths.sqlite(), "incomplete"),
-                Database::MySql(server) => mysql::with_connection(server, async |connection| {
-                    mysql::drop_tables(connection, server, &self.contents.tables).await
-                })
-                .await
-                .map_err(|error| error.describe(server)),
+                Database::MySql(server) => {
+                    let empty = async || {
+                        mysql::with_connection(server, async |connection| {
+                            mysql::drop_tables(connection, server, &self.contents.tables).await
+                        })
+                        .await
+                        .map_err(|error| error.describe(server))
+                    };
+                    self.retry(stage, |_| true, empty).await
+                }
             }
             .map_err(failed)?;
             self.state = DatabaseState::Empty;
@@ -247,9 +297,8 @@ impl OpenDatabase {
             self.contents = Contents::default();
         }
         if self.state == DatabaseState::Empty && self.contents.mark() != Some(Mark::Begun) {
-            set_mark(&self.settings, paths, Mark::Begun)
-                .await
-                .map_err(failed)?;
+            let mark = async || set_mark(&self.settings, paths, Mark::Begun).await;
+            self.retry(stage, |_| true, mark).await.map_err(failed)?;
         }
         Ok(())
     }

@@ -254,7 +254,7 @@ impl Import<'_> {
         source: &Source,
         one_key: &Secret,
     ) -> Result<Imported, BackupError> {
-        let refresh = database.refresh(self.paths, self.board);
+        let refresh = database.refresh(self.paths, self.board, self.stage);
         refresh.await.map_err(BackupError::new)?;
         if let Database::MySql(server) = self.settings.database()
             && self.settings.converts_charset()
@@ -266,7 +266,7 @@ impl Import<'_> {
             let converted = convert.await.map_err(|error| error.describe(server));
             let tables = converted.map_err(BackupError::new)?;
             tracing::info!("import: converted {tables} tables to utf8mb4");
-            let refresh = database.refresh(self.paths, self.board);
+            let refresh = database.refresh(self.paths, self.board, self.stage);
             refresh.await.map_err(BackupError::new)?;
         }
         match &database.state {

@@ -94,7 +94,8 @@ pub(crate) async fn run(
 ) -> Result<Outcome, BackupError> {
     let settings = &database.settings.clone();
     let name = database::describe(settings, paths);
-    let memory = memory::recall(settings, paths).await?;
+    let recall = async || memory::recall(settings, paths).await;
+    let memory = database.retry(stage, BackupError::is_of_server, recall).await?;
     let is_left_over = |request| {
         let own = memory.installation.as_ref();
         own.is_some_and(|own| own.requests.standing(request) != Standing::New)
@@ -143,10 +144,13 @@ pub(crate) async fn run(
         };
         match Box::pin(restoring.run(plan, request, database)).await? {
             Ok((installation, findings)) => {
-                database.refresh(paths, board).await.map_err(BackupError::new)?;
+                database
+                    .refresh(paths, board, stage)
+                    .await
+                    .map_err(BackupError::new)?;
                 let mut installation = installation.unwrap_or_default();
                 decision::settle(&mut installation, &facts, Standing::Done);
-                memory::store(&installation, settings, paths).await?;
+                database.store(&installation, paths, stage).await?;
                 return Ok(Outcome::Ready(Box::new(Ready {
                     installation,
                     restored: Some(findings),

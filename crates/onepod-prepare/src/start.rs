@@ -212,7 +212,8 @@ impl<'a> Start<'a> {
         if interrupted.is_none() {
             database.begin_bootstrap(paths, &stage).await?;
         }
-        memory::store(installation, &database.settings, paths)
+        database
+            .store(installation, paths, &stage)
             .await
             .map_err(PrepareError::Restore)?;
         board.set_installation(installation.view());
@@ -247,6 +248,8 @@ impl<'a> Start<'a> {
         interrupted: Option<Marker>,
     ) -> Result<(), PrepareError> {
         let stage = self.board.stage("migrate");
+        // Only a migration that has begun must end with the lease. If that is lost for good, it says so.
+        database.guard.is_held_again().await;
         migrate::migrate(database, interrupted, self.paths, self.board, self.tools, &stage).await?;
         stage.done();
         Ok(())

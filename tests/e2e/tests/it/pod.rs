@@ -34,7 +34,7 @@ pub(crate) fn states(pod: &Pod) -> impl Iterator<Item = &ContainerState> {
     containers.flat_map(|container| container.state.iter().chain(&container.last_state))
 }
 
-/// Name and phase, what a container waits for, exit codes, and restarts.
+/// Name and phase, what a container waits for, exit codes with their reasons, and restarts.
 pub(crate) fn describe(pod: &Pod) -> String {
     let phase = pod
         .status
@@ -53,6 +53,7 @@ pub(crate) fn describe(pod: &Pod) -> String {
         words.extend(waiting.map(|reason| format!("({reason})")));
         let exited = state.terminated.as_ref().filter(|end| end.exit_code != 0);
         words.extend(exited.map(|end| format!("(exit code {})", end.exit_code)));
+        words.extend(exited.and_then(|end| end.message.clone()));
     }
     words.extend((restarts(pod) > 0).then(|| format!("{} restarts", restarts(pod))));
     words.join(" ")
@@ -82,12 +83,12 @@ mod tests {
             "phase": "Pending",
             "containerStatuses": [{
                 "name": "opennebula", "image": "x", "imageID": "", "ready": false, "restartCount": 2,
-                "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": {"exitCode": 64}},
+                "state": {"waiting": {"reason": "CrashLoopBackOff"}}, "lastState": {"terminated": {"exitCode": 64, "message": "DB_PORT"}},
             }],
         }));
         assert_eq!(
             describe(&pod),
-            "opennebula-0 pending (CrashLoopBackOff) (exit code 64) 2 restarts"
+            "opennebula-0 pending (CrashLoopBackOff) (exit code 64) DB_PORT 2 restarts"
         );
     }
 }

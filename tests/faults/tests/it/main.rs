@@ -49,6 +49,7 @@ mod rollback;
 mod services;
 mod stalls;
 mod stops;
+mod unsteady;
 mod upgrade;
 mod volume;
 mod writes;

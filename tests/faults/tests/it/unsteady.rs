@@ -1,0 +1,94 @@
+//! The database fails one request of a start that already has the lease. The start waits, as it does before it has the lease.
+
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::time::Duration;
+use std::{io, thread};
+
+use anyhow::Result;
+use support::container::Container;
+use support::testbed::TestBed;
+
+use crate::fault;
+
+/// The first connection takes the lease. A first start makes six more before oned's.
+const LATER_CONNECTIONS: std::ops::RangeInclusive<usize> = 2..=7;
+
+/// Passes connections on to the server, except for the one with a number, which it hands to the test.
+struct Relay {
+    chosen: Receiver<TcpStream>,
+}
+
+impl Relay {
+    fn start(bed: &mut TestBed, number: usize) -> Result<Self> {
+        let listener = TcpListener::bind((bed.database.address(), 0))?;
+        bed.pod.set("DB_PORT", &listener.local_addr()?.port().to_string());
+        let (server, (sender, chosen)) = (bed.database.address().to_owned(), mpsc::channel());
+        thread::spawn(move || Self::serve(&listener, &server, number, &sender));
+        Ok(Self { chosen })
+    }
+
+    fn serve(listener: &TcpListener, server: &str, number: usize, chosen: &Sender<TcpStream>) -> Result<()> {
+        for (count, client) in (1..).zip(listener.incoming()) {
+            let client = client?;
+            if count == number {
+                chosen.send(client)?;
+                continue;
+            }
+            let server = TcpStream::connect((server, 3306))?;
+            for (mut from, mut to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
+                to.set_nodelay(true)?;
+                thread::spawn(move || io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both)));
+            }
+        }
+        Ok(())
+    }
+
+    fn wait(&self) -> Result<TcpStream> {
+        Ok(self.chosen.recv_timeout(Duration::from_mins(1))?)
+    }
+}
+
+fn start_with_a_closed_connection(bed: &mut TestBed, number: usize) -> Result<Container> {
+    let relay = Relay::start(bed, number)?;
+    let mut front_end = bed.start()?;
+    drop(relay.wait()?);
+    front_end.wait_output("ssh: done")?;
+    Ok(front_end)
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_start_outlasts_a_closed_connection() -> Result<()> {
+    fault(a_start_outlasts_a_closed_connection, |bed| {
+        for number in LATER_CONNECTIONS {
+            bed.database.clear()?;
+            bed.pod.replace_volume()?;
+            start_with_a_closed_connection(bed, number)?.stop()?;
+        }
+        Ok(())
+    })
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_start_outlasts_a_stall() -> Result<()> {
+    fault(a_start_outlasts_a_stall, |bed| {
+        bed.pod.set("ONEPOD_LEASE_DURATION", "7");
+        let relay = Relay::start(bed, *LATER_CONNECTIONS.start())?;
+        let mut front_end = bed.start()?;
+        let _silent = relay.wait()?;
+        bed.database.freeze()?;
+        front_end.wait_output("cannot renew the lease")?;
+        front_end.wait_output("database: waiting")?;
+        bed.database.thaw()?;
+        front_end.wait_ready()?;
+        front_end.stop()
+    })
+}
