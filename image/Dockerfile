@@ -47,10 +47,11 @@ RUN --mount=type=bind,from=key,target=/mnt/key --mount=type=bind,source=image/in
     --mount=type=bind,source=image/packages,target=/mnt/packages --mount=type=secret,id=apt --mount=type=secret,id=ca \
     --mount=type=bind,source=image/check.sh,target=/mnt/check.sh --mount=type=secret,id=auth \
     bash /mnt/install.sh && bash /mnt/check.sh
-COPY --chmod=0644 image/bytecode.rb /usr/share/onepod/
-# Saves a part of the start of each driver, server and command. An empty RUBYOPT disables the cache.
-ENV RUBYOPT=-r/usr/share/onepod/bytecode.rb
+# Saves a part of the start of each driver, server and command. An empty RUBYLIB disables the cache.
+ENV RUBYLIB=/usr/share/onepod/ruby
 RUN --mount=type=bind,source=image/compile_bytecode.rb,target=/mnt/compile_bytecode.rb \
+    --mount=type=bind,source=image/bytecode.rb,target=/mnt/bytecode.rb \
+    install -D -m 0644 /mnt/bytecode.rb "${RUBYLIB}/rubygems.rb" && \
     LC_ALL=C.UTF-8 HOME=/var/lib/one ruby /mnt/compile_bytecode.rb
 COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
 COPY --chmod=0644 image/services.toml image/keep-alive.cjs /usr/share/onepod/

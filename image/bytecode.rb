@@ -1,9 +1,10 @@
 # frozen_string_literal: true
 
-# Lets Ruby load the bytecode that compile_bytecode.rb has stored in the image. RUBYOPT names this file.
+# Lets Ruby load the bytecode that compile_bytecode.rb has stored in the image. The image has this file as rubygems.rb
+# in RUBYLIB: Ruby loads that first, and RubyGems is a fifth of a driver's start.
 module OnepodBytecode
   # Bytecode is valid for one build of Ruby.
-  DIRECTORY = "#{__dir__}/bytecode/#{RUBY_VERSION}-#{RUBY_PATCHLEVEL}-#{RUBY_PLATFORM}"
+  DIRECTORY = "#{File.dirname(__dir__)}/bytecode/#{RUBY_VERSION}-#{RUBY_PATCHLEVEL}-#{RUBY_PLATFORM}"
 
   # An entry is the length of the source, the source itself, and its bytecode.
   def self.pack(source, bytecode)
@@ -27,3 +28,6 @@ module OnepodBytecode
 
   RubyVM::InstructionSequence.singleton_class.prepend(self)
 end
+
+$LOAD_PATH.reject! { |directory| File.identical?(directory, __dir__) }
+require 'rubygems'

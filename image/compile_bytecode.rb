@@ -40,7 +40,7 @@ def compile(path)
   first if first == second && Process.last_status.success?
 end
 
-files = loaded_files.grep(%r{\A/.*\.rb\z}).grep_v(%r{/rubygems(/|\.rb)}) | Dir["#{RUBY_LIB_LOCATION}/**/*.rb"]
+files = loaded_files.grep(%r{\A/.*\.rb\z}) | Dir['/usr/lib/one/{ruby/**,mads}/*.rb']
 stored = files.sort.count do |path|
   bytecode = compile(path) or next
   FileUtils.mkdir_p(File.dirname(OnepodBytecode::DIRECTORY + path))

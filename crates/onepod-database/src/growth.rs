@@ -77,3 +77,30 @@ async fn numbers(
         .into_iter()
         .filter_map(|(name, number)| Some((name, number.parse().ok()?))))
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn sqlite_has_the_size_of_its_file() {
+        let (scratch, settings) = (scratch::Scratch::new(), scratch::settings(&[]));
+        let paths = &scratch.paths;
+        fs::create_dir_all(paths.data()).unwrap();
+        fs::write(paths.sqlite(), "").unwrap();
+        let rows = [
+            "CREATE TABLE vm_pool (state)",
+            "INSERT INTO vm_pool VALUES (6), (3), (6)",
+        ];
+        query::execute(&rows, &settings, paths).await.unwrap();
+
+        let file = fs::metadata(paths.sqlite()).unwrap().len();
+        assert_eq!(
+            bytes(&settings, paths).await,
+            Ok([("other".to_owned(), file)].into())
+        );
+        assert_eq!(finished_vms(&settings, paths).await, Ok(2));
+    }
+}

@@ -39,8 +39,8 @@ Texts may be saved with CRLF, a byte order mark, blank lines around them, or as 
 value are ignored, except in the passwords of the database and of LDAP. Certificates may be joined, indented, or in binary form.
 
 Of the container's other variables, services get `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY`, `NO_PROXY` (also in lower case),
-`SSL_CERT_FILE`, `SSL_CERT_DIR`, `NODE_EXTRA_CA_CERTS`, `REQUESTS_CA_BUNDLE`, `CURL_CA_BUNDLE`, `AWS_CA_BUNDLE`, `RUBYOPT`, `TZ`, `LANG`,
-`LANGUAGE`, `LC_ALL` and `LC_CTYPE`. With a proxy, `localhost`, `127.0.0.1` and `::1` are added to `NO_PROXY`. The log names the
+`SSL_CERT_FILE`, `SSL_CERT_DIR`, `NODE_EXTRA_CA_CERTS`, `REQUESTS_CA_BUNDLE`, `CURL_CA_BUNDLE`, `AWS_CA_BUNDLE`, `RUBYOPT`, `RUBYLIB`, `TZ`,
+`LANG`, `LANGUAGE`, `LC_ALL` and `LC_CTYPE`. With a proxy, `localhost`, `127.0.0.1` and `::1` are added to `NO_PROXY`. The log names the
 variables that are passed and those that are not.
 
 Other variables for the programs of a service are `ONEPOD_ENV_SERVICE__NAME`, such as `ONEPOD_ENV_fireedge__NODE_OPTIONS`; the service

@@ -97,14 +97,15 @@ impl TestBed {
 
     /// Starts oned without onepod, as the packages would, on the files of a front-end that has run and stopped.
     pub fn start_plain_oned(&mut self) -> Result<Container> {
-        let plain = ["/bin/sh", "-c", "onepod render && HOME=/var/lib/one exec oned -f"];
+        let oned = "onepod render && exec env -u RUBYLIB -u MALLOC_MMAP_THRESHOLD_ HOME=/var/lib/one oned -f";
+        let plain = ["/bin/sh", "-c", oned];
         let usual = std::mem::replace(&mut self.pod.command, plain.map(str::to_owned).to_vec());
         let container = self.start();
         self.pod.command = usual;
         let mut container = container?;
         until("oned", self.pod.timeouts.ready, || {
             container.expect_running()?;
-            self.call("one.system.version", &[])
+            self.call("one.user.info", &[Value::Int(-1)])
         })?;
         Ok(container)
     }

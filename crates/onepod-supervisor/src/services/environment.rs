@@ -11,7 +11,7 @@ use onepod_settings as settings;
 use onepod_settings::overrides::mask;
 use onepod_settings::trust;
 
-const PASSED: [&str; 12] = [
+const PASSED: [&str; 13] = [
     "TZ",
     "LANG",
     "LANGUAGE",
@@ -23,8 +23,9 @@ const PASSED: [&str; 12] = [
     "REQUESTS_CA_BUNDLE",
     "CURL_CA_BUNDLE",
     "AWS_CA_BUNDLE",
-    // The image loads its cache of bytecode with it.
     "RUBYOPT",
+    // The image loads its cache of bytecode with it.
+    "RUBYLIB",
 ];
 
 /// Also passed in lower case.

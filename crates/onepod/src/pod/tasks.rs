@@ -154,8 +154,8 @@ async fn wait_for_operations(cx: Arc<Context>) -> Result<(), String> {
 fn expect_no_statements(cx: &Context) -> Result<(), String> {
     // Otherwise oned may be waiting for another server, which has a write from it.
     let is_alone =
-        federation::is_single(&cx.paths) && matches!(federation::follows_master(&cx.paths), Ok(false));
-    let is_quiet = is_alone && cx.traffic.as_ref().is_some_and(Traffic::is_quiet);
+        || federation::is_single(&cx.paths) && matches!(federation::follows_master(&cx.paths), Ok(false));
+    let is_quiet = cx.traffic.as_ref().is_some_and(Traffic::is_quiet) && is_alone();
     is_quiet
         .then_some(())
         .ok_or("a statement may be in flight".to_owned())

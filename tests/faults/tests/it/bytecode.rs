@@ -20,8 +20,11 @@ fn replaced_files_win() -> Result<()> {
         let front_end = bed.start_with_data()?;
         let oned = front_end.pid_of(&front_end.service("oned")?)?;
         let environment = fs::read_to_string(format!("/proc/{oned}/environ"))?;
-        ensure!(environment.contains("RUBYOPT=-r/usr/share/onepod/bytecode.rb"));
+        ensure!(environment.contains("RUBYLIB=/usr/share/onepod/ruby"));
         let ruby = |script: &str| front_end.exec(&[], &["ruby", "-e", script])?.success();
+        let gems =
+            ruby("print !!RubyVM::InstructionSequence.load_iseq(Gem.method(:path).source_location[0])")?;
+        ensure!(gems == "true", "RubyGems is not in the cache");
         let found = ruby(LOOK_UP)?;
         let path = found.strip_prefix("true /").with_context(|| found.clone())?;
 

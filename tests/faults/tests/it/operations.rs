@@ -109,3 +109,29 @@ fn only_an_idle_oned_is_killed() -> Result<()> {
         Ok(())
     })
 }
+
+/// A slave may wait for its master, which the proxy cannot see. This one's master is a closed port of the test's network.
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_slave_is_not_killed() -> Result<()> {
+    const SLAVE: &str = "oned: {FEDERATION: {MODE: SLAVE, MASTER_ONED: 'http://127.0.0.1:9/RPC2'}}\n";
+    fault(a_slave_is_not_killed, |bed| {
+        bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+        bed.create_stopped()?;
+        bed.image.scale_time("1.0")?;
+        bed.image.write("etc/slave.yaml", SLAVE, 0o644)?;
+        bed.pod.set("ONEPOD_CONFIG", "/etc/slave.yaml");
+        let mut front_end = bed.start()?;
+        front_end.wait_ready()?;
+        front_end.stop()?;
+        let output = front_end.output();
+        ensure!(
+            output.contains("oned: stopping") && !output.contains(SKIPPED),
+            "{output}"
+        );
+        Ok(())
+    })
+}

@@ -19,7 +19,7 @@ impl Pod {
             ("HOME", "/var/lib/one"),
             ("LANG", "C.UTF-8"),
             ("TMP", "/tmp/oneadmin"),
-            ("RUBYOPT", "-r/usr/share/onepod/bytecode.rb"),
+            ("RUBYLIB", "/usr/share/onepod/ruby"),
             ("MALLOC_MMAP_THRESHOLD_", "131072"),
             ("HOSTNAME", &self.hostname),
         ];
