@@ -65,6 +65,12 @@ pub(crate) fn cost_of_process(pid: u32) -> Cost {
     }
 }
 
+/// The resident memory of a process that is not that of a file, which the kernel could drop.
+pub(crate) fn anonymous_kb(pid: u32) -> f64 {
+    let status = process(pid).and_then(|process| process.status());
+    status.ok().and_then(|status| status.rssanon).unwrap_or_default() as f64
+}
+
 /// User and system time of a process, without its children.
 pub(crate) fn cpu_seconds(pid: u32) -> f64 {
     let stat = process(pid).and_then(|process| process.stat());

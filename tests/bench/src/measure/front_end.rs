@@ -122,16 +122,11 @@ impl FrontEnd {
 
     /// Starts oned as the packages do, with the files that the last container has left; the same result.
     pub(super) fn start_plain(&mut self) -> Result<(Container, f64)> {
-        let plain = "onepod render && exec env -u RUBYOPT -u MALLOC_MMAP_THRESHOLD_ oned -f";
-        let usual = std::mem::replace(
-            &mut self.bed.pod.command,
-            ["/bin/sh", "-c", plain].map(str::to_owned).to_vec(),
-        );
         // A killed oned leaves it.
         let _ = fs::remove_file(self.bed.pod.path("run/lock/one/one"));
-        let started = self.start();
-        self.bed.pod.command = usual;
-        started
+        let start = Instant::now();
+        let container = self.bed.start_plain_oned()?;
+        Ok((container, start.elapsed().as_secs_f64()))
     }
 
     /// Sets what the chart sets for two replicas, and returns the other pod.

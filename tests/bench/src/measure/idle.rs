@@ -10,7 +10,7 @@ use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
 use crate::stats::percentile;
 use crate::table::{Line, Table, print};
-use crate::usage::cost_of_process;
+use crate::usage::{anonymous_kb, cost_of_process};
 
 /// The kubelet's default.
 const PROBE_INTERVAL: Duration = Duration::from_secs(10);
@@ -38,9 +38,12 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         of("wakes-alone").len()
     );
     let memory = |program: &str, name: &str| {
-        let rss = of(name);
+        let rss = of(&format!("rss-{name}"));
         let first = rss.first().copied().unwrap_or_default();
-        let remark = format!("at the end; {first:.0} kB half a minute after the start");
+        let own = percentile(of(&format!("anonymous-{name}")), 100);
+        let remark = format!(
+            "at the end; {first:.0} kB half a minute after the start; {own:.0} kB are not pages of files"
+        );
         Line::new(program, rss.last().copied().unwrap_or_default(), remark)
     };
     let wakeups = |program: &str, name: &str| {
@@ -58,9 +61,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             method: method.clone(),
             unit: "kB",
             goal: Some("≤ 8,192 kB; ≤ 10,000 kB when active with a standby".to_owned()),
-            lines: FRONT_ENDS
-                .map(|(program, name)| memory(program, &format!("rss-{name}")))
-                .into(),
+            lines: FRONT_ENDS.map(|(program, name)| memory(program, name)).into(),
         },
         Table {
             title: "Idle front-end: wake-ups of PID 1 a second".to_owned(),
@@ -113,6 +114,7 @@ fn watch_all(containers: &[(&str, &Container)], minutes: u32) -> Result<()> {
         for ((name, container), before) in containers.iter().zip(&mut before) {
             let now = cost_of_process(container.pid()?);
             figure(&format!("rss-{name}"), now.rss_kb);
+            figure(&format!("anonymous-{name}"), anonymous_kb(container.pid()?));
             let wakeups = now.wakeups - std::mem::replace(before, now.wakeups);
             figure(&format!("wakes-{name}"), wakeups / start.elapsed().as_secs_f64());
         }

@@ -6,6 +6,7 @@ use anyhow::Result;
 use rustix::process::Signal;
 use support::container::Container;
 use support::opennebula::Value::{Empty, Text};
+use support::testbed::TestBed;
 use support::wait::pause;
 
 use super::Bench;
@@ -40,13 +41,13 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         let of = |(program, setup): &(&str, &str)| line(program, &format!("{name}-{setup}"));
         setups.iter().map(of).collect()
     };
-    let table = |title: &str, method: &str, unit, goal: &str, lines| Table {
+    let table = |title: &str, method: &str, unit, goal: Option<&str>, lines| Table {
         title: format!("Beside plain oned: {title}"),
         method: format!(
             "Real OpenNebula, with all services under onepod; median of {RUNS} runs in turn. {method}"
         ),
         unit,
-        goal: Some(goal.to_owned()),
+        goal: goal.map(str::to_owned),
         lines,
     };
     let calls = |method| {
@@ -59,41 +60,58 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         line("planned handover", "handover"),
         line("lost node", "lost"),
     ];
+    let statements = figures.get("statements-plain").map(Vec::as_slice);
+    let statements = format!(
+        "The same reads; each is {:.1} statements.",
+        median(statements.unwrap_or_default())
+    );
+    let read = vec![
+        line("plain oned", "oned-plain"),
+        line("oned under onepod", "oned-default"),
+        line("PID 1, for the proxy and the log", "onepod-default"),
+    ];
     Ok(vec![
         table(
             "reads",
             &calls("one.user.info"),
             "1/s",
-            "≥ 0.95 ×",
+            Some("≥ 0.95 ×"),
             lines("reads", &[PLAIN, DEFAULT]),
         ),
         table(
             "writes",
             &calls("one.user.update"),
             "1/s",
-            "≥ 0.95 ×",
+            Some("≥ 0.95 ×"),
             lines("writes", &[PLAIN, DEFAULT]),
         ),
-        table("time of a start", start, "s", "≤ 0.85 ×", lines("start", &all)),
+        table("processor time of a read", &statements, "ms", None, read),
+        table(
+            "time of a start",
+            start,
+            "s",
+            Some("≤ 0.85 ×"),
+            lines("start", &all),
+        ),
         table(
             "processor time of a start",
             "oned, its drivers and PID 1.",
             "s",
-            "≤ 0.65 ×",
+            Some("≤ 0.65 ×"),
             lines("cpu", &all),
         ),
         table(
             "memory",
             "PSS of oned and its drivers.",
             "MiB",
-            "≤ 0.7 × with only KVM",
+            Some("≤ 0.7 × with only KVM"),
             lines("memory", &all),
         ),
         table(
             "failover",
             "From SIGTERM or SIGKILL for an idle front-end to the standby's first write; all drivers, TLS, a lease of 7 s, no Kubernetes.",
             "s",
-            "handover ≤ 1.2 ×; lost node ≤ 7 s + 0.9 ×",
+            Some("handover ≤ 1.2 ×; lost node ≤ 7 s + 0.9 ×"),
             failover,
         ),
     ])
@@ -152,10 +170,21 @@ fn run(front_end: &mut FrontEnd, setup: &str, users: &[i64]) -> Result<()> {
     if setup != KVM.1 {
         let session = front_end.bed.session();
         let user = |client: u32| users[client as usize];
-        record(
-            "reads",
-            load::rate(LOAD_TIME, |client| load::read(&session, user(client)))?,
+        let programs = [("oned", oned), ("onepod", container.pid()?)];
+        let (before, statements) = (
+            programs.map(|(_, pid)| cpu_seconds(pid)),
+            count_statements(&front_end.bed)?,
         );
+        let rate = load::rate(LOAD_TIME, |client| load::read(&session, user(client)))?;
+        let calls = rate * LOAD_TIME.as_secs_f64();
+        for ((name, pid), before) in programs.into_iter().zip(before) {
+            record(name, (cpu_seconds(pid) - before) * 1e3 / calls);
+        }
+        record(
+            "statements",
+            (count_statements(&front_end.bed)? - statements) / calls,
+        );
+        record("reads", rate);
         record(
             "writes",
             load::rate(LOAD_TIME, |client| load::write(&session, user(client)))?,
@@ -166,6 +195,11 @@ fn run(front_end: &mut FrontEnd, setup: &str, users: &[i64]) -> Result<()> {
         return container.wait().map(drop);
     }
     container.stop()
+}
+
+fn count_statements(bed: &TestBed) -> Result<f64> {
+    let row = bed.database.query("SHOW GLOBAL STATUS LIKE 'Questions'")?;
+    Ok(row.trim_start_matches("Questions").trim().parse()?)
 }
 
 fn fail_over(front_end: &mut FrontEnd) -> Result<()> {

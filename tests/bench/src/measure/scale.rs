@@ -1,9 +1,9 @@
 //! Real OpenNebula with a hundredth, a tenth and all of the cloud that the vendor reports for one front-end.
 
-use std::fs;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use rustix::process::Signal;
 use support::container::{Container, Stdout};
 use support::opennebula::Value::{Bool, Int};
@@ -15,7 +15,7 @@ use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
 use crate::stats::{median, percentile};
 use crate::table::{Line, Table, print};
-use crate::usage::{mebibytes_of_family, peak_kb};
+use crate::usage::{cost_of_process, cpu_seconds_of_family, mebibytes_of_family, peak_kb};
 
 mod cloud;
 
@@ -26,7 +26,9 @@ const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Name of the figure, title, unit and method.
 #[rustfmt::skip]
-const TABLES: [(&str, &str, &str, &str); 12] = [
+const TABLES: [(&str, &str, &str, &str); 14] = [
+    ("stored", "monitoring data that is stored in time", "%", "Hosts report each guest once in 30 s, by UDP; the rows at the end of this period."),
+    ("cores", "processor time of the pod while hosts report", "cores", "Over the same period, with the calls of the next three tables; without MariaDB."),
     ("call", "one.vm.info", "ms", "99 in 100 of 300 calls take less."),
     ("page", "the last page of the virtual machines", "ms", "200 of them, by `one.vmpool.info`; median of 5."),
     ("hosts", "the list of all hosts", "ms", "`one.hostpool.info`; median of 5."),
@@ -54,9 +56,13 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     let figures = isolated("scale", rootfs, bench)?;
     let table = |(name, title, unit, method): (&str, &str, &'static str, &str)| {
         let line = |vms: u32| {
-            let sample = figures.get(&format!("{name}-{vms}")).map(Vec::as_slice);
+            let of = |name: &str| median(figures.get(&format!("{name}-{vms}")).map_or(&[], Vec::as_slice));
+            let remark = (name == "memory").then(|| {
+                let [oned, drivers, restarted] = ["oned", "drivers", "restarted"].map(of);
+                format!("oned {oned:.0}, its drivers and monitord {drivers:.0}; all {restarted:.0} after a restart")
+            });
             let size = format!("{} hosts, {vms} virtual machines", vms.div_ceil(VMS_PER_HOST));
-            Line::new(size, median(sample.unwrap_or_default()), "")
+            Line::new(size, of(name), remark.unwrap_or_default())
         };
         Table {
             title: format!("Scale: {title}"),
@@ -79,10 +85,13 @@ pub(crate) fn grow(args: &Args) -> Result<()> {
     for vms in sizes(args.vms) {
         let record = |name: &str, value: f64| figure(&format!("{name}-{vms}"), value);
         cloud.grow(&front_end.bed, vms)?;
-        cloud.report(&front_end.bed)?;
+        monitor(&front_end.bed, &container, &cloud, vms, &record)?;
         database(&front_end.bed, &record)?;
-        calls(&front_end.bed, vms, &record)?;
         record("memory", mebibytes_of_family(container.pid()?));
+        let oned = container.pid_of(&container.service("oned")?)?;
+        let own = cost_of_process(oned).pss_kb / 1024.0;
+        record("oned", own);
+        record("drivers", mebibytes_of_family(oned) - own);
         record(
             "backup",
             seconds(|| container.exec(&[], &["onepod", "backup", "now"])?.success())?,
@@ -101,6 +110,7 @@ pub(crate) fn grow(args: &Args) -> Result<()> {
         record("exporter", seconds(|| wait_for_metrics(&container, vms))?);
         record("onepod", peak_kb(container.pid()?) / 1024.0);
         container.wait_started()?;
+        record("restarted", mebibytes_of_family(container.pid()?));
     }
     container.stop()
 }
@@ -128,6 +138,27 @@ fn seconds<T>(work: impl FnOnce() -> Result<T>) -> Result<f64> {
     let start = Instant::now();
     work()?;
     Ok(start.elapsed().as_secs_f64())
+}
+
+/// One period of monitoring, in which clients call the API.
+fn monitor(
+    bed: &TestBed,
+    container: &Container,
+    cloud: &Cloud,
+    vms: u32,
+    record: &impl Fn(&str, f64),
+) -> Result<()> {
+    let rows = || cloud::count(bed, "vm_monitoring");
+    let (before, cpu) = (rows()?, cpu_seconds_of_family(container.pid()?));
+    thread::scope(|scope| {
+        let hosts = scope.spawn(|| cloud.report());
+        calls(bed, vms, record)?;
+        hosts.join().map_err(|_| anyhow!("the hosts panicked"))?
+    })?;
+    let cpu = cpu_seconds_of_family(container.pid()?) - cpu;
+    record("cores", cpu / cloud::PERIOD.as_secs_f64());
+    record("stored", f64::from(rows()? - before) / f64::from(vms) * 100.0);
+    Ok(())
 }
 
 fn calls(bed: &TestBed, vms: u32, record: &impl Fn(&str, f64)) -> Result<()> {

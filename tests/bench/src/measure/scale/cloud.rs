@@ -3,8 +3,8 @@
 
 use std::fmt::Write as _;
 use std::io::Write as _;
-use std::net::TcpStream;
-use std::time::{Duration, SystemTime};
+use std::net::{TcpStream, UdpSocket};
+use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Result, ensure};
 use base64::Engine as _;
@@ -14,7 +14,7 @@ use flate2::write::ZlibEncoder;
 use support::opennebula::Value::{Bool, Int, Text};
 use support::opennebula::call;
 use support::testbed::TestBed;
-use support::wait::{GiveUp, until_every};
+use support::wait::{GiveUp, pause, until_every};
 
 use crate::load::{self, CLIENTS};
 use crate::table::print;
@@ -34,6 +34,10 @@ monitord:
 /// Virtual machines that are created before the drivers must have finished with them.
 const BATCH: u32 = 500;
 const TIMEOUT: Duration = Duration::from_mins(5);
+
+const MONITORD: &str = "127.0.0.1:4124";
+/// `PROBES_PERIOD` of monitord.conf: hosts report their guests in each period, and themselves in every fourth.
+pub(super) const PERIOD: Duration = Duration::from_secs(30);
 
 const SYSTEM: &str =
     "HYPERVISOR=dummy\nARCH=x86_64\nTOTALCPU=6400\nTOTALMEMORY=268435456\nCPUSPEED=2400\nVERSION=7\n";
@@ -87,8 +91,10 @@ impl Cloud {
             vms.div_ceil(250),
         )?;
         for host in self.hosts..hosts {
-            send("SYSTEM_HOST", host, SYSTEM)?;
-            send("BEACON_HOST", host, "1")?;
+            // By TCP, because these come all at once and none may be lost.
+            for (kind, text) in [("SYSTEM_HOST", SYSTEM), ("BEACON_HOST", "1")] {
+                TcpStream::connect(MONITORD)?.write_all(message(kind, host, text)?.as_bytes())?;
+            }
         }
         wait_for(bed, "host_pool WHERE state = 2", hosts)?;
         self.hosts = hosts;
@@ -117,10 +123,10 @@ impl Cloud {
         .map(drop)
     }
 
-    /// Sends what all hosts report in one period, and waits until it is stored.
-    pub(super) fn report(&self, bed: &TestBed) -> Result<()> {
-        let before = count(bed, "vm_monitoring")?;
-        let usage = BASE64_STANDARD.encode(VM_USAGE);
+    /// Sends what the hosts report in one period, as they do: by UDP, and each at its own time.
+    pub(super) fn report(&self) -> Result<()> {
+        let socket = UdpSocket::bind("127.0.0.1:0")?;
+        let (usage, start) = (BASE64_STANDARD.encode(VM_USAGE), Instant::now());
         for host in 0..self.hosts {
             let mut vms = String::new();
             for id in host * VMS_PER_HOST..self.vms.min((host + 1) * VMS_PER_HOST) {
@@ -129,26 +135,31 @@ impl Cloud {
                     "VM = [ID = {id}, DEPLOY_ID = one-{id}, MONITOR = \"{usage}\"]"
                 )?;
             }
-            send("MONITOR_HOST", host, HOST_USAGE)?;
-            send("MONITOR_VM", host, &vms)?;
+            let own = (host % 4 == 0).then_some(("MONITOR_HOST", HOST_USAGE));
+            for (kind, text) in [("BEACON_HOST", "1"), ("MONITOR_VM", &vms)]
+                .into_iter()
+                .chain(own)
+            {
+                socket.send_to(message(kind, host, text)?.as_bytes(), MONITORD)?;
+            }
+            pause((PERIOD * (host + 1) / self.hosts).saturating_sub(start.elapsed()));
         }
-        wait_for(bed, "vm_monitoring", before + self.vms)
+        Ok(())
     }
 }
 
 /// The format of `MonitorClient` (7.4.0, `src/im_mad/remotes/lib/monitord_client.rb`).
-fn send(kind: &str, host: u32, text: &str) -> Result<()> {
+fn message(kind: &str, host: u32, text: &str) -> Result<String> {
     let mut packed = ZlibEncoder::new(Vec::new(), Compression::fast());
     packed.write_all(text.as_bytes())?;
     let (payload, now) = (
         BASE64_STANDARD.encode(packed.finish()?),
         SystemTime::UNIX_EPOCH.elapsed()?,
     );
-    let message = format!("{kind} SUCCESS {host} {} {payload}", now.as_secs());
-    Ok(TcpStream::connect("127.0.0.1:4124")?.write_all(message.as_bytes())?)
+    Ok(format!("{kind} SUCCESS {host} {} {payload}", now.as_secs()))
 }
 
-fn count(bed: &TestBed, rows: &str) -> Result<u32> {
+pub(super) fn count(bed: &TestBed, rows: &str) -> Result<u32> {
     let count = bed
         .database
         .query(&format!("SELECT COUNT(*) FROM opennebula.{rows}"))?;
