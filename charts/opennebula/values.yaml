@@ -295,7 +295,7 @@ purge:
   # lower their past showback. Read that page first.
   history: false
   # In the syntax of backup.schedule. It should follow the backup.
-  # @schema cron
+  # @schema zonedCron
   schedule: "0 4 * * *"
 
 # @section Database
@@ -493,7 +493,7 @@ backup:
     # @schema optionalSecretKey
     repository: ""
   # Cron expression. A prefix such as CRON_TZ=Europe/Madrid sets the time zone.
-  # @schema {"pattern": "^\\s*(CRON_TZ=\\S+\\s+)?(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})\\s*$"}
+  # @schema zonedCron
   schedule: "0 2 * * *"
   # Retention policy: counts for last, hourly, daily, weekly, monthly and yearly. Every backup is kept for 3 days, a manual one for 90.
   # @schema {"pattern": "^(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*(, *(last|hourly|daily|weekly|monthly|yearly)=[1-9][0-9]*)*$"}

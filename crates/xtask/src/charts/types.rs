@@ -26,6 +26,7 @@ const AMOUNT: &str = "([0-9]*[1-9][0-9]*(\\.[0-9]+)?|0+\\.[0-9]*[1-9][0-9]*)";
 const QUANTITY: &str =
     "(([0-9]*[1-9][0-9]*(\\.[0-9]+)?|0+\\.[0-9]*[1-9][0-9]*)(k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?|[0-9]{10,}m)";
 const IP_ADDRESS: &str = "^([0-9]{1,3}(\\.[0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:.]*)?$";
+const CRON: &str = "(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})";
 /// Go's format.
 const DURATION: &str = "([0-9]+(\\.[0-9]+)?(ms|s|m|h))+";
 const DNS_SUBDOMAIN: &str = "^([a-z0-9]([-a-z0-9.]*[a-z0-9])?)?$";
@@ -65,9 +66,11 @@ pub(super) fn named(name: &str, config: &Value) -> Option<Type> {
         "duration" => ("duration", text(&format!("^{DURATION}$"))),
         "optionalDuration" => ("duration", text(&format!("^({DURATION})?$"))),
         "seconds" => ("seconds, or a time such as 90s", quantity("^([0-9]+[smh])+$")),
-        "cron" => (
+        "cron" => ("cron schedule", text(&format!("^\\s*{CRON}\\s*$"))),
+        // Those that onepod reads.
+        "zonedCron" => (
             "cron schedule",
-            text("^\\s*(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|\\S+(\\s+\\S+){4})\\s*$"),
+            text(&format!("^\\s*(CRON_TZ=\\S+\\s+)?{CRON}\\s*$")),
         ),
         "intOrPercent" => (
             "number or percentage",

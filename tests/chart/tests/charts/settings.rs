@@ -336,6 +336,9 @@ fn purge_and_drivers_are_settings_only_when_chosen() {
         assert_eq!(settings(&chosen)[name], value);
         assert_eq!(settings(&unused).get(name), None);
     }
+    let schedule = "CRON_TZ=Europe/Madrid 0 4 * * *";
+    let zoned = render(&json!({"purge": {"afterDays": 90, "schedule": schedule}}));
+    assert_eq!(settings(&zoned)["ONEPOD_PURGE_SCHEDULE"], schedule);
 }
 
 #[test]
