@@ -5,24 +5,33 @@ use std::error::Error;
 use one_xmlrpc::Endpoint;
 use oned_conf::Document;
 use onepod_os::paths::Paths;
+use onepod_os::wakeups::{self, BEAT};
 use onepod_os::{files, format};
 use onepod_settings::auth;
 use onepod_status::StatusBoard;
+use tokio::time::sleep_until;
 
 use super::{API_TIMEOUT, HostState};
 
+/// Looks twice a minute until it is dropped, because hosts are added at any time. Reports only changes.
 pub async fn report_missing(oned: &Endpoint, paths: &Paths, board: &StatusBoard) {
-    match without_driver(oned, paths).await {
-        Ok(hosts) if hosts.is_empty() => {}
-        Ok(hosts) => {
-            let problem = format!(
-                "no driver runs for {}: add it to OPENNEBULA_HYPERVISOR_DRIVERS (hypervisors.drivers)",
-                format::list(&hosts)
-            );
-            tracing::warn!("hosts: {problem}");
-            board.error("hosts", &problem);
+    let mut reported = Vec::new();
+    loop {
+        match without_driver(oned, paths).await {
+            Ok(hosts) if hosts.is_empty() || hosts == reported => reported = hosts,
+            Ok(hosts) => {
+                let problem = format!(
+                    "no driver runs for {}: add it to OPENNEBULA_HYPERVISOR_DRIVERS (hypervisors.drivers)",
+                    format::list(&hosts)
+                );
+                tracing::warn!("hosts: {problem}");
+                board.error("hosts", &problem);
+                reported = hosts;
+            }
+            // The probes report an oned that does not answer.
+            Err(error) => tracing::debug!("hosts: cannot check their drivers: {error}"),
         }
-        Err(error) => tracing::warn!("hosts: cannot check their drivers: {error}"),
+        sleep_until(wakeups::next(BEAT * 8)).await;
     }
 }
 

@@ -28,7 +28,7 @@ fn only_selected_start() -> Result<()> {
         bed.expect_refusal(64, &[SETTING, "xen", "kvm, qemu, lxc"])?;
 
         bed.pod.set(SETTING, "kvm");
-        let front_end = bed.start_with_data()?;
+        let mut front_end = bed.start_with_data()?;
         ensure!(loaded(bed)? == ["kvm"]);
         let monitord = fs::read_to_string(bed.pod.path("etc/monitord.conf"))?;
         ensure!(
@@ -40,7 +40,6 @@ fn only_selected_start() -> Result<()> {
             "one.host.allocate",
             &[Text("box"), Text("dummy"), Text("lxc"), Int(-1)],
         )?;
-        let mut front_end = restart(bed, front_end)?;
         front_end.wait_output("box (lxc): add it to")?;
 
         bed.pod.environment.remove(SETTING);
