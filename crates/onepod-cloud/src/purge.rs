@@ -72,11 +72,13 @@ pub async fn run(
     tracing::info!("purge: deleted {deleted}; {after} terminated ones remain");
 
     if purge.includes_history {
-        let (until, paths, tools) = (end.clone(), paths.clone(), tools.clone());
+        let before = growth::history_records(settings, paths).await?;
+        let (own_paths, tools) = (paths.clone(), tools.clone());
         history
-            .run(async move { onedb("purge-history", &until, &paths, &tools).await })
+            .run(async move { onedb("purge-history", &end, &own_paths, &tools).await })
             .await?;
-        tracing::info!("purge: shortened the history of the virtual machines from before {end}");
+        let after = growth::history_records(settings, paths).await?;
+        tracing::info!("purge: the history had {before} records, and has {after} now");
     }
     Ok(())
 }

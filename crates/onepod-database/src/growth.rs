@@ -41,8 +41,17 @@ pub async fn measure(settings: &Settings, paths: &Paths, board: &StatusBoard) {
 
 /// The number of virtual machines in the state DONE.
 pub async fn finished_vms(settings: &Settings, paths: &Paths) -> Result<u64, String> {
-    let count = "SELECT 'done', CAST(COUNT(*) AS CHAR) FROM vm_pool WHERE state = 6";
-    Ok(numbers(count, settings, paths)
+    count("vm_pool WHERE state = 6", settings, paths).await
+}
+
+/// The number of records of all virtual machines' history.
+pub async fn history_records(settings: &Settings, paths: &Paths) -> Result<u64, String> {
+    count("history", settings, paths).await
+}
+
+async fn count(rows: &str, settings: &Settings, paths: &Paths) -> Result<u64, String> {
+    let count = format!("SELECT '', CAST(COUNT(*) AS CHAR) FROM {rows}");
+    Ok(numbers(&count, settings, paths)
         .await?
         .map(|(_, count)| count)
         .sum())

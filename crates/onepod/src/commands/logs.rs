@@ -9,7 +9,7 @@ use onepod_os::http;
 use onepod_os::paths::Paths;
 
 use super::restart::escaped;
-use super::{CommandResult, body, print};
+use super::{CommandResult, body, print, print_error};
 
 /// Does not apply to `--follow`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -42,7 +42,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
     let socket = paths.control();
-    let name = args.name.map(|name| format!("/{}", escaped(&name)));
+    let name = args.name.as_ref().map(|name| format!("/{}", escaped(name)));
     let path = format!(
         "/logs{}?lines={}&follow={}",
         name.unwrap_or_default(),
@@ -55,7 +55,13 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
         Some(http::through(&socket, Method::GET, &path, REQUEST_TIMEOUT).await)
     };
     if let Some(answer) = answer {
-        print(&body(answer)?);
+        let records = body(answer)?;
+        print(&records);
+        if let Some(name) = args.name.filter(|_| records.is_empty() && args.lines > 0) {
+            print_error(&format!(
+                "{name} has no output of its own; `onepod logs onepod` has what onepod reports about it"
+            ));
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -252,6 +252,8 @@ fn logs_are_shown_by_service_and_followed() {
     assert_eq!(messages, ["first", "second"], "{text}");
     let (_, text) = control(&pod, &["logs", "--lines", "1", "talker"]);
     assert!(text.ends_with("second\n") && text.lines().count() == 1, "{text}");
+    let (code, text) = control(&pod, &["logs", "quiet"]);
+    assert!(code == 0 && text.contains("`onepod logs onepod`"), "{text}");
     let (_, all) = control(&pod, &["logs"]);
     assert!(
         all.contains("second\n") && all.contains("quiet: ready after") && !all.contains("third"),

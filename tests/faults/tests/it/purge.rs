@@ -68,6 +68,7 @@ fn only_old_finished_vms_go() -> Result<()> {
             front_end.wait_output(deleted)?;
             ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
         }
+        front_end.wait_output("the history had 2 records, and has 2 now")?;
         let records = bed.database.query("SELECT COUNT(*) FROM opennebula.history")?;
         ensure!(records.trim() == "2", "{records} records of history");
         let metrics = front_end.get("/metrics")?.success()?;
