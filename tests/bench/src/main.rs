@@ -79,7 +79,7 @@ pub(crate) struct Run {
     /// A Python with the packages of tests/bench/exporter/requirements.txt, for the peer of the metrics
     #[arg(long)]
     python: Option<PathBuf>,
-    /// Also writes the tables to this file
+    /// Also writes the tables of a whole run to this file
     #[arg(long)]
     report: Option<PathBuf>,
     /// Only measurements whose name contains one of these words, separated by commas
@@ -111,7 +111,7 @@ fn main() -> ExitCode {
 
 fn measure(run: &Run) -> anyhow::Result<()> {
     let text = measure::all(run)?;
-    if let Some(path) = &run.report {
+    if let Some(path) = run.report.as_ref().filter(|_| run.only.is_none()) {
         std::fs::write(path, text).with_context(|| path.display().to_string())?;
     }
     Ok(())

@@ -80,7 +80,7 @@ pub(crate) fn all(run: &Run) -> Result<String> {
         vms: run.vms,
         python: run.python.clone(),
     };
-    let mut page = introduction();
+    let mut page = introduction(run);
     for (name, measure) in MEASUREMENTS {
         if run
             .only
@@ -98,11 +98,13 @@ pub(crate) fn all(run: &Run) -> Result<String> {
     Ok(page)
 }
 
-fn introduction() -> String {
+fn introduction(run: &Run) -> String {
     format!(
-        "# Benchmarks\n\nWritten by `make bench`; the machine: {}. The figures hold only for this machine, so compare the\n\
-         ratios to the first line of a table. supervisord, s6, runit and tini are those of Debian 12. Figures with simulated OpenNebula only show\n\
-         onepod's own share; [what is tested](../tested-on.md) says which real packages ran.\n",
+        "# Benchmarks\n\nWritten by one run of `make bench`, with the options `--vms {} --minutes {}`; the machine: {}.\n\
+         The figures hold only for this machine, so compare the ratios to the first line of a table. supervisord, s6, runit and tini are those of Debian 12. Figures with simulated OpenNebula only show\n\
+         onepod's own share; [what is tested](../tested-on.md) says which real packages ran. [Performance](../performance.md) explains the goals that are missed.\n",
+        run.vms,
+        run.minutes,
         machine::describe()
     )
 }
