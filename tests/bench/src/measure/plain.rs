@@ -149,6 +149,8 @@ fn run(front_end: &mut FrontEnd, setup: &str, users: &[i64]) -> Result<()> {
         .pod
         .set(DRIVERS, if setup == KVM.1 { "kvm" } else { "" });
     let is_plain = setup == PLAIN.1;
+    // A machine starts programs faster right after other work, so each start follows the same load and the same rest.
+    pause(SETTLE_TIME);
     let (mut container, seconds) = if is_plain {
         front_end.start_plain()?
     } else {
@@ -167,29 +169,27 @@ fn run(front_end: &mut FrontEnd, setup: &str, users: &[i64]) -> Result<()> {
     record("start", seconds);
     pause(SETTLE_TIME);
     record("memory", mebibytes_of_family(oned));
-    if setup != KVM.1 {
-        let session = front_end.bed.session();
-        let user = |client: u32| users[client as usize];
-        let programs = [("oned", oned), ("onepod", container.pid()?)];
-        let (before, statements) = (
-            programs.map(|(_, pid)| cpu_seconds(pid)),
-            count_statements(&front_end.bed)?,
-        );
-        let rate = load::rate(LOAD_TIME, |client| load::read(&session, user(client)))?;
-        let calls = rate * LOAD_TIME.as_secs_f64();
-        for ((name, pid), before) in programs.into_iter().zip(before) {
-            record(name, (cpu_seconds(pid) - before) * 1e3 / calls);
-        }
-        record(
-            "statements",
-            (count_statements(&front_end.bed)? - statements) / calls,
-        );
-        record("reads", rate);
-        record(
-            "writes",
-            load::rate(LOAD_TIME, |client| load::write(&session, user(client)))?,
-        );
+    let session = front_end.bed.session();
+    let user = |client: u32| users[client as usize];
+    let programs = [("oned", oned), ("onepod", container.pid()?)];
+    let (before, statements) = (
+        programs.map(|(_, pid)| cpu_seconds(pid)),
+        count_statements(&front_end.bed)?,
+    );
+    let rate = load::rate(LOAD_TIME, |client| load::read(&session, user(client)))?;
+    let calls = rate * LOAD_TIME.as_secs_f64();
+    for ((name, pid), before) in programs.into_iter().zip(before) {
+        record(name, (cpu_seconds(pid) - before) * 1e3 / calls);
     }
+    record(
+        "statements",
+        (count_statements(&front_end.bed)? - statements) / calls,
+    );
+    record("reads", rate);
+    record(
+        "writes",
+        load::rate(LOAD_TIME, |client| load::write(&session, user(client)))?,
+    );
     if is_plain {
         container.signal(Signal::KILL)?;
         return container.wait().map(drop);
