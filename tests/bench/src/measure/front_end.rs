@@ -178,7 +178,11 @@ impl FrontEnd {
     }
 
     /// Copies the rendered `/etc/one` to the volume.
-    pub(super) fn keep_configuration(&self) -> Result<()> {
+    pub(super) fn keep_configuration(&mut self) -> Result<()> {
+        // A start renders the address of its proxy, which oned alone does not have.
+        self.bed.pod.command = ["/usr/local/bin/onepod", "render"].map(str::to_owned).to_vec();
+        let mut render = self.bed.start()?;
+        ensure!(render.wait()? == 0, "{}", render.output());
         let copy = self.bed.pod.volume().join(".prepared");
         run(Command::new("cp")
             .arg("-a")
