@@ -39,6 +39,10 @@ pub use onepod_database::describe;
 pub use proxy::start_proxy;
 pub(crate) use proxy::with_proxy;
 
+/// About a minute. An error that lasts while the lease is renewed may be this pod's own, such as an old password. The exit lets a
+/// standby take over, and the next start reads the password again.
+const MAX_RETRIES: u32 = 16;
+
 /// Whether user 0 is in the database: oned bootstraps when it is not.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Oneadmin {
@@ -150,7 +154,7 @@ impl OpenDatabase {
     }
 
     /// Repeats a step whose errors are the server's, for as long as this front-end keeps the lease. A start waits for a server that goes
-    /// away, as it does for one that was never there.
+    /// away, as it does for one that was never there. That wait is for the lease, and takes no attempts.
     pub(crate) async fn retry<T, E: Display>(
         &self,
         stage: &Stage,
@@ -160,12 +164,16 @@ impl OpenDatabase {
         let mut attempt = 0;
         loop {
             let error = match step().await {
-                Err(error) if self.guard.proof().is_some() && is_of_server(&error) => error,
+                Err(error)
+                    if attempt < MAX_RETRIES && self.guard.proof().is_some() && is_of_server(&error) =>
+                {
+                    error
+                }
                 result => return result,
             };
             stage.waiting(&error.to_string());
             time::sleep(mysql::retry_delay(attempt)).await;
-            attempt = attempt.saturating_add(1);
+            attempt += 1;
             if !self.guard.is_held_again().await {
                 return Err(error);
             }

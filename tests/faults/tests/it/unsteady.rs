@@ -1,37 +1,43 @@
 //! The database fails one request of a start that already has the lease. The start waits, as it does before it has the lease.
 
 use std::net::{Shutdown, TcpListener, TcpStream};
+use std::ops::RangeInclusive;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::time::Duration;
 use std::{io, thread};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use support::container::Container;
 use support::testbed::TestBed;
 
 use crate::fault;
 
 /// The first connection takes the lease. A first start makes six more before oned's.
-const LATER_CONNECTIONS: std::ops::RangeInclusive<usize> = 2..=7;
+const LATER_CONNECTIONS: RangeInclusive<usize> = 2..=7;
 
-/// Passes connections on to the server, except for the one with a number, which it hands to the test.
+/// Passes connections on to the server, except for those with some numbers, which it hands to the test.
 struct Relay {
     chosen: Receiver<TcpStream>,
 }
 
 impl Relay {
-    fn start(bed: &mut TestBed, number: usize) -> Result<Self> {
+    fn start(bed: &mut TestBed, numbers: RangeInclusive<usize>) -> Result<Self> {
         let listener = TcpListener::bind((bed.database.address(), 0))?;
         bed.pod.set("DB_PORT", &listener.local_addr()?.port().to_string());
         let (server, (sender, chosen)) = (bed.database.address().to_owned(), mpsc::channel());
-        thread::spawn(move || Self::serve(&listener, &server, number, &sender));
+        thread::spawn(move || Self::serve(&listener, &server, &numbers, &sender));
         Ok(Self { chosen })
     }
 
-    fn serve(listener: &TcpListener, server: &str, number: usize, chosen: &Sender<TcpStream>) -> Result<()> {
+    fn serve(
+        listener: &TcpListener,
+        server: &str,
+        numbers: &RangeInclusive<usize>,
+        chosen: &Sender<TcpStream>,
+    ) -> Result<()> {
         for (count, client) in (1..).zip(listener.incoming()) {
             let client = client?;
-            if count == number {
+            if numbers.contains(&count) {
                 chosen.send(client)?;
                 continue;
             }
@@ -50,7 +56,7 @@ impl Relay {
 }
 
 fn start_with_a_closed_connection(bed: &mut TestBed, number: usize) -> Result<Container> {
-    let relay = Relay::start(bed, number)?;
+    let relay = Relay::start(bed, number..=number)?;
     let mut front_end = bed.start()?;
     drop(relay.wait()?);
     front_end.wait_output("ssh: done")?;
@@ -81,7 +87,7 @@ fn a_start_outlasts_a_closed_connection() -> Result<()> {
 fn a_start_outlasts_a_stall() -> Result<()> {
     fault(a_start_outlasts_a_stall, |bed| {
         bed.pod.set("ONEPOD_LEASE_DURATION", "7");
-        let relay = Relay::start(bed, *LATER_CONNECTIONS.start())?;
+        let relay = Relay::start(bed, 2..=2)?;
         let mut front_end = bed.start()?;
         let _silent = relay.wait()?;
         bed.database.freeze()?;
@@ -90,5 +96,22 @@ fn a_start_outlasts_a_stall() -> Result<()> {
         bed.database.thaw()?;
         front_end.wait_ready()?;
         front_end.stop()
+    })
+}
+
+#[test]
+#[cfg_attr(
+    not(image),
+    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
+)]
+fn a_shut_out_start_gives_up() -> Result<()> {
+    fault(a_shut_out_start_gives_up, |bed| {
+        bed.pod.timeouts.stop = Duration::from_mins(3);
+        let relay = Relay::start(bed, 2..=usize::MAX)?;
+        thread::spawn(move || relay.chosen.iter().for_each(drop));
+        let mut front_end = bed.start()?;
+        ensure!(front_end.wait()? == 1, "{}", front_end.output());
+        ensure!(front_end.output().contains("database: waiting"));
+        Ok(())
     })
 }
