@@ -87,8 +87,7 @@ pub(crate) fn main(arguments: &[String]) -> u8 {
 fn run(command: &str, arguments: Arguments<'_>) -> Result<(String, u8), String> {
     match command {
         "purge-done" => return purge::done(&arguments),
-        // A simulated virtual machine has one history record, and the last two stay.
-        "purge-history" => return Ok((String::new(), 0)),
+        "purge-history" => return purge::history(&arguments),
         _ => {}
     }
     let backend = backend(&arguments)?;

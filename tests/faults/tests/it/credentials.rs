@@ -14,6 +14,8 @@ use support::wait::{pause, until};
 use crate::fault;
 use crate::restore::expect_wait;
 
+pub(crate) const SLAVE: &str = "oned: {FEDERATION: {MODE: SLAVE, MASTER_ONED: 'http://127.0.0.1:9/RPC2'}}\n";
+
 /// From the change of a mounted Secret until it is in use.
 pub(crate) const ROTATION_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -291,7 +293,6 @@ fn lost_database() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn a_federation_slave_changes_no_user() -> Result<()> {
-    const SLAVE: &str = "oned: {FEDERATION: {MODE: SLAVE, MASTER_ONED: 'http://127.0.0.1:9/RPC2'}}\n";
     fault(a_federation_slave_changes_no_user, |bed| {
         bed.create_stopped()?;
         bed.pod.add_volume("/site")?;

@@ -41,6 +41,8 @@ fn only_selected_start() -> Result<()> {
             &[Text("box"), Text("dummy"), Text("lxc"), Int(-1)],
         )?;
         front_end.wait_output("box (lxc): add it to")?;
+        let mut front_end = restart(bed, front_end)?;
+        front_end.wait_output("box (lxc): add it to")?;
 
         bed.pod.environment.remove(SETTING);
         let _front_end = restart(bed, front_end)?;

@@ -7,6 +7,7 @@ use anyhow::{Result, anyhow, ensure};
 use rustix::process::Signal;
 use support::wait::until;
 
+use crate::credentials::SLAVE;
 use crate::fault;
 use crate::quiesce::{PROLOG, set_state};
 use crate::writes::{is_stored, update};
@@ -117,7 +118,6 @@ fn only_an_idle_oned_is_killed() -> Result<()> {
     ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
 )]
 fn a_slave_is_not_killed() -> Result<()> {
-    const SLAVE: &str = "oned: {FEDERATION: {MODE: SLAVE, MASTER_ONED: 'http://127.0.0.1:9/RPC2'}}\n";
     fault(a_slave_is_not_killed, |bed| {
         bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
         bed.create_stopped()?;

@@ -24,6 +24,38 @@ pub(crate) fn add_finished(bed: &TestBed, name: &str, time: &str) -> Result<()> 
     bed.database.query(&statements).map(drop)
 }
 
+/// Creates a virtual machine that still exists, with four records of history from long ago.
+fn add_migrated(bed: &TestBed) -> Result<()> {
+    let id = allocate_vm(&bed.session(), "NAME = migrated")?;
+    let time = days_ago(40);
+    let mut fields = "HID CID DS_ID HOSTNAME VM_MAD TM_MAD PSTIME PETIME RSTIME RETIME ESTIME EETIME ACTION UID GID REQUEST_ID"
+        .split(' ')
+        .map(|name| format!("'<{name}>0</{name}>'"))
+        .collect::<Vec<_>>();
+    fields.push(format!(
+        "'<STIME>', {time}, '</STIME><ETIME>', {time}, '</ETIME>'"
+    ));
+    let record = |number| {
+        format!(
+            "CONCAT('<HISTORY><OID>{id}</OID><SEQ>{number}</SEQ>', {}, '</HISTORY>')",
+            fields.join(", ")
+        )
+    };
+    let rows = [0, 1, 2, 3].map(|number| format!("({id}, {number}, {}, {time}, {time})", record(number)));
+    let [body, short_body] = ["body", "short_body"].map(|column| {
+        format!(
+            "{column} = REGEXP_REPLACE(REPLACE({column}, '<HISTORY_RECORDS/>', CONCAT('<HISTORY_RECORDS>', {}, '</HISTORY_RECORDS>')),
+             '<STIME>[0-9]+<', CONCAT('<STIME>', {time}, '<'))",
+            record(3)
+        )
+    });
+    let statements = format!(
+        "USE opennebula; INSERT INTO history VALUES {}; UPDATE vm_pool SET {body}, {short_body} WHERE oid = {id}",
+        rows.join(", ")
+    );
+    bed.database.query(&statements).map(drop)
+}
+
 pub(crate) fn days_ago(days: u32) -> String {
     format!("UNIX_TIMESTAMP() - {days} * 86400")
 }
@@ -50,6 +82,7 @@ fn only_old_finished_vms_go() -> Result<()> {
         add_finished(bed, "old", &days_ago(31))?;
         add_finished(bed, "recent", &days_ago(29))?;
         add_finished(bed, "undated", "0")?;
+        add_migrated(bed)?;
         ensure!(purge(&front_end).is_err() && finished(bed)? == "old recent undated");
 
         bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
@@ -68,9 +101,10 @@ fn only_old_finished_vms_go() -> Result<()> {
             front_end.wait_output(deleted)?;
             ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
         }
-        front_end.wait_output("the history had 2 records, and has 2 now")?;
+        front_end.wait_output("the history had 6 records, and has 4 now")?;
+        front_end.wait_output("the history had 4 records, and has 4 now")?;
         let records = bed.database.query("SELECT COUNT(*) FROM opennebula.history")?;
-        ensure!(records.trim() == "2", "{records} records of history");
+        ensure!(records.trim() == "4", "{records} records of history");
         let metrics = front_end.get("/metrics")?.success()?;
         for line in [
             "\nonepod_database_finished_vms 2\n",

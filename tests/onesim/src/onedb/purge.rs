@@ -1,6 +1,7 @@
-//! `onedb purge-done`. The real one sends the same statements through oned's API, so this one connects as oned does.
+//! `onedb purge-done` and `purge-history`. The real ones send their statements through oned's API, so these connect as oned does.
 
 use std::fmt::Write as _;
+use std::ops::Range;
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
@@ -13,15 +14,7 @@ use crate::oned::mysql_address;
 use crate::place::Place;
 
 pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
-    let place = Place::from_environment();
-    let config = Config::load(&place)?;
-    let db = match config.get_in("DB", "BACKEND", "") {
-        "sqlite" => Db::sqlite(&place.var().join("one.db"), 2500),
-        _ => Db::existing_mysql(mysql_address(&config)),
-    };
-    let db = db.map_err(|error| error.0)?;
-    let start = second(arguments, "--start")?.unwrap_or(0);
-    let end = second(arguments, "--end")?.unwrap_or(Timestamp::now().as_second());
+    let (db, period) = (connect()?, period(arguments)?);
     let mut output = String::new();
     for row in db
         .query("SELECT oid, short_body FROM vm_pool WHERE state = 6", &[])
@@ -33,7 +26,7 @@ pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
         let ended = body
             .split_once("<ETIME>")
             .and_then(|(_, rest)| rest.split('<').next()?.parse().ok());
-        if (start..end).contains(&ended.unwrap_or(0)) {
+        if period.contains(&ended.unwrap_or(0)) {
             let _ = write!(output, "VM with ID: {id} purged \r");
             for statement in [
                 "DELETE FROM vm_pool WHERE oid = ?",
@@ -44,6 +37,38 @@ pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
         }
     }
     Ok((output, 0))
+}
+
+/// The last two records of a virtual machine stay. The real one also numbers them again.
+pub(super) fn history(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
+    let (db, period) = (connect()?, period(arguments)?);
+    let old = format!(
+        "SELECT vid, seq FROM history h JOIN vm_pool ON oid = vid WHERE state <> 6 AND h.stime >= {} AND h.etime BETWEEN 1 AND {}
+         AND seq + 2 <= (SELECT MAX(seq) FROM history WHERE vid = h.vid)",
+        period.start, period.end
+    );
+    for row in db.query(&old, &[]).map_err(|error| error.0)? {
+        if let [id, number] = &row[..] {
+            db.run("DELETE FROM history WHERE vid = ? AND seq = ?", &[id, number])
+                .map_err(|error| error.0)?;
+        }
+    }
+    Ok((String::new(), 0))
+}
+
+fn connect() -> Result<Db, String> {
+    let place = Place::from_environment();
+    let config = Config::load(&place)?;
+    let db = match config.get_in("DB", "BACKEND", "") {
+        "sqlite" => Db::sqlite(&place.var().join("one.db"), 2500),
+        _ => Db::existing_mysql(mysql_address(&config)),
+    };
+    db.map_err(|error| error.0)
+}
+
+fn period(arguments: &Arguments<'_>) -> Result<Range<i64>, String> {
+    let start = second(arguments, "--start")?.unwrap_or(0);
+    Ok(start..second(arguments, "--end")?.unwrap_or(Timestamp::now().as_second()))
 }
 
 fn second(arguments: &Arguments<'_>, option: &str) -> Result<Option<i64>, String> {
