@@ -80,8 +80,9 @@ pub(crate) fn all(run: &Run) -> Result<String> {
         vms: run.vms,
         python: run.python.clone(),
     };
-    let mut page = introduction(run);
-    for (name, measure) in MEASUREMENTS {
+    let mut sections = Vec::new();
+    // The page starts with the longest ones. They run last, so that a failure of another one shows early.
+    for (name, measure) in MEASUREMENTS.into_iter().rev() {
         if run
             .only
             .as_ref()
@@ -90,12 +91,14 @@ pub(crate) fn all(run: &Run) -> Result<String> {
             continue;
         }
         print(&format!("bench: {name}"));
+        let mut section = String::new();
         for table in measure(&bench).with_context(|| name.to_owned())? {
-            print(&format!("\n{table}"));
-            write!(page, "\n{table}")?;
+            write!(section, "\n{table}")?;
         }
+        print(&section);
+        sections.insert(0, section);
     }
-    Ok(page)
+    Ok(introduction(run) + &sections.concat())
 }
 
 fn introduction(run: &Run) -> String {

@@ -58,8 +58,10 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         let line = |vms: u32| {
             let of = |name: &str| median(figures.get(&format!("{name}-{vms}")).map_or(&[], Vec::as_slice));
             let remark = (name == "memory").then(|| {
-                let [oned, drivers, restarted] = ["oned", "drivers", "restarted"].map(of);
-                format!("oned {oned:.0}, its drivers and monitord {drivers:.0}; all {restarted:.0} after a restart")
+                let [oned, drivers, flow, peak, restarts] = ["oned", "drivers", "flow", "peak", "restarts"].map(of);
+                format!(
+                    "oned {oned:.0}, its drivers and monitord {drivers:.0}, OneFlow {flow:.0} (at most {peak:.0}); {restarts:.0} restarts of services"
+                )
             });
             let size = format!("{} hosts, {vms} virtual machines", vms.div_ceil(VMS_PER_HOST));
             Line::new(size, of(name), remark.unwrap_or_default())
@@ -87,11 +89,7 @@ pub(crate) fn grow(args: &Args) -> Result<()> {
         cloud.grow(&front_end.bed, vms)?;
         monitor(&front_end.bed, &container, &cloud, vms, &record)?;
         database(&front_end.bed, &record)?;
-        record("memory", mebibytes_of_family(container.pid()?));
-        let oned = container.pid_of(&container.service("oned")?)?;
-        let own = cost_of_process(oned).pss_kb / 1024.0;
-        record("oned", own);
-        record("drivers", mebibytes_of_family(oned) - own);
+        memory(&container, &record)?;
         record(
             "backup",
             seconds(|| container.exec(&[], &["onepod", "backup", "now"])?.success())?,
@@ -110,7 +108,6 @@ pub(crate) fn grow(args: &Args) -> Result<()> {
         record("exporter", seconds(|| wait_for_metrics(&container, vms))?);
         record("onepod", peak_kb(container.pid()?) / 1024.0);
         container.wait_started()?;
-        record("restarted", mebibytes_of_family(container.pid()?));
     }
     container.stop()
 }
@@ -177,6 +174,20 @@ fn calls(bed: &TestBed, vms: u32, record: &impl Fn(&str, f64)) -> Result<()> {
         "hosts",
         median(&times(5, &|_| bed.call("one.hostpool.info", &[]))?),
     );
+    Ok(())
+}
+
+fn memory(container: &Container, record: &impl Fn(&str, f64)) -> Result<()> {
+    record("memory", mebibytes_of_family(container.pid()?));
+    let oned = container.pid_of(&container.service("oned")?)?;
+    let own = cost_of_process(oned).pss_kb / 1024.0;
+    record("oned", own);
+    record("drivers", mebibytes_of_family(oned) - own);
+    let flow = container.pid_of(&container.service("oneflow")?)?;
+    record("flow", mebibytes_of_family(flow));
+    record("peak", peak_kb(flow) / 1024.0);
+    let restarts: u64 = container.services()?.iter().map(|service| service.restarts).sum();
+    record("restarts", u32::try_from(restarts)?.into());
     Ok(())
 }
 
