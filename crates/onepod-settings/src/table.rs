@@ -164,7 +164,7 @@ pub(crate) const TABLE: &[Setting] = &[
     },
     Setting {
         name: "OPENNEBULA_HOSTNAME",
-        default: "the pod's host name",
+        default: "from OPENNEBULA_ADVERTISED_ADDRESS, else the pod's host name",
         description: "Name under which hypervisors reach the front-end (HOSTNAME in oned.conf).",
         form: Form::Plain,
     },
