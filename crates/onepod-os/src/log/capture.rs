@@ -218,6 +218,8 @@ impl Source {
                 }
                 _ => {}
             }
+            // `readable` never yields while the pipe has data: a flood would stop probes, signals and restarts.
+            tokio::task::yield_now().await;
         }
         self.output().finish();
     }

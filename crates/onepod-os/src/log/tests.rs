@@ -66,3 +66,23 @@ fn a_full_pipe_blocks_nobody_and_dropped_lines_are_reported() {
     log.line("a", Severity::Info, b"after the gap");
     assert!(lines.next().unwrap().unwrap().ends_with("a  after the gap"));
 }
+
+#[tokio::test]
+async fn a_service_that_floods_its_pipe_leaves_other_tasks_their_turn() {
+    const LINES: u64 = 30_000;
+    let (_unread, output) = pipe().unwrap();
+    let log = Log::start(Format::Text, output).unwrap();
+    let (reader, writer) = pipe().unwrap();
+    let lines: String = (0..LINES).map(|_| "x\n").collect();
+    File::from(writer).write_all(lines.as_bytes()).unwrap();
+    let lines = capture::Lines::new("a".into(), log.clone(), capture::Tail::default());
+    let capture = capture::Capture::start(reader, lines).unwrap();
+
+    let mut totals = Vec::new();
+    while capture.is_open() {
+        tokio::task::yield_now().await;
+        totals.extend(log.totals().into_iter().map(|(_, total)| total));
+    }
+    assert_eq!(totals.last(), Some(&LINES));
+    assert!(totals[0] < LINES / 2, "{totals:?}");
+}
