@@ -14,6 +14,7 @@ use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::auth;
 use onepod_settings::federation;
 use onepod_status::{InterruptedView, OperationView, ServiceState, ServiceView, StatusBoard};
+use tokio::sync::watch;
 use tokio::time::sleep_until;
 
 use crate::operations;
@@ -27,44 +28,56 @@ const INTERVAL: Duration = BEAT.saturating_mul(15);
 const PROBE_DELAY: SignedDuration = SignedDuration::from_secs(1);
 
 /// The operations that no driver works on any more; `None` until they are known.
-pub type Interrupted = tokio::sync::watch::Sender<Option<Vec<OperationView>>>;
+pub type Interrupted = watch::Sender<Option<Vec<OperationView>>>;
 
 /// Looks after each start of oned, until it is dropped. Returns at once for one of several servers with OpenNebula's Raft: there, the
 /// drivers of another server may work.
-pub async fn watch(paths: &Paths, oned: &Endpoint, board: &StatusBoard, known: &Interrupted) {
-    if !federation::is_single(paths) {
-        return;
-    }
-    let mut seen = None;
-    loop {
-        if let Some(service) = ready_oned(board).filter(|service| service.pid != seen) {
-            seen = service.pid;
-            follow(&service, paths, oned, board, known).await;
-        } else {
-            board.services_changed().await;
-        }
-    }
-}
-
-fn ready_oned(board: &StatusBoard) -> Option<ServiceView> {
-    let is_ready = |service: &ServiceView| service.name == "oned" && service.state == ServiceState::Ready;
-    board.services().into_iter().find(is_ready)
-}
-
-/// Follows what was interrupted before the start of this oned. Returns when nothing is left, or when another oned is ready.
-async fn follow(
-    service: &ServiceView,
+pub async fn watch(
     paths: &Paths,
     oned: &Endpoint,
+    mut services: watch::Receiver<Vec<ServiceView>>,
     board: &StatusBoard,
     known: &Interrupted,
 ) {
+    if !federation::is_single(paths) {
+        return;
+    }
+    let mut ready = next_oned(&mut services, None).await;
+    while let Some(service) = ready {
+        let followed = async {
+            follow(service.since, paths, oned, board, known).await;
+            std::future::pending().await
+        };
+        ready = tokio::select! {
+            next = next_oned(&mut services, service.pid) => next,
+            never = followed => never,
+        };
+    }
+}
+
+/// Waits until an oned other than this process is ready; `None` if the supervisor ends first.
+async fn next_oned(
+    services: &mut watch::Receiver<Vec<ServiceView>>,
+    last: Option<u32>,
+) -> Option<ServiceView> {
+    let is_next = |service: &&ServiceView| {
+        service.name == "oned" && service.state == ServiceState::Ready && service.pid != last
+    };
+    let services = services
+        .wait_for(|all| all.iter().any(|one| is_next(&one)))
+        .await
+        .ok()?;
+    services.iter().find(is_next).cloned()
+}
+
+/// Follows what was interrupted before oned became ready. Returns when nothing is left.
+async fn follow(since: Timestamp, paths: &Paths, oned: &Endpoint, board: &StatusBoard, known: &Interrupted) {
     let mut interrupted = None;
     let mut is_reported = false;
     loop {
         let result = async {
             let client = auth::log_in(oned, None, paths).await?;
-            let found = look(&client, service.since, interrupted.as_ref()).await;
+            let found = look(&client, since, interrupted.as_ref()).await;
             found.map_err(|error| error.to_string())
         };
         match result.await {
@@ -87,17 +100,7 @@ async fn follow(
             }
             Err(_) => {}
         }
-        let next = wakeups::next(if interrupted.is_some() { INTERVAL } else { BEAT });
-        tokio::select! {
-            () = sleep_until(next) => {}
-            () = another_is_ready(service, board) => return,
-        }
-    }
-}
-
-async fn another_is_ready(service: &ServiceView, board: &StatusBoard) {
-    while ready_oned(board).is_none_or(|now| now.pid == service.pid) {
-        board.services_changed().await;
+        sleep_until(wakeups::next(if interrupted.is_some() { INTERVAL } else { BEAT })).await;
     }
 }
 

@@ -7,9 +7,7 @@
 
 use super::contents::Contents;
 
-pub(crate) mod mark;
-
-pub use mark::Mark;
+pub use super::bootstrap_mark::Mark;
 
 /// Objects that a bootstrap creates (7.0.2), by table. Users may delete some of them later.
 const OBJECTS: [(&str, &[i64]); 9] = [

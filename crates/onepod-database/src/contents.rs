@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::bootstrap::mark::Mark;
+use super::bootstrap_mark::Mark;
 use super::tables::{BOOTSTRAP, MIGRATION, is_own_table};
 
 /// Rows that are read from one table: enough to see that there are more than those of the bootstrap.

@@ -13,6 +13,7 @@ use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 
 pub mod bootstrap;
+mod bootstrap_mark;
 pub mod charset;
 pub mod clone;
 pub mod contents;
@@ -36,6 +37,7 @@ pub mod state;
 pub mod tables;
 mod thread;
 mod tls;
+mod wire;
 pub mod zone;
 
 /// The database as messages name it.

@@ -55,7 +55,7 @@ mod machine;
 mod named;
 pub mod renew;
 mod row;
-pub(super) mod sessions;
+mod sessions;
 mod token;
 pub mod volume;
 

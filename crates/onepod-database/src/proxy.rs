@@ -7,7 +7,7 @@
 //! * It encrypts. Neither oned nor `onedb` has options for TLS: `MySQL`'s library, with which the vendor's packages for Ubuntu are
 //!   linked, then uses it if the server offers it, and never checks who the server is.
 //!
-//! A program that knows the password of the settings logs in to the proxy, and the proxy to the server (`upstream`). So it can connect
+//! A program that knows the password of the settings logs in to the proxy, and the proxy to the server (`wire`). So it can connect
 //! again without the program, and the program needs no authentication plugin.
 //!
 //! ```text
@@ -37,22 +37,16 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
 
 use super::lock::{LeaseState, Proof};
+use super::wire::relay::Relay;
 use super::{server, thread};
 
-mod activity;
-mod auth;
 mod fail_stop;
-mod handshake;
 mod hold;
-mod packet;
-pub(crate) mod relay;
 mod socket;
 mod statement;
-mod upstream;
 
 use fail_stop::FailStop;
 use hold::Hold;
-use relay::Relay;
 
 /// Where the client libraries connect when the server is [`MySql::SOCKET_HOST`], unless this variable names another socket.
 pub const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";

@@ -6,8 +6,10 @@ use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use onepod_os::format;
 use onepod_settings::MySql;
 use rustix::net::sockopt;
+use sha2::{Digest as _, Sha256};
 use tokio::net::{self, TcpStream};
 use tokio::time;
 
@@ -35,6 +37,19 @@ pub fn describe(server: &MySql) -> String {
         server.host(),
         server.port()
     )
+}
+
+/// Of the database's name.
+pub(crate) fn digest(server: &MySql) -> String {
+    let mut digest = format::hexadecimal(&Sha256::digest(server.name()));
+    digest.truncate(12);
+    digest
+}
+
+/// An expression for the name of a lock. A session that holds the one with its own number as `suffix` is marked: every user can ask for
+/// a named lock, also behind a balancer that hides addresses.
+pub(crate) fn session_mark(server: &MySql, suffix: &str) -> String {
+    format!("CONCAT('onepod.{}.', {suffix})", digest(server))
 }
 
 /// The delay after a failed attempt, counted from 0. A fifth more or less keeps pods that wait for the same server apart.

@@ -12,6 +12,7 @@ mod create;
 mod delete;
 mod draft;
 mod ranges;
+mod states;
 mod update;
 
 use draft::Draft;

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::view::words;
+use crate::words::words;
 
 words! {
     /// How an object relates to its declaration. The cloud has the first state that one of its objects has.

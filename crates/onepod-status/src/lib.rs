@@ -21,6 +21,7 @@ mod reasons;
 mod stage;
 mod timeline;
 pub mod view;
+mod words;
 
 pub use crate::view::{
     BackupView, Bar, BarKind, DatabaseLock, DatabaseView, DrillView, ErrorView, FileView, InstallationView,
@@ -41,7 +42,6 @@ use view::{QuiescedView, Status, UnusableDatastore};
 pub struct StatusBoard {
     shared: Arc<Mutex<Shared>>,
     readiness_lost: Arc<Notify>,
-    services_changed: Arc<Notify>,
 }
 
 #[derive(Debug)]
@@ -223,13 +223,6 @@ impl StatusBoard {
         shared.status.services = services;
         shared.started_up |= started_up;
         shared.follow_readiness();
-        drop(shared);
-        self.services_changed.notify_one();
-    }
-
-    /// Waits until the state of a service changes. One change is remembered while nobody waits.
-    pub async fn services_changed(&self) {
-        self.services_changed.notified().await;
     }
 
     /// Waits until the probe of an essential service fails. The database may be the cause.

@@ -3,43 +3,17 @@
 use std::fmt;
 
 use jiff::Timestamp;
-use onepod_os::files::versioned::Versioned;
-use onepod_os::format::{bytes, span};
 use serde::{Deserialize, Serialize};
 
 use crate::declared::DeclaredView;
 use crate::growth::GrowthView;
+use crate::words::words;
 
-/// An enum whose values have one word each, for `/status`, the metrics, the log and people.
-macro_rules! words {
-    ($(#[$attribute:meta])* $type:ident { $($(#[$variant_attribute:meta])* $variant:ident $word:literal)* }) => {
-        $(#[$attribute])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-        pub enum $type {
-            $(
-                #[doc = concat!("`", $word, "`")]
-                #[serde(rename = $word)]
-                $(#[$variant_attribute])*
-                $variant,
-            )*
-        }
+mod backup;
+mod database;
 
-        impl $type {
-            /// All values.
-            pub const ALL: &[Self] = &[$(Self::$variant),*];
-
-            /// The word for the value.
-            #[must_use]
-            pub fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $word,)*
-                }
-            }
-        }
-    };
-}
-
-pub(crate) use words;
+pub use backup::{BackupView, DrillView, InstallationView};
+pub use database::{DatabaseLock, DatabaseView, LeaseView, TakeoverReason, TakeoverView};
 
 words! {
     /// What the pod as a whole is doing.
@@ -94,18 +68,6 @@ words! {
 }
 
 words! {
-    /// The lock that keeps a second front-end away from the database.
-    #[derive(Default)]
-    DatabaseLock {
-        #[default]
-        Unknown "unknown"
-        Held "held"
-        /// This front-end had it and cannot renew it.
-        Lost "lost"
-    }
-}
-
-words! {
     /// What this front-end is among several with one database.
     Role {
         /// It has the lease, and runs or starts the services.
@@ -114,20 +76,6 @@ words! {
         Standby "standby"
         /// It is not active and cannot take over, for example because it cannot reach the database.
         Unavailable "unavailable"
-    }
-}
-
-words! {
-    /// Why a front-end took the lease.
-    TakeoverReason {
-        /// The database had no lease.
-        New "new"
-        /// The last holder runs in the same pod or on the same volume: its container has ended.
-        Restart "restart"
-        /// The last holder has released it after its services had stopped.
-        Released "released"
-        /// The last holder has not renewed it.
-        Expired "expired"
     }
 }
 
@@ -335,193 +283,6 @@ impl TimerView {
     }
 }
 
-/// The database of this front-end, without its password.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DatabaseView {
-    /// `mysql` or `sqlite`, as in oned.conf.
-    pub backend: String,
-    /// Host, port and name of the database, or the path of the file.
-    pub server: String,
-    /// Such as `MariaDB 11.4.5`.
-    #[serde(default)]
-    pub version: Option<String>,
-    /// Version of the schema, such as `7.0.0`; `None` while the database is empty.
-    pub schema: Option<String>,
-    /// What was found at the start: `empty`, `incomplete`, `current`, `older`, `newer` or `foreign`.
-    pub class: String,
-    /// The lock of this front-end.
-    pub lock: DatabaseLock,
-    /// Why the lock is lost.
-    #[serde(default)]
-    pub cause: Option<String>,
-    /// Dumps that are kept on the volume.
-    #[serde(default)]
-    pub dumps: u32,
-}
-
-/// Who is active, by the lease on the database.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LeaseView {
-    /// The active front-end.
-    pub pod: String,
-    /// By the clock of its pod.
-    pub since: Option<Timestamp>,
-    /// How often a front-end took this lease.
-    pub generation: u64,
-    /// Absent if another front-end has the lease.
-    #[serde(default)]
-    pub takeover: Option<TakeoverView>,
-    /// On a standby: the names of its settings that differ from those of the active front-end.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub different_settings: Vec<String>,
-}
-
-/// How this front-end got the lease.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TakeoverView {
-    /// Why.
-    pub reason: TakeoverReason,
-    /// The pod that had it before; empty if there was none.
-    pub former: String,
-    /// How long no front-end was ready, rounded up. Absent until this one is, and if the lease does not tell it.
-    pub downtime_seconds: Option<u64>,
-}
-
-impl LeaseView {
-    /// Who took it, when and why, for people.
-    pub fn describe(&self, now: Timestamp) -> String {
-        let time = self.since.map_or_else(String::new, |since| {
-            format!(" {} ago", span(now.duration_since(since)))
-        });
-        let start = format!("{} took it{time} (change {})", self.pod, self.generation);
-        if !self.different_settings.is_empty() {
-            return format!(
-                "{start}; this front-end differs from it in {}",
-                self.different_settings.join(", ")
-            );
-        }
-        let Some(takeover) = &self.takeover else {
-            return start;
-        };
-        let former = &takeover.former;
-        let reason = match takeover.reason {
-            TakeoverReason::New => "the database had none".to_owned(),
-            TakeoverReason::Restart => "its pod or container was restarted".to_owned(),
-            TakeoverReason::Released => format!("{former} had stopped"),
-            TakeoverReason::Expired => format!("{former} had not renewed it"),
-        };
-        let downtime = takeover.downtime_seconds.map_or_else(String::new, |seconds| {
-            format!("; no front-end was ready for {seconds} s")
-        });
-        format!("{start}: {reason}{downtime}")
-    }
-}
-
-/// The backups of this front-end.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BackupView {
-    /// The repository, without a password.
-    pub repository: String,
-    /// Since when there is one.
-    pub configured: Timestamp,
-    /// Start of the last backup that succeeded. The fields below are about it.
-    pub last_success: Option<Timestamp>,
-    pub snapshot: Option<String>,
-    pub seconds: u64,
-    /// What it added to the repository.
-    pub added_bytes: u64,
-    pub total_bytes: u64,
-    /// When the next one should start.
-    pub due: Option<Timestamp>,
-    /// The last successful check of the repository.
-    pub last_check: Option<Timestamp>,
-    #[serde(default)]
-    pub last_drill: Option<DrillView>,
-    /// What a running backup does.
-    #[serde(default)]
-    pub running: Option<String>,
-    /// How much data that step has read.
-    #[serde(default)]
-    pub read_bytes: u64,
-}
-
-/// The history of the database since its bootstrap, import or restore.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InstallationView {
-    /// As in `onepod backup list`.
-    pub id: String,
-    #[serde(rename = "clone")]
-    pub is_clone: bool,
-    /// The id of a backup.
-    pub restored_from: Option<String>,
-}
-
-impl InstallationView {
-    pub fn describe(&self) -> String {
-        let id = &self.id;
-        match (&self.restored_from, self.is_clone) {
-            (Some(backup), true) => format!("installation {id}, a clone from backup {backup}"),
-            (Some(backup), false) => {
-                format!("installation {id}, restored from backup {backup} as the replacement of the original")
-            }
-            (None, _) => format!("installation {id}"),
-        }
-    }
-}
-
-/// The result of a drill, which restores a backup on trial.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DrillView {
-    /// The id of the backup.
-    pub backup: String,
-    pub time: Timestamp,
-    pub seconds: u64,
-    /// Errors that `onedb fsck` found in the restored database; `None` if it did not get that far.
-    #[serde(default)]
-    pub inconsistencies: Option<u32>,
-    /// Why the backup could not be used.
-    pub problem: Option<String>,
-}
-
-impl BackupView {
-    /// The last backup, the next one and the last check, for people.
-    pub fn describe(&self, now: Timestamp) -> String {
-        let ago = |time: Timestamp| span(now.duration_since(time));
-        let last = match (self.last_success, &self.snapshot) {
-            (Some(time), Some(snapshot)) => format!(
-                "last backup {} ago ({snapshot}, {}, {} of it new, {} s)",
-                ago(time),
-                bytes(self.total_bytes),
-                bytes(self.added_bytes),
-                self.seconds
-            ),
-            _ => "no backup yet".to_owned(),
-        };
-        let next = match (&self.running, self.due) {
-            (Some(step), _) => format!("{step}, {}", bytes(self.read_bytes)),
-            (None, Some(due)) if due < now => format!("the next one is overdue for {}", ago(due)),
-            (None, Some(due)) => format!("next one in {}", span(due.duration_since(now))),
-            (None, None) => "no next one".to_owned(),
-        };
-        let check = match self.last_check {
-            Some(time) => format!("repository checked {} ago", ago(time)),
-            None => "repository not checked yet".to_owned(),
-        };
-        let drill = match &self.last_drill {
-            Some(DrillView {
-                problem: Some(problem),
-                time,
-                ..
-            }) => {
-                format!("; the drill {} ago has failed: {problem}", ago(*time))
-            }
-            Some(drill) => format!("; last drill passed {} ago", ago(drill.time)),
-            None => String::new(),
-        };
-        format!("{last}; {next}; {check}{drill}")
-    }
-}
-
 words! {
     /// What OpenNebula's drivers work on.
     ObjectKind {
@@ -668,14 +429,4 @@ impl fmt::Display for Kind {
             Self::Timer => "timer",
         })
     }
-}
-
-impl Versioned for BackupView {
-    const NAME: &'static str = "the report of the last backup";
-    const VERSION: u32 = 1;
-}
-
-impl Versioned for DrillView {
-    const NAME: &'static str = "the result of the drill";
-    const VERSION: u32 = 1;
 }

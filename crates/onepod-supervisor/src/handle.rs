@@ -1,6 +1,7 @@
 //! Requests to the running supervisor, from other parts of the program. They can be sent before it runs.
 
-use tokio::sync::{mpsc, oneshot};
+use onepod_status::ServiceView;
+use tokio::sync::{mpsc, oneshot, watch};
 
 use super::machine::Event;
 
@@ -8,10 +9,22 @@ use super::machine::Event;
 #[derive(Debug, Clone)]
 pub struct Handle {
     commands: mpsc::UnboundedSender<Command>,
+    services: watch::Receiver<Vec<ServiceView>>,
 }
 
-/// Receives the requests.
-pub type Commands = mpsc::UnboundedReceiver<Command>;
+/// The supervisor's end of the handles.
+#[derive(Debug)]
+pub struct Commands {
+    pub(super) commands: mpsc::UnboundedReceiver<Command>,
+    pub(super) services: watch::Sender<Vec<ServiceView>>,
+}
+
+impl Commands {
+    /// The next request, if one waits.
+    pub fn try_recv(&mut self) -> Result<Command, mpsc::error::TryRecvError> {
+        self.commands.try_recv()
+    }
+}
 
 pub(super) type Reply = oneshot::Sender<Result<(), CommandError>>;
 
@@ -37,10 +50,22 @@ pub enum CommandError {
 
 pub fn channel() -> (Handle, Commands) {
     let (commands, receiver) = mpsc::unbounded_channel();
-    (Handle { commands }, receiver)
+    let (sender, services) = watch::channel(Vec::new());
+    (
+        Handle { commands, services },
+        Commands {
+            commands: receiver,
+            services: sender,
+        },
+    )
 }
 
 impl Handle {
+    /// Services and tasks as the supervisor has them now, for decisions that depend on one of them.
+    pub fn services(&self) -> watch::Receiver<Vec<ServiceView>> {
+        self.services.clone()
+    }
+
     /// Stops a service in order and starts it again, or runs a task or timer now. Returns when the service runs again or
     /// the task or timer has finished. Dependent units continue to run.
     pub async fn restart(&self, name: &str) -> Result<(), CommandError> {

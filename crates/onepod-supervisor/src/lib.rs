@@ -19,7 +19,7 @@ use onepod_os::process::reaper::{Exit, Reaper};
 use onepod_os::process::signals::StopRequests;
 use onepod_os::process::tool::Tools;
 use onepod_os::wakeups::until;
-use onepod_status::{Phase, PlanView, Stage, StatusBoard};
+use onepod_status::{Phase, PlanView, ServiceView, Stage, StatusBoard};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -113,13 +113,16 @@ enum ExitKind {
 pub async fn supervise(
     config: Config,
     context: SupervisorContext,
-    mut commands: Commands,
+    Commands {
+        mut commands,
+        services,
+    }: Commands,
     stop: &mut StopRequests,
 ) -> ShutdownReason {
     let mut stage = Some(context.board.stage("supervise"));
     context.board.set_plan(plan(&config));
     let (sender, mut reports) = mpsc::unbounded_channel();
-    let mut supervisor = Supervisor::new(config, context, sender);
+    let mut supervisor = Supervisor::new(config, context, sender, services);
     let follow = tokio::spawn(supervisor.follower.clone().follow());
     // Before the phase: a running pod without services would be ready.
     supervisor.publish();
@@ -168,6 +171,7 @@ struct Supervisor {
     follower: Follower,
     context: SupervisorContext,
     reports: mpsc::UnboundedSender<Report>,
+    services: watch::Sender<Vec<ServiceView>>,
     waiters: Vec<Waiter>,
     started: Instant,
     stop_timeout: Duration,
@@ -178,7 +182,12 @@ struct Supervisor {
 }
 
 impl Supervisor {
-    fn new(config: Config, context: SupervisorContext, reports: mpsc::UnboundedSender<Report>) -> Self {
+    fn new(
+        config: Config,
+        context: SupervisorContext,
+        reports: mpsc::UnboundedSender<Report>,
+        services: watch::Sender<Vec<ServiceView>>,
+    ) -> Self {
         for unit in &config.units {
             if let Some(reason) = unit.inactive_reason() {
                 tracing::info!("{}: {reason}", unit.name);
@@ -201,6 +210,7 @@ impl Supervisor {
             runners,
             context,
             reports,
+            services,
             waiters: Vec::new(),
             started: Instant::now(),
             stop_timeout,
@@ -412,13 +422,14 @@ impl Supervisor {
             .readiness
             .send_if_modified(|old| std::mem::replace(old, readiness) != readiness);
         let (machine, board) = (&self.machine, &self.context.board);
-        let views = self
+        let views: Vec<_> = self
             .runners
             .iter_mut()
             .enumerate()
             .filter(|(_, runner)| runner.unit.kind != Kind::Timer)
             .map(|(index, runner)| runner.view(index, machine))
             .collect();
+        self.services.send_replace(views.clone());
         board.set_services(views, machine.started_up());
         self.timers.publish(machine, board);
     }

@@ -167,7 +167,7 @@ impl Reconciler {
 
     /// Restarts services, each in a task of its own: one that stops slowly does not delay the others.
     fn restart(&self, names: impl IntoIterator<Item = impl Into<String>>) {
-        let services = self.shared.board.services();
+        let services = self.shared.handle.services().borrow().clone();
         for name in names {
             let name = name.into();
             // A service that does not run reads the new files when it starts.

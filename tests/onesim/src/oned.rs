@@ -169,7 +169,7 @@ fn start(release: Release, bootstrap_only: bool) -> Result<(), String> {
         std::thread::spawn(move || listener.incoming().for_each(drop));
     }
     oned.log.info("ReM", "Request Manager started.");
-    scheduler::run(&oned);
+    scheduler::run(&oned, calls::finish_downloads);
     let _ = signals.forever().next();
     server::close(&listener);
     stop(&oned, &mut drivers);

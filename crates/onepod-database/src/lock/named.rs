@@ -3,11 +3,9 @@
 
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Error};
-use onepod_os::format;
 use onepod_settings::MySql;
-use sha2::{Digest as _, Sha256};
 
-use crate::server::MySqlError;
+use crate::server::{MySqlError, digest};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum NamedLock {
@@ -25,13 +23,6 @@ pub(super) enum NamedLock {
 pub(super) fn name(server: &MySql) -> String {
     let shortened: String = server.name().chars().take(40).collect();
     format!("onepod.{shortened}.{}", digest(server))
-}
-
-/// Of the database's name.
-pub(super) fn digest(server: &MySql) -> String {
-    let mut digest = format::hexadecimal(&Sha256::digest(server.name()));
-    digest.truncate(12);
-    digest
 }
 
 /// Takes the lock if it is free.

@@ -7,7 +7,6 @@ use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use onepod_settings::MySql;
 
-use super::named;
 use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 
 /// A session without a statement for this long was left by a dead machine or forgotten by a person. An idle oned queries its
@@ -69,12 +68,6 @@ pub(super) fn may_be_a_writer(active: &[&Session]) -> bool {
     active.len() >= POOL || active.iter().any(|session| session.activity == Activity::Writes)
 }
 
-/// An expression for the name of a lock. A session that holds the one with its own number as `suffix` is marked: every user can ask for
-/// a named lock, also behind a balancer that hides addresses.
-pub(crate) fn mark(server: &MySql, suffix: &str) -> String {
-    format!("CONCAT('onepod.{}.', {suffix})", named::digest(server))
-}
-
 /// Sessions of other connections that use this database, and those of the same user that use none. A user without the privilege
 /// PROCESS sees those of its own name, and oned's are among them.
 pub(super) async fn others(
@@ -84,7 +77,7 @@ pub(super) async fn others(
 ) -> Result<Vec<Session>, MySqlError> {
     type Columns = (u64, String, String, String, i64, bool, bool, bool);
     let is_marked = if has_locks {
-        format!("IS_USED_LOCK({}) IS NOT NULL", mark(server, "id"))
+        format!("IS_USED_LOCK({}) IS NOT NULL", server::session_mark(server, "id"))
     } else {
         "FALSE".to_owned()
     };

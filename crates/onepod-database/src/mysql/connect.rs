@@ -5,9 +5,9 @@ use onepod_settings::MySql;
 use tokio::net::UnixListener;
 use tokio::time;
 
-use crate::proxy::relay::Relay;
 use crate::server::{MySqlError, REQUEST_TIMEOUT, within};
 use crate::thread;
+use crate::wire::relay::Relay;
 
 /// Connects through a proxy that serves only this connection, on a socket that is not a file.
 pub async fn connect(server: &MySql) -> Result<Conn, MySqlError> {

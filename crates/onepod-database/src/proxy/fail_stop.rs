@@ -28,14 +28,15 @@ use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, AsyncWriteExt as _,
 use tokio::net::{UnixListener, UnixStream};
 use tokio::time;
 
-use super::handshake::Login;
-use super::packet::{self, Answer, Packet, QUIT, error_packet, read, server_error};
-use super::relay::{Relay, accept, greet};
 use super::socket::Socket;
 use super::statement::{Attempts, Failure, Kind, Verdict};
-use super::upstream::{BUFFER_SIZE, Opened, Session, UpstreamError, from_server};
-use crate::lock::{Proof, sessions};
+use crate::lock::Proof;
 use crate::mysql::{self, MySqlError, code};
+use crate::server::session_mark;
+use crate::wire::handshake::Login;
+use crate::wire::packet::{self, Answer, Packet, QUIT, error_packet, read, server_error};
+use crate::wire::relay::{Relay, accept, greet};
+use crate::wire::upstream::{BUFFER_SIZE, Opened, Session, UpstreamError, from_server};
 
 /// The service whose sessions these are.
 pub(super) const SERVICE: &str = "oned";
@@ -102,7 +103,7 @@ impl FailStop {
         let mut link = Link {
             shared: self,
             account: account.unwrap_or_else(|| upstream.server.clone()),
-            name: sessions::mark(
+            name: session_mark(
                 &upstream.server,
                 &format!("'s{}'", format::hexadecimal(&rand::random::<[u8; 12]>())),
             ),

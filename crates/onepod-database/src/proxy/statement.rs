@@ -2,8 +2,8 @@
 
 use mysql_async::ServerError;
 
-use super::packet::{INIT_DB, QUERY};
 use crate::mysql::code;
+use crate::wire::packet::{INIT_DB, QUERY};
 
 /// The only errors of a write that reach oned: those that a user's values can cause. With any other, oned would acknowledge a write
 /// that the server could have stored. These are the classes of SQLSTATE for cardinality, data and constraints.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Argument::Int;
-use super::{Action, Draft, Hold, update};
+use super::{Action, Draft, Hold, states};
 use crate::attributes::{Item, get};
 use crate::declaration::parent;
 use crate::state::{Object, REFERENCES};
@@ -26,7 +26,7 @@ pub(super) fn plan(
     draft.record_absent("", existing.is_some());
     let Some(object) = existing else { return };
     draft.change.action = Action::Delete;
-    if update::is_busy(draft.kind, object) {
+    if states::is_busy(draft.kind, object) {
         return draft.hold(Hold::Busy("its driver is running".to_owned()));
     }
     for (user, id) in users(draft.kind, object, draft.state) {

@@ -4,7 +4,7 @@ use onepod_os::format::hexadecimal;
 use sha2::{Digest as _, Sha256};
 
 use super::Argument::{Bool, Int, Text};
-use super::{Action, Draft, Hold, delete, ranges};
+use super::{Action, Draft, Hold, delete, ranges, states};
 use crate::attributes::{Attributes, Item, Vector, merged};
 use crate::declaration::parent;
 use crate::state::Object;
@@ -25,19 +25,11 @@ const WORDS: [&str; 5] = [
     "AUTOMATIC_OUTER_VLAN_ID",
 ];
 
-/// `enum ImageState` and `enum VirtualNetworkState` of 7.4.0.
-mod states {
-    pub(super) const ERROR: i32 = 5;
-    pub(super) const IMAGE_LOCKED: [i32; 3] = [4, 9, 10];
-    pub(super) const IMAGE_DELETE: i32 = 7;
-    pub(super) const NETWORK_BUSY: [i32; 4] = [0, 2, 3, 4];
-}
-
 pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
     if draft.kind == Kind::Image && is_unfinished_image(draft, object) {
         return;
     }
-    if is_busy(draft.kind, object) {
+    if states::is_busy(draft.kind, object) {
         draft.hold(Hold::Busy("its driver is running".to_owned()));
     } else if draft.kind == Kind::Network && object.state == states::ERROR {
         let error = draft.declaration.hide_secrets(object.attributes.text("ERROR"));
@@ -50,14 +42,6 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
         Kind::User => login(draft, object),
         Kind::Network => ranges::plan(draft, Some(object)),
         _ => {}
-    }
-}
-
-pub(super) fn is_busy(kind: Kind, object: &Object) -> bool {
-    match kind {
-        Kind::Network => states::NETWORK_BUSY.contains(&object.state),
-        Kind::Image => object.state == states::IMAGE_DELETE,
-        _ => false,
     }
 }
 

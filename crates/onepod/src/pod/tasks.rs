@@ -39,7 +39,7 @@ const TASKS: &[Task] = &[
     Background(|cx| Box::pin(export_metrics(cx))),
     Background(|cx| Box::pin(async move { raft::watch(&cx.settings, &cx.paths, &cx.board).await })),
     Background(|cx| Box::pin(async move { cx.resume.when_reachable().await })),
-    Background(|cx| Box::pin(async move { recover::watch(&cx.paths, &cx.oned, &cx.board, &cx.interrupted).await })),
+    Background(|cx| Box::pin(async move { recover::watch(&cx.paths, &cx.oned, cx.handle.services(), &cx.board, &cx.interrupted).await })),
     Background(|cx| Box::pin(async move { leader::watch(&cx.paths, &cx.oned, &cx.handle).await })),
     Background(|cx| Box::pin(cx.declared_cloud().run())),
     Background(|cx| Box::pin(async move { growth::watch(&cx.settings, &cx.paths, &cx.board).await })),

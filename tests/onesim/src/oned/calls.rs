@@ -22,6 +22,8 @@ mod networks;
 
 pub(crate) use images::{Downloads, finish_downloads};
 
+type Method = Box<dyn Fn(&Context<'_>) -> Outcome>;
+
 /// Error codes of the API.
 pub(crate) mod code {
     pub(crate) const AUTHENTICATION: i64 = 256;

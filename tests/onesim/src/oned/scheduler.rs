@@ -45,7 +45,7 @@ struct Scheduler {
 }
 
 /// Starts the loop in the background.
-pub(crate) fn run(oned: &Arc<Oned>) {
+pub(crate) fn run(oned: &Arc<Oned>, finish_downloads: fn(&Oned) -> Result<(), DbError>) {
     let oned = Arc::clone(oned);
     std::thread::spawn(move || {
         let conf = Config::read(&oned.place.etc().join("monitord.conf")).unwrap_or_default();
@@ -63,7 +63,7 @@ pub(crate) fn run(oned: &Arc<Oned>) {
             let _turn = oned.turn.lock();
             // After a failure of the database the next tick tries again.
             let _ = monitor_hosts(&oned, &mut scheduler).and_then(|()| place(&oned, &mut scheduler));
-            let _ = super::calls::finish_downloads(&oned);
+            let _ = finish_downloads(&oned);
         }
     });
 }

@@ -1,8 +1,7 @@
 //! The calls that all kinds of objects have in common: their attributes, owners, permissions, memberships, and their deletion. Nothing
 //! is refused because it is in use.
 
-use super::methods::Method;
-use super::{Context, Failure, Outcome, code};
+use super::{Context, Failure, Method, Outcome, code};
 use crate::objects::{self, ALL, CLUSTER, DATASTORE, GROUP, HOST, IMAGE, Kind, NETWORK, TEMPLATE, USER};
 use crate::oned::encryption::encrypt_template;
 use crate::xml::Element;

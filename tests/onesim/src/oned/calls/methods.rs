@@ -1,6 +1,6 @@
 //! The methods that clients use. All other pools only have `info`.
 
-use super::{Context, Failure, Outcome, changes, code, images, networks};
+use super::{Context, Failure, Method, Outcome, changes, code, images, networks};
 use crate::clock;
 use crate::objects::{self, ALL, DATASTORE, HOST, Kind, TEMPLATE, USER, VM, ZONE};
 use crate::oned::bootstrap::add_driver_attributes;
@@ -10,8 +10,6 @@ use crate::oned::scheduler::{deploy, monitor_datastore};
 use crate::oned::session::sha256;
 use crate::rpc::Value;
 use crate::xml::Element;
-
-pub(super) type Method = Box<dyn Fn(&Context<'_>) -> Outcome>;
 
 /// The method of this name without `one.`.
 pub(super) fn find(name: &str) -> Option<Method> {

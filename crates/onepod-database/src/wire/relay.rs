@@ -18,8 +18,8 @@ use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 /// Connects programs with a server.
 #[derive(Debug)]
 pub(crate) struct Relay {
-    pub(super) upstream: Upstream,
-    pub(super) activity: Activity,
+    pub(crate) upstream: Upstream,
+    pub(crate) activity: Activity,
     /// That of this front-end's lease, if programs may write.
     proof: Option<Proof>,
 }
@@ -83,13 +83,13 @@ impl Relay {
     }
 }
 
-pub(super) async fn greet(client: &mut impl Stream, greeting: &Greeting) -> io::Result<Login> {
+pub(crate) async fn greet(client: &mut impl Stream, greeting: &Greeting) -> io::Result<Login> {
     write(client, 0, &greeting.for_client).await?;
     Login::parse(&read(client).await?.payload)
 }
 
 /// Ends a client's login with the server's OK packet.
-pub(super) async fn accept(client: &mut impl Stream, login: &Login, accepted: &[u8]) -> io::Result<()> {
+pub(crate) async fn accept(client: &mut impl Stream, login: &Login, accepted: &[u8]) -> io::Result<()> {
     if login.plugin == CACHING_SHA2 && !login.response.is_empty() {
         write(client, 2, &FAST_SUCCESS).await?;
         return write(client, 3, accepted).await;

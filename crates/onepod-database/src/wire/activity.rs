@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 #[derive(Debug, Default)]
-pub(super) struct Activity(Mutex<State>);
+pub(crate) struct Activity(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -16,15 +16,15 @@ struct State {
 
 /// A statement that has no answer yet.
 #[derive(Debug)]
-pub(super) struct InFlight<'a>(&'a Activity);
+pub(crate) struct InFlight<'a>(&'a Activity);
 
 impl Activity {
-    pub(super) fn begin(&self) -> InFlight<'_> {
+    pub(crate) fn begin(&self) -> InFlight<'_> {
         self.lock().in_flight += 1;
         InFlight(self)
     }
 
-    pub(super) fn is_quiet_for(&self, time: Duration) -> bool {
+    pub(crate) fn is_quiet_for(&self, time: Duration) -> bool {
         let state = self.lock();
         state.in_flight == 0 && state.last_answer.is_none_or(|last| last.elapsed() >= time)
     }

@@ -20,17 +20,17 @@ const LOGIN_HEADER: usize = 32;
 
 /// The server's first packet.
 #[derive(Debug, Clone)]
-pub(super) struct Greeting {
+pub(crate) struct Greeting {
     /// What a client gets instead.
-    pub(super) for_client: Vec<u8>,
-    pub(super) offers_tls: bool,
-    pub(super) nonce: Vec<u8>,
+    pub(crate) for_client: Vec<u8>,
+    pub(crate) offers_tls: bool,
+    pub(crate) nonce: Vec<u8>,
     /// The plugin of the first response. The server asks for another one if the account needs it.
-    pub(super) plugin: &'static str,
+    pub(crate) plugin: &'static str,
 }
 
 impl Greeting {
-    pub(super) fn parse(payload: &[u8]) -> io::Result<Self> {
+    pub(crate) fn parse(payload: &[u8]) -> io::Result<Self> {
         let mut rest = Fields(payload);
         let (protocol, version, id) = (rest.take::<1>()?, rest.text()?, rest.take::<4>()?);
         let (first_half, _) = (rest.take::<8>()?, rest.take::<1>()?);
@@ -71,18 +71,18 @@ impl Greeting {
 
 /// The client's first packet, without its attributes.
 #[derive(Debug, Clone)]
-pub(super) struct Login {
+pub(crate) struct Login {
     capabilities: u32,
     /// Packet size and character set.
     options: [u8; 5],
-    pub(super) user: Vec<u8>,
-    pub(super) response: Vec<u8>,
+    pub(crate) user: Vec<u8>,
+    pub(crate) response: Vec<u8>,
     database: Option<Vec<u8>>,
-    pub(super) plugin: String,
+    pub(crate) plugin: String,
 }
 
 impl Login {
-    pub(super) fn parse(payload: &[u8]) -> io::Result<Self> {
+    pub(crate) fn parse(payload: &[u8]) -> io::Result<Self> {
         let mut rest = Fields(payload);
         let (capabilities, options) = (u32::from_le_bytes(rest.take()?), rest.take()?);
         let (_reserved, user) = (rest.take::<23>()?, rest.text()?.to_vec());
@@ -107,14 +107,14 @@ impl Login {
     }
 
     /// Alone, with `is_encrypted`, it asks the server for TLS.
-    pub(super) fn header(&self, is_encrypted: bool) -> Vec<u8> {
+    pub(crate) fn header(&self, is_encrypted: bool) -> Vec<u8> {
         let capabilities = self.capabilities | if is_encrypted { SSL } else { 0 };
         let mut header = [&capabilities.to_le_bytes()[..], &self.options].concat();
         header.resize(LOGIN_HEADER, 0);
         header
     }
 
-    pub(super) fn payload(&self, is_encrypted: bool) -> Vec<u8> {
+    pub(crate) fn payload(&self, is_encrypted: bool) -> Vec<u8> {
         let mut payload = self.header(is_encrypted);
         payload.extend(&self.user);
         payload.extend([0, u8::try_from(self.response.len()).unwrap_or_default()]);
@@ -133,26 +133,26 @@ impl Login {
 }
 
 /// The rest of a packet.
-pub(super) struct Fields<'a>(pub(super) &'a [u8]);
+pub(crate) struct Fields<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Fields<'a> {
-    pub(super) fn take<const N: usize>(&mut self) -> io::Result<[u8; N]> {
+    pub(crate) fn take<const N: usize>(&mut self) -> io::Result<[u8; N]> {
         self.bytes(N)?.try_into().map_err(|_| not_mysql())
     }
 
-    pub(super) fn bytes(&mut self, length: usize) -> io::Result<&'a [u8]> {
+    pub(crate) fn bytes(&mut self, length: usize) -> io::Result<&'a [u8]> {
         self.0.split_off(..length).ok_or_else(not_mysql)
     }
 
     /// Up to a NUL.
-    pub(super) fn text(&mut self) -> io::Result<&'a [u8]> {
+    pub(crate) fn text(&mut self) -> io::Result<&'a [u8]> {
         let length = self.0.iter().position(|byte| *byte == 0).ok_or_else(not_mysql)?;
         let text = self.bytes(length)?;
         self.take::<1>().map(|_| text)
     }
 
     /// A value of a row in the text protocol; `None` is NULL.
-    pub(super) fn value(&mut self) -> io::Result<Option<&'a [u8]>> {
+    pub(crate) fn value(&mut self) -> io::Result<Option<&'a [u8]>> {
         let length = match self.take()? {
             [0xfb] => return Ok(None),
             [0xfc] => u16::from_le_bytes(self.take()?),

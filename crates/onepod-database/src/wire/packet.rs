@@ -9,31 +9,31 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 const MAX_LENGTH: usize = 0xff_ffff;
 
 /// The first byte of a server's packet.
-pub(super) const OK: u8 = 0x00;
-pub(super) const EOF: u8 = 0xfe;
-pub(super) const ERROR: u8 = 0xff;
+pub(crate) const OK: u8 = 0x00;
+pub(crate) const EOF: u8 = 0xfe;
+pub(crate) const ERROR: u8 = 0xff;
 
 /// The first byte of a request.
-pub(super) const QUIT: u8 = 0x01;
-pub(super) const INIT_DB: u8 = 0x02;
-pub(super) const QUERY: u8 = 0x03;
+pub(crate) const QUIT: u8 = 0x01;
+pub(crate) const INIT_DB: u8 = 0x02;
+pub(crate) const QUERY: u8 = 0x03;
 
 /// `CR_CONN_HOST_ERROR`: clients report errors of a connection with it.
-pub(super) const CONNECTION_ERROR: u16 = 2003;
+pub(crate) const CONNECTION_ERROR: u16 = 2003;
 
 #[derive(Debug)]
-pub(super) struct Packet {
-    pub(super) number: u8,
-    pub(super) payload: Vec<u8>,
+pub(crate) struct Packet {
+    pub(crate) number: u8,
+    pub(crate) payload: Vec<u8>,
 }
 
 impl Packet {
-    pub(super) fn continues(&self) -> bool {
+    pub(crate) fn continues(&self) -> bool {
         self.payload.len() == MAX_LENGTH
     }
 }
 
-pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Packet> {
+pub(crate) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Packet> {
     let mut header = [0; 4];
     stream.read_exact(&mut header).await?;
     let [low, middle, high, number] = header;
@@ -42,12 +42,12 @@ pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<Pa
     Ok(Packet { number, payload })
 }
 
-pub(super) fn encode(number: u8, payload: &[u8]) -> Vec<u8> {
+pub(crate) fn encode(number: u8, payload: &[u8]) -> Vec<u8> {
     let [low, middle, high, ..] = payload.len().to_le_bytes();
     [&[low, middle, high, number], payload].concat()
 }
 
-pub(super) async fn write(
+pub(crate) async fn write(
     stream: &mut (impl AsyncWrite + Unpin),
     number: u8,
     payload: &[u8],
@@ -58,7 +58,7 @@ pub(super) async fn write(
 
 /// What a packet of an answer is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Part {
+pub(crate) enum Part {
     Ok,
     Error,
     Row,
@@ -67,7 +67,7 @@ pub(super) enum Part {
 
 /// How far the answer to a statement has come. A result set has columns and rows, each followed by EOF.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(crate) enum Answer {
     #[default]
     Awaited,
     Columns,
@@ -78,7 +78,7 @@ pub(super) enum Answer {
 }
 
 impl Answer {
-    pub(super) fn next(&mut self, payload: &[u8]) -> Part {
+    pub(crate) fn next(&mut self, payload: &[u8]) -> Part {
         let is_eof = payload.first() == Some(&EOF) && payload.len() < 9;
         let after_row = if payload.len() == MAX_LENGTH {
             Self::LongRow
@@ -98,13 +98,13 @@ impl Answer {
         part
     }
 
-    pub(super) fn is_complete(self) -> bool {
+    pub(crate) fn is_complete(self) -> bool {
         self == Self::Complete
     }
 }
 
 /// An error as a server sends it; only a client that has sent its login expects a state in it.
-pub(super) fn error_packet(code: u16, state: Option<&str>, message: &str) -> Vec<u8> {
+pub(crate) fn error_packet(code: u16, state: Option<&str>, message: &str) -> Vec<u8> {
     let state = state.map(|state| format!("#{state}")).unwrap_or_default();
     [
         &[ERROR],
@@ -116,7 +116,7 @@ pub(super) fn error_packet(code: u16, state: Option<&str>, message: &str) -> Vec
 }
 
 /// The error in a packet of the server, if it is one.
-pub(super) fn server_error(payload: &[u8]) -> Option<ServerError> {
+pub(crate) fn server_error(payload: &[u8]) -> Option<ServerError> {
     let [ERROR, low, high, text @ ..] = payload else {
         return None;
     };
@@ -131,7 +131,7 @@ pub(super) fn server_error(payload: &[u8]) -> Option<ServerError> {
     })
 }
 
-pub(super) fn not_mysql() -> io::Error {
+pub(crate) fn not_mysql() -> io::Error {
     io::Error::new(
         ErrorKind::InvalidData,
         "this is not the protocol of MySQL or MariaDB",

@@ -15,13 +15,12 @@ use tokio_rustls::TlsConnector;
 use super::auth::{Exchange, FAST_SUCCESS};
 use super::handshake::{Fields, Greeting, Login};
 use super::packet::{self, EOF, ERROR, OK, Packet, QUERY, not_mysql, read, server_error, write};
-use crate::lock::sessions;
 use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 use crate::thread;
 use crate::tls::{self, Configurations};
 
 /// In bytes, for each of some 40 sessions.
-pub(super) const BUFFER_SIZE: usize = 4096;
+pub(crate) const BUFFER_SIZE: usize = 4096;
 
 /// No plugin needs as many packets.
 const MAX_CHALLENGES: usize = 8;
@@ -39,12 +38,12 @@ const FOREIGN_MODES: [&str; 9] = [
     "POSTGRESQL",
 ];
 
-pub(super) trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+pub(crate) trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 
 #[derive(Debug)]
-pub(super) enum UpstreamError {
+pub(crate) enum UpstreamError {
     /// With the server's packet.
     Rejected(Vec<u8>),
     Failed(MySqlError),
@@ -73,40 +72,40 @@ impl From<UpstreamError> for MySqlError {
     }
 }
 
-pub(super) fn from_server(error: ServerError) -> MySqlError {
+pub(crate) fn from_server(error: ServerError) -> MySqlError {
     Error::Server(error).into()
 }
 
 #[derive(Debug)]
-pub(super) struct Upstream {
-    pub(super) server: MySql,
+pub(crate) struct Upstream {
+    pub(crate) server: MySql,
     tls: Option<Arc<Configurations>>,
 }
 
 /// A connection before its login.
-pub(super) struct Opened {
+pub(crate) struct Opened {
     stream: TcpStream,
-    pub(super) greeting: Greeting,
+    pub(crate) greeting: Greeting,
 }
 
 /// A connection after its login.
-pub(super) struct Session {
-    pub(super) stream: BufReader<Box<dyn Stream>>,
+pub(crate) struct Session {
+    pub(crate) stream: BufReader<Box<dyn Stream>>,
     /// The last OK packet, from which a client learns the state of the session.
-    pub(super) accepted: Vec<u8>,
+    pub(crate) accepted: Vec<u8>,
     /// `max_allowed_packet`.
-    pub(super) max_request: usize,
+    pub(crate) max_request: usize,
 }
 
 impl Upstream {
-    pub(super) fn new(server: &MySql) -> Self {
+    pub(crate) fn new(server: &MySql) -> Self {
         Self {
             server: server.clone(),
             tls: server.tls().cloned().map(Configurations::new).map(Arc::new),
         }
     }
 
-    pub(super) async fn open(&self) -> Result<Opened, UpstreamError> {
+    pub(crate) async fn open(&self) -> Result<Opened, UpstreamError> {
         let (stream, first) = server::within(REQUEST_TIMEOUT, async {
             let mut stream = server::open(&self.server).await?;
             let first = read(&mut stream).await?;
@@ -122,7 +121,7 @@ impl Upstream {
     }
 
     /// The account of the settings, if the client has proven that it knows its password: the first one, or the present one.
-    pub(super) async fn account(&self, greeting: &Greeting, login: &Login) -> Option<MySql> {
+    pub(crate) async fn account(&self, greeting: &Greeting, login: &Login) -> Option<MySql> {
         let fits = |account: &MySql| {
             let response = self.exchange(account, greeting).first_response();
             login.user == account.user().as_bytes() && response.is_ok_and(|right| right == login.response)
@@ -143,7 +142,7 @@ impl Upstream {
     }
 
     /// Sends a login as it is, encrypted if the settings say so.
-    pub(super) async fn send_login(
+    pub(crate) async fn send_login(
         &self,
         opened: Opened,
         login: &Login,
@@ -168,7 +167,7 @@ impl Upstream {
     }
 
     /// Logs in to `account`, with the database and the character set that the client wants.
-    pub(super) async fn log_in(
+    pub(crate) async fn log_in(
         &self,
         opened: Opened,
         login: &Login,
@@ -245,17 +244,17 @@ impl Session {
     }
 
     /// Lets the next holder of the lease recognize this session.
-    pub(super) async fn mark(&mut self, server: &MySql) -> Result<(), UpstreamError> {
+    pub(crate) async fn mark(&mut self, server: &MySql) -> Result<(), UpstreamError> {
         self.lock(&format!(
             "GET_LOCK({}, 0)",
-            sessions::mark(server, "CONNECTION_ID()")
+            server::session_mark(server, "CONNECTION_ID()")
         ))
         .await
         .map(drop)
     }
 
     /// The value of a function for named locks; `None` for NULL, and where the server has none.
-    pub(super) async fn lock(&mut self, function: &str) -> Result<Option<u64>, UpstreamError> {
+    pub(crate) async fn lock(&mut self, function: &str) -> Result<Option<u64>, UpstreamError> {
         match self.query(&format!("SELECT {function}")).await {
             Ok(values) => Ok(values.first().and_then(|value| value.parse().ok())),
             Err(UpstreamError::Rejected(_)) => Ok(None),
@@ -264,11 +263,11 @@ impl Session {
     }
 
     /// The values of all rows. NULL is an empty text.
-    pub(super) async fn query(&mut self, statement: &str) -> Result<Vec<String>, UpstreamError> {
+    pub(crate) async fn query(&mut self, statement: &str) -> Result<Vec<String>, UpstreamError> {
         self.command(&[&[QUERY], statement.as_bytes()].concat()).await
     }
 
-    pub(super) async fn command(&mut self, payload: &[u8]) -> Result<Vec<String>, UpstreamError> {
+    pub(crate) async fn command(&mut self, payload: &[u8]) -> Result<Vec<String>, UpstreamError> {
         let answer = server::within(REQUEST_TIMEOUT, async {
             write(&mut self.stream, 0, payload).await?;
             let (mut answer, mut progress) = (Vec::new(), packet::Answer::default());
@@ -296,7 +295,7 @@ impl Session {
     }
 
     /// Between requests, a server only sends the reason for which it closes the connection.
-    pub(super) fn has_ended(&mut self) -> bool {
+    pub(crate) fn has_ended(&mut self) -> bool {
         let mut context = Context::from_waker(Waker::noop());
         Pin::new(&mut self.stream).poll_fill_buf(&mut context).is_ready()
     }

@@ -1,0 +1,121 @@
+//! The part of `/status` about backups.
+
+use jiff::Timestamp;
+use onepod_os::files::versioned::Versioned;
+use onepod_os::format::{bytes, span};
+use serde::{Deserialize, Serialize};
+
+/// The backups of this front-end.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupView {
+    /// The repository, without a password.
+    pub repository: String,
+    /// Since when there is one.
+    pub configured: Timestamp,
+    /// Start of the last backup that succeeded. The fields below are about it.
+    pub last_success: Option<Timestamp>,
+    pub snapshot: Option<String>,
+    pub seconds: u64,
+    /// What it added to the repository.
+    pub added_bytes: u64,
+    pub total_bytes: u64,
+    /// When the next one should start.
+    pub due: Option<Timestamp>,
+    /// The last successful check of the repository.
+    pub last_check: Option<Timestamp>,
+    #[serde(default)]
+    pub last_drill: Option<DrillView>,
+    /// What a running backup does.
+    #[serde(default)]
+    pub running: Option<String>,
+    /// How much data that step has read.
+    #[serde(default)]
+    pub read_bytes: u64,
+}
+
+/// The history of the database since its bootstrap, import or restore.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstallationView {
+    /// As in `onepod backup list`.
+    pub id: String,
+    #[serde(rename = "clone")]
+    pub is_clone: bool,
+    /// The id of a backup.
+    pub restored_from: Option<String>,
+}
+
+impl InstallationView {
+    pub fn describe(&self) -> String {
+        let id = &self.id;
+        match (&self.restored_from, self.is_clone) {
+            (Some(backup), true) => format!("installation {id}, a clone from backup {backup}"),
+            (Some(backup), false) => {
+                format!("installation {id}, restored from backup {backup} as the replacement of the original")
+            }
+            (None, _) => format!("installation {id}"),
+        }
+    }
+}
+
+/// The result of a drill, which restores a backup on trial.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DrillView {
+    /// The id of the backup.
+    pub backup: String,
+    pub time: Timestamp,
+    pub seconds: u64,
+    /// Errors that `onedb fsck` found in the restored database; `None` if it did not get that far.
+    #[serde(default)]
+    pub inconsistencies: Option<u32>,
+    /// Why the backup could not be used.
+    pub problem: Option<String>,
+}
+
+impl BackupView {
+    /// The last backup, the next one and the last check, for people.
+    pub fn describe(&self, now: Timestamp) -> String {
+        let ago = |time: Timestamp| span(now.duration_since(time));
+        let last = match (self.last_success, &self.snapshot) {
+            (Some(time), Some(snapshot)) => format!(
+                "last backup {} ago ({snapshot}, {}, {} of it new, {} s)",
+                ago(time),
+                bytes(self.total_bytes),
+                bytes(self.added_bytes),
+                self.seconds
+            ),
+            _ => "no backup yet".to_owned(),
+        };
+        let next = match (&self.running, self.due) {
+            (Some(step), _) => format!("{step}, {}", bytes(self.read_bytes)),
+            (None, Some(due)) if due < now => format!("the next one is overdue for {}", ago(due)),
+            (None, Some(due)) => format!("next one in {}", span(due.duration_since(now))),
+            (None, None) => "no next one".to_owned(),
+        };
+        let check = match self.last_check {
+            Some(time) => format!("repository checked {} ago", ago(time)),
+            None => "repository not checked yet".to_owned(),
+        };
+        let drill = match &self.last_drill {
+            Some(DrillView {
+                problem: Some(problem),
+                time,
+                ..
+            }) => {
+                format!("; the drill {} ago has failed: {problem}", ago(*time))
+            }
+            Some(drill) => format!("; last drill passed {} ago", ago(drill.time)),
+            None => String::new(),
+        };
+        format!("{last}; {next}; {check}{drill}")
+    }
+}
+
+impl Versioned for BackupView {
+    const NAME: &'static str = "the report of the last backup";
+    const VERSION: u32 = 1;
+}
+
+impl Versioned for DrillView {
+    const NAME: &'static str = "the result of the drill";
+    const VERSION: u32 = 1;
+}
