@@ -1,20 +1,12 @@
 //! The selectors of a `PromQL` expression, and the labels by which it groups and matches.
 //!
-//! It reads words, brackets and functions, and leaves types and the order of operators to `promtool`. It is stricter than
-//! the language in one point: a selector without braces is an error, because it would select the metrics of every release in
-//! the cluster.
+//! It is stricter than the language in one point: a selector without matchers is an error, because it would select the metrics of every
+//! release in the cluster.
 
 use std::collections::BTreeSet;
 
-/// Functions and aggregations that the chart's expressions use. Add a function when an alert needs it.
-const FUNCTIONS: &str = "absent bottomk changes count count_over_time histogram_quantile increase last_over_time max max_over_time min rate sum time \
-     topk vector";
-
-/// Keywords before a list of labels.
-const GROUPINGS: &str = "by without on ignoring group_left group_right";
-
-/// Words between two operands, and before a duration.
-const OPERATORS: &str = "and offset or unless";
+use promql_parser::parser::{self, Expr, LabelModifier, MatrixSelector};
+use promql_parser::util::{ExprVisitor, walk_expr};
 
 /// A metric with its matchers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,153 +26,52 @@ pub struct Query {
     pub labels: BTreeSet<String>,
 }
 
-/// Why an expression is invalid.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct Error(String);
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Token {
-    Word(String),
-    Text(String),
-    /// A number or a duration.
-    Number,
-    Sign(String),
-}
-
-/// Reads an expression.
-pub fn read(expression: &str) -> Result<Query, Error> {
-    let tokens = tokens(expression)?;
-    balanced(&tokens)?;
+/// Reads an expression. The error says why it is invalid.
+pub fn read(expression: &str) -> Result<Query, String> {
     let mut query = Query::default();
-    let mut rest = tokens.as_slice();
-    while let [token, after @ ..] = rest {
-        rest = after;
-        let Token::Word(word) = token else { continue };
-        let sign = |sign: &str| after.first() == Some(&Token::Sign(sign.to_owned()));
-        if is_in(GROUPINGS, word) && sign("(") {
-            let end = position(after, ")")?;
-            for label in after.iter().take(end) {
-                if let Token::Word(label) = label {
-                    query.labels.insert(label.clone());
-                }
-            }
-            rest = after.get(end..).unwrap_or_default();
-        } else if sign("{") {
-            let end = position(after, "}")?;
-            query.selectors.push(Selector {
-                metric: word.clone(),
-                matchers: matchers(word, after.get(1..end).unwrap_or_default())?,
-            });
-            rest = after.get(end..).unwrap_or_default();
-        } else if is_in(FUNCTIONS, word) {
-            if !sign("(") && !matches!(after.first(), Some(Token::Word(next)) if is_in(GROUPINGS, next)) {
-                return Err(Error(format!("the function {word} has no parenthesis")));
-            }
-        } else if !is_in(OPERATORS, word) {
-            return Err(Error(if sign("(") {
-                format!("{word} is not in the list of functions")
-            } else {
-                format!("{word} has no braces: it would select every release")
-            }));
-        }
-    }
+    walk_expr(&mut query, &parser::parse(expression)?)?;
     Ok(query)
 }
 
-fn is_in(list: &str, word: &str) -> bool {
-    list.split(' ').any(|known| known == word)
-}
+impl ExprVisitor for Query {
+    type Error = String;
 
-fn matchers(metric: &str, tokens: &[Token]) -> Result<Vec<(String, String, String)>, Error> {
-    tokens
-        .split(|token| *token == Token::Sign(",".to_owned()))
-        .map(|matcher| match matcher {
-            [Token::Word(label), Token::Sign(operator), Token::Text(value)]
-                if ["=", "!=", "=~", "!~"].contains(&operator.as_str()) =>
-            {
-                Ok((label.clone(), operator.clone(), value.clone()))
+    fn pre_visit(&mut self, expression: &Expr) -> Result<bool, String> {
+        let mut lists = Vec::new();
+        match expression {
+            Expr::VectorSelector(selector) | Expr::MatrixSelector(MatrixSelector { vs: selector, .. }) => {
+                let metric = selector.name.clone().ok_or("a selector has no metric")?;
+                let matchers = &selector.matchers.matchers;
+                if matchers.is_empty() {
+                    return Err(format!("{metric} has no matchers: it would select every release"));
+                }
+                let matchers = matchers
+                    .iter()
+                    .map(|one| (one.name.clone(), one.op.to_string(), one.value.clone()));
+                self.selectors.push(Selector {
+                    metric,
+                    matchers: matchers.collect(),
+                });
             }
-            other => Err(Error(format!("{metric} has an invalid matcher {other:?}"))),
-        })
-        .collect()
-}
-
-fn position(tokens: &[Token], sign: &str) -> Result<usize, Error> {
-    tokens
-        .iter()
-        .position(|token| *token == Token::Sign(sign.to_owned()))
-        .ok_or_else(|| Error(format!("a {sign} is missing")))
-}
-
-fn balanced(tokens: &[Token]) -> Result<(), Error> {
-    let mut open = Vec::new();
-    for token in tokens {
-        let Token::Sign(sign) = token else { continue };
-        match sign.as_str() {
-            "(" => open.push(")"),
-            "[" => open.push("]"),
-            "{" => open.push("}"),
-            ")" | "]" | "}" if open.pop() != Some(sign) => {
-                return Err(Error(format!("a {sign} closes nothing")));
+            Expr::Aggregate(aggregate) => {
+                lists.extend(aggregate.modifier.as_ref().map(LabelModifier::labels));
+                // The walk leaves it out.
+                if let Some(parameter) = &aggregate.param {
+                    walk_expr(self, parameter)?;
+                }
+            }
+            Expr::Binary(binary) => {
+                if let Some(modifier) = &binary.modifier {
+                    lists.extend(modifier.matching.as_ref().map(LabelModifier::labels));
+                    lists.extend(modifier.card.labels());
+                }
             }
             _ => {}
         }
+        self.labels
+            .extend(lists.into_iter().flat_map(|list| list.labels.clone()));
+        Ok(true)
     }
-    match open.pop() {
-        Some(sign) => Err(Error(format!("a {sign} is missing"))),
-        None => Ok(()),
-    }
-}
-
-fn tokens(expression: &str) -> Result<Vec<Token>, Error> {
-    let mut found = Vec::new();
-    let mut rest = expression.trim_start();
-    while let Some(first) = rest.chars().next() {
-        let length = if first == '"' {
-            let (text, length) = text(rest)?;
-            found.push(Token::Text(text));
-            length
-        } else if first.is_ascii_alphabetic() || first == '_' {
-            let length = run(rest, |char| char.is_ascii_alphanumeric() || "_:".contains(char));
-            found.push(Token::Word(rest.get(..length).unwrap_or_default().to_owned()));
-            length
-        } else if first.is_ascii_digit() {
-            found.push(Token::Number);
-            run(rest, |char| char.is_ascii_alphanumeric() || char == '.')
-        } else {
-            let signs = ["=~", "!~", "!=", "==", ">=", "<="];
-            let sign = signs
-                .into_iter()
-                .find(|sign| rest.starts_with(sign))
-                .or_else(|| rest.get(..1))
-                .filter(|sign| signs.contains(sign) || "=<>+-*/%^,:()[]{}".contains(sign))
-                .ok_or_else(|| Error(format!("unexpected {first:?}")))?;
-            found.push(Token::Sign(sign.to_owned()));
-            sign.len()
-        };
-        rest = rest.get(length..).unwrap_or_default().trim_start();
-    }
-    Ok(found)
-}
-
-/// The string literal at the beginning without its quotes, and its length with them.
-fn text(from: &str) -> Result<(String, usize), Error> {
-    let mut text = String::new();
-    let mut chars = from.char_indices().skip(1);
-    while let Some((at, char)) = chars.next() {
-        match char {
-            '"' => return Ok((text, at + 1)),
-            '\\' => text.extend(chars.next().map(|(_, escaped)| escaped)),
-            other => text.push(other),
-        }
-    }
-    Err(Error("a quote is missing".to_owned()))
-}
-
-/// The length of the longest prefix of such characters.
-fn run(text: &str, belongs: impl Fn(char) -> bool) -> usize {
-    text.find(|char| !belongs(char)).unwrap_or(text.len())
 }
 
 #[cfg(test)]
@@ -216,21 +107,9 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_the_word() {
-        for (expression, word) in [
-            ("up == 0", "up has no braces"),
-            ("foo(a{b=\"c\"})", "foo is not in the list"),
-            ("max(a{b=\"c\"}", ") is missing"),
-            ("a{b=\"c\"})", ") closes nothing"),
-            ("rate(a{b=\"c\"}[5m)", ") closes nothing"),
-            ("a{b=c}", "matcher"),
-            ("a{b==\"c\"}", "matcher"),
-            ("a{b=\"c}", "quote"),
-            ("max a{b=\"c\"}", "no parenthesis"),
-            ("a{b=\"c\"} & b{c=\"d\"}", "unexpected '&'"),
-        ] {
-            let error = read(expression).unwrap_err().to_string();
-            assert!(error.contains(word), "{expression}: {error}");
+    fn a_selector_needs_matchers() {
+        for expression in ["up == 0", "rate(up[5m])", "topk(scalar(up), a{b=\"c\"})"] {
+            assert!(read(expression).unwrap_err().starts_with("up has no matchers"));
         }
     }
 }

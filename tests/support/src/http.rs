@@ -1,11 +1,13 @@
-//! HTTP/1.1 by hand, one request on one connection: no client of ours stands between the test and the answer.
+//! One request on one connection, without proxies and redirects, and without onepod's own client.
 
-use std::fmt;
-use std::io::{BufRead, BufReader, Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::fmt::{self, Write as _};
+use std::io::{ErrorKind, Read as _};
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
+use ureq::http::Request;
+use ureq::{Agent, Error, Timeout};
 
 /// How long a request may take by default.
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
@@ -15,7 +17,7 @@ pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
 pub struct Answer {
     /// The HTTP status.
     pub status: u16,
-    /// Status line and headers.
+    /// Status line and headers, whose names are in lower case.
     pub head: String,
     /// The body as text.
     pub body: String,
@@ -78,101 +80,61 @@ pub fn send_within(
     headers: &[(&str, &str)],
     body: &str,
 ) -> Result<Answer> {
-    let mut request = format!("{method} {path} HTTP/1.1\r\nContent-Length: {}\r\n", body.len());
+    let mut request = Request::builder()
+        .method(method)
+        .uri(format!("http://{address}{path}"));
     let defaults = [("Host", "localhost"), ("Connection", "close")];
     let missing = defaults
         .iter()
         .filter(|(name, _)| !headers.iter().any(|(other, _)| other == name));
     for (name, value) in headers.iter().chain(missing) {
-        request.extend([name, ": ", value, "\r\n"]);
+        request = request.header(*name, *value);
     }
-    exchange(timeout, address, &format!("{request}\r\n{body}"))
-        .with_context(|| format!("{method} {path} at {address}"))
+    exchange(timeout, request.body(body)?).with_context(|| format!("{method} {path} at {address}"))
 }
 
-fn exchange(timeout: Duration, address: SocketAddr, request: &str) -> Result<Answer> {
-    let mut stream = TcpStream::connect_timeout(&address, timeout).context(NotConnected)?;
-    stream.set_read_timeout(Some(timeout))?;
-    stream.write_all(request.as_bytes())?;
-    read(BufReader::new(stream))
-}
-
-fn read(mut stream: impl BufRead) -> Result<Answer> {
-    let mut head = String::new();
-    while !head.ends_with("\r\n\r\n") {
-        ensure!(
-            stream.read_line(&mut head)? > 0,
-            "the connection was closed without an answer"
-        );
-    }
-    let status = head.split(' ').nth(1).and_then(|status| status.parse().ok());
-    let mut answer = Answer {
-        status: status.with_context(|| format!("not an HTTP answer: {head}"))?,
-        head,
-        body: String::new(),
-    };
-    let length = answer
-        .headers("content-length")
-        .find_map(|length| length.parse().ok());
-    let mut body = Vec::new();
-    if answer
-        .headers("transfer-encoding")
-        .any(|encoding| encoding == "chunked")
-    {
-        read_chunks(&mut stream, &mut body)?;
-    } else if answer.status != 101 {
-        stream.take(length.unwrap_or(u64::MAX)).read_to_end(&mut body)?;
-    }
-    answer.body = String::from_utf8_lossy(&body).into_owned();
-    Ok(answer)
-}
-
-fn read_chunks(stream: &mut impl BufRead, body: &mut Vec<u8>) -> Result<()> {
-    loop {
-        let mut size = String::new();
-        stream.read_line(&mut size)?;
-        let size =
-            u64::from_str_radix(size.trim(), 16).with_context(|| format!("size of a chunk: {size:?}"))?;
-        stream.by_ref().take(size).read_to_end(body)?;
-        stream.read_line(&mut String::new())?;
-        if size == 0 {
-            return Ok(());
+fn exchange(timeout: Duration, request: Request<&str>) -> Result<Answer> {
+    let config = Agent::config_builder()
+        .proxy(None)
+        .max_redirects(0)
+        .http_status_as_error(false)
+        .timeout_connect(Some(timeout))
+        .timeout_per_read(Some(timeout));
+    let response = config.build().new_agent().run(request).map_err(|error| {
+        if is_of_connecting(&error) {
+            anyhow!(error).context(NotConnected)
+        } else {
+            anyhow!(error)
         }
+    })?;
+    let mut head = format!("{:?} {}\r\n", response.version(), response.status());
+    for (name, value) in response.headers() {
+        write!(head, "{name}: {}\r\n", value.to_str()?)?;
+    }
+    let (status, mut body) = (response.status().as_u16(), Vec::new());
+    response.into_body().into_reader().read_to_end(&mut body)?;
+    let body = String::from_utf8_lossy(&body).into_owned();
+    Ok(Answer { status, head, body })
+}
+
+fn is_of_connecting(error: &Error) -> bool {
+    use ErrorKind::{ConnectionRefused, HostUnreachable, NetworkUnreachable};
+    match error {
+        Error::Io(error) => matches!(
+            error.kind(),
+            ConnectionRefused | HostUnreachable | NetworkUnreachable
+        ),
+        Error::Timeout(timeout) => *timeout == Timeout::Connect,
+        _ => false,
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_body_ends_where_the_head_says() {
-        for (head, status, body) in [
-            (
-                "HTTP/1.1 503 No\r\nContent-Length: 4\r\n\r\noned and more",
-                503,
-                "oned",
-            ),
-            (
-                "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\none\r\na\r\n 2 3 4 5 6\r\n0\r\n\r\n",
-                200,
-                "one 2 3 4 5 6",
-            ),
-            ("HTTP/1.0 200 OK\r\n\r\nto the end", 200, "to the end"),
-            (
-                "HTTP/1.1 200 OK\r\nContent-Length:2\r\n\r\nas chromedriver",
-                200,
-                "as",
-            ),
-            (
-                "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n\r\n\u{1}",
-                101,
-                "",
-            ),
-        ] {
-            let answer = read(head.as_bytes()).unwrap();
-            assert_eq!((answer.status, answer.body.as_str()), (status, body), "{head}");
-        }
-        assert!(read("HTTP/1.1 200 OK\r\n".as_bytes()).is_err());
-    }
+#[test]
+fn only_a_failed_connection_is_certain() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let error = || send_within(Duration::from_millis(500), address, "POST", "/", &[], "x").unwrap_err();
+    assert!(!error().is::<NotConnected>());
+    drop(listener);
+    assert!(error().is::<NotConnected>());
 }

@@ -90,6 +90,12 @@ impl Secrets {
         })
     }
 
+    /// The error of a test without the secrets: what was seen, then the cause, which the summary of a run repeats.
+    #[must_use]
+    pub fn failure(&self, seen: &str, cause: &anyhow::Error) -> anyhow::Error {
+        anyhow::Error::msg(self.redact(&format!("{seen}\ncause of the failure: {cause:#}")))
+    }
+
     /// The last lines of each text without the secrets, to explain a failure.
     #[must_use]
     pub fn redacted_tails(&self, texts: impl IntoIterator<Item = Text>) -> String {

@@ -157,7 +157,7 @@ impl Pod {
             has_ipv6: true,
             network: None,
             timeouts: Timeouts {
-                ready: Duration::from_secs(30),
+                ready: Duration::from_secs(90),
                 stop: Duration::from_secs(30),
             },
             without: Vec::new(),

@@ -204,8 +204,8 @@ impl TestBed {
                     .expect_absent(watcher.texts().into_iter().chain(self.pod.written()))
             })
             .map_err(|error| {
-                let error = self.secrets.redact(&format!("{error:#}"));
-                anyhow::Error::msg(format!("{}\n{error}", self.secrets.redacted_tails(texts())))
+                self.secrets
+                    .failure(&self.secrets.redacted_tails(texts()), &error)
             })
     }
 }

@@ -10,6 +10,9 @@ use crate::progress::Counts;
 
 /// How a scenario reports a step that it skips.
 const SKIPPED_STEP: &str = "skipped: ";
+/// How a test that prints long logs marks its error.
+const CAUSE: &str = "cause of the failure: ";
+const MAX_CAUSE_CHARS: usize = 600;
 
 /// The tests of `nextest list --message-format=json` that match its filters, as `PROGRAM NAME`.
 pub(super) fn selected(json: &str) -> Result<BTreeSet<String>> {
@@ -53,6 +56,11 @@ pub(super) fn results(junit: &str) -> Result<Counts> {
         if child("failure").or_else(|| child("error")).is_some() {
             counts.failed += 1;
             counts.failures.push(name.clone());
+            let mut texts = test.children().filter_map(|node| node.text());
+            if let Some((_, cause)) = texts.find_map(|text| text.rsplit_once(CAUSE)) {
+                let cause: String = cause.chars().take(MAX_CAUSE_CHARS).collect();
+                counts.causes.push(format!("{name}: {}", cause.trim_end()));
+            }
         } else {
             counts.passed += 1;
         }
@@ -80,7 +88,9 @@ mod tests {
             r#"<testsuites><testsuite name="e2e::it">
                  <testcase name="a" classname="e2e::it" time="1.500"><system-out>x: passed
 skipped: grow: no such volume</system-out></testcase>
-                 <testcase name="b" classname="e2e::it" time="0.250"><failure type="test failure"/></testcase>
+                 <testcase name="b" classname="e2e::it" time="0.250"><failure type="test failure"/><system-out>| logs
+| cause of the failure: ready: not within 30 s
+</system-out></testcase>
                  <testcase name="c" classname="e2e::it" time="0.000"><error type="execution failure"/></testcase>
                  <testcase name="d" classname="e2e::it"><skipped/></testcase>
                </testsuite></testsuites>"#,
@@ -88,6 +98,7 @@ skipped: grow: no such volume</system-out></testcase>
         .unwrap();
         assert_eq!((counts.passed, counts.failed, counts.skipped), (1, 2, 1));
         assert_eq!(counts.failures, ["e2e::it b", "e2e::it c"]);
+        assert_eq!(counts.causes, ["e2e::it b: ready: not within 30 s"]);
         assert_eq!(counts.skip_reasons, ["grow: no such volume"]);
         assert_eq!(
             counts.durations[0],

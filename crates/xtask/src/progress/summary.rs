@@ -23,6 +23,8 @@ pub(crate) struct Counts {
     /// Tests that need something that this machine or cluster does not have.
     pub(crate) skipped: u64,
     pub(crate) failures: Vec<String>,
+    /// Of the failed tests that name one.
+    pub(crate) causes: Vec<String>,
     pub(crate) skip_reasons: Vec<String>,
     pub(crate) durations: Vec<(Duration, String)>,
 }
@@ -50,6 +52,7 @@ impl Counts {
             failed,
             skipped: 0,
             failures: Vec::new(),
+            causes: Vec::new(),
             skip_reasons: Vec::new(),
             durations: Vec::new(),
         }
@@ -62,6 +65,7 @@ impl std::ops::AddAssign for Counts {
         self.failed += other.failed;
         self.skipped += other.skipped;
         self.failures.extend(other.failures);
+        self.causes.extend(other.causes);
         self.skip_reasons.extend(other.skip_reasons);
         self.durations.extend(other.durations);
     }
@@ -106,6 +110,7 @@ pub(super) fn table(rows: &[Row], elapsed: Duration) -> (String, Counts) {
     for (title, lines) in [
         ("slowest tests\n", slowest.collect::<String>()),
         ("", skipped.collect()),
+        ("", total.causes.iter().flat_map(|cause| [cause, "\n"]).collect()),
         ("", failed.collect()),
     ] {
         if !lines.is_empty() {
@@ -134,6 +139,7 @@ mod tests {
         };
         let crates = Counts {
             failures: vec!["a".to_owned(), "b".to_owned()],
+            causes: vec!["b: no answer".to_owned()],
             durations: vec![
                 (Duration::from_secs(1), "a".to_owned()),
                 (Duration::from_secs(12), "b".to_owned()),
@@ -163,6 +169,8 @@ slowest tests
     1.0 s  a
 
 SKIPPED scripts: without shellcheck
+
+b: no answer
 
 FAILED crates: a, b
 FAILED scenarios: not tried: no image

@@ -26,13 +26,9 @@ const SERVER: &str = "exec /usr/sbin/sshd -D -e -p 2222 -f /dev/null -h /keys/ho
     -o AuthorizedKeysFile=/keys/authorized -o 'Subsystem=sftp internal-sftp'";
 
 /// After `helm install` with two files of values, the same host and VM are there, and oneadmin has the same password and ssh key.
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn total_loss() -> Result<()> {
-    scenario(total_loss, |release| with_server(release, lose_and_restore))
+#[scenario]
+fn total_loss(release: &mut Release) -> Result<()> {
+    with_server(release, lose_and_restore)
 }
 
 /// The commands of docs/restore.md, with two front-ends and shared datastores: a clone beside the original, a reinstallation without a

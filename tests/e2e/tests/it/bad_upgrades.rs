@@ -14,20 +14,14 @@ use crate::writer::Writer;
 const API: u16 = 30735;
 const LOGO: &str = "/usr/lib/one/fireedge/dist/client/assets/images/logos/mine.png";
 
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn bad_upgrades() -> Result<()> {
-    scenario(bad_upgrades, |release| {
-        release.step("install", |release| {
-            release.install_with_vm(&json!({"service": {"api": {"type": "NodePort", "nodePort": API}}}))
-        })?;
-        release.step("bad upgrades while a client writes", refuse_all)?;
-        release.step("the database stalls", stall)?;
-        release.step("a good upgrade", addons)
-    })
+#[scenario]
+fn bad_upgrades(release: &mut Release) -> Result<()> {
+    release.step("install", |release| {
+        release.install_with_vm(&json!({"service": {"api": {"type": "NodePort", "nodePort": API}}}))
+    })?;
+    release.step("bad upgrades while a client writes", refuse_all)?;
+    release.step("the database stalls", stall)?;
+    release.step("a good upgrade", addons)
 }
 
 fn refuse_all(release: &mut Release) -> Result<()> {

@@ -18,21 +18,15 @@ const SERVER: &str = "opennebula-mariadb";
 /// The kubelet updates a mounted Secret within about 90 s.
 const SECRET_TIMEOUT: Duration = Duration::from_mins(4);
 
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn database_trouble() -> Result<()> {
-    scenario(database_trouble, |release| {
-        release.step("install with a host and a VM", |release| {
-            release.install_with_vm(&json!({}))
-        })?;
-        release.step("wrong password", wrong_password)?;
-        release.step("lost and back", lost_and_back)?;
-        release.step("absent at the start", absent_at_start)?;
-        release.step("no readable secrets", expect_no_leaks)
-    })
+#[scenario]
+fn database_trouble(release: &mut Release) -> Result<()> {
+    release.step("install with a host and a VM", |release| {
+        release.install_with_vm(&json!({}))
+    })?;
+    release.step("wrong password", wrong_password)?;
+    release.step("lost and back", lost_and_back)?;
+    release.step("absent at the start", absent_at_start)?;
+    release.step("no readable secrets", expect_no_leaks)
 }
 
 /// `/readyz` and the log name the setting and not the password. The same container becomes ready when the Secret is right again.

@@ -7,53 +7,47 @@ use serde_json::{Value, json};
 
 use crate::cluster::until;
 use crate::install;
-use crate::release::scenario;
+use crate::release::{Release, scenario};
 use crate::shell::Shell;
 
 const PAGE: &str = include_str!("../../../../docs/declared-cloud.md");
 
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn declared_cloud() -> Result<()> {
-    scenario(declared_cloud, |release| {
-        let shell = Shell::new(release)?;
-        release.step("install without a cloud", |release| release.install(&json!({})))?;
-        let pod = release.front_end()?;
-        release.step(
-            "the first declaration, with a Secret, needs no restart",
-            |release| {
-                shell.play(PAGE, "## Declare objects")?;
-                release
-                    .secrets
-                    .add("alice", &release.cluster.secret("opennebula-cloud", "alice")?);
-                until("the status", Duration::from_mins(1), || {
-                    let declared = &release.status()?["declared"];
-                    ensure!(declared["state"] == "in-sync", "{declared}");
-                    Ok(())
-                })?;
-                release.expect_same_container(&pod)
-            },
-        )?;
-        release.step("plan and export", |_| {
-            shell.play(PAGE, "## Preview a change, and find drift")?;
-            shell.play(PAGE, "## Start from an existing cloud")
-        })?;
-        release.step("bad values change nothing", |release| {
-            let user = |user: Value| json!({"cloud": {"users": {"bob": user}}});
-            let password = json!({"secretKeyRef": {"name": "opennebula-cloud", "key": "bob"}});
-            release.refuses(
-                &user(json!({"password": password})),
-                &["cloud.users.bob.password", "is missing"],
-            )?;
-            release.refuses(
-                &user(json!({"groups": ["other"]})),
-                &["cloud.users.bob.groups", "is not declared"],
-            )?;
+#[scenario]
+fn declared_cloud(release: &mut Release) -> Result<()> {
+    let shell = Shell::new(release)?;
+    release.step("install without a cloud", |release| release.install(&json!({})))?;
+    let pod = release.front_end()?;
+    release.step(
+        "the first declaration, with a Secret, needs no restart",
+        |release| {
+            shell.play(PAGE, "## Declare objects")?;
+            release
+                .secrets
+                .add("alice", &release.cluster.secret("opennebula-cloud", "alice")?);
+            until("the status", Duration::from_mins(1), || {
+                let declared = &release.status()?["declared"];
+                ensure!(declared["state"] == "in-sync", "{declared}");
+                Ok(())
+            })?;
             release.expect_same_container(&pod)
-        })?;
-        release.step("no readable secrets", install::expect_no_leaks)
-    })
+        },
+    )?;
+    release.step("plan and export", |_| {
+        shell.play(PAGE, "## Preview a change, and find drift")?;
+        shell.play(PAGE, "## Start from an existing cloud")
+    })?;
+    release.step("bad values change nothing", |release| {
+        let user = |user: Value| json!({"cloud": {"users": {"bob": user}}});
+        let password = json!({"secretKeyRef": {"name": "opennebula-cloud", "key": "bob"}});
+        release.refuses(
+            &user(json!({"password": password})),
+            &["cloud.users.bob.password", "is missing"],
+        )?;
+        release.refuses(
+            &user(json!({"groups": ["other"]})),
+            &["cloud.users.bob.groups", "is not declared"],
+        )?;
+        release.expect_same_container(&pod)
+    })?;
+    release.step("no readable secrets", install::expect_no_leaks)
 }

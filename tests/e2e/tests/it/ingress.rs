@@ -40,29 +40,23 @@ const WEBSOCKET: [(&str, &str); 4] = [
     ("Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ=="), // the sample of RFC 6455
 ];
 
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn access_from_outside() -> Result<()> {
-    scenario(access_from_outside, |release| {
-        let ingress = json!({"ingress": {"enabled": true, "hostname": HOSTNAME}});
-        release.step("install with an Ingress", |release| release.install(&ingress))?;
-        release.step("FireEdge by host name", fireedge)?;
-        let policies = "connections that pass and that policies refuse";
-        release.step_with(Need::NetworkPolicies, policies, connections::match_the_table)?;
-        let certificate = Certificate::create()?;
-        release.step("a certificate", |release| certificate.install(release))?;
-        release.step_with(Need::Browser, "login in a browser over TLS", |release| {
-            in_browser(release, &certificate)
-        })?;
-        release.step("a WebSocket and a large upload over TLS", |release| {
-            upload(release, &certificate)
-        })?;
-        release.step_with(Need::Gateway, "HTTPRoute and TCPRoute", gateway)?;
-        release.step("no readable secrets", install::expect_no_leaks)
-    })
+#[scenario]
+fn access_from_outside(release: &mut Release) -> Result<()> {
+    let ingress = json!({"ingress": {"enabled": true, "hostname": HOSTNAME}});
+    release.step("install with an Ingress", |release| release.install(&ingress))?;
+    release.step("FireEdge by host name", fireedge)?;
+    let policies = "connections that pass and that policies refuse";
+    release.step_with(Need::NetworkPolicies, policies, connections::match_the_table)?;
+    let certificate = Certificate::create()?;
+    release.step("a certificate", |release| certificate.install(release))?;
+    release.step_with(Need::Browser, "login in a browser over TLS", |release| {
+        in_browser(release, &certificate)
+    })?;
+    release.step("a WebSocket and a large upload over TLS", |release| {
+        upload(release, &certificate)
+    })?;
+    release.step_with(Need::Gateway, "HTTPRoute and TCPRoute", gateway)?;
+    release.step("no readable secrets", install::expect_no_leaks)
 }
 
 fn fireedge(release: &mut Release) -> Result<()> {

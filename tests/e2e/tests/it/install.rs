@@ -30,26 +30,20 @@ const GENERATED: [&str; 9] = [
 
 /// An install without any values, with a host and a VM. Nothing is lost when pod or oned are killed, or when the release is removed and
 /// installed again.
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn install_and_use() -> Result<()> {
-    scenario(install_and_use, |release| {
-        release.step("helm install without values", install_defaults)?;
-        release.step("helm test", helm_test)?;
-        release.step("login with the generated password", |release| release.login())?;
-        release.step("more drivers by values", add_drivers)?;
-        release.step("a host and a VM", Release::create_vm)?;
-        release.step("status as a page, as JSON and by onepod", status)?;
-        release.step("no readable secrets", expect_no_leaks)?;
-        release.step("pod deleted", delete_pod)?;
-        release.step("oned killed", kill_oned)?;
-        release.step("uninstall keeps volumes and Secrets", uninstall)?;
-        release.step("install again on them", install_again)?;
-        release.step("no readable secrets at the end", expect_no_leaks)
-    })
+#[scenario]
+fn install_and_use(release: &mut Release) -> Result<()> {
+    release.step("helm install without values", install_defaults)?;
+    release.step("helm test", helm_test)?;
+    release.step("login with the generated password", |release| release.login())?;
+    release.step("more drivers by values", add_drivers)?;
+    release.step("a host and a VM", Release::create_vm)?;
+    release.step("status as a page, as JSON and by onepod", status)?;
+    release.step("no readable secrets", expect_no_leaks)?;
+    release.step("pod deleted", delete_pod)?;
+    release.step("oned killed", kill_oned)?;
+    release.step("uninstall keeps volumes and Secrets", uninstall)?;
+    release.step("install again on them", install_again)?;
+    release.step("no readable secrets at the end", expect_no_leaks)
 }
 
 /// The same chart works with Helm 3.

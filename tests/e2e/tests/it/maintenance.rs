@@ -12,19 +12,13 @@ use crate::release::{Release, scenario};
 
 const MONITORD: &str = "opennebula-monitord";
 
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn maintenance_and_load_balancer() -> Result<()> {
-    scenario(maintenance_and_load_balancer, |release| {
-        release.step("install with a host and a VM", |release| {
-            release.install_with_vm(&json!({}))
-        })?;
-        release.step("the address of a load balancer", load_balancer)?;
-        release.step("maintenance", maintenance)
-    })
+#[scenario]
+fn maintenance_and_load_balancer(release: &mut Release) -> Result<()> {
+    release.step("install with a host and a VM", |release| {
+        release.install_with_vm(&json!({}))
+    })?;
+    release.step("the address of a load balancer", load_balancer)?;
+    release.step("maintenance", maintenance)
 }
 
 /// monitord's Service becomes a load balancer: the pod waits for its address, and hypervisors get it.

@@ -25,37 +25,31 @@ const IMAGES: &str = include_str!("../../../../charts/opennebula/images.txt");
 const PASSWORD: &str = "ThePasswordOfOldTimes4";
 
 /// Virtual machines, the old password and the old keys survive both moves.
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn ways_in() -> Result<()> {
-    scenario(ways_in, |release| {
-        let shell = Shell::new(release)?;
-        let drivers = format!("config: {}\n", dummy_drivers()["config"]);
-        fs::write(shell.directory.path().join("values.yaml"), drivers)?;
-        release.step("the release 0.2.6", |release| install_earlier(release, &shell))?;
-        let key = release.exec(&["cat", "/var/lib/one/.one/one_key"])?;
-        release.step("the steps from 0.2.6", |release| {
-            shell.play(FROM_CHART_PAGE, "## Steps")?;
-            check(release, &key)
-        })?;
-        release.step("an archive, and nothing else is left", |release| {
-            leave_archive(release, &shell)
-        })?;
-        release.step("the steps with the archive", |release| {
-            shell.play(FROM_PACKAGES_PAGE, "## In the cluster")?;
-            let config = fs::read_to_string(shell.directory.path().join("config.yaml"))?;
-            ensure!(config.contains("VM_MAD[NAME=dummy]"), "config.yaml is {config}");
-            check(release, &key)
-        })?;
-        release.step("a rehearsal alone", |release| {
-            // As the page says.
-            shell.run("cat before.yaml >> values.yaml")?;
-            shell.play(UPGRADING_PAGE, "## Rehearse an upgrade")?;
-            check(release, &key)
-        })
+#[scenario]
+fn ways_in(release: &mut Release) -> Result<()> {
+    let shell = Shell::new(release)?;
+    let drivers = format!("config: {}\n", dummy_drivers()["config"]);
+    fs::write(shell.directory.path().join("values.yaml"), drivers)?;
+    release.step("the release 0.2.6", |release| install_earlier(release, &shell))?;
+    let key = release.exec(&["cat", "/var/lib/one/.one/one_key"])?;
+    release.step("the steps from 0.2.6", |release| {
+        shell.play(FROM_CHART_PAGE, "## Steps")?;
+        check(release, &key)
+    })?;
+    release.step("an archive, and nothing else is left", |release| {
+        leave_archive(release, &shell)
+    })?;
+    release.step("the steps with the archive", |release| {
+        shell.play(FROM_PACKAGES_PAGE, "## In the cluster")?;
+        let config = fs::read_to_string(shell.directory.path().join("config.yaml"))?;
+        ensure!(config.contains("VM_MAD[NAME=dummy]"), "config.yaml is {config}");
+        check(release, &key)
+    })?;
+    release.step("a rehearsal alone", |release| {
+        // As the page says.
+        shell.run("cat before.yaml >> values.yaml")?;
+        shell.play(UPGRADING_PAGE, "## Rehearse an upgrade")?;
+        check(release, &key)
     })
 }
 

@@ -6,7 +6,8 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Error, Result, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
+pub(crate) use attributes::scenario;
 use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::ResourceExt as _;
 use serde::Deserialize;
@@ -73,11 +74,7 @@ pub(crate) fn scenario<T: Copy>(_test: T, body: impl FnOnce(&mut Release) -> Res
     })?;
     let result = body(&mut release).map_err(|error| {
         release.learn_secrets();
-        Error::msg(
-            release
-                .secrets
-                .redact(&format!("{}\n{error:#}", release.diagnosis())),
-        )
+        release.secrets.failure(&release.diagnosis(), &error)
     });
     if result.is_err() && std::env::var_os("TEST_KEEP_FILES").is_some() {
         return result;

@@ -15,24 +15,18 @@ const ROTATION_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The new password works, the old one does not, and pod, container and oned are the same. The chart's own password returns in the
 /// same way.
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn password_rotation() -> Result<()> {
-    scenario(password_rotation, |release| {
-        release.step("install with a host and a VM", |release| {
-            release.install_with_vm(&json!({}))
-        })?;
-        let (old, new) = (
-            release.cluster.secret(PASSWORD.0, PASSWORD.1)?,
-            "AnotherPasswordOfOneadmin7",
-        );
-        release.step("another password", |release| rotate(release, &old, new))?;
-        release.step("the first one again", |release| rotate(release, new, &old))?;
-        release.step("no readable secrets", expect_no_leaks)
-    })
+#[scenario]
+fn password_rotation(release: &mut Release) -> Result<()> {
+    release.step("install with a host and a VM", |release| {
+        release.install_with_vm(&json!({}))
+    })?;
+    let (old, new) = (
+        release.cluster.secret(PASSWORD.0, PASSWORD.1)?,
+        "AnotherPasswordOfOneadmin7",
+    );
+    release.step("another password", |release| rotate(release, &old, new))?;
+    release.step("the first one again", |release| rotate(release, new, &old))?;
+    release.step("no readable secrets", expect_no_leaks)
 }
 
 fn rotate(release: &mut Release, old: &str, new: &str) -> Result<()> {

@@ -24,110 +24,104 @@ const MONITORD: u16 = 30734;
 const SHARED: &str = "images";
 const IMAGE: &str = "/var/lib/one/datastores/1/image-of-the-test";
 
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn two_front_ends() -> Result<()> {
-    scenario(two_front_ends, |release| {
-        release.step("install one front-end, a host and a VM", |release| {
-            release.install_with_vm(&json!({
-                "service": {"api": {"type": "NodePort", "nodePort": API}, "monitord": {"type": "NodePort"}},
-                "monitord": {"port": MONITORD},
-            }))
-        })?;
-        release.step(
-            "two front-ends, with volumes of their own and a shared one",
-            |release| {
-                // Both pods are on the node of the shared volume, so that the cluster needs none for several nodes.
-                let claim = json!({
-                    "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": SHARED},
-                    "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
-                });
-                let two = json!({
-                    "replicas": 2,
-                    "persistence": {"size": "1Gi", "shared": {"enabled": true, "existingClaim": SHARED}},
-                    "extraObjects": [claim],
-                });
-                // Kubernetes would refuse the change of the volumes without a next step.
-                release.refuses(
-                    &two,
-                    &[
-                        "StatefulSet opennebula has other volumes",
-                        "delete statefulset opennebula",
-                    ],
-                )?;
-                release.cluster.delete::<StatefulSet>("opennebula")?;
-                release.upgrade(&two)?;
-                release.wait_ready()?;
-                release.exec(&["touch", IMAGE])?;
-                release.check_vm()
-            },
-        )?;
-        release.step(
-            "the active pod is deleted, and nobody may label the other",
-            |release| {
-                let access = release.cluster.get::<RoleBinding>("opennebula-route")?;
-                release.cluster.delete::<RoleBinding>("opennebula-route")?;
-                let old = release.active()?;
-                release.cluster.delete::<Pod>(&old)?;
-                let other = if old == "opennebula-0" {
-                    "opennebula-1"
-                } else {
-                    "opennebula-0"
-                };
-                until(
-                    "the reason in the log of the sidecar",
-                    Duration::from_mins(1),
-                    || {
-                        let logs = release.cluster.logs(&release.cluster.get(other)?);
-                        let mut logs = logs.iter().filter(|(name, _)| name.ends_with("/route"));
-                        let (_, log) = logs.next().context("no log")?;
-                        ensure!(log.contains("as active: ") && log.contains("forbidden"), "{log}");
-                        Ok(())
-                    },
-                )?;
-                let RoleBinding {
-                    metadata,
-                    role_ref,
-                    subjects,
-                } = access;
-                let (labels, annotations) = (metadata.labels, metadata.annotations);
-                release.cluster.create::<RoleBinding>(json!({
-                    "metadata": {"name": metadata.name, "labels": labels, "annotations": annotations},
-                    "roleRef": role_ref, "subjects": subjects,
-                }))?;
-                release.wait_ready()?;
-                ensure!(release.active()? == other, "{old} is active again");
-                release.exec(&["ls", IMAGE])?;
-                release.check_vm()
-            },
-        )?;
-        release.step("a handover while a client writes and a host reports", hand_over)?;
-        release.step("an upgrade while a client writes", |release| {
-            let writer = Writer::start(release, API)?;
-            release.upgrade(&json!({"log": {"format": "json"}}))?;
+#[scenario]
+fn two_front_ends(release: &mut Release) -> Result<()> {
+    release.step("install one front-end, a host and a VM", |release| {
+        release.install_with_vm(&json!({
+            "service": {"api": {"type": "NodePort", "nodePort": API}, "monitord": {"type": "NodePort"}},
+            "monitord": {"port": MONITORD},
+        }))
+    })?;
+    release.step(
+        "two front-ends, with volumes of their own and a shared one",
+        |release| {
+            // Both pods are on the node of the shared volume, so that the cluster needs none for several nodes.
+            let claim = json!({
+                "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": SHARED},
+                "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+            });
+            let two = json!({
+                "replicas": 2,
+                "persistence": {"size": "1Gi", "shared": {"enabled": true, "existingClaim": SHARED}},
+                "extraObjects": [claim],
+            });
+            // Kubernetes would refuse the change of the volumes without a next step.
+            release.refuses(
+                &two,
+                &[
+                    "StatefulSet opennebula has other volumes",
+                    "delete statefulset opennebula",
+                ],
+            )?;
+            release.cluster.delete::<StatefulSet>("opennebula")?;
+            release.upgrade(&two)?;
             release.wait_ready()?;
-            println!("{}", writer.finish()?);
+            release.exec(&["touch", IMAGE])?;
             release.check_vm()
-        })?;
-        release.step("scaled to 0 and back", |release| {
-            scale(release, 0)?;
-            until("no front-end", Duration::from_mins(1), || {
-                let pods = release.cluster.names::<Pod>()?;
-                ensure!(
-                    !pods
-                        .iter()
-                        .any(|name| name == "opennebula-0" || name == "opennebula-1"),
-                    "{pods:?}"
-                );
-                Ok(())
-            })?;
-            scale(release, 2)?;
+        },
+    )?;
+    release.step(
+        "the active pod is deleted, and nobody may label the other",
+        |release| {
+            let access = release.cluster.get::<RoleBinding>("opennebula-route")?;
+            release.cluster.delete::<RoleBinding>("opennebula-route")?;
+            let old = release.active()?;
+            release.cluster.delete::<Pod>(&old)?;
+            let other = if old == "opennebula-0" {
+                "opennebula-1"
+            } else {
+                "opennebula-0"
+            };
+            until(
+                "the reason in the log of the sidecar",
+                Duration::from_mins(1),
+                || {
+                    let logs = release.cluster.logs(&release.cluster.get(other)?);
+                    let mut logs = logs.iter().filter(|(name, _)| name.ends_with("/route"));
+                    let (_, log) = logs.next().context("no log")?;
+                    ensure!(log.contains("as active: ") && log.contains("forbidden"), "{log}");
+                    Ok(())
+                },
+            )?;
+            let RoleBinding {
+                metadata,
+                role_ref,
+                subjects,
+            } = access;
+            let (labels, annotations) = (metadata.labels, metadata.annotations);
+            release.cluster.create::<RoleBinding>(json!({
+                "metadata": {"name": metadata.name, "labels": labels, "annotations": annotations},
+                "roleRef": role_ref, "subjects": subjects,
+            }))?;
             release.wait_ready()?;
+            ensure!(release.active()? == other, "{old} is active again");
+            release.exec(&["ls", IMAGE])?;
             release.check_vm()
-        })
+        },
+    )?;
+    release.step("a handover while a client writes and a host reports", hand_over)?;
+    release.step("an upgrade while a client writes", |release| {
+        let writer = Writer::start(release, API)?;
+        release.upgrade(&json!({"log": {"format": "json"}}))?;
+        release.wait_ready()?;
+        println!("{}", writer.finish()?);
+        release.check_vm()
+    })?;
+    release.step("scaled to 0 and back", |release| {
+        scale(release, 0)?;
+        until("no front-end", Duration::from_mins(1), || {
+            let pods = release.cluster.names::<Pod>()?;
+            ensure!(
+                !pods
+                    .iter()
+                    .any(|name| name == "opennebula-0" || name == "opennebula-1"),
+                "{pods:?}"
+            );
+            Ok(())
+        })?;
+        scale(release, 2)?;
+        release.wait_ready()?;
+        release.check_vm()
     })
 }
 

@@ -18,21 +18,15 @@ const ATTRIBUTE: &str = "MONITORING_INTERVAL_DATASTORE";
 const VALUE: u32 = 47;
 
 /// Changed values take effect in a new pod, a rollback restores the previous ones, and invalid ones are named. Nothing is lost.
-#[test]
-#[cfg_attr(
-    not(cluster),
-    ignore = "TEST_CLUSTER is not set: `cargo xtask e2e` prepares it"
-)]
-fn upgrade_and_rollback() -> Result<()> {
-    scenario(upgrade_and_rollback, |release| {
-        release.step("install with a host and a VM", |release| {
-            release.install_with_vm(&json!({}))
-        })?;
-        release.step("upgrade with a changed value", upgrade)?;
-        release.step("rollback", rollback)?;
-        release.step_with(Need::VolumeExpansion, "upgrade with a larger volume", grow)?;
-        release.step("upgrade with invalid settings", invalid_settings)
-    })
+#[scenario]
+fn upgrade_and_rollback(release: &mut Release) -> Result<()> {
+    release.step("install with a host and a VM", |release| {
+        release.install_with_vm(&json!({}))
+    })?;
+    release.step("upgrade with a changed value", upgrade)?;
+    release.step("rollback", rollback)?;
+    release.step_with(Need::VolumeExpansion, "upgrade with a larger volume", grow)?;
+    release.step("upgrade with invalid settings", invalid_settings)
 }
 
 fn upgrade(release: &mut Release) -> Result<()> {

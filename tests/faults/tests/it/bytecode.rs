@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 
 use anyhow::{Context as _, Result, ensure};
+use support::testbed::TestBed;
 
 use crate::fault;
 
@@ -10,39 +11,32 @@ use crate::fault;
 const LOOK_UP: &str = "require 'optparse'; path = $LOADED_FEATURES.grep(/optparse.rb/)[0]; \
                        print !!RubyVM::InstructionSequence.load_iseq(path), ' ', path";
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn replaced_files_win() -> Result<()> {
-    fault(replaced_files_win, |bed| {
-        let front_end = bed.start_with_data()?;
-        let oned = front_end.pid_of(&front_end.service("oned")?)?;
-        let environment = fs::read_to_string(format!("/proc/{oned}/environ"))?;
-        ensure!(environment.contains("RUBYLIB=/usr/share/onepod/ruby"));
-        let ruby = |script: &str| front_end.exec(&[], &["ruby", "-e", script])?.success();
-        let gems =
-            ruby("print !!RubyVM::InstructionSequence.load_iseq(Gem.method(:path).source_location[0])")?;
-        ensure!(gems == "true", "RubyGems is not in the cache");
-        let found = ruby(LOOK_UP)?;
-        let path = found.strip_prefix("true /").with_context(|| found.clone())?;
+#[fault]
+fn replaced_files_win(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    let oned = front_end.pid_of(&front_end.service("oned")?)?;
+    let environment = fs::read_to_string(format!("/proc/{oned}/environ"))?;
+    ensure!(environment.contains("RUBYLIB=/usr/share/onepod/ruby"));
+    let ruby = |script: &str| front_end.exec(&[], &["ruby", "-e", script])?.success();
+    let gems = ruby("print !!RubyVM::InstructionSequence.load_iseq(Gem.method(:path).source_location[0])")?;
+    ensure!(gems == "true", "RubyGems is not in the cache");
+    let found = ruby(LOOK_UP)?;
+    let path = found.strip_prefix("true /").with_context(|| found.clone())?;
 
-        // Size and time stay the same.
-        let (old, file) = (bed.image.read(path)?, bed.image.root().join(path));
-        let modified = fs::metadata(&file)?.modified()?;
-        let new = "print 'replaced' #";
-        fs::write(&file, new.to_owned() + &" ".repeat(old.len() - new.len()))?;
-        File::open(&file)?.set_modified(modified)?;
-        ensure!(ruby("require 'optparse'")? == "replaced");
+    // Size and time stay the same.
+    let (old, file) = (bed.image.read(path)?, bed.image.root().join(path));
+    let modified = fs::metadata(&file)?.modified()?;
+    let new = "print 'replaced' #";
+    fs::write(&file, new.to_owned() + &" ".repeat(old.len() - new.len()))?;
+    File::open(&file)?.set_modified(modified)?;
+    ensure!(ruby("require 'optparse'")? == "replaced");
 
-        fs::write(&file, &old)?;
-        let entry = ruby("print OnepodBytecode::DIRECTORY")? + "/" + path;
-        let entry = File::options()
-            .write(true)
-            .open(bed.image.root().join(&entry[1..]))?;
-        entry.set_len(u64::try_from(old.len())? + 8)?;
-        ensure!(ruby(LOOK_UP)?.starts_with("false"), "a damaged entry is used");
-        Ok(())
-    })
+    fs::write(&file, &old)?;
+    let entry = ruby("print OnepodBytecode::DIRECTORY")? + "/" + path;
+    let entry = File::options()
+        .write(true)
+        .open(bed.image.root().join(&entry[1..]))?;
+    entry.set_len(u64::try_from(old.len())? + 8)?;
+    ensure!(ruby(LOOK_UP)?.starts_with("false"), "a damaged entry is used");
+    Ok(())
 }

@@ -30,60 +30,54 @@ const KILLED: &str = "guacd";
 
 /// The clock jumps a day forward, then two days back: the pod stays ready, no service is restarted, and timers neither run in a
 /// burst nor stop.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn clock_jumps_disturb_nothing() -> Result<()> {
-    fault(clock_jumps_disturb_nothing, |bed| {
-        let file = ("FAKETIME_TIMESTAMP_FILE", "/tmp/faketime");
-        clock::replace(&bed.image, &mut bed.pod, file)?;
-        bed.pod.set("FAKETIME_NO_CACHE", "1");
-        let services = bed.image.read("usr/share/onepod/services.toml")?;
-        let timers = TIMERS.replace("DAILY", &date(&["--utc", "--date=12 hours", "+%-M %-H * * *"])?);
-        bed.image.write(
-            "usr/share/onepod/services.toml",
-            &format!("{services}\n{timers}"),
-            0o644,
-        )?;
-        set_clock(bed, 0)?;
-        let mut front_end = bed.start_with_data()?;
-        let before = front_end.services()?;
-        runs_of_interval_timer(bed)?;
+#[fault]
+fn clock_jumps_disturb_nothing(bed: &mut TestBed) -> Result<()> {
+    let file = ("FAKETIME_TIMESTAMP_FILE", "/tmp/faketime");
+    clock::replace(&bed.image, &mut bed.pod, file)?;
+    bed.pod.set("FAKETIME_NO_CACHE", "1");
+    let services = bed.image.read("usr/share/onepod/services.toml")?;
+    let timers = TIMERS.replace("DAILY", &date(&["--utc", "--date=12 hours", "+%-M %-H * * *"])?);
+    bed.image.write(
+        "usr/share/onepod/services.toml",
+        &format!("{services}\n{timers}"),
+        0o644,
+    )?;
+    set_clock(bed, 0)?;
+    let mut front_end = bed.start_with_data()?;
+    let before = front_end.services()?;
+    runs_of_interval_timer(bed)?;
 
-        set_clock(bed, DAY)?;
-        expect_clock(&front_end, DAY)?;
-        let runs = runs_of_interval_timer(bed).context("after a day forward")?;
-        ensure!(runs <= 6, "the timer with an interval ran {runs} times in 6 s");
-        until("the daily timer after a day forward", JUMP_TIMEOUT, || {
-            ensure!(lines(bed, "daily") > 0, "it has not run");
-            Ok(())
-        })?;
-        front_end.wait_ready()?;
-        bed.check_data()?;
+    set_clock(bed, DAY)?;
+    expect_clock(&front_end, DAY)?;
+    let runs = runs_of_interval_timer(bed).context("after a day forward")?;
+    ensure!(runs <= 6, "the timer with an interval ran {runs} times in 6 s");
+    until("the daily timer after a day forward", JUMP_TIMEOUT, || {
+        ensure!(lines(bed, "daily") > 0, "it has not run");
+        Ok(())
+    })?;
+    front_end.wait_ready()?;
+    bed.check_data()?;
 
-        set_clock(bed, -DAY)?;
-        expect_clock(&front_end, -DAY)?;
-        runs_of_interval_timer(bed).context("after two days back")?;
-        front_end.wait_ready()?;
-        front_end.expect_alive()?;
+    set_clock(bed, -DAY)?;
+    expect_clock(&front_end, -DAY)?;
+    runs_of_interval_timer(bed).context("after two days back")?;
+    front_end.wait_ready()?;
+    front_end.expect_alive()?;
+    ensure!(
+        lines(bed, "daily") == 1,
+        "the daily timer ran {} times",
+        lines(bed, "daily")
+    );
+    for service in before.iter().filter(|service| service.name != KILLED) {
         ensure!(
-            lines(bed, "daily") == 1,
-            "the daily timer ran {} times",
-            lines(bed, "daily")
+            service.restarts == 0,
+            "{} was restarted at the start",
+            service.name
         );
-        for service in before.iter().filter(|service| service.name != KILLED) {
-            ensure!(
-                service.restarts == 0,
-                "{} was restarted at the start",
-                service.name
-            );
-            front_end.expect_not_restarted(service)?;
-        }
-        bed.check_data()?;
-        front_end.stop()
-    })
+        front_end.expect_not_restarted(service)?;
+    }
+    bed.check_data()?;
+    front_end.stop()
 }
 
 /// Sets the difference between onepod's clock and the true time, in seconds.

@@ -21,30 +21,24 @@ pub(crate) const ROTATION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Oneadmin's password changes in the Secret, first under a running front-end and then while it is down: the new one works without
 /// a restart, the old one does not.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn oneadmin_password_is_rotated() -> Result<()> {
-    fault(oneadmin_password_is_rotated, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
-        let old = rotate_oneadmin(bed)?;
-        expect_only_new_password(bed, &old)?;
-        wait_for_file(bed, "one_auth", &format!("oneadmin:{}", bed.oneadmin))?;
-        expect_undisturbed(&mut front_end, init, &oned)?;
-        bed.check_data()?;
-        front_end.stop()?;
-        drop(front_end);
+#[fault]
+fn oneadmin_password_is_rotated(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let old = rotate_oneadmin(bed)?;
+    expect_only_new_password(bed, &old)?;
+    wait_for_file(bed, "one_auth", &format!("oneadmin:{}", bed.oneadmin))?;
+    expect_undisturbed(&mut front_end, init, &oned)?;
+    bed.check_data()?;
+    front_end.stop()?;
+    drop(front_end);
 
-        let old = rotate_oneadmin(bed)?;
-        bed.pod.replace_empty_dirs()?;
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        expect_only_new_password(bed, &old)?;
-        bed.check_data()
-    })
+    let old = rotate_oneadmin(bed)?;
+    bed.pod.replace_empty_dirs()?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    expect_only_new_password(bed, &old)?;
+    bed.check_data()
 }
 
 /// Changes the Secret; returns the old password.
@@ -83,37 +77,31 @@ pub(crate) fn expect_undisturbed(front_end: &mut Container, init: u32, oned: &Se
 
 /// Oneadmin's password changes in OpenNebula and not in the Secret, under a running front-end and while it is down: not ready with
 /// the setting and the next step, alive, and ready once the Secret has it.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn oneadmin_password_changed_by_hand() -> Result<()> {
-    fault(oneadmin_password_changed_by_hand, |bed| {
-        let reason = ["oned", "one_auth", "ONEADMIN_PASSWORD"];
-        let mut front_end = bed.start_with_data()?;
-        let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
-        change_by_hand(bed)?;
-        front_end.wait_unready(&reason)?;
-        front_end.expect_alive()?;
-        bed.check_data()
-            .context("the API must work with the new password")?;
-        bed.pod.set_secret("oneadmin-password", Some(&bed.oneadmin))?;
-        front_end.wait_ready()?;
-        expect_undisturbed(&mut front_end, init, &oned)?;
+#[fault]
+fn oneadmin_password_changed_by_hand(bed: &mut TestBed) -> Result<()> {
+    let reason = ["oned", "one_auth", "ONEADMIN_PASSWORD"];
+    let mut front_end = bed.start_with_data()?;
+    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    change_by_hand(bed)?;
+    front_end.wait_unready(&reason)?;
+    front_end.expect_alive()?;
+    bed.check_data()
+        .context("the API must work with the new password")?;
+    bed.pod.set_secret("oneadmin-password", Some(&bed.oneadmin))?;
+    front_end.wait_ready()?;
+    expect_undisturbed(&mut front_end, init, &oned)?;
 
-        change_by_hand(bed)?;
-        front_end.stop()?;
-        drop(front_end);
-        let mut front_end = bed.start()?;
-        front_end.wait_unready(&reason)?;
-        bed.pod.set_secret("oneadmin-password", Some(&bed.oneadmin))?;
-        front_end.wait_started()?;
-        bed.check_data()?;
-        let pending = bed.pod.volume().join(".one/one_auth.pending");
-        ensure!(!pending.exists(), "one_auth.pending is still there");
-        Ok(())
-    })
+    change_by_hand(bed)?;
+    front_end.stop()?;
+    drop(front_end);
+    let mut front_end = bed.start()?;
+    front_end.wait_unready(&reason)?;
+    bed.pod.set_secret("oneadmin-password", Some(&bed.oneadmin))?;
+    front_end.wait_started()?;
+    bed.check_data()?;
+    let pending = bed.pod.volume().join(".one/one_auth.pending");
+    ensure!(!pending.exists(), "one_auth.pending is still there");
+    Ok(())
 }
 
 /// `oneuser passwd 0`, by an operator who forgets the Secret.
@@ -127,189 +115,153 @@ fn change_by_hand(bed: &mut TestBed) -> Result<()> {
 }
 
 /// Serveradmin's secret changes under a running front-end: all services log in with the new one, and oned keeps running.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn serveradmin_secret_is_rotated() -> Result<()> {
-    fault(serveradmin_secret_is_rotated, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
-        let new = hexadecimal(64);
-        bed.pod.set_secret("serveradmin-secret", Some(&new))?;
-        bed.learn_secrets();
-        let line = format!("serveradmin:{new}");
-        wait_for_file(bed, "sunstone_auth", &line)?;
-        until("a login to FireEdge", ROTATION_TIMEOUT, || bed.login())?;
-        for name in ["oneflow_auth", "onegate_auth"] {
-            let text = fs::read_to_string(bed.pod.volume().join(".one").join(name))?;
-            ensure!(text.trim_end() == line, "{name} has another secret");
-        }
-        expect_undisturbed(&mut front_end, init, &oned)?;
-        front_end.wait_started()?;
-        bed.check_data()
-    })
+#[fault]
+fn serveradmin_secret_is_rotated(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let new = hexadecimal(64);
+    bed.pod.set_secret("serveradmin-secret", Some(&new))?;
+    bed.learn_secrets();
+    let line = format!("serveradmin:{new}");
+    wait_for_file(bed, "sunstone_auth", &line)?;
+    until("a login to FireEdge", ROTATION_TIMEOUT, || bed.login())?;
+    for name in ["oneflow_auth", "onegate_auth"] {
+        let text = fs::read_to_string(bed.pod.volume().join(".one").join(name))?;
+        ensure!(text.trim_end() == line, "{name} has another secret");
+    }
+    expect_undisturbed(&mut front_end, init, &oned)?;
+    front_end.wait_started()?;
+    bed.check_data()
 }
 
 /// The database's password changes under a running front-end: the new one is used without a new container, also after the
 /// database has restarted.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn database_password_is_rotated() -> Result<()> {
-    fault(database_password_is_rotated, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let init = front_end.pid()?;
-        let new = word(24);
-        bed.secrets.add("new database password", &new);
-        bed.database.grant(&new)?;
-        bed.pod.set_database_password(&new)?;
-        until("oned.conf with the new password", ROTATION_TIMEOUT, || {
-            let text = fs::read_to_string(bed.pod.path("etc/oned.conf"))?;
-            ensure!(text.contains(&new), "it has the old one");
-            Ok(())
-        })?;
-        // Open connections would hide an old password.
-        bed.database.kill();
-        bed.database.start()?;
-        front_end.wait_started()?;
-        until("the API", ROTATION_TIMEOUT, || bed.check_database())?;
-        front_end.wait_ready()?;
-        front_end.expect_running()?;
-        ensure!(front_end.pid()? == init, "the container was restarted");
-        bed.check_data()
-    })
+#[fault]
+fn database_password_is_rotated(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let init = front_end.pid()?;
+    let new = word(24);
+    bed.secrets.add("new database password", &new);
+    bed.database.grant(&new)?;
+    bed.pod.set_database_password(&new)?;
+    until("oned.conf with the new password", ROTATION_TIMEOUT, || {
+        let text = fs::read_to_string(bed.pod.path("etc/oned.conf"))?;
+        ensure!(text.contains(&new), "it has the old one");
+        Ok(())
+    })?;
+    // Open connections would hide an old password.
+    bed.database.kill();
+    bed.database.start()?;
+    front_end.wait_started()?;
+    until("the API", ROTATION_TIMEOUT, || bed.check_database())?;
+    front_end.wait_ready()?;
+    front_end.expect_running()?;
+    ensure!(front_end.pid()? == init, "the container was restarted");
+    bed.check_data()
 }
 
 /// A key disappears from the Secret: a running front-end continues, and a start is refused with the setting and the file.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn missing_key_is_named() -> Result<()> {
-    fault(missing_key_is_named, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        bed.pod.set_secret("oneadmin-password", None)?;
-        pause(Duration::from_secs(12)); // longer than the interval in which onepod reads Secrets again
-        bed.check_data().context("without the key")?;
-        front_end.wait_ready()?;
-        front_end.stop()?;
-        drop(front_end);
-        bed.pod.replace_empty_dirs()?;
-        bed.expect_refusal(
-            64,
-            &[
-                "ONEADMIN_PASSWORD_FILE",
-                "/run/secrets/opennebula/oneadmin-password",
-            ],
-        )?;
-        bed.pod.set_secret("oneadmin-password", Some(&bed.oneadmin))?;
-        bed.start_again().map(drop)
-    })
+#[fault]
+fn missing_key_is_named(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    bed.pod.set_secret("oneadmin-password", None)?;
+    pause(Duration::from_secs(12)); // longer than the interval in which onepod reads Secrets again
+    bed.check_data().context("without the key")?;
+    front_end.wait_ready()?;
+    front_end.stop()?;
+    drop(front_end);
+    bed.pod.replace_empty_dirs()?;
+    bed.expect_refusal(
+        64,
+        &[
+            "ONEADMIN_PASSWORD_FILE",
+            "/run/secrets/opennebula/oneadmin-password",
+        ],
+    )?;
+    bed.pod.set_secret("oneadmin-password", Some(&bed.oneadmin))?;
+    bed.start_again().map(drop)
 }
 
 /// The volume is lost and the database is the old one: the credentials are restored, and all services log in.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn lost_volume() -> Result<()> {
-    fault(lost_volume, |bed| {
-        bed.create_stopped()?;
-        bed.learn_secrets();
-        bed.pod.replace_volume()?;
-        bed.pod.replace_empty_dirs()?;
-        for _ in 0..2 {
-            let mut front_end = bed.start()?;
-            front_end.wait_started()?;
-            bed.check_database()?;
-            bed.login()?;
-            front_end.stop()?;
-        }
-        Ok(())
-    })
+#[fault]
+fn lost_volume(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    bed.learn_secrets();
+    bed.pod.replace_volume()?;
+    bed.pod.replace_empty_dirs()?;
+    for _ in 0..2 {
+        let mut front_end = bed.start()?;
+        front_end.wait_started()?;
+        bed.check_database()?;
+        bed.login()?;
+        front_end.stop()?;
+    }
+    Ok(())
 }
 
 /// The database is lost and the volume is the old one: the front-end waits. On request there is a new database, once; stale credentials are moved aside and named, and the files
 /// of the user stay.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn lost_database() -> Result<()> {
-    fault(lost_database, |bed| {
-        bed.create_stopped()?;
-        bed.learn_secrets();
-        bed.database.clear()?;
-        bed.pod.replace_empty_dirs()?;
-        expect_wait(
-            bed,
-            &[
-                "this volume was in use before",
-                "ONEPOD_RESTORE_SNAPSHOT",
-                "ONEPOD_START_EMPTY=yes",
-            ],
-        )?;
-        bed.pod.set("ONEPOD_START_EMPTY", "yes");
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        bed.check_writable()?;
-        bed.login()?;
-        bed.check_files()?;
-        let folder = bed.pod.volume().join(".one");
-        let files = files_below(&folder);
-        let names = files
-            .iter()
-            .filter_map(|path| Some(path.strip_prefix(&folder).ok()?.display().to_string()));
-        let in_use = |name: &str| !name.contains('/') && (name.ends_with("_auth") || name.ends_with("_key"));
-        let stale: Vec<_> = names
-            .filter(|name| name.contains("_auth") && !in_use(name))
-            .collect();
-        ensure!(!stale.is_empty(), "the stale credentials were not moved aside");
-        let output = front_end.output();
-        for name in stale {
-            ensure!(
-                name.split('/').all(|part| output.contains(part)),
-                "the log does not name {name}"
-            );
-        }
-        front_end.stop()?;
-        drop(front_end);
-        bed.database.clear()?;
-        expect_wait(bed, &["to a new word"])
-    })
+#[fault]
+fn lost_database(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    bed.learn_secrets();
+    bed.database.clear()?;
+    bed.pod.replace_empty_dirs()?;
+    expect_wait(
+        bed,
+        &[
+            "this volume was in use before",
+            "ONEPOD_RESTORE_SNAPSHOT",
+            "ONEPOD_START_EMPTY=yes",
+        ],
+    )?;
+    bed.pod.set("ONEPOD_START_EMPTY", "yes");
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    bed.check_writable()?;
+    bed.login()?;
+    bed.check_files()?;
+    let folder = bed.pod.volume().join(".one");
+    let files = files_below(&folder);
+    let names = files
+        .iter()
+        .filter_map(|path| Some(path.strip_prefix(&folder).ok()?.display().to_string()));
+    let in_use = |name: &str| !name.contains('/') && (name.ends_with("_auth") || name.ends_with("_key"));
+    let stale: Vec<_> = names
+        .filter(|name| name.contains("_auth") && !in_use(name))
+        .collect();
+    ensure!(!stale.is_empty(), "the stale credentials were not moved aside");
+    let output = front_end.output();
+    for name in stale {
+        ensure!(
+            name.split('/').all(|part| output.contains(part)),
+            "the log does not name {name}"
+        );
+    }
+    front_end.stop()?;
+    drop(front_end);
+    bed.database.clear()?;
+    expect_wait(bed, &["to a new word"])
 }
 
 /// A slave would forward a change of these users to its master. This one's master is a closed port of the test's network.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_federation_slave_changes_no_user() -> Result<()> {
-    fault(a_federation_slave_changes_no_user, |bed| {
-        bed.create_stopped()?;
-        bed.pod.add_volume("/site")?;
-        fs::write(bed.pod.path("-site/config.yaml"), SLAVE)?;
-        bed.pod.set("ONEPOD_CONFIG", "/site/config.yaml");
-        bed.pod.replace_empty_dirs()?;
-        for key in ["oneadmin-password", "serveradmin-secret"] {
-            bed.pod.set_secret(key, Some(&word(32)))?;
-        }
-        let mut front_end = bed.start()?;
-        front_end.wait_output("SERVERADMIN_SECRET is ignored")?;
-        front_end.wait_output("ONEADMIN_PASSWORD is ignored")?;
-        bed.call("one.userpool.info", &[])?;
-        ensure!(
-            !front_end.output().contains("one.user.passwd"),
-            "a password was sent"
-        );
-        Ok(())
-    })
+#[fault]
+fn a_federation_slave_changes_no_user(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    bed.pod.add_volume("/site")?;
+    fs::write(bed.pod.path("-site/config.yaml"), SLAVE)?;
+    bed.pod.set("ONEPOD_CONFIG", "/site/config.yaml");
+    bed.pod.replace_empty_dirs()?;
+    for key in ["oneadmin-password", "serveradmin-secret"] {
+        bed.pod.set_secret(key, Some(&word(32)))?;
+    }
+    let mut front_end = bed.start()?;
+    front_end.wait_output("SERVERADMIN_SECRET is ignored")?;
+    front_end.wait_output("ONEADMIN_PASSWORD is ignored")?;
+    bed.call("one.userpool.info", &[])?;
+    ensure!(
+        !front_end.output().contains("one.user.passwd"),
+        "a password was sent"
+    );
+    Ok(())
 }

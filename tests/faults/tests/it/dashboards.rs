@@ -72,46 +72,40 @@ fn queries(dashboard: &str) -> Result<Vec<(String, String)>> {
 }
 
 /// Every query of the dashboards has data, Prometheus can evaluate every alert, and those are raised that the cloud deserves.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn dashboards_show_data_and_alerts_see_the_cloud() -> Result<()> {
-    fault(dashboards_show_data_and_alerts_see_the_cloud, |bed| {
-        configure(bed)?;
-        bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
-        bed.pod.set("ONEPOD_METRICS_VM_LABELS", "name");
-        let mut front_end = bed.start_with_data()?;
-        let populate = "/usr/lib/onesim/onesim populate --hosts 20 --vms 400 --datastores 10 --networks 5";
-        let arguments: Vec<_> = populate.split(' ').collect();
-        front_end.exec(&[], &arguments)?.success()?;
-        back_up(&front_end)?;
-        let prometheus = start_prometheus(bed)?;
-        until("the first scrape", DATA_TIMEOUT, || {
-            let ready = format!("onepod_service_restarts_total{{pod=\"{POD}\", service=\"oneflow\"}}");
-            ensure!(!prometheus.query(&ready)?.is_empty(), "no sample");
-            Ok(())
-        })?;
-        let service = front_end.service("oneflow")?;
-        front_end.signal_service(&service, Signal::KILL)?;
-        front_end.wait_restarted(&service)?;
+#[fault]
+fn dashboards_show_data_and_alerts_see_the_cloud(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
+    bed.pod.set("ONEPOD_METRICS_VM_LABELS", "name");
+    let mut front_end = bed.start_with_data()?;
+    let populate = "/usr/lib/onesim/onesim populate --hosts 20 --vms 400 --datastores 10 --networks 5";
+    let arguments: Vec<_> = populate.split(' ').collect();
+    front_end.exec(&[], &arguments)?.success()?;
+    back_up(&front_end)?;
+    let prometheus = start_prometheus(bed)?;
+    until("the first scrape", DATA_TIMEOUT, || {
+        let ready = format!("onepod_service_restarts_total{{pod=\"{POD}\", service=\"oneflow\"}}");
+        ensure!(!prometheus.query(&ready)?.is_empty(), "no sample");
+        Ok(())
+    })?;
+    let service = front_end.service("oneflow")?;
+    front_end.signal_service(&service, Signal::KILL)?;
+    front_end.wait_restarted(&service)?;
 
-        for file in ["dashboard.json", "dashboard-cloud.json"] {
-            for (title, expression) in queries(&chart_file(file)?)? {
-                if EMPTY.iter().any(|(panel, _)| *panel == title) {
-                    prometheus.query(&expression)?;
-                    continue;
-                }
-                until(&format!("data of {title}"), DATA_TIMEOUT, || {
-                    ensure!(!prometheus.query(&expression)?.is_empty(), "{expression}");
-                    Ok(())
-                })?;
+    for file in ["dashboard.json", "dashboard-cloud.json"] {
+        for (title, expression) in queries(&chart_file(file)?)? {
+            if EMPTY.iter().any(|(panel, _)| *panel == title) {
+                prometheus.query(&expression)?;
+                continue;
             }
+            until(&format!("data of {title}"), DATA_TIMEOUT, || {
+                ensure!(!prometheus.query(&expression)?.is_empty(), "{expression}");
+                Ok(())
+            })?;
         }
-        until("the alerts", DATA_TIMEOUT, || expect_alerts(&prometheus))?;
-        front_end.stop()
-    })
+    }
+    until("the alerts", DATA_TIMEOUT, || expect_alerts(&prometheus))?;
+    front_end.stop()
 }
 
 /// Fails unless Prometheus has evaluated all rules, and those about the cloud in [`RAISED`] are raised.

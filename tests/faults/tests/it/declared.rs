@@ -213,136 +213,124 @@ fn expect_cloud(bed: &TestBed, password: &str) -> Result<()> {
     )
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn follows_its_file() -> Result<()> {
-    fault(follows_its_file, |bed| {
-        declare(bed, &format!("\u{feff}{}", CLOUD.replace('\n', "\r\n")))?;
-        let (front_end, password) = start(bed)?;
-        let oned = front_end.service("oned")?;
-        wait_for(&front_end, "in-sync")?;
-        expect_cloud(bed, &password)?;
-        let second = by_hand(bed, &front_end, "apply", CLOUD, 0)?;
-        ensure!(
-            second.writes().is_empty() && second.calls.len() <= 20,
-            "{second:#?}"
-        );
+#[fault]
+fn follows_its_file(bed: &mut TestBed) -> Result<()> {
+    declare(bed, &format!("\u{feff}{}", CLOUD.replace('\n', "\r\n")))?;
+    let (front_end, password) = start(bed)?;
+    let oned = front_end.service("oned")?;
+    wait_for(&front_end, "in-sync")?;
+    expect_cloud(bed, &password)?;
+    let second = by_hand(bed, &front_end, "apply", CLOUD, 0)?;
+    ensure!(
+        second.writes().is_empty() && second.calls.len() <= 20,
+        "{second:#?}"
+    );
 
-        // An operator's changes.
-        let (host, template) = (id(bed, "host", "kvm-1")?, id(bed, "template", "small")?);
-        bed.call("one.host.status", &[Int(host), Int(1)])?;
-        bed.call(
-            "one.host.update",
-            &[Int(host), Text("RACK = b2\nOWN = kept"), Int(1)],
-        )?;
-        bed.call(
-            "one.template.update",
-            &[
-                Int(template),
-                Text("CONTEXT = [OWN = kept, PASSWORD = other]"),
-                Int(1),
-            ],
-        )?;
-        let plan = by_hand(bed, &front_end, "plan", CLOUD, 2)?;
-        expect(
-            &plan.output,
-            &[
-                "~ RACK: \"b2\" -> \"a1\"",
-                "~ CONTEXT.PASSWORD: \"***\" -> \"***\"",
-                "2 to change",
-            ],
-        )?;
-        ensure!(plan.writes().is_empty(), "{plan:#?}");
-        let json: serde_json::Value =
-            serde_json::from_str(&by_hand(bed, &front_end, "plan --json", CLOUD, 2)?.output)?;
-        ensure!(json["changes"][0]["path"] == "cloud.hosts.kvm-1", "{json}");
+    // An operator's changes.
+    let (host, template) = (id(bed, "host", "kvm-1")?, id(bed, "template", "small")?);
+    bed.call("one.host.status", &[Int(host), Int(1)])?;
+    bed.call(
+        "one.host.update",
+        &[Int(host), Text("RACK = b2\nOWN = kept"), Int(1)],
+    )?;
+    bed.call(
+        "one.template.update",
+        &[
+            Int(template),
+            Text("CONTEXT = [OWN = kept, PASSWORD = other]"),
+            Int(1),
+        ],
+    )?;
+    let plan = by_hand(bed, &front_end, "plan", CLOUD, 2)?;
+    expect(
+        &plan.output,
+        &[
+            "~ RACK: \"b2\" -> \"a1\"",
+            "~ CONTEXT.PASSWORD: \"***\" -> \"***\"",
+            "2 to change",
+        ],
+    )?;
+    ensure!(plan.writes().is_empty(), "{plan:#?}");
+    let json: serde_json::Value =
+        serde_json::from_str(&by_hand(bed, &front_end, "plan --json", CLOUD, 2)?.output)?;
+    ensure!(json["changes"][0]["path"] == "cloud.hosts.kvm-1", "{json}");
 
-        // An error holds up the valid rest too.
-        let changed = CLOUD
-            .replace("    kvm-2: {IM_MAD: dummy}\n", "")
-            .replace("192.0.2.100, SIZE: 10", "192.0.2.100, SIZE: 20");
-        declare(bed, &changed.replace("cluster: east", "cluster: north"))?;
-        expect(
-            &wait_for(&front_end, "invalid")?,
-            &["cloud.hosts.kvm-1.cluster", "\"north\" is not declared"],
-        )?;
-        expect(
-            &front_end.get("/metrics")?.success()?,
-            &["onepod_declared_state{state=\"invalid\"} 1"],
-        )?;
-        expect(&info(bed, "host", "kvm-1")?, &["b2"])?;
-        front_end.get("/readyz")?.success()?;
+    // An error holds up the valid rest too.
+    let changed = CLOUD
+        .replace("    kvm-2: {IM_MAD: dummy}\n", "")
+        .replace("192.0.2.100, SIZE: 10", "192.0.2.100, SIZE: 20");
+    declare(bed, &changed.replace("cluster: east", "cluster: north"))?;
+    expect(
+        &wait_for(&front_end, "invalid")?,
+        &["cloud.hosts.kvm-1.cluster", "\"north\" is not declared"],
+    )?;
+    expect(
+        &front_end.get("/metrics")?.success()?,
+        &["onepod_declared_state{state=\"invalid\"} 1"],
+    )?;
+    expect(&info(bed, "host", "kvm-1")?, &["b2"])?;
+    front_end.get("/readyz")?.success()?;
 
-        front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
-        declare(bed, &changed)?;
-        wait_for(&front_end, "paused")?;
-        let password = rotate(bed, "alice")?;
-        front_end.exec(&[], &["onepod", "resume"])?.success()?;
-        wait_for(&front_end, "in-sync")?;
-        until("the new password", APPLY_TIMEOUT, || {
-            call(&format!("alice:{password}"), "one.user.info", &[Int(-1)])
-        })?;
-        expect_cloud(bed, &password)?;
-        expect(
-            &info(bed, "host", "kvm-1")?,
-            &["<STATE>4</STATE>", "<OWN><![CDATA[kept]]>"],
-        )?;
-        expect(&info(bed, "template", "small")?, &["<OWN><![CDATA[kept]]>"])?;
-        expect(&info(bed, "vn", "guests")?, &["<SIZE><![CDATA[20]]>"])?;
-        info(bed, "host", "kvm-2")?;
-        front_end.expect_not_restarted(&oned)
-    })
+    front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+    declare(bed, &changed)?;
+    wait_for(&front_end, "paused")?;
+    let password = rotate(bed, "alice")?;
+    front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    wait_for(&front_end, "in-sync")?;
+    until("the new password", APPLY_TIMEOUT, || {
+        call(&format!("alice:{password}"), "one.user.info", &[Int(-1)])
+    })?;
+    expect_cloud(bed, &password)?;
+    expect(
+        &info(bed, "host", "kvm-1")?,
+        &["<STATE>4</STATE>", "<OWN><![CDATA[kept]]>"],
+    )?;
+    expect(&info(bed, "template", "small")?, &["<OWN><![CDATA[kept]]>"])?;
+    expect(&info(bed, "vn", "guests")?, &["<SIZE><![CDATA[20]]>"])?;
+    info(bed, "host", "kvm-2")?;
+    front_end.expect_not_restarted(&oned)
 }
 
 /// A kill after each write leaves no duplicate, and an empty cloud that gets the export exports the same.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn kills_and_an_export() -> Result<()> {
-    fault(kills_and_an_export, |bed| {
-        write(bed, "other.yaml", CLOUD)?;
-        let (mut front_end, password) = start(bed)?;
-        let mut writes = Vec::new();
-        loop {
-            let run = calls::cloud(&front_end, "apply --file /cloud/other.yaml", Kill::AfterWrite)?;
-            if run.code == 0 {
-                break;
-            }
-            ensure!(run.code == 137 && writes.len() < 100, "{run:#?} after {writes:?}");
-            writes.extend(run.writes().into_iter().cloned());
+#[fault]
+fn kills_and_an_export(bed: &mut TestBed) -> Result<()> {
+    write(bed, "other.yaml", CLOUD)?;
+    let (mut front_end, password) = start(bed)?;
+    let mut writes = Vec::new();
+    loop {
+        let run = calls::cloud(&front_end, "apply --file /cloud/other.yaml", Kill::AfterWrite)?;
+        if run.code == 0 {
+            break;
         }
-        let count = |end: &str| writes.iter().filter(|method| method.ends_with(end)).count();
-        ensure!(
-            [".allocate", ".add_ar", ".addrule"].map(count) == [15, 4, 2],
-            "{writes:?}"
-        );
-        expect_cloud(bed, &password)?;
+        ensure!(run.code == 137 && writes.len() < 100, "{run:#?} after {writes:?}");
+        writes.extend(run.writes().into_iter().cloned());
+    }
+    let count = |end: &str| writes.iter().filter(|method| method.ends_with(end)).count();
+    ensure!(
+        [".allocate", ".add_ar", ".addrule"].map(count) == [15, 4, 2],
+        "{writes:?}"
+    );
+    expect_cloud(bed, &password)?;
 
-        let export = |front_end: &Container| front_end.exec(&[], &["onepod", "cloud", "export"]);
-        let first = export(&front_end)?;
-        expect(
-            &first.stderr,
-            &[
-                "cloud.users.alice.SSH_PASSPHRASE",
-                "cloud.templates.small.CONTEXT.PASSWORD",
-            ],
-        )?;
-        let first = first.success()?;
-        by_hand(bed, &front_end, "plan", &first, 0)?;
-        front_end.stop()?;
-        drop(front_end);
+    let export = |front_end: &Container| front_end.exec(&[], &["onepod", "cloud", "export"]);
+    let first = export(&front_end)?;
+    expect(
+        &first.stderr,
+        &[
+            "cloud.users.alice.SSH_PASSPHRASE",
+            "cloud.templates.small.CONTEXT.PASSWORD",
+        ],
+    )?;
+    let first = first.success()?;
+    by_hand(bed, &front_end, "plan", &first, 0)?;
+    front_end.stop()?;
+    drop(front_end);
 
-        lose_everything(bed)?;
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        by_hand(bed, &front_end, "apply", &first, 0)?;
-        let second = export(&front_end)?.success()?;
-        ensure!(first == second, "{first}\nis now\n{second}");
-        Ok(())
-    })
+    lose_everything(bed)?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    by_hand(bed, &front_end, "apply", &first, 0)?;
+    let second = export(&front_end)?.success()?;
+    ensure!(first == second, "{first}\nis now\n{second}");
+    Ok(())
 }

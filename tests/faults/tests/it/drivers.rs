@@ -30,116 +30,92 @@ pub(crate) fn wait_for_hosts(bed: &TestBed) -> Result<()> {
 }
 
 /// The emptyDirs have no sticky bit.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn ruby_has_temporary_files_and_utf8() -> Result<()> {
+#[fault]
+fn ruby_has_temporary_files_and_utf8(bed: &mut TestBed) -> Result<()> {
     const RUBY: &str = "Tempfile.create { }; print Encoding.default_external";
-    fault(ruby_has_temporary_files_and_utf8, |bed| {
-        let front_end = bed.start_with_data()?;
-        let pid = front_end.pid_of(&front_end.service("oneflow")?)?;
-        let service = fs::read_to_string(format!("/proc/{pid}/environ"))?.replace('\0', " ");
-        for place in ["", "ssh \"$HOSTNAME\"", &format!("env -i {service}")] {
-            let output = shell(
-                &front_end,
-                &format!("echo '{RUBY}' | {place} ruby -rtempfile 2>&1"),
-            )?;
-            ensure!(output.trim() == "UTF-8", "{place}: {output}");
-        }
-        Ok(())
-    })
+    let front_end = bed.start_with_data()?;
+    let pid = front_end.pid_of(&front_end.service("oneflow")?)?;
+    let service = fs::read_to_string(format!("/proc/{pid}/environ"))?.replace('\0', " ");
+    for place in ["", "ssh \"$HOSTNAME\"", &format!("env -i {service}")] {
+        let output = shell(
+            &front_end,
+            &format!("echo '{RUBY}' | {place} ruby -rtempfile 2>&1"),
+        )?;
+        ensure!(output.trim() == "UTF-8", "{place}: {output}");
+    }
+    Ok(())
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn only_finished_uploads_are_removed() -> Result<()> {
-    fault(only_finished_uploads_are_removed, |bed| {
-        let front_end = bed.start_with_data()?;
-        let (finished, running, own) = ("a".repeat(32), "b".repeat(32), "own.img");
+#[fault]
+fn only_finished_uploads_are_removed(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    let (finished, running, own) = ("a".repeat(32), "b".repeat(32), "own.img");
+    shell(
+        &front_end,
+        &format!("cd /var/tmp; truncate --size 1M {finished} {running} {own}"),
+    )?;
+    for name in [own, &finished] {
+        let image = format!("NAME = \"{name}\"\nPATH = \"/var/tmp/{name}\"");
+        bed.call("one.image.allocate", &[Text(&image), Int(1), Bool(true)])?;
+    }
+    until("the removal of the upload", DRIVER_TIMEOUT, || {
         shell(
             &front_end,
-            &format!("cd /var/tmp; truncate --size 1M {finished} {running} {own}"),
-        )?;
-        for name in [own, &finished] {
-            let image = format!("NAME = \"{name}\"\nPATH = \"/var/tmp/{name}\"");
-            bed.call("one.image.allocate", &[Text(&image), Int(1), Bool(true)])?;
-        }
-        until("the removal of the upload", DRIVER_TIMEOUT, || {
-            shell(
-                &front_end,
-                &format!("onepod restart clean-uploads; test ! -e /var/tmp/{finished}"),
-            )
-        })?;
-        shell(&front_end, &format!("cd /var/tmp; ls {running} {own}")).map(drop)
-    })
+            &format!("onepod restart clean-uploads; test ! -e /var/tmp/{finished}"),
+        )
+    })?;
+    shell(&front_end, &format!("cd /var/tmp; ls {running} {own}")).map(drop)
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn unusable_datastores_are_named() -> Result<()> {
+#[fault]
+fn unusable_datastores_are_named(bed: &mut TestBed) -> Result<()> {
     const NFS: &str = "TM_MAD=shared NFS_AUTO_ENABLE=YES NFS_AUTO_HOST=127.0.0.1 NFS_AUTO_PATH=/srv";
-    fault(unusable_datastores_are_named, |bed| {
-        bed.pod.add_volume("/export")?;
-        let front_end = bed.start_with_data()?;
-        shell(&front_end, "ln -s /export /var/lib/one/datastores/100")?;
-        for (name, attributes) in [
-            ("mounted", NFS),
-            ("nfs", NFS),
-            ("bridged", "TM_MAD=fs_lvm_ssh BRIDGE_LIST=127.0.0.1"),
-            ("lvm", "TM_MAD=fs_lvm_ssh"),
-        ] {
-            let template = format!("NAME={name} DS_MAD=fs {attributes}").replace(' ', "\n");
-            bed.call("one.datastore.allocate", &[Text(&template), Int(-1)])?;
-        }
-        let text = shell(&front_end, "onepod restart check-datastores; onepod status")?;
-        for part in [
-            "mount the export at /var/lib/one/datastores/101",
-            "fs_lvm_ssh cannot run",
-        ] {
-            ensure!(text.contains(part), "{text}");
-        }
-        let status = front_end.status()?;
-        let found = status["unusable_datastores"].as_array().into_iter().flatten();
-        let mut names: Vec<_> = found.filter_map(|datastore| datastore["name"].as_str()).collect();
-        names.sort_unstable();
-        ensure!(names == ["lvm", "nfs"], "{names:?}");
-        Ok(())
-    })
+    bed.pod.add_volume("/export")?;
+    let front_end = bed.start_with_data()?;
+    shell(&front_end, "ln -s /export /var/lib/one/datastores/100")?;
+    for (name, attributes) in [
+        ("mounted", NFS),
+        ("nfs", NFS),
+        ("bridged", "TM_MAD=fs_lvm_ssh BRIDGE_LIST=127.0.0.1"),
+        ("lvm", "TM_MAD=fs_lvm_ssh"),
+    ] {
+        let template = format!("NAME={name} DS_MAD=fs {attributes}").replace(' ', "\n");
+        bed.call("one.datastore.allocate", &[Text(&template), Int(-1)])?;
+    }
+    let text = shell(&front_end, "onepod restart check-datastores; onepod status")?;
+    for part in [
+        "mount the export at /var/lib/one/datastores/101",
+        "fs_lvm_ssh cannot run",
+    ] {
+        ensure!(text.contains(part), "{text}");
+    }
+    let status = front_end.status()?;
+    let found = status["unusable_datastores"].as_array().into_iter().flatten();
+    let mut names: Vec<_> = found.filter_map(|datastore| datastore["name"].as_str()).collect();
+    names.sort_unstable();
+    ensure!(names == ["lvm", "nfs"], "{names:?}");
+    Ok(())
 }
 
 /// The pod is its own hypervisor, through its ssh server.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn changed_remotes_reach_the_hosts() -> Result<()> {
+#[fault]
+fn changed_remotes_reach_the_hosts(bed: &mut TestBed) -> Result<()> {
     const SYNC: &str = "onepod restart sync-hosts >&2; cat /var/tmp/one/hooks/own || echo removed";
     const FILE: &str = "var/lib/one/remotes/hooks/own";
-    fault(changed_remotes_reach_the_hosts, |bed| {
-        bed.pod.add_volume("/given")?;
-        bed.pod.set("ONEPOD_FILES", "/given");
-        give(bed, &[(FILE, "first")])?;
-        let mut front_end = bed.start_with_data()?;
-        shell(&front_end, "onehost create \"$HOSTNAME\" --im kvm --vm kvm")?;
-        wait_for_hosts(bed)?;
-        ensure!(shell(&front_end, SYNC)?.trim() == "first");
-        for (files, expected) in [(&[(FILE, "second")][..], "second"), (&[], "removed")] {
-            front_end.stop()?;
-            drop(front_end);
-            give(bed, files)?;
-            front_end = bed.start_again()?;
-            let found = shell(&front_end, SYNC)?;
-            ensure!(found.trim() == expected, "{found}");
-        }
-        Ok(())
-    })
+    bed.pod.add_volume("/given")?;
+    bed.pod.set("ONEPOD_FILES", "/given");
+    give(bed, &[(FILE, "first")])?;
+    let mut front_end = bed.start_with_data()?;
+    shell(&front_end, "onehost create \"$HOSTNAME\" --im kvm --vm kvm")?;
+    wait_for_hosts(bed)?;
+    ensure!(shell(&front_end, SYNC)?.trim() == "first");
+    for (files, expected) in [(&[(FILE, "second")][..], "second"), (&[], "removed")] {
+        front_end.stop()?;
+        drop(front_end);
+        give(bed, files)?;
+        front_end = bed.start_again()?;
+        let found = shell(&front_end, SYNC)?;
+        ensure!(found.trim() == expected, "{found}");
+    }
+    Ok(())
 }

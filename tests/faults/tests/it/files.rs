@@ -31,99 +31,87 @@ pub(crate) fn give(bed: &TestBed, files: &[(&str, &str)]) -> Result<()> {
 
 /// The files are at their places, `onepod status` lists them, and a driver's password is in no log. One that cannot be used ends the
 /// start before anything is changed; one that is no longer given is gone after the next start.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn own_files_are_placed_checked_and_removed() -> Result<()> {
-    fault(own_files_are_placed_checked_and_removed, |bed| {
-        bed.pod.add_volume("/given")?;
-        bed.pod.set("ONEPOD_FILES", "/given");
-        let ldap = "server 1:\n  :user: cn=one\n  :password: ThePasswordOfLdap7\n";
-        give(bed, &[(HOOK, "#!/bin/sh\n"), (LDAP, ldap)])?;
-        let mut front_end = bed.start_with_data()?;
-        let found = front_end.exec(&[], &["cat", &format!("/{LDAP}")])?;
-        ensure!(found.success()? == ldap, "the file has other content");
-        let status = front_end.status()?["files"].to_string();
-        ensure!(
-            status.contains(&format!("\"/{HOOK}\"")) && status.contains("\"750\""),
-            "{status}"
-        );
-        let hook = bed.pod.volume().join("remotes/hooks/alert.sh");
-        ensure!(fs::metadata(&hook)?.permissions().mode() & 0o100 != 0);
-        front_end.stop()?;
-        drop(front_end);
+#[fault]
+fn own_files_are_placed_checked_and_removed(bed: &mut TestBed) -> Result<()> {
+    bed.pod.add_volume("/given")?;
+    bed.pod.set("ONEPOD_FILES", "/given");
+    let ldap = "server 1:\n  :user: cn=one\n  :password: ThePasswordOfLdap7\n";
+    give(bed, &[(HOOK, "#!/bin/sh\n"), (LDAP, ldap)])?;
+    let mut front_end = bed.start_with_data()?;
+    let found = front_end.exec(&[], &["cat", &format!("/{LDAP}")])?;
+    ensure!(found.success()? == ldap, "the file has other content");
+    let status = front_end.status()?["files"].to_string();
+    ensure!(
+        status.contains(&format!("\"/{HOOK}\"")) && status.contains("\"750\""),
+        "{status}"
+    );
+    let hook = bed.pod.volume().join("remotes/hooks/alert.sh");
+    ensure!(fs::metadata(&hook)?.permissions().mode() & 0o100 != 0);
+    front_end.stop()?;
+    drop(front_end);
 
-        give(bed, &[("etc/one/oned.conf", "")])?;
-        bed.pod.replace_empty_dirs()?;
-        bed.expect_refusal(64, &["config.oned", "oned.conf"])?;
-        give(
-            bed,
-            &[
-                (HOOK, "changed"),
-                ("etc/one/fireedge/sunstone/own.yaml", "views: ["),
-            ],
-        )?;
-        bed.expect_refusal(64, &["own.yaml", "YAML"])?;
-        ensure!(
-            fs::read_to_string(&hook)?.starts_with("#!"),
-            "a start that was refused has changed the volume"
-        );
+    give(bed, &[("etc/one/oned.conf", "")])?;
+    bed.pod.replace_empty_dirs()?;
+    bed.expect_refusal(64, &["config.oned", "oned.conf"])?;
+    give(
+        bed,
+        &[
+            (HOOK, "changed"),
+            ("etc/one/fireedge/sunstone/own.yaml", "views: ["),
+        ],
+    )?;
+    bed.expect_refusal(64, &["own.yaml", "YAML"])?;
+    ensure!(
+        fs::read_to_string(&hook)?.starts_with("#!"),
+        "a start that was refused has changed the volume"
+    );
 
-        give(bed, &[])?;
-        bed.start_again()?.stop()?;
-        ensure!(!hook.exists(), "the hook is still there");
-        Ok(())
-    })
+    give(bed, &[])?;
+    bed.start_again()?.stop()?;
+    ensure!(!hook.exists(), "the hook is still there");
+    Ok(())
 }
 
 /// Services get the user's variables and a file with the image's certificate authorities and the user's; a new certificate is in it
 /// without a restart. No program gets other variables of the container.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn services_get_variables_and_authorities() -> Result<()> {
-    fault(services_get_variables_and_authorities, |bed| {
-        bed.pod.add_volume("/given")?;
-        let [first, second] = [Authority::new()?.certificate, Authority::new()?.certificate];
-        let file = bed.pod.path("-given").join("ca.crt");
-        fs::write(&file, &first)?;
-        for (name, value) in [
-            ("ONEPOD_EXTRA_CAS", "/given"),
-            ("ONEPOD_ENV_oned__OF_ONED", "1"),
-            ("STRANGE", "1"),
-        ] {
-            bed.pod.set(name, value);
-        }
-        let mut front_end = bed.start_with_data()?;
-        let pid = front_end.service("oned")?.pid.unwrap_or_default();
-        let variables = front_end
-            .exec(&[], &["cat", &format!("/proc/{pid}/environ")])?
-            .success()?;
-        let variables: Vec<&str> = variables.split('\0').collect();
-        let bundle = "/run/onepod/ca-certificates.crt";
-        for expected in [&format!("SSL_CERT_FILE={bundle}"), "OF_ONED=1"] {
-            ensure!(variables.contains(&expected), "{expected}: {variables:?}");
-        }
-        ensure!(
-            !variables
-                .iter()
-                .any(|one| one.starts_with("STRANGE") || one.starts_with("ONEPOD_"))
-        );
-        let read = || front_end.exec(&[], &["cat", bundle])?.success();
-        let found = read()?;
-        ensure!(
-            found.contains(&first) && found.matches("BEGIN").count() > 1,
-            "{found}"
-        );
-        fs::write(&file, &second)?;
-        until("the new certificate", RELOAD_TIMEOUT, || {
-            ensure!(read()?.contains(&second));
-            Ok(())
-        })?;
-        front_end.stop()
-    })
+#[fault]
+fn services_get_variables_and_authorities(bed: &mut TestBed) -> Result<()> {
+    bed.pod.add_volume("/given")?;
+    let [first, second] = [Authority::new()?.certificate, Authority::new()?.certificate];
+    let file = bed.pod.path("-given").join("ca.crt");
+    fs::write(&file, &first)?;
+    for (name, value) in [
+        ("ONEPOD_EXTRA_CAS", "/given"),
+        ("ONEPOD_ENV_oned__OF_ONED", "1"),
+        ("STRANGE", "1"),
+    ] {
+        bed.pod.set(name, value);
+    }
+    let mut front_end = bed.start_with_data()?;
+    let pid = front_end.service("oned")?.pid.unwrap_or_default();
+    let variables = front_end
+        .exec(&[], &["cat", &format!("/proc/{pid}/environ")])?
+        .success()?;
+    let variables: Vec<&str> = variables.split('\0').collect();
+    let bundle = "/run/onepod/ca-certificates.crt";
+    for expected in [&format!("SSL_CERT_FILE={bundle}"), "OF_ONED=1"] {
+        ensure!(variables.contains(&expected), "{expected}: {variables:?}");
+    }
+    ensure!(
+        !variables
+            .iter()
+            .any(|one| one.starts_with("STRANGE") || one.starts_with("ONEPOD_"))
+    );
+    let read = || front_end.exec(&[], &["cat", bundle])?.success();
+    let found = read()?;
+    ensure!(
+        found.contains(&first) && found.matches("BEGIN").count() > 1,
+        "{found}"
+    );
+    fs::write(&file, &second)?;
+    until("the new certificate", RELOAD_TIMEOUT, || {
+        ensure!(read()?.contains(&second));
+        Ok(())
+    })?;
+    front_end.stop()
 }

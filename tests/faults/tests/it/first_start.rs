@@ -9,7 +9,7 @@ use support::container::Container;
 use support::testbed::TestBed;
 use support::wait::until;
 
-use crate::{TIMEOUT, fault_within};
+use crate::{TIMEOUT, fault, fault_within};
 
 /// How many first starts are interrupted, unless `FAULTS_FIRST_STARTS` has another number.
 const ROUNDS: u32 = 6;
@@ -38,11 +38,7 @@ enum Victim {
 }
 
 /// Container, oned and database are killed in turn after a random number of statements: the cloud is complete afterwards.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
+#[fault]
 fn interrupted_bootstrap_is_repeated() -> Result<()> {
     let rounds = std::env::var("FAULTS_FIRST_STARTS")
         .ok()

@@ -18,51 +18,45 @@ const FOLDER: &str = "datastores/1";
 const FRONT_END: &str = "oneadmin@127.0.0.1";
 
 /// Copies work without root, logins of strangers are refused, and the next pod has the same host key.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn copies_work_and_strangers_are_refused() -> Result<()> {
-    fault(copies_work_and_strangers_are_refused, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let host = Hypervisor::new(bed, "127.0.0.1")?;
-        let file = host.dir.join("image").display().to_string();
-        let content: Vec<u8> = (0..1 << 20).map(|_| rand::random::<u8>()).collect();
-        fs::write(&file, &content)?;
-        let folder = bed.pod.volume().join(FOLDER);
-        let expect_copied = |path: &Path| -> Result<()> {
-            let copied = fs::read(path).with_context(|| path.display().to_string())?;
-            ensure!(copied == content, "{} has another content", path.display());
-            Ok(())
-        };
-        let remote = format!("{FRONT_END}:/var/lib/one/{FOLDER}");
-        host.run("scp", &["-q", &file, &format!("{remote}/by-scp")])?;
-        expect_copied(&folder.join("by-scp"))?;
-        let shell = format!("ssh {}", host.options(&host.key).join(" "));
-        process::run(Command::new("rsync").args(["-e", &shell, &file, &format!("{remote}/by-rsync")]))?;
-        expect_copied(&folder.join("by-rsync"))?;
-        let back = host.dir.join("back");
-        host.run(
-            "scp",
-            &["-q", &format!("{remote}/by-scp"), &back.display().to_string()],
-        )?;
-        expect_copied(&back)?;
-        let command = format!("cd /var/lib/one/{FOLDER} && tar -cSf by-tar by-scp");
-        host.run("ssh", &[FRONT_END, &command])?;
-        ensure!(
-            folder.join("by-tar").exists(),
-            "a command on the front-end had no effect"
-        );
-        expect_refusals(&host)?;
+#[fault]
+fn copies_work_and_strangers_are_refused(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let host = Hypervisor::new(bed, "127.0.0.1")?;
+    let file = host.dir.join("image").display().to_string();
+    let content: Vec<u8> = (0..1 << 20).map(|_| rand::random::<u8>()).collect();
+    fs::write(&file, &content)?;
+    let folder = bed.pod.volume().join(FOLDER);
+    let expect_copied = |path: &Path| -> Result<()> {
+        let copied = fs::read(path).with_context(|| path.display().to_string())?;
+        ensure!(copied == content, "{} has another content", path.display());
+        Ok(())
+    };
+    let remote = format!("{FRONT_END}:/var/lib/one/{FOLDER}");
+    host.run("scp", &["-q", &file, &format!("{remote}/by-scp")])?;
+    expect_copied(&folder.join("by-scp"))?;
+    let shell = format!("ssh {}", host.options(&host.key).join(" "));
+    process::run(Command::new("rsync").args(["-e", &shell, &file, &format!("{remote}/by-rsync")]))?;
+    expect_copied(&folder.join("by-rsync"))?;
+    let back = host.dir.join("back");
+    host.run(
+        "scp",
+        &["-q", &format!("{remote}/by-scp"), &back.display().to_string()],
+    )?;
+    expect_copied(&back)?;
+    let command = format!("cd /var/lib/one/{FOLDER} && tar -cSf by-tar by-scp");
+    host.run("ssh", &[FRONT_END, &command])?;
+    ensure!(
+        folder.join("by-tar").exists(),
+        "a command on the front-end had no effect"
+    );
+    expect_refusals(&host)?;
 
-        front_end.stop()?;
-        drop(front_end);
-        bed.pod.replace_empty_dirs()?;
-        let _front_end = bed.start_again()?;
-        host.run("scp", &["-q", &file, &format!("{remote}/again")])?;
-        expect_copied(&folder.join("again"))
-    })
+    front_end.stop()?;
+    drop(front_end);
+    bed.pod.replace_empty_dirs()?;
+    let _front_end = bed.start_again()?;
+    host.run("scp", &["-q", &file, &format!("{remote}/again")])?;
+    expect_copied(&folder.join("again"))
 }
 
 fn expect_refusals(host: &Hypervisor) -> Result<()> {

@@ -43,23 +43,15 @@ fi
 
 /// A machine with the vendor's packages and a database server moves in. What is typed there are the commands of docs/migrate-from-packages.md. The new
 /// front-end has the old data, passwords and drivers, and gets the old configuration as values.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn machine_with_packages_moves_in() -> Result<()> {
-    fault(machine_with_packages_moves_in, |bed| move_in(bed, "mysql"))
+#[fault]
+fn machine_with_packages_moves_in(bed: &mut TestBed) -> Result<()> {
+    move_in(bed, "mysql")
 }
 
 /// The same with the vendor's default database.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn machine_with_sqlite_moves_in() -> Result<()> {
-    fault(machine_with_sqlite_moves_in, |bed| move_in(bed, "sqlite"))
+#[fault]
+fn machine_with_sqlite_moves_in(bed: &mut TestBed) -> Result<()> {
+    move_in(bed, "sqlite")
 }
 
 fn move_in(bed: &mut TestBed, backend: &str) -> Result<()> {
@@ -134,93 +126,87 @@ fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
 }
 
 /// What cannot be used is refused with the reason, and the database stays empty.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn unusable_import_changes_nothing() -> Result<()> {
-    fault(unusable_import_changes_nothing, |bed| {
-        bed.create_stopped()?;
-        let archive = leave_machine(bed)?;
-        lose_everything(bed)?;
-        forget_secrets(bed)?;
-        let machine = start_maintenance(bed)?;
-        let import_changed = |name: &str, change: fn(&Path) -> Result<()>| {
-            let directory = bed.pod.path("tmp").join(name);
-            fs::create_dir(&directory)?;
-            process::run(
-                Command::new("tar")
-                    .args(["-xzf", &archive.display().to_string(), "-C"])
-                    .arg(&directory),
-            )?;
-            change(&directory)?;
-            process::run(Command::new("chown").args(["-R", "9869"]).arg(&directory))?;
-            let output = import(&machine, name, &[])?;
-            fs::remove_dir_all(&directory)?;
-            Ok::<Output, anyhow::Error>(output)
-        };
-        for (name, change, words) in [
-            (
-                "cut",
-                cut_dump as fn(&Path) -> Result<()>,
-                ["cut short", "Nothing was changed"],
-            ),
-            ("newer", newer_schema, ["schema 99.0.0", "Nothing was changed"]),
-            ("foreign", foreign_dump, ["not of OpenNebula", "wp_posts"]),
-            ("latin", latin_dump, ["latin1", "Nothing was changed"]),
-            ("no-dump", no_dump, ["no dump", "onedb backup"]),
-            (
-                "empty-key",
-                |root| Ok(fs::write(root.join("var/lib/one/.one/one_key"), "")?),
-                ["one_key", "empty"],
-            ),
-            (
-                "empty-auth",
-                |root| Ok(fs::write(root.join("var/lib/one/.one/one_auth"), "")?),
-                ["one_auth", "name:password"],
-            ),
-            (
-                "other-key",
-                other_key,
-                ["one_key decrypts only", "another OpenNebula"],
-            ),
-            ("link", outside_link, ["/etc/shadow", "put the file itself"]),
-            (
-                "configuration",
-                |root| Ok(fs::write(root.join("etc/one/oned.conf"), "DB = [ BACKEND = \"")?),
-                ["oned.conf", "line 1"],
-            ),
-        ] {
-            let output = import_changed(name, change)?;
-            ensure!(
-                output.code == 1 && words.iter().all(|word| output.stderr.contains(word)),
-                "{name}: {}",
-                output.text()
-            );
-            let tables = bed.database.query("SHOW TABLES IN opennebula")?;
-            ensure!(
-                tables.trim() == "onepod_lease",
-                "{name}: the database has {tables}"
-            );
-            ensure!(
-                !bed.pod.volume().join(".one/one_key").exists(),
-                "{name}: the volume was changed"
-            );
-        }
-        fs::write(bed.pod.path("tmp/photo.jpg"), [0xff, 0xd8, 0xff])?;
-        let output = import(&machine, "photo.jpg", &[])?;
-        ensure!(output.stderr.contains("neither an archive"), "{}", output.text());
-        let mut leading_out = Command::new("tar");
-        leading_out
-            .args(["-czPf", "out.tar.gz", "--transform", "s,^,../../../,", "hosts"])
-            .current_dir(bed.pod.path(""));
-        process::run(&mut leading_out)?;
-        fs::rename(bed.pod.path("out.tar.gz"), bed.pod.path("tmp/out.tar.gz"))?;
-        let output = import(&machine, "out.tar.gz", &[])?;
-        ensure!(output.stderr.contains("paths that lead out"), "{}", output.text());
-        Ok(())
-    })
+#[fault]
+fn unusable_import_changes_nothing(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    let archive = leave_machine(bed)?;
+    lose_everything(bed)?;
+    forget_secrets(bed)?;
+    let machine = start_maintenance(bed)?;
+    let import_changed = |name: &str, change: fn(&Path) -> Result<()>| {
+        let directory = bed.pod.path("tmp").join(name);
+        fs::create_dir(&directory)?;
+        process::run(
+            Command::new("tar")
+                .args(["-xzf", &archive.display().to_string(), "-C"])
+                .arg(&directory),
+        )?;
+        change(&directory)?;
+        process::run(Command::new("chown").args(["-R", "9869"]).arg(&directory))?;
+        let output = import(&machine, name, &[])?;
+        fs::remove_dir_all(&directory)?;
+        Ok::<Output, anyhow::Error>(output)
+    };
+    for (name, change, words) in [
+        (
+            "cut",
+            cut_dump as fn(&Path) -> Result<()>,
+            ["cut short", "Nothing was changed"],
+        ),
+        ("newer", newer_schema, ["schema 99.0.0", "Nothing was changed"]),
+        ("foreign", foreign_dump, ["not of OpenNebula", "wp_posts"]),
+        ("latin", latin_dump, ["latin1", "Nothing was changed"]),
+        ("no-dump", no_dump, ["no dump", "onedb backup"]),
+        (
+            "empty-key",
+            |root| Ok(fs::write(root.join("var/lib/one/.one/one_key"), "")?),
+            ["one_key", "empty"],
+        ),
+        (
+            "empty-auth",
+            |root| Ok(fs::write(root.join("var/lib/one/.one/one_auth"), "")?),
+            ["one_auth", "name:password"],
+        ),
+        (
+            "other-key",
+            other_key,
+            ["one_key decrypts only", "another OpenNebula"],
+        ),
+        ("link", outside_link, ["/etc/shadow", "put the file itself"]),
+        (
+            "configuration",
+            |root| Ok(fs::write(root.join("etc/one/oned.conf"), "DB = [ BACKEND = \"")?),
+            ["oned.conf", "line 1"],
+        ),
+    ] {
+        let output = import_changed(name, change)?;
+        ensure!(
+            output.code == 1 && words.iter().all(|word| output.stderr.contains(word)),
+            "{name}: {}",
+            output.text()
+        );
+        let tables = bed.database.query("SHOW TABLES IN opennebula")?;
+        ensure!(
+            tables.trim() == "onepod_lease",
+            "{name}: the database has {tables}"
+        );
+        ensure!(
+            !bed.pod.volume().join(".one/one_key").exists(),
+            "{name}: the volume was changed"
+        );
+    }
+    fs::write(bed.pod.path("tmp/photo.jpg"), [0xff, 0xd8, 0xff])?;
+    let output = import(&machine, "photo.jpg", &[])?;
+    ensure!(output.stderr.contains("neither an archive"), "{}", output.text());
+    let mut leading_out = Command::new("tar");
+    leading_out
+        .args(["-czPf", "out.tar.gz", "--transform", "s,^,../../../,", "hosts"])
+        .current_dir(bed.pod.path(""));
+    process::run(&mut leading_out)?;
+    fs::rename(bed.pod.path("out.tar.gz"), bed.pod.path("tmp/out.tar.gz"))?;
+    let output = import(&machine, "out.tar.gz", &[])?;
+    ensure!(output.stderr.contains("paths that lead out"), "{}", output.text());
+    Ok(())
 }
 
 fn change_dump(root: &Path, change: impl FnOnce(String) -> String) -> Result<()> {
@@ -270,128 +256,109 @@ fn outside_link(root: &Path) -> Result<()> {
 
 /// A database in use is only replaced on request, and gets its content back if the import fails. The pod is killed half-way: the next
 /// start refuses a half-imported database, and a second import works.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn import_into_a_database_in_use() -> Result<()> {
-    fault(import_into_a_database_in_use, |bed| {
-        bed.create_stopped()?;
-        let archive = leave_machine(bed)?;
-        let archived = bed.pod.path("tmp/opennebula.tar.gz");
-        let mut machine = start_maintenance(bed)?;
-        fs::copy(&archive, &archived)?;
-        let refused = import(&machine, "opennebula.tar.gz", &[])?;
-        ensure!(
-            refused.code == 1 && refused.stderr.contains("--overwrite opennebula"),
-            "{}",
-            refused.text()
-        );
-        let mut cut = File::create(bed.pod.path("tmp/cut.sql"))?;
-        cut.write_all(b"-- MariaDB dump\nCREATE TABLE `user_pool` (oid INTEGER);\n")?;
-        let refused = import(&machine, "cut.sql", &["--overwrite", "opennebula"])?;
-        ensure!(refused.stderr.contains("cut short"), "{}", refused.text());
-        machine.stop()?;
-        drop(machine);
-        bed.pod.replace_empty_dirs()?;
-        // This request stays in the values, and is no answer to the interrupted import.
-        crate::backup::configure(bed)?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        bed.start_again()?.stop()?;
+#[fault]
+fn import_into_a_database_in_use(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    let archive = leave_machine(bed)?;
+    let archived = bed.pod.path("tmp/opennebula.tar.gz");
+    let mut machine = start_maintenance(bed)?;
+    fs::copy(&archive, &archived)?;
+    let refused = import(&machine, "opennebula.tar.gz", &[])?;
+    ensure!(
+        refused.code == 1 && refused.stderr.contains("--overwrite opennebula"),
+        "{}",
+        refused.text()
+    );
+    let mut cut = File::create(bed.pod.path("tmp/cut.sql"))?;
+    cut.write_all(b"-- MariaDB dump\nCREATE TABLE `user_pool` (oid INTEGER);\n")?;
+    let refused = import(&machine, "cut.sql", &["--overwrite", "opennebula"])?;
+    ensure!(refused.stderr.contains("cut short"), "{}", refused.text());
+    machine.stop()?;
+    drop(machine);
+    bed.pod.replace_empty_dirs()?;
+    // This request stays in the values, and is no answer to the interrupted import.
+    crate::backup::configure(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    bed.start_again()?.stop()?;
 
-        bed.image.replace_program("usr/bin/mysql", STUCK_MYSQL)?;
-        let mut machine = start_maintenance(bed)?;
-        fs::copy(&archive, &archived)?;
-        std::thread::scope(|scope| {
-            let import =
-                scope.spawn(|| import(&machine, "opennebula.tar.gz", &["--overwrite", "opennebula"]));
-            kill_half_way(&bed.pod, &machine)?;
-            import.join().ok().context("the thread of the import")?.map(drop)
-        })?;
-        machine.wait()?;
-        drop(machine);
-        bed.image.restore_program("usr/bin/mysql")?;
-        bed.pod.replace_empty_dirs()?;
-        bed.expect_refusal(1, &["the import of", "was interrupted", "maintenance mode"])?;
-        let mut machine = start_maintenance(bed)?;
-        fs::copy(&archive, &archived)?;
-        import(&machine, "opennebula.tar.gz", &[])?.success()?;
-        machine.stop()?;
-        drop(machine);
-        bed.pod.replace_empty_dirs()?;
-        bed.start_again()?.stop()
-    })
+    bed.image.replace_program("usr/bin/mysql", STUCK_MYSQL)?;
+    let mut machine = start_maintenance(bed)?;
+    fs::copy(&archive, &archived)?;
+    std::thread::scope(|scope| {
+        let import = scope.spawn(|| import(&machine, "opennebula.tar.gz", &["--overwrite", "opennebula"]));
+        kill_half_way(&bed.pod, &machine)?;
+        import.join().ok().context("the thread of the import")?.map(drop)
+    })?;
+    machine.wait()?;
+    drop(machine);
+    bed.image.restore_program("usr/bin/mysql")?;
+    bed.pod.replace_empty_dirs()?;
+    bed.expect_refusal(1, &["the import of", "was interrupted", "maintenance mode"])?;
+    let mut machine = start_maintenance(bed)?;
+    fs::copy(&archive, &archived)?;
+    import(&machine, "opennebula.tar.gz", &[])?.success()?;
+    machine.stop()?;
+    drop(machine);
+    bed.pod.replace_empty_dirs()?;
+    bed.start_again()?.stop()
 }
 
 /// The same for a database of sqlite: a failed import leaves it as it was, also after an earlier one that worked.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn import_into_sqlite_in_use() -> Result<()> {
-    fault(import_into_sqlite_in_use, |bed| {
-        bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
-        bed.pod.set("DB_BACKEND", "sqlite");
-        bed.create_stopped()?;
-        let archive = leave_machine(bed)?;
-        let overwrite = ["--overwrite", "one.db"];
-        let mut machine = start_maintenance(bed)?;
-        fs::copy(&archive, bed.pod.path("tmp/opennebula.tar.gz"))?;
-        import(&machine, "opennebula.tar.gz", &overwrite)?.success()?;
-        machine.stop()?;
-        drop(machine);
-        bed.pod.replace_empty_dirs()?;
-        let mut front_end = bed.start_again()?;
-        bed.create_data()?;
-        front_end.stop()?;
-        drop(front_end);
-        let mut machine = start_maintenance(bed)?;
-        for dump in [
-            "-- MariaDB dump\n",
-            "PRAGMA foreign_keys=OFF;\nCREATE TABLE x (y INTEGER);\n",
-        ] {
-            fs::write(bed.pod.path("tmp/broken.sql"), dump)?;
-            let refused = import(&machine, "broken.sql", &overwrite)?;
-            ensure!(
-                refused.code == 1 && refused.stderr.contains("Nothing was changed"),
-                "{}",
-                refused.text()
-            );
-        }
-        machine.stop()?;
-        drop(machine);
-        bed.pod.replace_empty_dirs()?;
-        bed.start_again()?.stop()
-    })
+#[fault]
+fn import_into_sqlite_in_use(bed: &mut TestBed) -> Result<()> {
+    bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
+    bed.pod.set("DB_BACKEND", "sqlite");
+    bed.create_stopped()?;
+    let archive = leave_machine(bed)?;
+    let overwrite = ["--overwrite", "one.db"];
+    let mut machine = start_maintenance(bed)?;
+    fs::copy(&archive, bed.pod.path("tmp/opennebula.tar.gz"))?;
+    import(&machine, "opennebula.tar.gz", &overwrite)?.success()?;
+    machine.stop()?;
+    drop(machine);
+    bed.pod.replace_empty_dirs()?;
+    let mut front_end = bed.start_again()?;
+    bed.create_data()?;
+    front_end.stop()?;
+    drop(front_end);
+    let mut machine = start_maintenance(bed)?;
+    for dump in [
+        "-- MariaDB dump\n",
+        "PRAGMA foreign_keys=OFF;\nCREATE TABLE x (y INTEGER);\n",
+    ] {
+        fs::write(bed.pod.path("tmp/broken.sql"), dump)?;
+        let refused = import(&machine, "broken.sql", &overwrite)?;
+        ensure!(
+            refused.code == 1 && refused.stderr.contains("Nothing was changed"),
+            "{}",
+            refused.text()
+        );
+    }
+    machine.stop()?;
+    drop(machine);
+    bed.pod.replace_empty_dirs()?;
+    bed.start_again()?.stop()
 }
 
 /// The volume has no space for the archive.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn import_without_space_changes_nothing() -> Result<()> {
-    fault(import_without_space_changes_nothing, |bed| {
-        bed.create_stopped()?;
-        let archive = leave_machine(bed)?;
-        lose_everything(bed)?;
-        let volume = volume::mount_small(bed)?;
-        let machine = start_maintenance(bed)?;
-        fs::copy(&archive, bed.pod.path("tmp/opennebula.tar.gz"))?;
-        volume::fill(&volume)?;
-        let output = import(&machine, "opennebula.tar.gz", &[])?;
-        ensure!(
-            output.code == 1 && output.stderr.contains("No space left on device"),
-            "{}",
-            output.text()
-        );
-        fs::remove_file(volume.join(volume::FILLER))?;
-        import(&machine, "opennebula.tar.gz", &[])?.success()?;
-        Ok(())
-    })
+#[fault]
+fn import_without_space_changes_nothing(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    let archive = leave_machine(bed)?;
+    lose_everything(bed)?;
+    let volume = volume::mount_small(bed)?;
+    let machine = start_maintenance(bed)?;
+    fs::copy(&archive, bed.pod.path("tmp/opennebula.tar.gz"))?;
+    volume::fill(&volume)?;
+    let output = import(&machine, "opennebula.tar.gz", &[])?;
+    ensure!(
+        output.code == 1 && output.stderr.contains("No space left on device"),
+        "{}",
+        output.text()
+    );
+    fs::remove_file(volume.join(volume::FILLER))?;
+    import(&machine, "opennebula.tar.gz", &[])?.success()?;
+    Ok(())
 }
 
 /// Starts a container in maintenance mode, and waits for its files.

@@ -16,86 +16,74 @@ use crate::credentials::{ROTATION_TIMEOUT, expect_undisturbed};
 use crate::fault;
 
 /// FireEdge restarts with its new key and refuses sessions of the old one. oned keeps running.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn fireedge_key_is_rotated() -> Result<()> {
-    fault(fireedge_key_is_rotated, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
-        let before = front_end.service("fireedge")?;
-        let session = login("oneadmin", &bed.oneadmin)?;
-        ensure!(session_status(&session)? == 200, "a new session is refused");
+#[fault]
+fn fireedge_key_is_rotated(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let before = front_end.service("fireedge")?;
+    let session = login("oneadmin", &bed.oneadmin)?;
+    ensure!(session_status(&session)? == 200, "a new session is refused");
 
-        let new = word(32);
-        bed.pod.set_secret("fireedge-key", Some(&new))?;
-        bed.learn_secrets();
-        until("FireEdge with the new key", ROTATION_TIMEOUT, || {
-            let now = front_end.service("fireedge")?;
-            ensure!(
-                now.state == "ready" && now.pid != before.pid,
-                "{} with pid {:?}",
-                now.state,
-                now.pid
-            );
-            Ok(())
-        })?;
-        let file = fs::read_to_string(bed.pod.volume().join(".one/fireedge_key"))?;
-        ensure!(file.trim_end() == new, "its file has another key");
-        let status = session_status(&session)?;
-        ensure!(status == 401, "a session of the old key gets HTTP {status}");
-        expect_undisturbed(&mut front_end, init, &oned)?;
-        bed.check_data()
-    })
+    let new = word(32);
+    bed.pod.set_secret("fireedge-key", Some(&new))?;
+    bed.learn_secrets();
+    until("FireEdge with the new key", ROTATION_TIMEOUT, || {
+        let now = front_end.service("fireedge")?;
+        ensure!(
+            now.state == "ready" && now.pid != before.pid,
+            "{} with pid {:?}",
+            now.state,
+            now.pid
+        );
+        Ok(())
+    })?;
+    let file = fs::read_to_string(bed.pod.volume().join(".one/fireedge_key"))?;
+    ensure!(file.trim_end() == new, "its file has another key");
+    let status = session_status(&session)?;
+    ensure!(status == 401, "a session of the old key gets HTTP {status}");
+    expect_undisturbed(&mut front_end, init, &oned)?;
+    bed.check_data()
 }
 
 /// Files, agent and SSH server follow the Secret. The old key is moved aside, and the log says that it still opens the front-end.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn ssh_key_is_rotated() -> Result<()> {
-    fault(ssh_key_is_rotated, |bed| {
-        let (old, new) = (Key::create(bed, "old")?, Key::create(bed, "new")?);
-        bed.pod
-            .set("SSH_PRIVATE_KEY_FILE", "/run/secrets/opennebula/ssh-private-key");
-        old.put_into_secret(bed)?;
-        let mut front_end = bed.start_with_data()?;
-        let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
-        wait_for_agent(&front_end, &old)?;
+#[fault]
+fn ssh_key_is_rotated(bed: &mut TestBed) -> Result<()> {
+    let (old, new) = (Key::create(bed, "old")?, Key::create(bed, "new")?);
+    bed.pod
+        .set("SSH_PRIVATE_KEY_FILE", "/run/secrets/opennebula/ssh-private-key");
+    old.put_into_secret(bed)?;
+    let mut front_end = bed.start_with_data()?;
+    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    wait_for_agent(&front_end, &old)?;
 
-        new.put_into_secret(bed)?;
-        wait_for_agent(&front_end, &new)?;
-        let folder = bed.pod.volume().join(".ssh");
-        let public = fs::read_to_string(folder.join("id_ed25519.pub"))?;
+    new.put_into_secret(bed)?;
+    wait_for_agent(&front_end, &new)?;
+    let folder = bed.pod.volume().join(".ssh");
+    let public = fs::read_to_string(folder.join("id_ed25519.pub"))?;
+    ensure!(
+        public.contains(&new.public()?),
+        "id_ed25519.pub belongs to another key"
+    );
+    for key in [&new, &old] {
+        let Output { code, stderr, .. } = key.log_in()?;
         ensure!(
-            public.contains(&new.public()?),
-            "id_ed25519.pub belongs to another key"
+            code == 0,
+            "a hypervisor with {} cannot log in: {stderr}",
+            key.file.display()
         );
-        for key in [&new, &old] {
-            let Output { code, stderr, .. } = key.log_in()?;
-            ensure!(
-                code == 0,
-                "a hypervisor with {} cannot log in: {stderr}",
-                key.file.display()
-            );
-        }
-        let files = fs::read_dir(&folder)?.flatten();
-        let stale = files
-            .map(|entry| entry.file_name().to_string_lossy().into_owned())
-            .find(|name| name.starts_with("stale-"))
-            .context("the old key was not moved aside")?;
-        let output = front_end.output();
-        for word in ["authorized_keys", &stale] {
-            ensure!(output.contains(word), "the log does not name {word}");
-        }
-        expect_undisturbed(&mut front_end, init, &oned)?;
-        front_end.wait_started()?;
-        bed.check_data()
-    })
+    }
+    let files = fs::read_dir(&folder)?.flatten();
+    let stale = files
+        .map(|entry| entry.file_name().to_string_lossy().into_owned())
+        .find(|name| name.starts_with("stale-"))
+        .context("the old key was not moved aside")?;
+    let output = front_end.output();
+    for word in ["authorized_keys", &stale] {
+        ensure!(output.contains(word), "the log does not name {word}");
+    }
+    expect_undisturbed(&mut front_end, init, &oned)?;
+    front_end.wait_started()?;
+    bed.check_data()
 }
 
 /// Waits until the agent has this key alone.

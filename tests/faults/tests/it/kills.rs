@@ -10,41 +10,36 @@ use anyhow::{Result, ensure};
 use rustix::process::Signal;
 use support::container::Container;
 use support::pod::ONEADMIN;
+use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::fault;
 
 /// Each service is killed in turn: it restarts in the same container, and no other service does.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn killed_services_restart() -> Result<()> {
-    fault(killed_services_restart, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let init = front_end.pid()?;
-        let mut services = front_end.services()?;
-        services.retain(|service| service.pid.is_some());
-        ensure!(
-            services.len() >= 5,
-            "only {} services are running",
-            services.len()
-        );
-        for service in &services {
-            // It must not have been restarted when another one was killed.
-            front_end.expect_not_restarted(service)?;
-            front_end.signal_service(service, Signal::KILL)?;
-            front_end.wait_restarted(service)?;
-            front_end.wait_ready()?;
-            if service.name == "ssh-agent" {
-                wait_for_key(&front_end)?;
-            }
+#[fault]
+fn killed_services_restart(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let init = front_end.pid()?;
+    let mut services = front_end.services()?;
+    services.retain(|service| service.pid.is_some());
+    ensure!(
+        services.len() >= 5,
+        "only {} services are running",
+        services.len()
+    );
+    for service in &services {
+        // It must not have been restarted when another one was killed.
+        front_end.expect_not_restarted(service)?;
+        front_end.signal_service(service, Signal::KILL)?;
+        front_end.wait_restarted(service)?;
+        front_end.wait_ready()?;
+        if service.name == "ssh-agent" {
+            wait_for_key(&front_end)?;
         }
-        front_end.expect_running()?;
-        ensure!(front_end.pid()? == init, "the container was restarted");
-        bed.check_data()
-    })
+    }
+    front_end.expect_running()?;
+    ensure!(front_end.pid()? == init, "the container was restarted");
+    bed.check_data()
 }
 
 /// The agent lost its key when it was killed. Copies between hypervisors need it.
@@ -57,45 +52,33 @@ fn wait_for_key(front_end: &Container) -> Result<()> {
 }
 
 /// PID 1 is killed, and with it the whole container. The next one has the same data.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn killed_onepod() -> Result<()> {
-    fault(killed_onepod, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        front_end.signal(Signal::KILL)?;
-        let code = front_end.wait()?;
-        ensure!(code == 137, "exit code {code}");
-        bed.start_again().map(drop)
-    })
+#[fault]
+fn killed_onepod(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    front_end.signal(Signal::KILL)?;
+    let code = front_end.wait()?;
+    ensure!(code == 137, "exit code {code}");
+    bed.start_again().map(drop)
 }
 
 /// oned's lock file and the sockets of a container that was killed do not disturb the next start.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn stale_lock_and_sockets_are_ignored() -> Result<()> {
-    fault(stale_lock_and_sockets_are_ignored, |bed| {
-        bed.create_stopped()?;
-        let run = bed.pod.path("run");
-        let lock = run.join("lock/one/one");
-        fs::write(&lock, "")?;
-        chown(&lock, Some(ONEADMIN), Some(ONEADMIN))?;
-        for name in ["one/ssh-agent.sock", "onepod/control", "onepod/notify"] {
-            let socket = run.join(name);
-            if !socket.exists() && socket.parent().is_some_and(Path::is_dir) {
-                drop(UnixListener::bind(&socket)?);
-                chown(&socket, Some(ONEADMIN), Some(ONEADMIN))?;
-            }
+#[fault]
+fn stale_lock_and_sockets_are_ignored(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    let run = bed.pod.path("run");
+    let lock = run.join("lock/one/one");
+    fs::write(&lock, "")?;
+    chown(&lock, Some(ONEADMIN), Some(ONEADMIN))?;
+    for name in ["one/ssh-agent.sock", "onepod/control", "onepod/notify"] {
+        let socket = run.join(name);
+        if !socket.exists() && socket.parent().is_some_and(Path::is_dir) {
+            drop(UnixListener::bind(&socket)?);
+            chown(&socket, Some(ONEADMIN), Some(ONEADMIN))?;
         }
-        let front_end = bed.start_again()?;
-        for service in front_end.services()? {
-            ensure!(service.restarts == 0, "{} was restarted", service.name);
-        }
-        Ok(())
-    })
+    }
+    let front_end = bed.start_again()?;
+    for service in front_end.services()? {
+        ensure!(service.restarts == 0, "{} was restarted", service.name);
+    }
+    Ok(())
 }

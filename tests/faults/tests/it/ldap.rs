@@ -32,72 +32,66 @@ fn driver(bed: &TestBed, front_end: &Container, user: &str, password: &str) -> R
 
 /// Users log in over a verified connection although the first server is away. Wrong passwords and patterns are refused, and so is a
 /// server with the certificate of a stranger. A changed password of the reader needs no restart.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn users_log_in_by_ldap() -> Result<()> {
-    fault(users_log_in_by_ldap, |bed| {
-        bed.pod.add_volume("/directory")?;
-        let volume = bed.pod.path("-directory");
-        let mut password = word(16);
-        bed.secrets.add("password of the LDAP reader", &password);
-        let mut directory = Directory::start(&bed.pod.path("ldap"), &password)?;
-        bed.secrets.add("password of the LDAP user", &directory.password);
-        fs::write(volume.join("password"), &password)?;
-        fs::copy(directory.ca(), volume.join("ca.pem"))?;
-        // The server's own certificate did not issue itself.
-        fs::copy(
-            directory.ca().with_file_name("server.pem"),
-            volume.join("stranger.pem"),
-        )?;
-        let configure = |ca: &str| {
-            let server = |host: &str| {
-                format!(
-                    "{{host: {host}, encryption: simple_tls, ca_file: /directory/{ca}, base: '{BASE}', user_field: uid, \
+#[fault]
+fn users_log_in_by_ldap(bed: &mut TestBed) -> Result<()> {
+    bed.pod.add_volume("/directory")?;
+    let volume = bed.pod.path("-directory");
+    let mut password = word(16);
+    bed.secrets.add("password of the LDAP reader", &password);
+    let mut directory = Directory::start(&bed.pod.path("ldap"), &password)?;
+    bed.secrets.add("password of the LDAP user", &directory.password);
+    fs::write(volume.join("password"), &password)?;
+    fs::copy(directory.ca(), volume.join("ca.pem"))?;
+    // The server's own certificate did not issue itself.
+    fs::copy(
+        directory.ca().with_file_name("server.pem"),
+        volume.join("stranger.pem"),
+    )?;
+    let configure = |ca: &str| {
+        let server = |host: &str| {
+            format!(
+                "{{host: {host}, encryption: simple_tls, ca_file: /directory/{ca}, base: '{BASE}', user_field: uid, \
                      user: '{READER}', password_file: /directory/password}}"
-                )
-            };
-            let servers = format!("{{away: {}, main: {}}}", server("127.0.0.9"), server("localhost"));
-            fs::write(
-                volume.join("config.yaml"),
-                format!("auth: {{ldap: {{order: [[away, main]], servers: {servers}}}}}"),
             )
         };
-        configure("ca.pem")?;
-        bed.pod.set("ONEPOD_CONFIG", "/directory/config.yaml");
+        let servers = format!("{{away: {}, main: {}}}", server("127.0.0.9"), server("localhost"));
+        fs::write(
+            volume.join("config.yaml"),
+            format!("auth: {{ldap: {{order: [[away, main]], servers: {servers}}}}}"),
+        )
+    };
+    configure("ca.pem")?;
+    bed.pod.set("ONEPOD_CONFIG", "/directory/config.yaml");
 
-        let mut front_end = bed.start_with_data()?;
-        let accepted = driver(bed, &front_end, USER, &directory.password)?;
-        ensure!(
-            accepted.code == 0 && accepted.stdout.starts_with("ldap "),
-            "{}",
-            accepted.text()
-        );
-        for (user, given) in [(USER, "wrong"), ("*", directory.password.as_str()), ("j*", "")] {
-            let refused = driver(bed, &front_end, user, given)?;
-            ensure!(refused.code != 0, "{user}: {}", refused.text());
-        }
-        password = word(16);
-        bed.secrets.add("new password of the LDAP reader", &password);
-        directory.set_reader_password(&password)?;
-        fs::write(volume.join("password"), &password)?;
-        until("a login with the new password", RELOAD_TIMEOUT, || {
-            driver(bed, &front_end, USER, &directory.password)?.success()
-        })?;
-        front_end.stop()?;
-        drop(front_end);
+    let mut front_end = bed.start_with_data()?;
+    let accepted = driver(bed, &front_end, USER, &directory.password)?;
+    ensure!(
+        accepted.code == 0 && accepted.stdout.starts_with("ldap "),
+        "{}",
+        accepted.text()
+    );
+    for (user, given) in [(USER, "wrong"), ("*", directory.password.as_str()), ("j*", "")] {
+        let refused = driver(bed, &front_end, user, given)?;
+        ensure!(refused.code != 0, "{user}: {}", refused.text());
+    }
+    password = word(16);
+    bed.secrets.add("new password of the LDAP reader", &password);
+    directory.set_reader_password(&password)?;
+    fs::write(volume.join("password"), &password)?;
+    until("a login with the new password", RELOAD_TIMEOUT, || {
+        driver(bed, &front_end, USER, &directory.password)?.success()
+    })?;
+    front_end.stop()?;
+    drop(front_end);
 
-        configure("stranger.pem")?;
-        bed.pod.replace_empty_dirs()?;
-        let mut front_end = bed.start_again()?;
-        let refused = driver(bed, &front_end, USER, &directory.password)?;
-        ensure!(
-            refused.code != 0 && refused.text().contains("certificate verify failed"),
-            "{}",
-            refused.text()
-        );
-        front_end.stop()
-    })
+    configure("stranger.pem")?;
+    bed.pod.replace_empty_dirs()?;
+    let mut front_end = bed.start_again()?;
+    let refused = driver(bed, &front_end, USER, &directory.password)?;
+    ensure!(
+        refused.code != 0 && refused.text().contains("certificate verify failed"),
+        "{}",
+        refused.text()
+    );
+    front_end.stop()
 }

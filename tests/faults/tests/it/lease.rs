@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use rustix::process::Signal;
 use support::container::{Container, Stdout};
 use support::random::word;
+use support::testbed::TestBed;
 use support::wait::{pause, until};
 
 use crate::pods::add_second;
@@ -28,263 +29,227 @@ fn wait_standby(container: &mut Container) -> Result<()> {
 
 /// The database is away for a while, somebody deletes the row of the lease, and somebody writes nonsense into it. There is always at most one
 /// active front-end, and in the end there is one.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_damaged_lease_leaves_one_front_end_active() -> Result<()> {
-    fault(a_damaged_lease_leaves_one_front_end_active, |bed| {
-        let mut second = add_second(bed)?;
-        let mut first = bed.start_with_data()?;
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        wait_standby(&mut standby)?;
-        let status = standby.status()?;
+#[fault]
+fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> {
+    let mut second = add_second(bed)?;
+    let mut first = bed.start_with_data()?;
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    wait_standby(&mut standby)?;
+    let status = standby.status()?;
+    ensure!(
+        status["role"] == "standby" && status["lease"]["pod"] == bed.pod.hostname.as_str(),
+        "{} {}",
+        status["role"],
+        status["lease"]
+    );
+
+    bed.database.kill();
+    until("a standby that is not ready", TIMEOUT, || {
+        let answer = standby.get("/readyz?standbyok")?;
         ensure!(
-            status["role"] == "standby" && status["lease"]["pod"] == bed.pod.hostname.as_str(),
-            "{} {}",
-            status["role"],
-            status["lease"]
+            answer.status == 503 && answer.body.contains("takeover"),
+            "{}",
+            answer.body
         );
+        Ok(())
+    })?;
+    bed.database.start()?;
+    wait_standby(&mut standby)?;
+    first.wait_started()?;
 
-        bed.database.kill();
-        until("a standby that is not ready", TIMEOUT, || {
-            let answer = standby.get("/readyz?standbyok")?;
-            ensure!(
-                answer.status == 503 && answer.body.contains("takeover"),
-                "{}",
-                answer.body
-            );
-            Ok(())
-        })?;
-        bed.database.start()?;
-        wait_standby(&mut standby)?;
-        first.wait_started()?;
+    let oned = first.service("oned")?;
+    bed.database.query("DELETE FROM opennebula.onepod_lease")?;
+    until("a new row", TIMEOUT, || {
+        let token = bed
+            .database
+            .query("SELECT token FROM opennebula.onepod_lease WHERE token <> ''")?;
+        ensure!(!token.is_empty(), "nobody has the lease");
+        Ok(())
+    })?;
+    first.expect_not_restarted(&oned)?;
+    bed.check_data()?;
+    wait_standby(&mut standby)?;
 
-        let oned = first.service("oned")?;
-        bed.database.query("DELETE FROM opennebula.onepod_lease")?;
-        until("a new row", TIMEOUT, || {
-            let token = bed
-                .database
-                .query("SELECT token FROM opennebula.onepod_lease WHERE token <> ''")?;
-            ensure!(!token.is_empty(), "nobody has the lease");
-            Ok(())
-        })?;
-        first.expect_not_restarted(&oned)?;
-        bed.check_data()?;
-        wait_standby(&mut standby)?;
-
-        bed.database.query(
+    bed.database.query(
             "UPDATE opennebula.onepod_lease SET generation = 18446744073709551615, beat = 18446744073709551615, token = 'nö', \
              pod = '<b>', place = 'x', address = 'y', since = 'z', valid_until = '2999-12-31'",
         )?;
-        let code = first.wait()?;
-        ensure!(code == 1, "exit code {code}");
-        bed.pod.expect_message(&["has claimed", "this one stops"])?;
-        standby.wait_started()?;
-        bed.check_database()?;
-        let status = standby.status()?;
-        let takeover = status["lease"]["takeover"].as_object().context("no takeover")?;
-        ensure!(
-            takeover["reason"] == "expired" && status["role"] == "active",
-            "{}",
-            status["lease"]
-        );
-        Ok(())
-    })
+    let code = first.wait()?;
+    ensure!(code == 1, "exit code {code}");
+    bed.pod.expect_message(&["has claimed", "this one stops"])?;
+    standby.wait_started()?;
+    bed.check_database()?;
+    let status = standby.status()?;
+    let takeover = status["lease"]["takeover"].as_object().context("no takeover")?;
+    ensure!(
+        takeover["reason"] == "expired" && status["role"] == "active",
+        "{}",
+        status["lease"]
+    );
+    Ok(())
 }
 
 /// A standby with another `one_key` never becomes active, also if the first value was encrypted only after its start.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_standby_with_another_key_does_not_take_over() -> Result<()> {
-    fault(a_standby_with_another_key_does_not_take_over, |bed| {
-        let mut second = add_second(bed)?;
-        second.set_secret("one-key", Some(&"0".repeat(64)))?;
-        let mut first = bed.start()?;
-        first.wait_started()?;
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        wait_standby(&mut standby)?;
-        bed.create_data()?;
+#[fault]
+fn a_standby_with_another_key_does_not_take_over(bed: &mut TestBed) -> Result<()> {
+    let mut second = add_second(bed)?;
+    second.set_secret("one-key", Some(&"0".repeat(64)))?;
+    let mut first = bed.start()?;
+    first.wait_started()?;
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    wait_standby(&mut standby)?;
+    bed.create_data()?;
 
-        first.signal(Signal::KILL)?;
-        first.wait()?;
-        for _ in 0..2 {
-            let code = standby.wait()?;
-            ensure!(code == 1, "exit code {code}");
-            second.expect_message(&["ONE_KEY", "decrypts only 0 of 1", "does not take over"])?;
-            standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        }
-        bed.start_again()?.stop()
-    })
+    first.signal(Signal::KILL)?;
+    first.wait()?;
+    for _ in 0..2 {
+        let code = standby.wait()?;
+        ensure!(code == 1, "exit code {code}");
+        second.expect_message(&["ONE_KEY", "decrypts only 0 of 1", "does not take over"])?;
+        standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    }
+    bed.start_again()?.stop()
 }
 
 /// Both front-ends are told to restore a backup over the database, and one does it while the other waits. That one does not do it again
 /// when it takes over: what was written since then would be lost.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_standby_does_not_repeat_a_restore() -> Result<()> {
-    fault(a_standby_does_not_repeat_a_restore, |bed| {
-        backup::configure(bed)?;
-        let mut second = add_second(bed)?;
-        second.add_volume("/backup")?;
-        fs::remove_dir(second.path("-backup"))?;
-        symlink(bed.pod.path("-backup"), second.path("-backup"))?;
-        let mut first = bed.start_with_data()?;
-        backup::back_up(&first)?;
-        first.signal(Signal::KILL)?;
-        first.wait()?;
-        for pod in [&mut bed.pod, &mut second] {
-            pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-            pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
-        }
-        first = bed.start()?;
-        first.wait_output("restore: backup")?;
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        first.wait_started()?;
-        bed.check_data()?;
-        wait_standby(&mut standby)?;
-        bed.create_data()?;
+#[fault]
+fn a_standby_does_not_repeat_a_restore(bed: &mut TestBed) -> Result<()> {
+    backup::configure(bed)?;
+    let mut second = add_second(bed)?;
+    second.add_volume("/backup")?;
+    fs::remove_dir(second.path("-backup"))?;
+    symlink(bed.pod.path("-backup"), second.path("-backup"))?;
+    let mut first = bed.start_with_data()?;
+    backup::back_up(&first)?;
+    first.signal(Signal::KILL)?;
+    first.wait()?;
+    for pod in [&mut bed.pod, &mut second] {
+        pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    }
+    first = bed.start()?;
+    first.wait_output("restore: backup")?;
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    first.wait_started()?;
+    bed.check_data()?;
+    wait_standby(&mut standby)?;
+    bed.create_data()?;
 
-        first.signal(Signal::KILL)?;
-        first.wait()?;
-        standby.wait_started()?;
-        bed.check_database()?;
-        let lease = standby.status()?["lease"].take();
-        let downtime = lease["takeover"]["downtime_seconds"].as_u64();
-        ensure!(
-            downtime.is_some_and(|seconds| (8..60).contains(&seconds)),
-            "{lease}"
-        );
-        Ok(())
-    })
+    first.signal(Signal::KILL)?;
+    first.wait()?;
+    standby.wait_started()?;
+    bed.check_database()?;
+    let lease = standby.status()?["lease"].take();
+    let downtime = lease["takeover"]["downtime_seconds"].as_u64();
+    ensure!(
+        downtime.is_some_and(|seconds| (8..60).contains(&seconds)),
+        "{lease}"
+    );
+    Ok(())
 }
 
 /// A standby is ready only while it could take over, and leaves the lease to its holder after a stall that hit both.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_ready_standby_can_take_over() -> Result<()> {
-    fault(a_ready_standby_can_take_over, |bed| {
-        let mut second = add_second(bed)?;
-        let mut first = bed.start_with_data()?;
-        let oned = first.service("oned")?;
-        let wait_unready = |standby: &Container, reason: &str| {
-            until("a standby that is not ready", TIMEOUT, || {
-                let answer = standby.get("/readyz?standbyok")?;
-                ensure!(
-                    answer.status == 503 && answer.body.contains(reason),
-                    "{}",
-                    answer.body
-                );
-                Ok(())
-            })
-        };
-        second.add_volume("/site")?;
-        fs::write(
-            second.path("-site/config.yaml"),
-            "oned: {DB: {CONNECTIONS: 200}}\n",
-        )?;
-        second.set("ONEPOD_CONFIG", "/site/config.yaml");
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        wait_unready(&standby, "max_connections")?;
-        bed.database.query("SET GLOBAL max_connections = 300")?;
-        wait_standby(&mut standby)?;
+#[fault]
+fn a_ready_standby_can_take_over(bed: &mut TestBed) -> Result<()> {
+    let mut second = add_second(bed)?;
+    let mut first = bed.start_with_data()?;
+    let oned = first.service("oned")?;
+    let wait_unready = |standby: &Container, reason: &str| {
+        until("a standby that is not ready", TIMEOUT, || {
+            let answer = standby.get("/readyz?standbyok")?;
+            ensure!(
+                answer.status == 503 && answer.body.contains(reason),
+                "{}",
+                answer.body
+            );
+            Ok(())
+        })
+    };
+    second.add_volume("/site")?;
+    fs::write(
+        second.path("-site/config.yaml"),
+        "oned: {DB: {CONNECTIONS: 200}}\n",
+    )?;
+    second.set("ONEPOD_CONFIG", "/site/config.yaml");
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    wait_unready(&standby, "max_connections")?;
+    bed.database.query("SET GLOBAL max_connections = 300")?;
+    wait_standby(&mut standby)?;
 
-        bed.database.freeze()?;
-        wait_unready(&standby, "no answer")?;
-        // Until the lease has expired.
-        pause(Duration::from_secs(3));
-        bed.database.thaw()?;
-        first.wait_ready()?;
-        wait_standby(&mut standby)?;
-        first.expect_not_restarted(&oned)?;
-        bed.check_data()
-    })
+    bed.database.freeze()?;
+    wait_unready(&standby, "no answer")?;
+    // Until the lease has expired.
+    pause(Duration::from_secs(3));
+    bed.database.thaw()?;
+    first.wait_ready()?;
+    wait_standby(&mut standby)?;
+    first.expect_not_restarted(&oned)?;
+    bed.check_data()
 }
 
 /// It still takes over, as in a rolling update.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_standby_names_the_settings_that_differ() -> Result<()> {
-    fault(a_standby_names_the_settings_that_differ, |bed| {
-        let mut second = add_second(bed)?;
-        second.set("ONEPOD_KEEP_DUMPS", "9");
-        second.add_volume("/site")?;
-        fs::write(second.path("-site/config.yaml"), "oned: {MAX_CONN: 99}\n")?;
-        second.set("ONEPOD_CONFIG", "/site/config.yaml");
-        let mut first = bed.start_with_data()?;
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        wait_standby(&mut standby)?;
-        standby.wait_output("differs from the active one in ONEPOD_CONFIG")?;
-        let names = standby.status()?["lease"]["different_settings"].to_string();
-        ensure!(
-            names == r#"["ONEPOD_CONFIG","ONEPOD_KEEP_DUMPS","oned.conf MAX_CONN"]"#,
-            "{names}"
-        );
-        let status = standby.exec(&[], &["onepod", "status"])?.text();
-        ensure!(status.contains("ONEPOD_KEEP_DUMPS"), "{status}");
+#[fault]
+fn a_standby_names_the_settings_that_differ(bed: &mut TestBed) -> Result<()> {
+    let mut second = add_second(bed)?;
+    second.set("ONEPOD_KEEP_DUMPS", "9");
+    second.add_volume("/site")?;
+    fs::write(second.path("-site/config.yaml"), "oned: {MAX_CONN: 99}\n")?;
+    second.set("ONEPOD_CONFIG", "/site/config.yaml");
+    let mut first = bed.start_with_data()?;
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    wait_standby(&mut standby)?;
+    standby.wait_output("differs from the active one in ONEPOD_CONFIG")?;
+    let names = standby.status()?["lease"]["different_settings"].to_string();
+    ensure!(
+        names == r#"["ONEPOD_CONFIG","ONEPOD_KEEP_DUMPS","oned.conf MAX_CONN"]"#,
+        "{names}"
+    );
+    let status = standby.exec(&[], &["onepod", "status"])?.text();
+    ensure!(status.contains("ONEPOD_KEEP_DUMPS"), "{status}");
 
-        first.stop()?;
-        standby.wait_started()?;
-        bed.check_database()
-    })
+    first.stop()?;
+    standby.wait_started()?;
+    bed.check_database()
 }
 
 /// A successor on another server of a cluster cannot end the sessions of a frozen front-end. A statement that has waited in one of them is
 /// not executed when that front-end continues.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn an_old_session_cannot_write_after_a_freeze() -> Result<()> {
+#[fault]
+fn an_old_session_cannot_write_after_a_freeze(bed: &mut TestBed) -> Result<()> {
     const LEASE_DURATION: Duration = Duration::from_secs(7);
     const CLIENT: &str = "mysql -u oneadmin opennebula <<END\nCREATE TABLE late (id INT);\nsystem touch /tmp/connected\nsystem cat \
                           /tmp/continue\nINSERT INTO late VALUES (1);\nEND";
-    fault(an_old_session_cannot_write_after_a_freeze, |bed| {
-        let password = word(24);
-        bed.database.grant(&password)?;
-        bed.pod.set_database_password(&password)?;
-        add_second(bed)?;
-        let mut frozen = bed.start_with_data()?;
-        let run = |script| {
-            frozen
-                .exec(
-                    &[("MYSQL_PWD", &password)],
-                    &["timeout", "60", "sh", "-c", script],
-                )?
-                .success()
-        };
-        run("mkfifo /tmp/continue")?;
-        let client = thread::scope(|scope| {
-            let client = scope.spawn(|| run(CLIENT));
-            until("the session", TIMEOUT, || run("ls /tmp/connected"))?;
-            frozen.signal(Signal::STOP)?;
-            run("echo > /tmp/continue")?;
-            pause(LEASE_DURATION);
-            bed.database
-                .query("UPDATE opennebula.onepod_lease SET token = 'next', place = 'next', generation = 2")?;
-            frozen.signal(Signal::CONT)?;
-            client.join().map_err(|_| anyhow!("the client panicked"))
-        })?;
-        frozen.wait()?;
-        let rows = bed.database.query("SELECT id FROM opennebula.late")?;
-        ensure!(
-            client.is_err() && rows.trim().is_empty(),
-            "the old session has written"
-        );
-        Ok(())
-    })
+    let password = word(24);
+    bed.database.grant(&password)?;
+    bed.pod.set_database_password(&password)?;
+    add_second(bed)?;
+    let mut frozen = bed.start_with_data()?;
+    let run = |script| {
+        frozen
+            .exec(
+                &[("MYSQL_PWD", &password)],
+                &["timeout", "60", "sh", "-c", script],
+            )?
+            .success()
+    };
+    run("mkfifo /tmp/continue")?;
+    let client = thread::scope(|scope| {
+        let client = scope.spawn(|| run(CLIENT));
+        until("the session", TIMEOUT, || run("ls /tmp/connected"))?;
+        frozen.signal(Signal::STOP)?;
+        run("echo > /tmp/continue")?;
+        pause(LEASE_DURATION);
+        bed.database
+            .query("UPDATE opennebula.onepod_lease SET token = 'next', place = 'next', generation = 2")?;
+        frozen.signal(Signal::CONT)?;
+        client.join().map_err(|_| anyhow!("the client panicked"))
+    })?;
+    frozen.wait()?;
+    let rows = bed.database.query("SELECT id FROM opennebula.late")?;
+    ensure!(
+        client.is_err() && rows.trim().is_empty(),
+        "the old session has written"
+    );
+    Ok(())
 }

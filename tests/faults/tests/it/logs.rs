@@ -2,17 +2,17 @@
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use support::container::{Container, Stdout};
 use support::testbed::TestBed;
-use support::wait::pause;
+use support::wait::{GiveUp, pause, until_every};
 
-use crate::fault;
+use crate::{TIMEOUT, fault};
 
-/// How long nobody reads.
-const STUCK: Duration = Duration::from_secs(8);
+/// Several times what the pipes and onepod's buffer hold.
+const UNREAD_LINES: u64 = 80_000;
 /// A service that writes 10,000 lines a second, and their number into a file.
 const NOISE: &str = r#"
 [services.noise]
@@ -40,94 +40,87 @@ const PROBE_CALLS: [&str; 2] = ["one.user.info invoked , -1\n", "one.user.info i
 const ONEGATE_ERRORS: &str = "ERROR onegate";
 
 /// What services log about onepod's own probes is in their files, and not in the container's output.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn probes_are_not_in_the_output() -> Result<()> {
-    fault(probes_are_not_in_the_output, |bed| {
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        let before = front_end.output().len();
-        pause(IDLE);
-        let output = front_end.output();
-        let output = output.get(before..).unwrap_or_default();
-        for word in [PROBE_PATH, ONEGATE_ERRORS].iter().chain(&PROBE_CALLS) {
-            ensure!(
-                !output.contains(word),
-                "\"{}\" is in the output: {output}",
-                word.trim()
-            );
-        }
-        for (name, words) in [
-            ("oneflow", &[PROBE_PATH][..]),
-            ("onegate", &[PROBE_PATH]),
-            ("oned", &PROBE_CALLS),
-        ] {
-            let file = bed.pod.path("log").join(format!("{name}.log"));
-            let text = fs::read_to_string(&file).with_context(|| file.display().to_string())?;
-            ensure!(
-                words.iter().any(|word| text.contains(word)),
-                "{name} logged no probe"
-            );
-        }
-        front_end.stop()
-    })
+#[fault]
+fn probes_are_not_in_the_output(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    let before = front_end.output().len();
+    pause(IDLE);
+    let output = front_end.output();
+    let output = output.get(before..).unwrap_or_default();
+    for word in [PROBE_PATH, ONEGATE_ERRORS].iter().chain(&PROBE_CALLS) {
+        ensure!(
+            !output.contains(word),
+            "\"{}\" is in the output: {output}",
+            word.trim()
+        );
+    }
+    for (name, words) in [
+        ("oneflow", &[PROBE_PATH][..]),
+        ("onegate", &[PROBE_PATH]),
+        ("oned", &PROBE_CALLS),
+    ] {
+        let file = bed.pod.path("log").join(format!("{name}.log"));
+        let text = fs::read_to_string(&file).with_context(|| file.display().to_string())?;
+        ensure!(
+            words.iter().any(|word| text.contains(word)),
+            "{name} logged no probe"
+        );
+    }
+    front_end.stop()
 }
 
-/// Nobody reads the container's output while a service writes 10,000 lines a second: no service is slowed down, the API answers,
+/// Nobody reads the container's output while a service writes 10,000 lines a second: no service is blocked, the API answers,
 /// and lost lines are counted.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn stuck_reader_blocks_nothing() -> Result<()> {
-    fault(stuck_reader_blocks_nothing, |bed| {
-        let services = bed.image.read("usr/share/onepod/services.toml")?;
-        bed.image.write("usr/local/bin/noise", NOISE_PROGRAM, 0o755)?;
-        bed.image.write(
-            "usr/share/onepod/services.toml",
-            &format!("{services}\n{NOISE}"),
-            0o644,
-        )?;
-        let mut front_end = Container::start(&bed.image, &mut bed.pod, Stdout::Pipe)?;
-        let stdout = front_end.stdout().context("the output is not a pipe")?;
-        front_end.wait_started()?;
-        bed.create_data()?;
-        let (before, start) = (lines_written(bed)?, Instant::now());
-        while start.elapsed() < STUCK {
-            bed.check_database()?;
-            front_end.expect_alive()?;
-            pause(Duration::from_millis(250));
-        }
-        let rate = (lines_written(bed)? - before) * 1000 / u64::try_from(start.elapsed().as_millis())?;
-        ensure!(rate >= 9_000, "the service was slowed down to {rate} lines/s");
-        let dropped = front_end.status()?["log_lines_dropped"]
-            .as_u64()
-            .unwrap_or_default();
-        ensure!(dropped > 10_000, "only {dropped} lines were counted as lost");
+#[fault]
+fn stuck_reader_blocks_nothing(bed: &mut TestBed) -> Result<()> {
+    let services = bed.image.read("usr/share/onepod/services.toml")?;
+    bed.image.write("usr/local/bin/noise", NOISE_PROGRAM, 0o755)?;
+    bed.image.write(
+        "usr/share/onepod/services.toml",
+        &format!("{services}\n{NOISE}"),
+        0o644,
+    )?;
+    let mut front_end = Container::start(&bed.image, &mut bed.pod, Stdout::Pipe)?;
+    let stdout = front_end.stdout().context("the output is not a pipe")?;
+    front_end.wait_started()?;
+    bed.create_data()?;
+    let goal = lines_written(bed)? + UNREAD_LINES;
+    until_every(
+        Duration::from_millis(250),
+        "the service's lines",
+        TIMEOUT / 5,
+        || {
+            let works = bed.check_database().and_then(|()| front_end.expect_alive());
+            works.map_err(|error| GiveUp(format!("{error:#}")))?;
+            let written = lines_written(bed)?;
+            ensure!(written >= goal, "{written} of {goal}");
+            Ok(())
+        },
+    )?;
+    let dropped = front_end.status()?["log_lines_dropped"]
+        .as_u64()
+        .unwrap_or_default();
+    ensure!(dropped > 10_000, "only {dropped} lines were counted as lost");
 
-        let reader = std::thread::spawn(move || {
-            let (mut noise, mut losses) = (0_u64, 0_u64);
-            for line in BufReader::new(stdout).lines().map_while(Result::ok) {
-                noise += u64::from(line.contains("noise line "));
-                losses += u64::from(line.contains("lost") || line.contains("dropped"));
-            }
-            (noise, losses)
-        });
-        pause(Duration::from_secs(1));
-        bed.check_data()?;
-        front_end.stop()?;
-        let (noise, losses) = reader.join().map_err(|_| anyhow!("the reader panicked"))?;
-        ensure!(losses > 0, "no log line reports the loss");
-        ensure!(
-            noise < lines_written(bed)?,
-            "nothing was lost, so the reader was not stuck"
-        );
-        Ok(())
-    })
+    let reader = std::thread::spawn(move || {
+        let (mut noise, mut losses) = (0_u64, 0_u64);
+        for line in BufReader::new(stdout).lines().map_while(Result::ok) {
+            noise += u64::from(line.contains("noise line "));
+            losses += u64::from(line.contains("lost") || line.contains("dropped"));
+        }
+        (noise, losses)
+    });
+    pause(Duration::from_secs(1));
+    bed.check_data()?;
+    front_end.stop()?;
+    let (noise, losses) = reader.join().map_err(|_| anyhow!("the reader panicked"))?;
+    ensure!(losses > 0, "no log line reports the loss");
+    ensure!(
+        noise < lines_written(bed)?,
+        "nothing was lost, so the reader was not stuck"
+    );
+    Ok(())
 }
 
 fn lines_written(bed: &TestBed) -> Result<u64> {

@@ -58,6 +58,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use attributes::fault;
 use support::testbed::TestBed;
 use support::{image, mariadb, namespaces, wait};
 

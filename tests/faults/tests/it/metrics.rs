@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use rustix::process::Signal;
 use support::http;
 use support::opennebula::{Value, allocate_vm};
+use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::fault;
@@ -17,89 +18,77 @@ const HEALTH: ([u8; 4], u16) = ([127, 0, 0, 1], 8080);
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// Hosts, virtual machines and services are there; a deleted machine is gone after the next reading.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn objects_of_the_cloud_have_metrics() -> Result<()> {
-    fault(objects_of_the_cloud_have_metrics, |bed| {
-        bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
-        let mut front_end = bed.start_with_data()?;
-        let session = bed.session();
-        let vm = allocate_vm(&session, "NAME = \"deleted\"")?;
-        let state = format!("opennebula_vm_state{{one_vm_id=\"{vm}\"}} ");
-        let read = || http::get(HEALTH.into(), "/metrics/opennebula")?.success();
-        let text = until("metrics of the machine", REFRESH_TIMEOUT, || {
-            let text = read()?;
-            ensure!(text.contains(&state), "{text}");
-            Ok(text)
-        })?;
-        for sample in [
-            "opennebula_host_total 1\n",
-            &format!("opennebula_vm_mem_total_bytes{{one_vm_id=\"{vm}\"}} 67108864\n"),
-            "opennebula_datastore_total 3\n",
-            "one_datastore_type=\"SYSTEM\"",
-            "onepod_pool_success{pool=\"networks\"} 1\n",
-        ] {
-            ensure!(text.contains(sample), "{sample}: {text}");
-        }
-        let oned = text
-            .lines()
-            .find(|line| line.starts_with("opennebula_oned_state{"));
-        ensure!(oned.context("no state of oned")?.ends_with(" 1"), "{text}");
-        bed.call("one.vm.action", &[Value::Text("terminate-hard"), Value::Int(vm)])?;
-        until("the end of its metrics", REFRESH_TIMEOUT, || {
-            ensure!(!read()?.contains(&format!("one_vm_id=\"{vm}\"")));
-            Ok(())
-        })?;
-        front_end.stop()
-    })
+#[fault]
+fn objects_of_the_cloud_have_metrics(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
+    let mut front_end = bed.start_with_data()?;
+    let session = bed.session();
+    let vm = allocate_vm(&session, "NAME = \"deleted\"")?;
+    let state = format!("opennebula_vm_state{{one_vm_id=\"{vm}\"}} ");
+    let read = || http::get(HEALTH.into(), "/metrics/opennebula")?.success();
+    let text = until("metrics of the machine", REFRESH_TIMEOUT, || {
+        let text = read()?;
+        ensure!(text.contains(&state), "{text}");
+        Ok(text)
+    })?;
+    for sample in [
+        "opennebula_host_total 1\n",
+        &format!("opennebula_vm_mem_total_bytes{{one_vm_id=\"{vm}\"}} 67108864\n"),
+        "opennebula_datastore_total 3\n",
+        "one_datastore_type=\"SYSTEM\"",
+        "onepod_pool_success{pool=\"networks\"} 1\n",
+    ] {
+        ensure!(text.contains(sample), "{sample}: {text}");
+    }
+    let oned = text
+        .lines()
+        .find(|line| line.starts_with("opennebula_oned_state{"));
+    ensure!(oned.context("no state of oned")?.ends_with(" 1"), "{text}");
+    bed.call("one.vm.action", &[Value::Text("terminate-hard"), Value::Int(vm)])?;
+    until("the end of its metrics", REFRESH_TIMEOUT, || {
+        ensure!(!read()?.contains(&format!("one_vm_id=\"{vm}\"")));
+        Ok(())
+    })?;
+    front_end.stop()
 }
 
 /// With a port of their own, the metrics are nowhere else. Many clients get the same text at once, also while oned does not answer.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn clients_read_metrics_while_oned_hangs() -> Result<()> {
+#[fault]
+fn clients_read_metrics_while_oned_hangs(bed: &mut TestBed) -> Result<()> {
     const OWN_PORT: ([u8; 4], u16) = ([127, 0, 0, 1], 8090);
-    fault(clients_read_metrics_while_oned_hangs, |bed| {
-        bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
-        bed.pod.set("ONEPOD_METRICS_PORT", "8090");
-        bed.pod.set("ONEPOD_METRICS_VM_LABELS", "name,user");
-        let mut front_end = bed.start_with_data()?;
-        let session = bed.session();
-        allocate_vm(&session, r#"NAME = "é, [1]""#)?;
-        let read = || http::get(OWN_PORT.into(), "/metrics/opennebula")?.success();
-        let wait_for = |words: &[&str], absent: &str| {
-            until("other metrics", REFRESH_TIMEOUT, || {
-                let text = read()?;
-                let all = words.iter().all(|word| text.contains(word));
-                ensure!(
-                    all && !text.contains(absent),
-                    "{words:?}, without {absent}: {text}"
-                );
-                Ok(text)
-            })
-        };
-        wait_for(&[r#",name="é, [1]",user="oneadmin"} 1"#], "pool=\"vms\"} 0")?;
-        ensure!(http::get(HEALTH.into(), "/metrics/opennebula")?.status == 404);
+    bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
+    bed.pod.set("ONEPOD_METRICS_PORT", "8090");
+    bed.pod.set("ONEPOD_METRICS_VM_LABELS", "name,user");
+    let mut front_end = bed.start_with_data()?;
+    let session = bed.session();
+    allocate_vm(&session, r#"NAME = "é, [1]""#)?;
+    let read = || http::get(OWN_PORT.into(), "/metrics/opennebula")?.success();
+    let wait_for = |words: &[&str], absent: &str| {
+        until("other metrics", REFRESH_TIMEOUT, || {
+            let text = read()?;
+            let all = words.iter().all(|word| text.contains(word));
+            ensure!(
+                all && !text.contains(absent),
+                "{words:?}, without {absent}: {text}"
+            );
+            Ok(text)
+        })
+    };
+    wait_for(&[r#",name="é, [1]",user="oneadmin"} 1"#], "pool=\"vms\"} 0")?;
+    ensure!(http::get(HEALTH.into(), "/metrics/opennebula")?.status == 404);
 
-        let oned = front_end.service("oned")?;
-        front_end.signal_service(&oned, Signal::STOP)?;
-        let text = wait_for(
-            &["pool=\"vms\"} 0", "opennebula_oned_state"],
-            "opennebula_vm_total",
-        )?;
-        let clients: Vec<_> = (0..20).map(|_| thread::spawn(read)).collect();
-        for client in clients {
-            let other = client.join().map_err(|_| anyhow!("a client panicked"))??;
-            ensure!(other == text, "{other}\ninstead of\n{text}");
-        }
-        front_end.signal_service(&oned, Signal::CONT)?;
-        wait_for(&["pool=\"vms\"} 1", "opennebula_vm_total"], "pool=\"vms\"} 0")?;
-        front_end.stop()
-    })
+    let oned = front_end.service("oned")?;
+    front_end.signal_service(&oned, Signal::STOP)?;
+    let text = wait_for(
+        &["pool=\"vms\"} 0", "opennebula_oned_state"],
+        "opennebula_vm_total",
+    )?;
+    let clients: Vec<_> = (0..20).map(|_| thread::spawn(read)).collect();
+    for client in clients {
+        let other = client.join().map_err(|_| anyhow!("a client panicked"))??;
+        ensure!(other == text, "{other}\ninstead of\n{text}");
+    }
+    front_end.signal_service(&oned, Signal::CONT)?;
+    wait_for(&["pool=\"vms\"} 1", "opennebula_vm_total"], "pool=\"vms\"} 0")?;
+    front_end.stop()
 }

@@ -42,133 +42,103 @@ pub(crate) const OLDER: &str = "6.10.0";
 
 /// The tool fails: the dump is restored and the pod exits with the reason, again at the next start. With a tool that works the same
 /// data is migrated.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn failed_migration_is_undone() -> Result<()> {
-    fault(failed_migration_is_undone, |bed| {
-        let version = create_older(bed)?;
-        for _ in 0..2 {
-            let mut front_end = start_broken(bed)?;
-            fs::write(bed.pod.path("tmp/continue"), "")?;
-            bed.expect_exit(&mut front_end, 1, &[OLDER, &version, "restored"])?;
-            ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
-        }
-        ensure!(dumps(bed)?.len() == 1, "the same data is in {:?}", dumps(bed)?);
-        // The dump of the last attempt no longer has the same contents.
-        bed.database
-            .query("CREATE TABLE opennebula.changed_meanwhile (oid INTEGER)")?;
-        expect_migrated(bed, &version)?;
-        ensure!(dumps(bed)?.len() == 2, "only {:?} is left", dumps(bed)?);
-        Ok(())
-    })
+#[fault]
+fn failed_migration_is_undone(bed: &mut TestBed) -> Result<()> {
+    let version = create_older(bed)?;
+    for _ in 0..2 {
+        let mut front_end = start_broken(bed)?;
+        fs::write(bed.pod.path("tmp/continue"), "")?;
+        bed.expect_exit(&mut front_end, 1, &[OLDER, &version, "restored"])?;
+        ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
+    }
+    ensure!(dumps(bed)?.len() == 1, "the same data is in {:?}", dumps(bed)?);
+    // The dump of the last attempt no longer has the same contents.
+    bed.database
+        .query("CREATE TABLE opennebula.changed_meanwhile (oid INTEGER)")?;
+    expect_migrated(bed, &version)?;
+    ensure!(dumps(bed)?.len() == 2, "only {:?} is left", dumps(bed)?);
+    Ok(())
 }
 
 /// The container is killed in each step: while it dumps the database, while it migrates, and while it restores the dump after a
 /// failure. Each time the next start migrates all data.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn killed_migration_is_repeated() -> Result<()> {
-    fault(killed_migration_is_repeated, |bed| {
-        let version = create_older(bed)?;
-        for step in ["mysqldump", "onedb", "mysql"] {
-            bed.database.set_schema(&version, OLDER)?;
-            for program in ["usr/bin/mysqldump", "usr/bin/onedb", "usr/bin/mysql"] {
-                bed.image.replace_program(program, STUCK)?;
-            }
-            bed.pod.replace_empty_dirs()?;
-            fs::write(bed.pod.path("tmp/stop-at"), step)?;
-            let mut front_end = bed.start()?;
-            kill_half_way(&bed.pod, &front_end)?;
-            let code = front_end.wait()?;
-            ensure!(code == 137, "{step}: exit code {code}");
-            drop(front_end);
-            if step == "mysqldump" {
-                ensure!(dumps(bed)?.is_empty(), "{:?} is incomplete", dumps(bed)?);
-            }
-            for program in ["usr/bin/mysqldump", "usr/bin/mysql"] {
-                bed.image.restore_program(program)?;
-            }
-            expect_migrated(bed, &version)?;
+#[fault]
+fn killed_migration_is_repeated(bed: &mut TestBed) -> Result<()> {
+    let version = create_older(bed)?;
+    for step in ["mysqldump", "onedb", "mysql"] {
+        bed.database.set_schema(&version, OLDER)?;
+        for program in ["usr/bin/mysqldump", "usr/bin/onedb", "usr/bin/mysql"] {
+            bed.image.replace_program(program, STUCK)?;
         }
-        Ok(())
-    })
+        bed.pod.replace_empty_dirs()?;
+        fs::write(bed.pod.path("tmp/stop-at"), step)?;
+        let mut front_end = bed.start()?;
+        kill_half_way(&bed.pod, &front_end)?;
+        let code = front_end.wait()?;
+        ensure!(code == 137, "{step}: exit code {code}");
+        drop(front_end);
+        if step == "mysqldump" {
+            ensure!(dumps(bed)?.is_empty(), "{:?} is incomplete", dumps(bed)?);
+        }
+        for program in ["usr/bin/mysqldump", "usr/bin/mysql"] {
+            bed.image.restore_program(program)?;
+        }
+        expect_migrated(bed, &version)?;
+    }
+    Ok(())
 }
 
 /// The front-end that migrates is killed. Another one without its volume changes nothing, names the pod that has the dump, and leaves the
 /// lease to it. With the dump, as on a shared volume, it restores the dump and migrates.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn another_front_end_finishes_a_migration() -> Result<()> {
-    fault(another_front_end_finishes_a_migration, |bed| {
-        let mut second = add_second(bed)?;
-        let version = create_older(bed)?;
-        let mut first = start_broken(bed)?;
-        first.signal(Signal::KILL)?;
-        first.wait()?;
-        bed.image.restore_program("usr/bin/onedb")?;
+#[fault]
+fn another_front_end_finishes_a_migration(bed: &mut TestBed) -> Result<()> {
+    let mut second = add_second(bed)?;
+    let version = create_older(bed)?;
+    let mut first = start_broken(bed)?;
+    first.signal(Signal::KILL)?;
+    first.wait()?;
+    bed.image.restore_program("usr/bin/onedb")?;
 
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        standby.wait_unready(&["half-migrated", &bed.pod.hostname, "backups/db/6.10.0-to-"])?;
-        let tables = bed.database.query("SHOW TABLES IN opennebula")?;
-        ensure!(tables.contains("half_migrated"), "it has changed the database");
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    standby.wait_unready(&["half-migrated", &bed.pod.hostname, "backups/db/6.10.0-to-"])?;
+    let tables = bed.database.query("SHOW TABLES IN opennebula")?;
+    ensure!(tables.contains("half_migrated"), "it has changed the database");
 
-        let (dumps, volume) = (bed.pod.volume().join("backups"), second.volume());
-        process::run(Command::new("cp").arg("-a").args([dumps, volume]))?;
-        standby.wait_started()?;
-        bed.check_database()?;
-        expect_whole(bed, &version)
-    })
+    let (dumps, volume) = (bed.pod.volume().join("backups"), second.volume());
+    process::run(Command::new("cp").arg("-a").args([dumps, volume]))?;
+    standby.wait_started()?;
+    bed.check_database()?;
+    expect_whole(bed, &version)
 }
 
 /// SIGTERM during the migration: the pod exits with 0, and the next start restores the dump and migrates.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn stopped_migration_is_repeated() -> Result<()> {
-    fault(stopped_migration_is_repeated, |bed| {
-        let version = create_older(bed)?;
-        let mut front_end = start_broken(bed)?;
-        front_end.stop()?;
-        drop(front_end);
-        expect_migrated(bed, &version)
-    })
+#[fault]
+fn stopped_migration_is_repeated(bed: &mut TestBed) -> Result<()> {
+    let version = create_older(bed)?;
+    let mut front_end = start_broken(bed)?;
+    front_end.stop()?;
+    drop(front_end);
+    expect_migrated(bed, &version)
 }
 
 /// The volume has no space for the dump: refused before anything is changed.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn no_space_for_the_dump() -> Result<()> {
-    fault(no_space_for_the_dump, |bed| {
-        let volume = volume::mount_small(bed)?;
-        let version = create_older(bed)?;
-        volume::fill(&volume)?;
-        bed.pod.replace_empty_dirs()?;
-        bed.expect_refusal(1, &["/var/lib/one", OLDER, "free space"])?;
-        ensure!(bed.database.schema()? == OLDER, "the database was changed");
-        fs::remove_file(volume.join(volume::FILLER))?;
-        bed.pod.replace_empty_dirs()?;
-        let _front_end = bed.start_again()?;
-        ensure!(
-            bed.database.schema()? == version,
-            "the schema is {}",
-            bed.database.schema()?
-        );
-        Ok(())
-    })
+#[fault]
+fn no_space_for_the_dump(bed: &mut TestBed) -> Result<()> {
+    let volume = volume::mount_small(bed)?;
+    let version = create_older(bed)?;
+    volume::fill(&volume)?;
+    bed.pod.replace_empty_dirs()?;
+    bed.expect_refusal(1, &["/var/lib/one", OLDER, "free space"])?;
+    ensure!(bed.database.schema()? == OLDER, "the database was changed");
+    fs::remove_file(volume.join(volume::FILLER))?;
+    bed.pod.replace_empty_dirs()?;
+    let _front_end = bed.start_again()?;
+    ensure!(
+        bed.database.schema()? == version,
+        "the schema is {}",
+        bed.database.schema()?
+    );
+    Ok(())
 }
 
 fn dumps(bed: &TestBed) -> Result<Vec<PathBuf>> {

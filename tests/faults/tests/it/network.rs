@@ -27,83 +27,59 @@ const MONITORING_TIMEOUT: Duration = Duration::from_secs(20);
 const LOAD: &str = "eNpzC3J1jXcOCLU1NDDgCg12dQFzDLjcQOK+rr7+QZEgKagcVMCACwCaCA5z";
 
 /// Users, hypervisors and the database are only reached by IPv6.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn ipv6_only() -> Result<()> {
-    fault(ipv6_only, |bed| {
-        add_addresses(&[POD, DATABASE])?;
-        bed.database.move_to(DATABASE)?;
-        bed.pod.write_hosts(POD, DATABASE)?;
-        let mut front_end = bed.start_with_data()?;
-        expect_reachable(bed, &mut front_end, POD)?;
-        let onepod = |arguments: &[&str]| {
-            let command = [&["/usr/local/bin/onepod"], arguments].concat();
-            front_end.exec(&[], &command)?.success()
-        };
-        onepod(&["dump", "/var/lib/one/dump"])?;
-        onepod(&[
-            "verify",
-            &format!("--api=http://[{POD}]:2633/RPC2"),
-            &format!("--oneflow=http://[{POD}]:2474"),
-            &format!("--onegate=http://[{POD}]:5030"),
-        ])?;
-        front_end.stop()
-    })
+#[fault]
+fn ipv6_only(bed: &mut TestBed) -> Result<()> {
+    add_addresses(&[POD, DATABASE])?;
+    bed.database.move_to(DATABASE)?;
+    bed.pod.write_hosts(POD, DATABASE)?;
+    let mut front_end = bed.start_with_data()?;
+    expect_reachable(bed, &mut front_end, POD)?;
+    let onepod = |arguments: &[&str]| {
+        let command = [&["/usr/local/bin/onepod"], arguments].concat();
+        front_end.exec(&[], &command)?.success()
+    };
+    onepod(&["dump", "/var/lib/one/dump"])?;
+    onepod(&[
+        "verify",
+        &format!("--api=http://[{POD}]:2633/RPC2"),
+        &format!("--oneflow=http://[{POD}]:2474"),
+        &format!("--onegate=http://[{POD}]:5030"),
+    ])?;
+    front_end.stop()
 }
 
 /// The front-end is reached at both addresses of its pod, and knows the database by an IPv6 address instead of a name.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn dual_stack() -> Result<()> {
-    fault(dual_stack, |bed| {
-        add_addresses(&[POD, POD_IPV4, DATABASE])?;
-        bed.database.move_to(DATABASE)?;
-        bed.pod.set("DB_HOST", DATABASE);
-        let mut front_end = bed.start_with_data()?;
-        expect_reachable(bed, &mut front_end, POD)?;
-        expect_reachable(bed, &mut front_end, POD_IPV4)?;
-        ensure!(
-            !front_end.output().contains("/onepod-readiness"),
-            "the log has the requests of the probes"
-        );
-        Ok(())
-    })
+#[fault]
+fn dual_stack(bed: &mut TestBed) -> Result<()> {
+    add_addresses(&[POD, POD_IPV4, DATABASE])?;
+    bed.database.move_to(DATABASE)?;
+    bed.pod.set("DB_HOST", DATABASE);
+    let mut front_end = bed.start_with_data()?;
+    expect_reachable(bed, &mut front_end, POD)?;
+    expect_reachable(bed, &mut front_end, POD_IPV4)?;
+    ensure!(
+        !front_end.output().contains("/onepod-readiness"),
+        "the log has the requests of the probes"
+    );
+    Ok(())
 }
 
 /// A node with `net.ipv6.conf.all.disable_ipv6=1`.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn ipv6_disabled() -> Result<()> {
-    fault(ipv6_disabled, |bed| {
-        fs::write("/proc/sys/net/ipv6/conf/all/disable_ipv6", "1")?;
-        add_addresses(&[POD_IPV4])?;
-        let mut front_end = bed.start_with_data()?;
-        expect_reachable(bed, &mut front_end, POD_IPV4)
-    })
+#[fault]
+fn ipv6_disabled(bed: &mut TestBed) -> Result<()> {
+    fs::write("/proc/sys/net/ipv6/conf/all/disable_ipv6", "1")?;
+    add_addresses(&[POD_IPV4])?;
+    let mut front_end = bed.start_with_data()?;
+    expect_reachable(bed, &mut front_end, POD_IPV4)
 }
 
 /// A node whose kernel was started with `ipv6.disable=1`.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn kernel_without_ipv6() -> Result<()> {
-    fault(kernel_without_ipv6, |bed| {
-        bed.pod.has_ipv6 = false;
-        add_addresses(&[POD_IPV4])?;
-        let mut front_end = bed.start_with_data()?;
-        expect_reachable(bed, &mut front_end, POD_IPV4)
-    })
+#[fault]
+fn kernel_without_ipv6(bed: &mut TestBed) -> Result<()> {
+    bed.pod.has_ipv6 = false;
+    add_addresses(&[POD_IPV4])?;
+    let mut front_end = bed.start_with_data()?;
+    expect_reachable(bed, &mut front_end, POD_IPV4)
 }
 
 /// Adds addresses to this network, in which the pod is.

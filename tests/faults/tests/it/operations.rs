@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, ensure};
 use rustix::process::Signal;
+use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::credentials::SLAVE;
@@ -16,122 +17,98 @@ const SKIPPED: &str = "the rest of its stop is skipped";
 const RUNNING: u32 = 3;
 const WAITING: &str = "stop: waiting for VM 0 (PROLOG)";
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn stop_waits_for_operations_with_sshd_up() -> Result<()> {
-    fault(stop_waits_for_operations_with_sshd_up, |bed| {
-        bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
-        let mut front_end = bed.start_with_data()?;
-        set_state(bed, PROLOG)?;
-        front_end.signal(Signal::TERM)?;
-        front_end.wait_output(WAITING)?;
-        front_end.wait_unready(&["stopping"])?;
-        front_end
-            .exec(&[], &["sh", "-c", "ssh \"$HOSTNAME\" true"])?
-            .success()?;
-        bed.check_writable()?;
+#[fault]
+fn stop_waits_for_operations_with_sshd_up(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    let mut front_end = bed.start_with_data()?;
+    set_state(bed, PROLOG)?;
+    front_end.signal(Signal::TERM)?;
+    front_end.wait_output(WAITING)?;
+    front_end.wait_unready(&["stopping"])?;
+    front_end
+        .exec(&[], &["sh", "-c", "ssh \"$HOSTNAME\" true"])?
+        .success()?;
+    bed.check_writable()?;
 
-        set_state(bed, RUNNING)?;
-        ensure!(front_end.wait()? == 0);
-        let output = front_end.output();
-        let (_, after) = output
-            .split_once("all operations have finished")
-            .unwrap_or_default();
-        ensure!(
-            after.contains("sshd: stopping") && !after.contains("did not stop in time"),
-            "{output}"
-        );
-        Ok(())
-    })
+    set_state(bed, RUNNING)?;
+    ensure!(front_end.wait()? == 0);
+    let output = front_end.output();
+    let (_, after) = output
+        .split_once("all operations have finished")
+        .unwrap_or_default();
+    ensure!(
+        after.contains("sshd: stopping") && !after.contains("did not stop in time"),
+        "{output}"
+    );
+    Ok(())
 }
 
 /// The stop is still orderly, and the next one does not wait for what no driver works on.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn operation_outlasts_the_grace_period() -> Result<()> {
-    fault(operation_outlasts_the_grace_period, |bed| {
-        bed.pod.set("ONEPOD_STOP_TIMEOUT", "30");
-        let mut front_end = bed.start_with_data()?;
-        set_state(bed, PROLOG)?;
-        front_end.stop()?;
-        let output = front_end.output();
-        ensure!(
-            output.contains("oned: cannot wait longer")
-                && !output.contains("did not stop in time")
-                && !output.contains(SKIPPED),
-            "{output}"
-        );
-        drop(front_end);
+#[fault]
+fn operation_outlasts_the_grace_period(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "30");
+    let mut front_end = bed.start_with_data()?;
+    set_state(bed, PROLOG)?;
+    front_end.stop()?;
+    let output = front_end.output();
+    ensure!(
+        output.contains("oned: cannot wait longer")
+            && !output.contains("did not stop in time")
+            && !output.contains(SKIPPED),
+        "{output}"
+    );
+    drop(front_end);
 
-        bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
-        let mut front_end = bed.start_again()?;
-        front_end.wait_output("`onepod recover` shows how to continue")?;
-        front_end.stop()?;
-        ensure!(!front_end.output().contains(WAITING));
-        Ok(())
-    })
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    let mut front_end = bed.start_again()?;
+    front_end.wait_output("`onepod recover` shows how to continue")?;
+    front_end.stop()?;
+    ensure!(!front_end.output().contains(WAITING));
+    Ok(())
 }
 
 /// The rest of oned's stop is only waiting, unless a statement has no answer yet.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn only_an_idle_oned_is_killed() -> Result<()> {
-    fault(only_an_idle_oned_is_killed, |bed| {
-        bed.image.scale_time("1.0")?;
-        bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
-        let mut front_end = bed.start_with_data()?;
-        front_end.stop()?;
-        ensure!(front_end.output().contains(SKIPPED), "{}", front_end.output());
-        drop(front_end);
+#[fault]
+fn only_an_idle_oned_is_killed(bed: &mut TestBed) -> Result<()> {
+    bed.image.scale_time("1.0")?;
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    let mut front_end = bed.start_with_data()?;
+    front_end.stop()?;
+    ensure!(front_end.output().contains(SKIPPED), "{}", front_end.output());
+    drop(front_end);
 
-        let mut front_end = bed.start_again()?;
-        ensure!(!front_end.output().contains("left behind"));
-        bed.database.query(
+    let mut front_end = bed.start_again()?;
+    ensure!(!front_end.output().contains("left behind"));
+    bed.database.query(
             "CREATE TRIGGER opennebula.slow BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SET @slept = SLEEP(5)",
         )?;
-        let session = bed.session();
-        let writer = thread::spawn(move || update(&session, "in flight"));
-        until("the statement", Duration::from_secs(30), || {
-            ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
-            Ok(())
-        })?;
-        front_end.stop()?;
-        writer.join().map_err(|_| anyhow!("the writer panicked"))??;
-        ensure!(is_stored(bed, "in flight")?);
+    let session = bed.session();
+    let writer = thread::spawn(move || update(&session, "in flight"));
+    until("the statement", Duration::from_secs(30), || {
+        ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
         Ok(())
-    })
+    })?;
+    front_end.stop()?;
+    writer.join().map_err(|_| anyhow!("the writer panicked"))??;
+    ensure!(is_stored(bed, "in flight")?);
+    Ok(())
 }
 
 /// A slave may wait for its master, which the proxy cannot see. This one's master is a closed port of the test's network.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_slave_is_not_killed() -> Result<()> {
-    fault(a_slave_is_not_killed, |bed| {
-        bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
-        bed.create_stopped()?;
-        bed.image.scale_time("1.0")?;
-        bed.image.write("etc/slave.yaml", SLAVE, 0o644)?;
-        bed.pod.set("ONEPOD_CONFIG", "/etc/slave.yaml");
-        let mut front_end = bed.start()?;
-        front_end.wait_ready()?;
-        front_end.stop()?;
-        let output = front_end.output();
-        ensure!(
-            output.contains("oned: stopping") && !output.contains(SKIPPED),
-            "{output}"
-        );
-        Ok(())
-    })
+#[fault]
+fn a_slave_is_not_killed(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    bed.create_stopped()?;
+    bed.image.scale_time("1.0")?;
+    bed.image.write("etc/slave.yaml", SLAVE, 0o644)?;
+    bed.pod.set("ONEPOD_CONFIG", "/etc/slave.yaml");
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    front_end.stop()?;
+    let output = front_end.output();
+    ensure!(
+        output.contains("oned: stopping") && !output.contains(SKIPPED),
+        "{output}"
+    );
+    Ok(())
 }

@@ -14,36 +14,24 @@ use support::wait::pause;
 use crate::fault;
 
 /// The second pod waits and names the first. It takes over when the first is killed.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn second_pod_waits_for_the_database() -> Result<()> {
-    fault(second_pod_waits_for_the_database, |bed| {
-        let first = bed.start_with_data()?;
-        let mut second = bed.pod.sibling("second")?;
-        let _second = take_over(bed, first, &mut second)?;
-        bed.check_database()
-    })
+#[fault]
+fn second_pod_waits_for_the_database(bed: &mut TestBed) -> Result<()> {
+    let first = bed.start_with_data()?;
+    let mut second = bed.pod.sibling("second")?;
+    let _second = take_over(bed, first, &mut second)?;
+    bed.check_database()
 }
 
 /// The same with `SQLite` on a volume that both pods mount.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn second_pod_waits_for_the_volume() -> Result<()> {
-    fault(second_pod_waits_for_the_volume, |bed| {
-        bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
-        bed.pod.set("DB_BACKEND", "sqlite");
-        let first = bed.start_with_data()?;
-        let mut second = bed.pod.sibling("second")?;
-        second.share_volume(&bed.pod)?;
-        let _second = take_over(bed, first, &mut second)?;
-        bed.check_data()
-    })
+#[fault]
+fn second_pod_waits_for_the_volume(bed: &mut TestBed) -> Result<()> {
+    bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
+    bed.pod.set("DB_BACKEND", "sqlite");
+    let first = bed.start_with_data()?;
+    let mut second = bed.pod.sibling("second")?;
+    second.share_volume(&bed.pod)?;
+    let _second = take_over(bed, first, &mut second)?;
+    bed.check_data()
 }
 
 /// Starts the second pod, kills the first, and returns the container that took over.
@@ -84,139 +72,121 @@ pub(crate) fn add_second(bed: &mut TestBed) -> Result<Pod> {
 }
 
 /// With `ONEPOD_STANDBY`, the second pod is a standby: good for Kubernetes, not for clients. It takes over when the first is killed.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_standby_takes_over() -> Result<()> {
-    fault(a_standby_takes_over, |bed| {
-        let mut second = add_second(bed)?;
-        for pod in [&mut bed.pod, &mut second] {
-            pod.set("ONEPOD_OWN_VOLUME", "yes");
-        }
-        let mut first = bed.start_with_data()?;
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        let reason = standby.wait_unready(&["takeover", &bed.pod.hostname, "is active"])?;
-        for (path, status) in [
-            ("/readyz?standbyok", 200),
-            ("/startupz?standbyok", 200),
-            ("/readyz", 503),
-            ("/startupz", 503),
-        ] {
-            ensure!(standby.get(path)?.status == status, "{path}: {reason}");
-        }
-        bed.check_data()?;
+#[fault]
+fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
+    let mut second = add_second(bed)?;
+    for pod in [&mut bed.pod, &mut second] {
+        pod.set("ONEPOD_OWN_VOLUME", "yes");
+    }
+    let mut first = bed.start_with_data()?;
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    let reason = standby.wait_unready(&["takeover", &bed.pod.hostname, "is active"])?;
+    for (path, status) in [
+        ("/readyz?standbyok", 200),
+        ("/startupz?standbyok", 200),
+        ("/readyz", 503),
+        ("/startupz", 503),
+    ] {
+        ensure!(standby.get(path)?.status == status, "{path}: {reason}");
+    }
+    bed.check_data()?;
 
-        // The same pod again: it need not wait for the end of its own lease, and the standby does not get it.
-        first.signal(Signal::KILL)?;
-        first.wait()?;
-        let mut first = bed.start_again()?;
-        ensure!(standby.get("/readyz?standbyok")?.status == 200, "it took over");
+    // The same pod again: it need not wait for the end of its own lease, and the standby does not get it.
+    first.signal(Signal::KILL)?;
+    first.wait()?;
+    let mut first = bed.start_again()?;
+    ensure!(standby.get("/readyz?standbyok")?.status == 200, "it took over");
 
-        first.signal(Signal::KILL)?;
-        first.wait()?;
-        standby.wait_started()?;
-        bed.check_database()?;
-        ensure!(standby.get("/readyz")?.status == 200, "it is not active");
-        Ok(())
-    })
+    first.signal(Signal::KILL)?;
+    first.wait()?;
+    standby.wait_started()?;
+    bed.check_database()?;
+    ensure!(standby.get("/readyz")?.status == 200, "it is not active");
+    Ok(())
 }
 
 /// The active front-end stands still, with calls on their way, and continues when the next one has begun: it writes nothing more.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_frozen_front_end_writes_nothing_later() -> Result<()> {
+#[fault]
+fn a_frozen_front_end_writes_nothing_later(bed: &mut TestBed) -> Result<()> {
     const DATABASE: &str = "10.9.0.1";
     const SECOND: ([u8; 4], u16) = ([10, 9, 0, 6], 2633);
     const FIRST: ([u8; 4], u16) = ([127, 0, 0, 1], 2633);
-    fault(a_frozen_front_end_writes_nothing_later, |bed| {
-        bed.encrypt_database()?;
-        bed.pod.set("ONEPOD_STANDBY", "yes");
-        let mut second = bed.pod.sibling("second")?;
-        second.join_network("second", "10.9.0.6", DATABASE)?;
-        second.set("ONEPOD_LISTEN", "10.9.0.6:8080");
-        second.write_hosts("10.9.0.6", DATABASE)?;
-        bed.database.move_to(DATABASE)?;
-        bed.pod.write_hosts("127.0.0.2", DATABASE)?;
-        let mut first = bed.start_with_data()?;
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        standby.wait_unready(&["is active"])?;
+    bed.encrypt_database()?;
+    bed.pod.set("ONEPOD_STANDBY", "yes");
+    let mut second = bed.pod.sibling("second")?;
+    second.join_network("second", "10.9.0.6", DATABASE)?;
+    second.set("ONEPOD_LISTEN", "10.9.0.6:8080");
+    second.write_hosts("10.9.0.6", DATABASE)?;
+    bed.database.move_to(DATABASE)?;
+    bed.pod.write_hosts("127.0.0.2", DATABASE)?;
+    let mut first = bed.start_with_data()?;
+    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    standby.wait_unready(&["is active"])?;
 
-        let session = bed.session();
-        let write = move |at: ([u8; 4], u16), name: &str| {
-            let template = format!("NAME = \"{name}\"\nCPU = 1\nMEMORY = 64\n");
-            let arguments = [Value::Text(&template), Value::Bool(true)];
-            call_at(at.into(), &session, "one.vm.allocate", &arguments)
-        };
-        first.freeze(true)?;
-        let writers: Vec<_> = (0..8)
-            .map(|number| {
-                let write = write.clone();
-                thread::spawn(move || write(FIRST, &format!("late-{number}")))
-            })
-            .collect();
-        standby.wait_started()?;
-        write(SECOND, "new")?;
-        first.freeze(false)?;
-        for writer in writers {
-            let answer = writer.join().map_err(|_| anyhow!("a writer panicked"))?;
-            ensure!(answer.is_err(), "the old front-end has accepted {answer:?}");
-        }
-        first.wait()?;
-        let names = bed.database.query("SELECT name FROM opennebula.vm_pool")?;
-        ensure!(names.contains("new") && !names.contains("late"), "{names}");
-        standby.stop()
-    })
+    let session = bed.session();
+    let write = move |at: ([u8; 4], u16), name: &str| {
+        let template = format!("NAME = \"{name}\"\nCPU = 1\nMEMORY = 64\n");
+        let arguments = [Value::Text(&template), Value::Bool(true)];
+        call_at(at.into(), &session, "one.vm.allocate", &arguments)
+    };
+    first.freeze(true)?;
+    let writers: Vec<_> = (0..8)
+        .map(|number| {
+            let write = write.clone();
+            thread::spawn(move || write(FIRST, &format!("late-{number}")))
+        })
+        .collect();
+    standby.wait_started()?;
+    write(SECOND, "new")?;
+    first.freeze(false)?;
+    for writer in writers {
+        let answer = writer.join().map_err(|_| anyhow!("a writer panicked"))?;
+        ensure!(answer.is_err(), "the old front-end has accepted {answer:?}");
+    }
+    first.wait()?;
+    let names = bed.database.query("SELECT name FROM opennebula.vm_pool")?;
+    ensure!(names.contains("new") && !names.contains("late"), "{names}");
+    standby.stop()
 }
 
 /// The database gets a newer schema, as by a migration of a newer image. The standby, whose image is older now, does not keep the lease, and
 /// is not ready, so that an update stops there. When its image fits again, it is a standby again.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn an_older_image_leaves_the_database_to_the_others() -> Result<()> {
+#[fault]
+fn an_older_image_leaves_the_database_to_the_others(bed: &mut TestBed) -> Result<()> {
     const NEWER: &str = "99.0.0";
-    fault(an_older_image_leaves_the_database_to_the_others, |bed| {
-        let mut second = add_second(bed)?;
-        let mut first = bed.start_with_data()?;
-        let version = bed.database.schema()?;
-        let mut older = Container::start(&bed.image, &mut second, Stdout::File)?;
-        older.wait_unready(&["is active"])?;
-        bed.database.set_schema(&version, NEWER)?;
-        first.signal(Signal::KILL)?;
-        first.wait()?;
-        let claims = |bed: &TestBed| {
-            bed.database
-                .query("SELECT generation, token FROM opennebula.onepod_lease")
-        };
-        for is_new in [false, true] {
-            if is_new {
-                older.stop()?;
-                older = Container::start(&bed.image, &mut second, Stdout::File)?;
-            }
-            let before = claims(bed)?;
-            older.wait_unready(&["takeover", NEWER, "Use an image of a release with schema"])?;
-            ensure!(
-                older.get("/readyz?standbyok")?.status == 503,
-                "it counts as a standby"
-            );
-            ensure!(!is_new || claims(bed)? == before, "it has claimed the lease");
+    let mut second = add_second(bed)?;
+    let mut first = bed.start_with_data()?;
+    let version = bed.database.schema()?;
+    let mut older = Container::start(&bed.image, &mut second, Stdout::File)?;
+    older.wait_unready(&["is active"])?;
+    bed.database.set_schema(&version, NEWER)?;
+    first.signal(Signal::KILL)?;
+    first.wait()?;
+    let claims = |bed: &TestBed| {
+        bed.database
+            .query("SELECT generation, token FROM opennebula.onepod_lease")
+    };
+    for is_new in [false, true] {
+        if is_new {
+            older.stop()?;
+            older = Container::start(&bed.image, &mut second, Stdout::File)?;
         }
-        ensure!(bed.database.schema()? == NEWER, "the schema was changed");
+        let before = claims(bed)?;
+        older.wait_unready(&["takeover", NEWER, "Use an image of a release with schema"])?;
+        ensure!(
+            older.get("/readyz?standbyok")?.status == 503,
+            "it counts as a standby"
+        );
+        ensure!(!is_new || claims(bed)? == before, "it has claimed the lease");
+    }
+    ensure!(bed.database.schema()? == NEWER, "the schema was changed");
 
-        // Otherwise it could take over before the other one has started.
-        older.signal(Signal::STOP)?;
-        bed.database.set_schema(NEWER, &version)?;
-        let _first = bed.start_again()?;
-        older.signal(Signal::CONT)?;
-        older.wait_unready(&["is active"])?;
-        ensure!(older.get("/readyz?standbyok")?.status == 200, "it is no standby");
-        Ok(())
-    })
+    // Otherwise it could take over before the other one has started.
+    older.signal(Signal::STOP)?;
+    bed.database.set_schema(NEWER, &version)?;
+    let _first = bed.start_again()?;
+    older.signal(Signal::CONT)?;
+    older.wait_unready(&["is active"])?;
+    ensure!(older.get("/readyz?standbyok")?.status == 200, "it is no standby");
+    Ok(())
 }

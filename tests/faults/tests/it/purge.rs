@@ -71,47 +71,41 @@ pub(crate) fn purge(front_end: &Container) -> Result<String> {
     front_end.exec(&[], &["onepod", "restart", "purge"])?.success()
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn only_old_finished_vms_go() -> Result<()> {
-    fault(only_old_finished_vms_go, |bed| {
-        let front_end = bed.start_with_data()?;
-        add_finished(bed, "old", &days_ago(31))?;
-        add_finished(bed, "recent", &days_ago(29))?;
-        add_finished(bed, "undated", "0")?;
-        add_migrated(bed)?;
-        ensure!(purge(&front_end).is_err() && finished(bed)? == "old recent undated");
+#[fault]
+fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    add_finished(bed, "old", &days_ago(31))?;
+    add_finished(bed, "recent", &days_ago(29))?;
+    add_finished(bed, "undated", "0")?;
+    add_migrated(bed)?;
+    ensure!(purge(&front_end).is_err() && finished(bed)? == "old recent undated");
 
-        bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
-        bed.pod.set("ONEPOD_PURGE_HISTORY", "yes");
-        let mut front_end = restart(bed, front_end)?;
-        front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
-        let refusal = format!("{:?}", purge(&front_end));
-        ensure!(
-            refusal.contains("quiesced") && finished(bed)?.contains("old"),
-            "{refusal}"
-        );
-        front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
+    bed.pod.set("ONEPOD_PURGE_HISTORY", "yes");
+    let mut front_end = restart(bed, front_end)?;
+    front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+    let refusal = format!("{:?}", purge(&front_end));
+    ensure!(
+        refusal.contains("quiesced") && finished(bed)?.contains("old"),
+        "{refusal}"
+    );
+    front_end.exec(&[], &["onepod", "resume"])?.success()?;
 
-        for deleted in ["deleted 1 virtual machine;", "deleted 0 virtual machines;"] {
-            purge(&front_end)?;
-            front_end.wait_output(deleted)?;
-            ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
-        }
-        front_end.wait_output("the history had 6 records, and has 4 now")?;
-        front_end.wait_output("the history had 4 records, and has 4 now")?;
-        let records = bed.database.query("SELECT COUNT(*) FROM opennebula.history")?;
-        ensure!(records.trim() == "4", "{records} records of history");
-        let metrics = front_end.get("/metrics")?.success()?;
-        for line in [
-            "\nonepod_database_finished_vms 2\n",
-            "\nonepod_database_size_bytes{table=\"vm_pool\"} ",
-        ] {
-            ensure!(metrics.contains(line), "{metrics}");
-        }
-        bed.check_data()
-    })
+    for deleted in ["deleted 1 virtual machine;", "deleted 0 virtual machines;"] {
+        purge(&front_end)?;
+        front_end.wait_output(deleted)?;
+        ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
+    }
+    front_end.wait_output("the history had 6 records, and has 4 now")?;
+    front_end.wait_output("the history had 4 records, and has 4 now")?;
+    let records = bed.database.query("SELECT COUNT(*) FROM opennebula.history")?;
+    ensure!(records.trim() == "4", "{records} records of history");
+    let metrics = front_end.get("/metrics")?.success()?;
+    for line in [
+        "\nonepod_database_finished_vms 2\n",
+        "\nonepod_database_size_bytes{table=\"vm_pool\"} ",
+    ] {
+        ensure!(metrics.contains(line), "{metrics}");
+    }
+    bed.check_data()
 }

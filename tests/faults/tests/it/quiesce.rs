@@ -43,152 +43,128 @@ pub(crate) fn expect_quiesced(bed: &TestBed, front_end: &Container, cause: &str)
 
 /// An upgrade does not replace the pod. Changes are accepted again: at once, after the time to hold, or with the hook of a rollback. That
 /// hook does not end what an administrator has begun.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn abandoned_upgrade_accepts_changes_again() -> Result<()> {
-    fault(abandoned_upgrade_accepts_changes_again, |bed| {
-        let front_end = bed.start_with_data()?;
-        let original = bed.image.read(SCHEMA)?;
-        let hook = |line: &str, hold: &str| {
-            bed.image.write(SCHEMA, &original.replace("'7.", line), 0o644)?;
-            let command = ["onepod", "quiesce", "--before-upgrade"];
-            front_end
-                .exec(&[("ONEPOD_QUIESCE_HOLD", hold)], &command)?
-                .success()
-        };
-        let upgrade = |hold| hook("'8.", hold);
-        let rollback = || hook("'7.", "0");
-        let expect_resumed = || {
-            bed.check_writable()?;
-            let quiesced = &front_end.status()?["quiesced"];
-            ensure!(quiesced.is_null(), "{quiesced}");
-            Ok(())
-        };
-        upgrade("0")?;
-        expect_resumed()?;
-
-        upgrade("3600")?;
-        expect_quiesced(bed, &front_end, "an upgrade")?;
-        rollback()?;
-        expect_resumed()?;
-
-        upgrade("3600")?;
-        upgrade("3")?;
-        until("changes are accepted", Duration::from_secs(20), expect_resumed)?;
-
-        front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
-        upgrade("0")?;
-        rollback()?;
-        expect_quiesced(bed, &front_end, "`onepod quiesce`")?;
-        let polls = front_end.output().matches("one.zone.info invoked").count();
-        ensure!(polls == 0, "the log has {polls} polls of the zone");
+#[fault]
+fn abandoned_upgrade_accepts_changes_again(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    let original = bed.image.read(SCHEMA)?;
+    let hook = |line: &str, hold: &str| {
+        bed.image.write(SCHEMA, &original.replace("'7.", line), 0o644)?;
+        let command = ["onepod", "quiesce", "--before-upgrade"];
+        front_end
+            .exec(&[("ONEPOD_QUIESCE_HOLD", hold)], &command)?
+            .success()
+    };
+    let upgrade = |hold| hook("'8.", hold);
+    let rollback = || hook("'7.", "0");
+    let expect_resumed = || {
+        bed.check_writable()?;
+        let quiesced = &front_end.status()?["quiesced"];
+        ensure!(quiesced.is_null(), "{quiesced}");
         Ok(())
-    })
+    };
+    upgrade("0")?;
+    expect_resumed()?;
+
+    upgrade("3600")?;
+    expect_quiesced(bed, &front_end, "an upgrade")?;
+    rollback()?;
+    expect_resumed()?;
+
+    upgrade("3600")?;
+    upgrade("3")?;
+    until("changes are accepted", Duration::from_secs(20), expect_resumed)?;
+
+    front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+    upgrade("0")?;
+    rollback()?;
+    expect_quiesced(bed, &front_end, "`onepod quiesce`")?;
+    let polls = front_end.output().matches("one.zone.info invoked").count();
+    ensure!(polls == 0, "the log has {polls} polls of the zone");
+    Ok(())
 }
 
 /// A virtual machine stays in PROLOG: the command names it, and OpenNebula accepts changes again. Once it runs, changes are refused
 /// until the next start, or until somebody ends it.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn operations_end_before_a_stop() -> Result<()> {
-    fault(operations_end_before_a_stop, |bed| {
-        const RUNNING: u32 = 3;
-        let mut front_end = bed.start_with_data()?;
-        set_state(bed, PROLOG)?;
-        let output = front_end.exec(&[], &["onepod", "quiesce", "--timeout", "1"])?;
-        ensure!(
-            output.code == 1 && output.stderr.contains("VM 0 (PROLOG)"),
-            "{}",
-            output.text()
-        );
-        bed.check_writable()?;
+#[fault]
+fn operations_end_before_a_stop(bed: &mut TestBed) -> Result<()> {
+    const RUNNING: u32 = 3;
+    let mut front_end = bed.start_with_data()?;
+    set_state(bed, PROLOG)?;
+    let output = front_end.exec(&[], &["onepod", "quiesce", "--timeout", "1"])?;
+    ensure!(
+        output.code == 1 && output.stderr.contains("VM 0 (PROLOG)"),
+        "{}",
+        output.text()
+    );
+    bed.check_writable()?;
 
-        set_state(bed, RUNNING)?;
-        let quiesce = ["onepod", "quiesce"];
-        front_end.exec(&[], &quiesce)?.success()?;
-        let refused = bed.check_writable().err().map(|error| error.to_string());
-        ensure!(
-            refused
-                .as_ref()
-                .is_some_and(|reason| reason.contains("zone disabled")),
-            "changes are not refused: {refused:?}"
-        );
-        ensure!(
-            bed.call("one.hostpool.info", &[]).is_ok(),
-            "objects cannot be read"
-        );
-        front_end.exec(&[], &["onepod", "resume"])?.success()?;
-        bed.check_writable()?;
-        front_end.exec(&[], &quiesce)?.success()?;
-        front_end.stop()?;
-        drop(front_end);
-        bed.pod.replace_empty_dirs()?;
-        bed.start_again()?.stop()
-    })
+    set_state(bed, RUNNING)?;
+    let quiesce = ["onepod", "quiesce"];
+    front_end.exec(&[], &quiesce)?.success()?;
+    let refused = bed.check_writable().err().map(|error| error.to_string());
+    ensure!(
+        refused
+            .as_ref()
+            .is_some_and(|reason| reason.contains("zone disabled")),
+        "changes are not refused: {refused:?}"
+    );
+    ensure!(
+        bed.call("one.hostpool.info", &[]).is_ok(),
+        "objects cannot be read"
+    );
+    front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    bed.check_writable()?;
+    front_end.exec(&[], &quiesce)?.success()?;
+    front_end.stop()?;
+    drop(front_end);
+    bed.pod.replace_empty_dirs()?;
+    bed.start_again()?.stop()
 }
 
 /// Before an upgrade, the new image asks the running OpenNebula: it refuses to go back to an older schema, and does nothing if the schema
 /// stays the same or if OpenNebula does not run.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn older_image_is_refused_before_the_upgrade() -> Result<()> {
-    fault(older_image_is_refused_before_the_upgrade, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let original = bed.image.read(SCHEMA)?;
-        for (line, code, expected, is_quiesced) in [
-            ("'7.", 0, "no migration is needed", false),
-            ("'6.", 1, "cannot be downgraded", false),
-            ("'8.", 0, "refuses changes", true),
-        ] {
-            bed.image.write(SCHEMA, &original.replace("'7.", line), 0o644)?;
-            let output = front_end.exec(&[], &["onepod", "quiesce", "--before-upgrade"])?;
-            ensure!(
-                output.code == code && output.text().contains(expected),
-                "{line}: exit code {}: {}",
-                output.code,
-                output.text()
-            );
-            ensure!(bed.check_writable().is_err() == is_quiesced, "{line}");
-        }
-        bed.image.write(SCHEMA, &original, 0o644)?;
-        front_end.stop()
-    })
+#[fault]
+fn older_image_is_refused_before_the_upgrade(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let original = bed.image.read(SCHEMA)?;
+    for (line, code, expected, is_quiesced) in [
+        ("'7.", 0, "no migration is needed", false),
+        ("'6.", 1, "cannot be downgraded", false),
+        ("'8.", 0, "refuses changes", true),
+    ] {
+        bed.image.write(SCHEMA, &original.replace("'7.", line), 0o644)?;
+        let output = front_end.exec(&[], &["onepod", "quiesce", "--before-upgrade"])?;
+        ensure!(
+            output.code == code && output.text().contains(expected),
+            "{line}: exit code {}: {}",
+            output.code,
+            output.text()
+        );
+        ensure!(bed.check_writable().is_err() == is_quiesced, "{line}");
+    }
+    bed.image.write(SCHEMA, &original, 0o644)?;
+    front_end.stop()
 }
 
 /// After an upgrade, hypervisors that did not get the new drivers are named, and nothing is tried again.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn hosts_without_the_new_drivers_are_named() -> Result<()> {
-    fault(hosts_without_the_new_drivers_are_named, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        crate::drivers::wait_for_hosts(bed)?;
-        for _ in 0..2 {
-            front_end
-                .exec(&[], &["onepod", "restart", "sync-hosts"])?
-                .success()?;
-        }
-        let status = front_end.status()?;
-        let errors = status["errors"].as_array().into_iter().flatten();
-        let of_hosts: Vec<_> = errors.filter(|error| error["source"] == "hosts").collect();
-        ensure!(
-            of_hosts.len() == 1
-                && of_hosts[0]["times"] == 1
-                && of_hosts[0].to_string().contains("could not be copied to"),
-            "{}",
-            status["errors"]
-        );
-        front_end.stop()
-    })
+#[fault]
+fn hosts_without_the_new_drivers_are_named(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    crate::drivers::wait_for_hosts(bed)?;
+    for _ in 0..2 {
+        front_end
+            .exec(&[], &["onepod", "restart", "sync-hosts"])?
+            .success()?;
+    }
+    let status = front_end.status()?;
+    let errors = status["errors"].as_array().into_iter().flatten();
+    let of_hosts: Vec<_> = errors.filter(|error| error["source"] == "hosts").collect();
+    ensure!(
+        of_hosts.len() == 1
+            && of_hosts[0]["times"] == 1
+            && of_hosts[0].to_string().contains("could not be copied to"),
+        "{}",
+        status["errors"]
+    );
+    front_end.stop()
 }

@@ -45,48 +45,42 @@ exec "$0.image" "$@"
 "#;
 
 /// The pod is killed in each step of a backup. The next backup is complete, and the one before is still there.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn killed_backup_harms_no_other() -> Result<()> {
-    fault(killed_backup_harms_no_other, |bed| {
-        configure(bed)?;
-        bed.image.replace_program(RESTIC, STOPPING_RESTIC)?;
-        let mut front_end = bed.start_with_data()?;
-        back_up(&front_end)?;
-        let list = ["onepod", "backup", "list"];
-        for (complete, step) in ["--stdin-filename", "--exclude-caches", "forget"]
-            .iter()
-            .enumerate()
-        {
-            fs::write(bed.pod.path("tmp/stop-at"), step)?;
-            if *step == "forget" {
-                leave_a_dump(bed, &front_end)?;
-            }
-            thread::scope(|scope| {
-                let backup = scope.spawn(|| front_end.exec(&[], &["onepod", "backup", "now"]));
-                kill_half_way(&bed.pod, &front_end)?;
-                let output = backup.join().ok().context("the backup's thread")??;
-                ensure!(output.code != 0, "{}", output.text());
-                Ok(())
-            })?;
-            front_end.wait()?;
-            drop(front_end);
-            bed.pod.replace_empty_dirs()?;
-            front_end = bed.start_again()?;
-            let backups = front_end.exec(&[], &list)?.success()?;
-            // The one that was killed while it removed old backups is complete.
-            let expected = 1 + complete + usize::from(*step == "forget");
-            ensure!(backups.lines().count() == 1 + expected, "{step}: {backups}");
-            if *step != "forget" {
-                back_up(&front_end)?;
-            }
+#[fault]
+fn killed_backup_harms_no_other(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    bed.image.replace_program(RESTIC, STOPPING_RESTIC)?;
+    let mut front_end = bed.start_with_data()?;
+    back_up(&front_end)?;
+    let list = ["onepod", "backup", "list"];
+    for (complete, step) in ["--stdin-filename", "--exclude-caches", "forget"]
+        .iter()
+        .enumerate()
+    {
+        fs::write(bed.pod.path("tmp/stop-at"), step)?;
+        if *step == "forget" {
+            leave_a_dump(bed, &front_end)?;
         }
-        front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
-        front_end.stop()
-    })
+        thread::scope(|scope| {
+            let backup = scope.spawn(|| front_end.exec(&[], &["onepod", "backup", "now"]));
+            kill_half_way(&bed.pod, &front_end)?;
+            let output = backup.join().ok().context("the backup's thread")??;
+            ensure!(output.code != 0, "{}", output.text());
+            Ok(())
+        })?;
+        front_end.wait()?;
+        drop(front_end);
+        bed.pod.replace_empty_dirs()?;
+        front_end = bed.start_again()?;
+        let backups = front_end.exec(&[], &list)?.success()?;
+        // The one that was killed while it removed old backups is complete.
+        let expected = 1 + complete + usize::from(*step == "forget");
+        ensure!(backups.lines().count() == 1 + expected, "{step}: {backups}");
+        if *step != "forget" {
+            back_up(&front_end)?;
+        }
+    }
+    front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
+    front_end.stop()
 }
 
 /// Lets a backup fail after its dump, so that the next one has something to remove.
@@ -109,50 +103,44 @@ pub(crate) fn kill_half_way(pod: &Pod, front_end: &Container) -> Result<()> {
 }
 
 /// Two clouds with one repository, which an older restic has made: neither gets the backups of the other, and neither removes them.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn two_clouds_share_a_repository() -> Result<()> {
-    fault(two_clouds_share_a_repository, |bed| {
-        configure(bed)?;
-        // The format of restic before 0.14.
-        restic(bed, &["init", "--repository-version", "1"])?;
-        bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
-        let mut front_end = bed.start_with_data()?;
+#[fault]
+fn two_clouds_share_a_repository(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    // The format of restic before 0.14.
+    restic(bed, &["init", "--repository-version", "1"])?;
+    bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
+    let mut front_end = bed.start_with_data()?;
+    back_up(&front_end)?;
+    front_end.stop()?;
+    drop(front_end);
+    let first = bed.pod.secret().get("one-key").cloned();
+
+    lose_everything(bed)?;
+    bed.pod.set_secret("one-key", Some(&hexadecimal(64)))?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    for _ in 0..2 {
         back_up(&front_end)?;
-        front_end.stop()?;
-        drop(front_end);
-        let first = bed.pod.secret().get("one-key").cloned();
+    }
+    let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
+    ensure!(
+        list.lines().count() == 4,
+        "the backups of both clouds in:\n{list}"
+    );
+    front_end.stop()?;
+    drop(front_end);
 
-        lose_everything(bed)?;
-        bed.pod.set_secret("one-key", Some(&hexadecimal(64)))?;
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        for _ in 0..2 {
-            back_up(&front_end)?;
-        }
-        let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
-        ensure!(
-            list.lines().count() == 4,
-            "the backups of both clouds in:\n{list}"
-        );
-        front_end.stop()?;
-        drop(front_end);
-
-        lose_everything(bed)?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        let file = bed
-            .pod
-            .environment
-            .remove("ONE_KEY_FILE")
-            .context("no ONE_KEY_FILE")?;
-        bed.expect_refusal(1, &["several clouds", "ONE_KEY"])?;
-        bed.pod.set("ONE_KEY_FILE", &file);
-        bed.pod.set_secret("one-key", first.as_deref())?;
-        bed.start_again()?.stop()
-    })
+    lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let file = bed
+        .pod
+        .environment
+        .remove("ONE_KEY_FILE")
+        .context("no ONE_KEY_FILE")?;
+    bed.expect_refusal(1, &["several clouds", "ONE_KEY"])?;
+    bed.pod.set("ONE_KEY_FILE", &file);
+    bed.pod.set_secret("one-key", first.as_deref())?;
+    bed.start_again()?.stop()
 }
 
 /// Runs restic on the repository, from outside of the pod.
@@ -183,69 +171,63 @@ pub(crate) fn give(path: &Path) -> Result<()> {
 }
 
 /// The error says what to do, and the front-end works on.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn useless_repository_is_explained() -> Result<()> {
+#[fault]
+fn useless_repository_is_explained(bed: &mut TestBed) -> Result<()> {
     // restic tries a refused connection again and again.
-    fault(useless_repository_is_explained, |bed| {
-        configure(bed)?;
-        namespaces::mount_memory(&bed.pod.path("-backup"), "size=1m,mode=2777,uid=0,gid=9869")?;
-        let mut front_end = bed.start_with_data()?;
-        // Random data cannot be compressed.
-        fs::write(bed.pod.volume().join("datastores/1/image"), hexadecimal(8 << 20))?;
-        let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-        ensure!(
-            failed.stderr.contains("The repository is full"),
-            "{}",
-            failed.text()
-        );
-        bed.image.replace_program(RESTIC, HANGING_RESTIC)?;
-        let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-        ensure!(
-            failed.stderr.contains("The repository is full"),
-            "{}",
-            failed.text()
-        );
-        bed.image.restore_program(RESTIC)?;
-        bed.check_data()?;
-        front_end.stop()?;
-        drop(front_end);
+    configure(bed)?;
+    namespaces::mount_memory(&bed.pod.path("-backup"), "size=1m,mode=2777,uid=0,gid=9869")?;
+    let mut front_end = bed.start_with_data()?;
+    // Random data cannot be compressed.
+    fs::write(bed.pod.volume().join("datastores/1/image"), hexadecimal(8 << 20))?;
+    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
+    ensure!(
+        failed.stderr.contains("The repository is full"),
+        "{}",
+        failed.text()
+    );
+    bed.image.replace_program(RESTIC, HANGING_RESTIC)?;
+    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
+    ensure!(
+        failed.stderr.contains("The repository is full"),
+        "{}",
+        failed.text()
+    );
+    bed.image.restore_program(RESTIC)?;
+    bed.check_data()?;
+    front_end.stop()?;
+    drop(front_end);
 
-        refuse_all_requests()?;
-        bed.pod.environment.remove("ONEPOD_BACKUP_REPOSITORY");
-        set_secret(
-            bed,
-            "ONEPOD_BACKUP_REPOSITORY",
-            "rest:http://user:rest-password@127.0.0.1:9000/",
-        )?;
-        bed.secrets.add("password of the address", "rest-password");
-        let mut front_end = bed.start_again()?;
-        let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-        ensure!(
-            failed.stderr.contains("Check the login and its rights"),
-            "{}",
-            failed.text()
-        );
-        front_end.stop()?;
-        drop(front_end);
+    refuse_all_requests()?;
+    bed.pod.environment.remove("ONEPOD_BACKUP_REPOSITORY");
+    set_secret(
+        bed,
+        "ONEPOD_BACKUP_REPOSITORY",
+        "rest:http://user:rest-password@127.0.0.1:9000/",
+    )?;
+    bed.secrets.add("password of the address", "rest-password");
+    let mut front_end = bed.start_again()?;
+    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
+    ensure!(
+        failed.stderr.contains("Check the login and its rights"),
+        "{}",
+        failed.text()
+    );
+    front_end.stop()?;
+    drop(front_end);
 
-        set_secret(
-            bed,
-            "ONEPOD_BACKUP_REPOSITORY",
-            "rest:http://user:rest-password@127.0.0.1:9009/",
-        )?;
-        let mut front_end = bed.start_again()?;
-        let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-        ensure!(
-            failed.stderr.contains("Check the address of the repository"),
-            "{}",
-            failed.text()
-        );
-        front_end.stop()
-    })
+    set_secret(
+        bed,
+        "ONEPOD_BACKUP_REPOSITORY",
+        "rest:http://user:rest-password@127.0.0.1:9009/",
+    )?;
+    let mut front_end = bed.start_again()?;
+    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
+    ensure!(
+        failed.stderr.contains("Check the address of the repository"),
+        "{}",
+        failed.text()
+    );
+    front_end.stop()
 }
 
 /// Starts an HTTP server that answers 403.

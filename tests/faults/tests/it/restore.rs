@@ -19,103 +19,91 @@ use crate::pods::add_second;
 use crate::repository::{RESTIC, kill_half_way};
 
 /// After one restore over the database, nothing rewinds it: no mistyped id, removed token, refused import or earlier value.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_request_counts_once() -> Result<()> {
-    fault(a_request_counts_once, |bed| {
-        configure(bed)?;
-        let front_end = bed.start_with_data()?;
-        back_up(&front_end)?;
-        bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
-        bed.pod.set("ONEPOD_RESTORE_TOKEN", "first");
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "0badc0de");
-        let front_end = restart(bed, front_end)?;
-        let said = notes(&front_end)?;
-        ensure!(
-            said.contains("nothing was restored") && said.contains("no backup 0badc0de"),
-            "{said}"
-        );
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        let front_end = restart(bed, front_end)?;
-        ensure!(
-            notes(&front_end)?.contains("the database that was replaced"),
-            "it was not restored"
-        );
-        bed.pod.set("ONEPOD_RESTORE_TOKEN", "second");
-        let mut front_end = restart(bed, front_end)?;
-        ensure!(
-            notes(&front_end)?.contains("the database that was replaced"),
-            "a new token does not restore"
-        );
-        // `restart` fails without this from now on.
-        bed.create_data()?;
-        front_end.stop()?;
-        drop(front_end);
+#[fault]
+fn a_request_counts_once(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let front_end = bed.start_with_data()?;
+    back_up(&front_end)?;
+    bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    bed.pod.set("ONEPOD_RESTORE_TOKEN", "first");
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "0badc0de");
+    let front_end = restart(bed, front_end)?;
+    let said = notes(&front_end)?;
+    ensure!(
+        said.contains("nothing was restored") && said.contains("no backup 0badc0de"),
+        "{said}"
+    );
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let front_end = restart(bed, front_end)?;
+    ensure!(
+        notes(&front_end)?.contains("the database that was replaced"),
+        "it was not restored"
+    );
+    bed.pod.set("ONEPOD_RESTORE_TOKEN", "second");
+    let mut front_end = restart(bed, front_end)?;
+    ensure!(
+        notes(&front_end)?.contains("the database that was replaced"),
+        "a new token does not restore"
+    );
+    // `restart` fails without this from now on.
+    bed.create_data()?;
+    front_end.stop()?;
+    drop(front_end);
 
-        let maintenance = start_maintenance(bed)?;
-        fs::write(
-            bed.pod.path("tmp/other.sql"),
-            "-- MariaDB dump\nCREATE TABLE `posts` (`id` int);\n-- Dump completed\n",
-        )?;
-        let refused = maintenance.exec(
-            &[],
-            &["onepod", "import", "/tmp/other.sql", "--overwrite", "opennebula"],
-        )?;
-        ensure!(
-            refused.text().contains("not of OpenNebula") && refused.text().contains("Nothing was changed"),
-            "{}",
-            refused.text()
-        );
-        let front_end = restart(bed, maintenance)?;
-        bed.pod.environment.remove("ONEPOD_RESTORE_TOKEN");
-        let mut front_end = restart(bed, front_end)?;
-        front_end.stop()?;
-        drop(front_end);
-        // The database remembers by itself.
-        bed.pod.set("ONEPOD_RESTORE_TOKEN", "first");
-        bed.pod.replace_volume()?;
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        bed.check_database()?;
-        front_end.stop()
-    })
+    let maintenance = start_maintenance(bed)?;
+    fs::write(
+        bed.pod.path("tmp/other.sql"),
+        "-- MariaDB dump\nCREATE TABLE `posts` (`id` int);\n-- Dump completed\n",
+    )?;
+    let refused = maintenance.exec(
+        &[],
+        &["onepod", "import", "/tmp/other.sql", "--overwrite", "opennebula"],
+    )?;
+    ensure!(
+        refused.text().contains("not of OpenNebula") && refused.text().contains("Nothing was changed"),
+        "{}",
+        refused.text()
+    );
+    let front_end = restart(bed, maintenance)?;
+    bed.pod.environment.remove("ONEPOD_RESTORE_TOKEN");
+    let mut front_end = restart(bed, front_end)?;
+    front_end.stop()?;
+    drop(front_end);
+    // The database remembers by itself.
+    bed.pod.set("ONEPOD_RESTORE_TOKEN", "first");
+    bed.pod.replace_volume()?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    bed.check_database()?;
+    front_end.stop()
 }
 
 /// An empty database gets no empty cloud and no old backup without a word.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_loss_is_not_hidden() -> Result<()> {
-    fault(a_loss_is_not_hidden, |bed| {
-        configure(bed)?;
-        let mut front_end = bed.start_with_data()?;
-        let old = back_up(&front_end)?;
-        front_end.stop()?;
-        drop(front_end);
-        bed.database.clear()?;
-        expect_wait(
-            bed,
-            &[&old, "ONEPOD_RESTORE_SNAPSHOT=latest", "ONEPOD_START_EMPTY=yes"],
-        )?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &old);
-        let mut front_end = bed.start_again()?;
-        bed.create_data()?;
-        let new = back_up(&front_end)?;
-        front_end.stop()?;
-        drop(front_end);
+#[fault]
+fn a_loss_is_not_hidden(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let mut front_end = bed.start_with_data()?;
+    let old = back_up(&front_end)?;
+    front_end.stop()?;
+    drop(front_end);
+    bed.database.clear()?;
+    expect_wait(
+        bed,
+        &[&old, "ONEPOD_RESTORE_SNAPSHOT=latest", "ONEPOD_START_EMPTY=yes"],
+    )?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &old);
+    let mut front_end = bed.start_again()?;
+    bed.create_data()?;
+    let new = back_up(&front_end)?;
+    front_end.stop()?;
+    drop(front_end);
 
-        lose_everything(bed)?;
-        expect_wait(bed, &["left from an earlier time", &new])?;
-        bed.pod.environment.remove("ONEPOD_RESTORE_SNAPSHOT");
-        expect_wait(bed, &["the repository has backups", &new])?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        bed.start_again()?.stop()
-    })
+    lose_everything(bed)?;
+    expect_wait(bed, &["left from an earlier time", &new])?;
+    bed.pod.environment.remove("ONEPOD_RESTORE_SNAPSHOT");
+    expect_wait(bed, &["the repository has backups", &new])?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    bed.start_again()?.stop()
 }
 
 /// Starts a front-end that must stay not ready with these words, and stops it.
@@ -127,99 +115,93 @@ pub(crate) fn expect_wait(bed: &mut TestBed, words: &[&str]) -> Result<()> {
 }
 
 /// Datastores on a volume of their own come back, in a drill too. Then the front-end's volume alone is lost and restored.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn mounted_datastores_and_a_lost_volume_are_restored() -> Result<()> {
-    fault(mounted_datastores_and_a_lost_volume_are_restored, |bed| {
-        configure(bed)?;
-        let shared = [
-            "/var/lib/one/datastores",
-            "/var/lib/one/oneform",
-            "/var/lib/one/oneks",
-        ];
-        shared.iter().try_for_each(|mount| bed.pod.add_volume(mount))?;
-        let [image, state] =
-            ["datastores/1/saved", "oneform/state"].map(|file| bed.pod.path(&format!("-var-lib-one-{file}")));
-        let lose_shared = |bed: &TestBed| {
-            let folders = shared.map(|mount| bed.pod.path(&mount.replace('/', "-")));
-            process::run(
-                Command::new("find")
-                    .args(folders)
-                    .args(["-mindepth", "1", "-delete"]),
-            )
-        };
-        let mut front_end = bed.start_with_data()?;
-        let absent = allocate_image(bed, &front_end)?;
-        for file in [&image, &state] {
-            fs::write(file, "saved")?;
-        }
-        let expect_files = || {
-            ensure!(
-                [&image, &state]
-                    .iter()
-                    .all(|file| fs::read(file).is_ok_and(|text| text == b"saved")),
-                "files are missing"
-            );
-            Ok(())
-        };
-        back_up(&front_end)?;
-        front_end.stop()?;
-        drop(front_end);
-        lose_shared(bed)?;
-        drill(bed, &["drill"], 0)?;
-        expect_files().context("after the drill")?;
+#[fault]
+fn mounted_datastores_and_a_lost_volume_are_restored(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let shared = [
+        "/var/lib/one/datastores",
+        "/var/lib/one/oneform",
+        "/var/lib/one/oneks",
+    ];
+    shared.iter().try_for_each(|mount| bed.pod.add_volume(mount))?;
+    let [image, state] =
+        ["datastores/1/saved", "oneform/state"].map(|file| bed.pod.path(&format!("-var-lib-one-{file}")));
+    let lose_shared = |bed: &TestBed| {
+        let folders = shared.map(|mount| bed.pod.path(&mount.replace('/', "-")));
+        process::run(
+            Command::new("find")
+                .args(folders)
+                .args(["-mindepth", "1", "-delete"]),
+        )
+    };
+    let mut front_end = bed.start_with_data()?;
+    let absent = allocate_image(bed, &front_end)?;
+    for file in [&image, &state] {
+        fs::write(file, "saved")?;
+    }
+    let expect_files = || {
+        ensure!(
+            [&image, &state]
+                .iter()
+                .all(|file| fs::read(file).is_ok_and(|text| text == b"saved")),
+            "files are missing"
+        );
+        Ok(())
+    };
+    back_up(&front_end)?;
+    front_end.stop()?;
+    drop(front_end);
+    lose_shared(bed)?;
+    drill(bed, &["drill"], 0)?;
+    expect_files().context("after the drill")?;
 
-        lose_everything(bed)?;
-        lose_shared(bed)?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        expect_files()?;
-        let said = notes(&front_end)?;
-        ensure!(
-            said.contains(&format!("the files of 1 image are absent: {absent} (lost)")),
-            "{said}"
-        );
-        let newer = bed.call(
-            "one.host.allocate",
-            &[
-                Value::Text("newer.invalid"),
-                Value::Text("kvm"),
-                Value::Text("kvm"),
-                Value::Int(-1),
-            ],
-        )?;
-        front_end.stop()?;
-        drop(front_end);
+    lose_everything(bed)?;
+    lose_shared(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    expect_files()?;
+    let said = notes(&front_end)?;
+    ensure!(
+        said.contains(&format!("the files of 1 image are absent: {absent} (lost)")),
+        "{said}"
+    );
+    let newer = bed.call(
+        "one.host.allocate",
+        &[
+            Value::Text("newer.invalid"),
+            Value::Text("kvm"),
+            Value::Text("kvm"),
+            Value::Int(-1),
+        ],
+    )?;
+    front_end.stop()?;
+    drop(front_end);
 
-        bed.pod.replace_volume()?;
-        fs::write(&image, "newer")?;
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        ensure!(
-            notes(&front_end)?.contains("ONEPOD_RESTORE_VOLUME_ONLY"),
-            "the loss of the volume is hidden"
-        );
-        front_end.stop()?;
-        drop(front_end);
-        bed.pod.set("ONEPOD_RESTORE_VOLUME_ONLY", "yes");
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        bed.login()?;
-        bed.call("one.host.info", &[Value::Int(newer.parse()?)])?;
-        ensure!(
-            bed.pod.volume().join("remotes/hooks/kept").exists(),
-            "the volume was not restored"
-        );
-        ensure!(
-            fs::read(&image)? == b"newer",
-            "an image of the database was rewound"
-        );
-        front_end.stop()
-    })
+    bed.pod.replace_volume()?;
+    fs::write(&image, "newer")?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    ensure!(
+        notes(&front_end)?.contains("ONEPOD_RESTORE_VOLUME_ONLY"),
+        "the loss of the volume is hidden"
+    );
+    front_end.stop()?;
+    drop(front_end);
+    bed.pod.set("ONEPOD_RESTORE_VOLUME_ONLY", "yes");
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    bed.login()?;
+    bed.call("one.host.info", &[Value::Int(newer.parse()?)])?;
+    ensure!(
+        bed.pod.volume().join("remotes/hooks/kept").exists(),
+        "the volume was not restored"
+    );
+    ensure!(
+        fs::read(&image)? == b"newer",
+        "an image of the database was rewound"
+    );
+    front_end.stop()
 }
 
 /// Creates an image, and removes its file. Returns its id.
@@ -245,96 +227,84 @@ fn allocate_image(bed: &TestBed, front_end: &Container) -> Result<String> {
 }
 
 /// A killed `restic check` has left its lock, and nobody can write to the repository. Afterwards the backups get another one.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_locked_read_only_repository_is_restored_and_replaced() -> Result<()> {
+#[fault]
+fn a_locked_read_only_repository_is_restored_and_replaced(bed: &mut TestBed) -> Result<()> {
     const KILLED_CHECK: &str = r#"export RESTIC_REPOSITORY=/backup RESTIC_PASSWORD_FILE=$ONEPOD_BACKUP_PASSWORD_FILE
         until [[ $(ls /backup/locks | grep -v tmp) ]]; do
           "$0" --no-cache check --read-data >/dev/null &
           until [[ $(ls /backup/locks | grep -v tmp) ]] || ! kill -0 $!; do :; done
           kill -KILL $!; wait
         done; chmod -R a-w /backup/*"#;
-    fault(a_locked_read_only_repository_is_restored_and_replaced, |bed| {
-        configure(bed)?;
-        let mut front_end = bed.start_with_data()?;
-        back_up(&front_end)?;
-        front_end
-            .exec(&[], &["bash", "-c", KILLED_CHECK, &format!("/{RESTIC}")])?
-            .success()?;
-        front_end.stop()?;
-        drop(front_end);
-        lose_everything(bed)?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        let mut front_end = bed.start_again()?;
-        front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
+    configure(bed)?;
+    let mut front_end = bed.start_with_data()?;
+    back_up(&front_end)?;
+    front_end
+        .exec(&[], &["bash", "-c", KILLED_CHECK, &format!("/{RESTIC}")])?
+        .success()?;
+    front_end.stop()?;
+    drop(front_end);
+    lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let mut front_end = bed.start_again()?;
+    front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
 
-        bed.pod.add_volume("/second")?;
-        for repository in ["/second/a", "/second/b"] {
-            process::run(
-                Command::new("install")
-                    .args(["-d", "-m", "777"])
-                    .arg(bed.pod.path(&repository.replacen('/', "-", 1))),
-            )?;
-            bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
-            front_end = restart(bed, front_end)?;
-            back_up(&front_end)?;
-        }
-        front_end.stop()?;
-        drop(front_end);
-        bed.pod.add_volume("/third")?;
-        bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/third");
-        let output = drill(bed, &["drill", "--rehearsal"], 0)?;
-        ensure!(output.contains("your data was not tried"), "{output}");
-        Ok(())
-    })
+    bed.pod.add_volume("/second")?;
+    for repository in ["/second/a", "/second/b"] {
+        process::run(
+            Command::new("install")
+                .args(["-d", "-m", "777"])
+                .arg(bed.pod.path(&repository.replacen('/', "-", 1))),
+        )?;
+        bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
+        front_end = restart(bed, front_end)?;
+        back_up(&front_end)?;
+    }
+    front_end.stop()?;
+    drop(front_end);
+    bed.pod.add_volume("/third")?;
+    bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/third");
+    let output = drill(bed, &["drill", "--rehearsal"], 0)?;
+    ensure!(output.contains("your data was not tried"), "{output}");
+    Ok(())
 }
 
 /// One of two front-ends is killed while it restores. The other one restores, and the first one does not do it again.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn two_front_ends_restore_once() -> Result<()> {
-    fault(two_front_ends_restore_once, |bed| {
-        configure(bed)?;
-        let mut second = add_second(bed)?;
-        second.add_volume("/backup")?;
-        fs::remove_dir(second.path("-backup"))?;
-        std::os::unix::fs::symlink(bed.pod.path("-backup"), second.path("-backup"))?;
-        for pod in [&mut bed.pod, &mut second] {
-            pod.set("ONEPOD_OWN_VOLUME", "yes");
-        }
-        let mut first = bed.start_with_data()?;
-        back_up(&first)?;
-        first.stop()?;
-        drop(first);
-        for pod in [&mut bed.pod, &mut second] {
-            pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        }
-        bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
-        bed.image.replace_program("usr/bin/mysql", STUCK_MYSQL)?;
-        let mut first = bed.start()?;
-        kill_half_way(&bed.pod, &first)?;
-        first.wait()?;
-        drop(first);
-        bed.image.restore_program("usr/bin/mysql")?;
-        bed.database
-            .query("CREATE TABLE opennebula.vm_pool (oid INTEGER PRIMARY KEY)")?;
+#[fault]
+fn two_front_ends_restore_once(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let mut second = add_second(bed)?;
+    second.add_volume("/backup")?;
+    fs::remove_dir(second.path("-backup"))?;
+    std::os::unix::fs::symlink(bed.pod.path("-backup"), second.path("-backup"))?;
+    for pod in [&mut bed.pod, &mut second] {
+        pod.set("ONEPOD_OWN_VOLUME", "yes");
+    }
+    let mut first = bed.start_with_data()?;
+    back_up(&first)?;
+    first.stop()?;
+    drop(first);
+    for pod in [&mut bed.pod, &mut second] {
+        pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    }
+    bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    bed.image.replace_program("usr/bin/mysql", STUCK_MYSQL)?;
+    let mut first = bed.start()?;
+    kill_half_way(&bed.pod, &first)?;
+    first.wait()?;
+    drop(first);
+    bed.image.restore_program("usr/bin/mysql")?;
+    bed.database
+        .query("CREATE TABLE opennebula.vm_pool (oid INTEGER PRIMARY KEY)")?;
 
-        let mut other = Container::start(&bed.image, &mut second, Stdout::File)?;
-        other.wait_started()?;
-        bed.check_database()?;
-        bed.create_data()?;
-        bed.pod.replace_empty_dirs()?;
-        let mut first = bed.start()?;
-        first.wait_unready(&["is active"])?;
-        other.signal(Signal::TERM)?;
-        first.wait_started()?;
-        bed.check_database()?;
-        first.stop()
-    })
+    let mut other = Container::start(&bed.image, &mut second, Stdout::File)?;
+    other.wait_started()?;
+    bed.check_database()?;
+    bed.create_data()?;
+    bed.pod.replace_empty_dirs()?;
+    let mut first = bed.start()?;
+    first.wait_unready(&["is active"])?;
+    other.signal(Signal::TERM)?;
+    first.wait_started()?;
+    bed.check_database()?;
+    first.stop()
 }

@@ -19,107 +19,81 @@ const SERVICE: &str = "127.0.0.1:2699";
 
 /// Until the Service leads to the pod, changes are refused, also after a restart. A rollback that has begun keeps it so, and the older
 /// image restores the dump. Once changes are accepted, the rollback is refused, although the API cannot be asked.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn migration_is_undone_until_changes_are_accepted() -> Result<()> {
-    let test = migration_is_undone_until_changes_are_accepted;
-    fault(test, |bed| {
-        let version = create_older(bed)?;
-        let first = start_provisional(bed)?;
-        kill(first)?;
-        let mut front_end = start_provisional(bed)?;
-        let dumps = fs::read_dir(bed.pod.volume().join("backups/db"))?.count();
-        ensure!(dumps == 1, "the restart has migrated again: {dumps} dumps");
+#[fault]
+fn migration_is_undone_until_changes_are_accepted(bed: &mut TestBed) -> Result<()> {
+    let version = create_older(bed)?;
+    let first = start_provisional(bed)?;
+    kill(first)?;
+    let mut front_end = start_provisional(bed)?;
+    let dumps = fs::read_dir(bed.pod.volume().join("backups/db"))?.count();
+    ensure!(dumps == 1, "the restart has migrated again: {dumps} dumps");
 
-        expect_older_hook(bed, &front_end, &version, 0, "restores the dump")?;
-        let _service = TcpListener::bind(SERVICE)?;
-        front_end.wait_output("a rollback has begun")?;
-        expect_quiesced(bed, &front_end, "rollback")?;
-        kill(front_end)?;
-        as_older_image(bed, &version, |bed| {
-            let mut older = start(bed)?;
-            older.wait_output("before it has accepted any change")?;
-            older.wait_output("migrate: done")?;
-            kill(older)
-        })?;
-        ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
+    expect_older_hook(bed, &front_end, &version, 0, "restores the dump")?;
+    let _service = TcpListener::bind(SERVICE)?;
+    front_end.wait_output("a rollback has begun")?;
+    expect_quiesced(bed, &front_end, "rollback")?;
+    kill(front_end)?;
+    as_older_image(bed, &version, |bed| {
+        let mut older = start(bed)?;
+        older.wait_output("before it has accepted any change")?;
+        older.wait_output("migrate: done")?;
+        kill(older)
+    })?;
+    ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
 
-        let mut front_end = start(bed)?;
-        front_end.wait_started()?;
-        until("changes are accepted", Duration::from_secs(5), || {
-            bed.check_data()
-        })?;
-        expect_older_hook(bed, &front_end, &version, 1, "cannot be downgraded")?;
-        kill(front_end)?;
-        expect_older_refused(bed, &version)
-    })
+    let mut front_end = start(bed)?;
+    front_end.wait_started()?;
+    until("changes are accepted", Duration::from_secs(5), || {
+        bed.check_data()
+    })?;
+    expect_older_hook(bed, &front_end, &version, 1, "cannot be downgraded")?;
+    kill(front_end)?;
+    expect_older_refused(bed, &version)
 }
 
 /// Clients can write after the zone is enabled by hand, so an older image must not restore the dump, even if the front-end has not seen the change.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn enabled_zone_confirms_a_migration() -> Result<()> {
-    let test = enabled_zone_confirms_a_migration;
-    fault(test, |bed| {
-        let version = create_older(bed)?;
-        kill(start_provisional(bed)?)?;
-        bed.database
-            .query("UPDATE opennebula.zone_pool SET body = REPLACE(body, '<STATE>1<', '<STATE>0<')")?;
-        expect_older_refused(bed, &version)?;
+#[fault]
+fn enabled_zone_confirms_a_migration(bed: &mut TestBed) -> Result<()> {
+    let version = create_older(bed)?;
+    kill(start_provisional(bed)?)?;
+    bed.database
+        .query("UPDATE opennebula.zone_pool SET body = REPLACE(body, '<STATE>1<', '<STATE>0<')")?;
+    expect_older_refused(bed, &version)?;
 
-        bed.database.set_schema(&version, OLDER)?;
-        let mut front_end = start_provisional(bed)?;
-        front_end.exec(&[], &["onepod", "resume"])?.success()?;
-        front_end.wait_output("the migration is confirmed")?;
-        bed.check_data()?;
-        kill(front_end)?;
-        expect_older_refused(bed, &version)
-    })
+    bed.database.set_schema(&version, OLDER)?;
+    let mut front_end = start_provisional(bed)?;
+    front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    front_end.wait_output("the migration is confirmed")?;
+    bed.check_data()?;
+    kill(front_end)?;
+    expect_older_refused(bed, &version)
 }
 
 /// A restore of the dump was killed after it had dropped the first table. The newer image does not take the rest for its database.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn interrupted_rollback_is_completed() -> Result<()> {
-    fault(interrupted_rollback_is_completed, |bed| {
-        create_older(bed)?;
-        kill(start_provisional(bed)?)?;
-        bed.database.query("DROP TABLE opennebula.acl")?;
-        bed.pod.environment.remove("OPENNEBULA_SERVICE_URL");
-        bed.pod.replace_empty_dirs()?;
-        let _front_end = bed.start_again()?;
-        bed.database.query("SELECT 1 FROM opennebula.acl").map(drop)
-    })
+#[fault]
+fn interrupted_rollback_is_completed(bed: &mut TestBed) -> Result<()> {
+    create_older(bed)?;
+    kill(start_provisional(bed)?)?;
+    bed.database.query("DROP TABLE opennebula.acl")?;
+    bed.pod.environment.remove("OPENNEBULA_SERVICE_URL");
+    bed.pod.replace_empty_dirs()?;
+    let _front_end = bed.start_again()?;
+    bed.database.query("SELECT 1 FROM opennebula.acl").map(drop)
 }
 
 /// The versions in a half-migrated database are newer, and the rollback continues nevertheless.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn rollback_during_a_migration_continues() -> Result<()> {
-    fault(rollback_during_a_migration_continues, |bed| {
-        let version = create_older(bed)?;
-        let mut front_end = start_broken(bed)?;
-        expect_older_hook(bed, &front_end, &version, 0, "restores the dump")?;
-        front_end.stop()?;
-        drop(front_end);
-        as_older_image(bed, &version, |bed| start(bed)?.wait_output("migrate: done"))?;
-        ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
-        let hosts = bed.database.query("SELECT COUNT(*) FROM opennebula.host_pool")?;
-        ensure!(hosts.trim() == "1", "{hosts} hosts");
-        Ok(())
-    })
+#[fault]
+fn rollback_during_a_migration_continues(bed: &mut TestBed) -> Result<()> {
+    let version = create_older(bed)?;
+    let mut front_end = start_broken(bed)?;
+    expect_older_hook(bed, &front_end, &version, 0, "restores the dump")?;
+    front_end.stop()?;
+    drop(front_end);
+    as_older_image(bed, &version, |bed| start(bed)?.wait_output("migrate: done"))?;
+    ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
+    let hosts = bed.database.query("SELECT COUNT(*) FROM opennebula.host_pool")?;
+    ensure!(hosts.trim() == "1", "{hosts} hosts");
+    Ok(())
 }
 
 fn start(bed: &mut TestBed) -> Result<Container> {

@@ -14,64 +14,52 @@ const ONED: &str = "usr/bin/oned";
 const SERVICES: &str = "usr/share/onepod/services.toml";
 
 /// oned exits at once: after five runs the pod exits with 1, and names the service, the count, the exit code and the last lines.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn essential_service_keeps_failing() -> Result<()> {
-    fault(essential_service_keeps_failing, |bed| {
-        bed.create_stopped()?;
-        bed.image
-            .replace_program(ONED, "#!/bin/sh\necho 'no such device' >&2\nexit 3\n")?;
-        bed.pod.replace_empty_dirs()?;
-        bed.pod.timeouts.stop = FAILURE_TIMEOUT;
-        bed.expect_refusal(1, &["oned", "5", "exit code 3", "no such device"])?;
-        let length = bed.pod.termination_message().len();
-        ensure!(length <= 4096, "Kubernetes truncates a message of {length} bytes");
-        bed.image.restore_program(ONED)?;
-        bed.start_again().map(drop)
-    })
+#[fault]
+fn essential_service_keeps_failing(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    bed.image
+        .replace_program(ONED, "#!/bin/sh\necho 'no such device' >&2\nexit 3\n")?;
+    bed.pod.replace_empty_dirs()?;
+    bed.pod.timeouts.stop = FAILURE_TIMEOUT;
+    bed.expect_refusal(1, &["oned", "5", "exit code 3", "no such device"])?;
+    let length = bed.pod.termination_message().len();
+    ensure!(length <= 4096, "Kubernetes truncates a message of {length} bytes");
+    bed.image.restore_program(ONED)?;
+    bed.start_again().map(drop)
 }
 
 /// `OneFlow` never becomes ready: it is restarted, and the pod is ready without it. With oned the pod exits and says why.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn service_never_becomes_ready() -> Result<()> {
-    fault(service_never_becomes_ready, |bed| {
-        bed.create_stopped()?;
-        let services = bed.image.read(SERVICES)?;
-        let oneflow = "usr/lib/one/oneflow/oneflow-server.rb";
-        let program = bed.image.read(oneflow)?;
-        limit_start(bed, &services, "oneflow")?;
-        bed.image.write(oneflow, "loop { sleep 60 }\n", 0o755)?;
-        bed.pod.replace_empty_dirs()?;
-        let mut front_end = bed.start()?;
-        front_end.wait_ready()?;
-        bed.check_database()?;
-        until("OneFlow restarted twice", FAILURE_TIMEOUT, || {
-            let now = front_end.service("oneflow")?;
-            ensure!(now.restarts >= 2, "{}, {} restarts", now.state, now.restarts);
-            Ok(())
-        })?;
-        front_end.wait_ready()?;
-        bed.check_database()?;
-        front_end.stop()?;
-        drop(front_end);
+#[fault]
+fn service_never_becomes_ready(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    let services = bed.image.read(SERVICES)?;
+    let oneflow = "usr/lib/one/oneflow/oneflow-server.rb";
+    let program = bed.image.read(oneflow)?;
+    limit_start(bed, &services, "oneflow")?;
+    bed.image.write(oneflow, "loop { sleep 60 }\n", 0o755)?;
+    bed.pod.replace_empty_dirs()?;
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    bed.check_database()?;
+    until("OneFlow restarted twice", FAILURE_TIMEOUT, || {
+        let now = front_end.service("oneflow")?;
+        ensure!(now.restarts >= 2, "{}, {} restarts", now.state, now.restarts);
+        Ok(())
+    })?;
+    front_end.wait_ready()?;
+    bed.check_database()?;
+    front_end.stop()?;
+    drop(front_end);
 
-        bed.image.write(oneflow, &program, 0o644)?;
-        limit_start(bed, &services, "oned")?;
-        bed.image.replace_program(ONED, "#!/bin/sh\nexec sleep 600\n")?;
-        bed.pod.replace_empty_dirs()?;
-        bed.pod.timeouts.stop = FAILURE_TIMEOUT;
-        bed.expect_refusal(1, &["oned", "ready"])?;
-        bed.image.restore_program(ONED)?;
-        bed.image.write(SERVICES, &services, 0o644)?;
-        bed.start_again().map(drop)
-    })
+    bed.image.write(oneflow, &program, 0o644)?;
+    limit_start(bed, &services, "oned")?;
+    bed.image.replace_program(ONED, "#!/bin/sh\nexec sleep 600\n")?;
+    bed.pod.replace_empty_dirs()?;
+    bed.pod.timeouts.stop = FAILURE_TIMEOUT;
+    bed.expect_refusal(1, &["oned", "ready"])?;
+    bed.image.restore_program(ONED)?;
+    bed.image.write(SERVICES, &services, 0o644)?;
+    bed.start_again().map(drop)
 }
 
 /// Gives a service one second to become ready.

@@ -42,190 +42,160 @@ fn wait_for_statements(front_end: &Container) -> Result<()> {
     })
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn oned_is_held_beyond_the_lease_and_continues() -> Result<()> {
-    fault(oned_is_held_beyond_the_lease_and_continues, |bed| {
-        bed.pod.set("ONEPOD_LEASE_DURATION", "7");
-        let mut front_end = bed.start_with_data()?;
-        let oned = front_end.service("oned")?;
+#[fault]
+fn oned_is_held_beyond_the_lease_and_continues(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_LEASE_DURATION", "7");
+    let mut front_end = bed.start_with_data()?;
+    let oned = front_end.service("oned")?;
 
-        bed.database.freeze()?;
-        write_until(bed, "after-a-freeze", |bed| {
-            wait_held(&front_end, true)?;
-            front_end.wait_unready(&["oned"])?;
-            bed.database.thaw()
-        })?;
-        bed.database.kill();
-        write_until(bed, "after-a-restart", |bed| {
-            wait_held(&front_end, true)?;
-            bed.database.start()
-        })?;
+    bed.database.freeze()?;
+    write_until(bed, "after-a-freeze", |bed| {
+        wait_held(&front_end, true)?;
+        front_end.wait_unready(&["oned"])?;
+        bed.database.thaw()
+    })?;
+    bed.database.kill();
+    write_until(bed, "after-a-restart", |bed| {
+        wait_held(&front_end, true)?;
+        bed.database.start()
+    })?;
+    bed.database
+        .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS -1; KILL USER oneadmin")?;
+    write_until(bed, "after-a-refusal", |bed| {
+        wait_held(&front_end, true)?;
         bed.database
-            .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS -1; KILL USER oneadmin")?;
-        write_until(bed, "after-a-refusal", |bed| {
-            wait_held(&front_end, true)?;
-            bed.database
-                .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 0")
-                .map(drop)
-        })?;
-        wait_held(&front_end, false)?;
-        front_end.wait_ready()?;
-        front_end.expect_not_restarted(&oned)?;
-        bed.check_data()?;
+            .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 0")
+            .map(drop)
+    })?;
+    wait_held(&front_end, false)?;
+    front_end.wait_ready()?;
+    front_end.expect_not_restarted(&oned)?;
+    bed.check_data()?;
 
-        // A held oned must not continue on a database that has come back empty.
-        bed.database
-            .query("ALTER USER oneadmin ACCOUNT LOCK; KILL USER oneadmin")?;
-        bed.database.clear()?;
-        bed.database.query("ALTER USER oneadmin ACCOUNT UNLOCK")?;
-        bed.expect_exit(&mut front_end, 1, &["was emptied or replaced"])
-    })
+    // A held oned must not continue on a database that has come back empty.
+    bed.database
+        .query("ALTER USER oneadmin ACCOUNT LOCK; KILL USER oneadmin")?;
+    bed.database.clear()?;
+    bed.database.query("ALTER USER oneadmin ACCOUNT UNLOCK")?;
+    bed.expect_exit(&mut front_end, 1, &["was emptied or replaced"])
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_strict_server_loses_no_write() -> Result<()> {
-    fault(a_strict_server_loses_no_write, |bed| {
-        bed.database
-            .query("SET GLOBAL sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES', autocommit = 0")?;
-        let front_end = bed.start_with_data()?;
-        let oned = front_end.service("oned")?;
-        update(&bed.session(), "it's")?;
-        ensure!(is_stored(bed, "it's")?, "it is not stored as it was sent");
+#[fault]
+fn a_strict_server_loses_no_write(bed: &mut TestBed) -> Result<()> {
+    bed.database
+        .query("SET GLOBAL sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES', autocommit = 0")?;
+    let front_end = bed.start_with_data()?;
+    let oned = front_end.service("oned")?;
+    update(&bed.session(), "it's")?;
+    ensure!(is_stored(bed, "it's")?, "it is not stored as it was sent");
 
-        bed.database
-            .query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 1; KILL USER oneadmin")?;
-        let (socket, session) = (bed.database.socket(), bed.session());
-        thread::scope(|scope| {
-            scope.spawn(|| {
-                let lock = "FLUSH TABLES WITH READ LOCK; SELECT SLEEP(100) AS backup";
-                process::output(
-                    Command::new("mariadb")
-                        .arg("--no-defaults")
-                        .arg("--socket")
-                        .arg(&socket)
-                        .args(["-e", lock]),
-                )
-            });
-            let backup = until("the backup", TIMEOUT, || {
-                let find = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP%'";
-                Ok(bed.database.query(find)?.trim().parse::<u64>()?)
-            })?;
-            let writer = scope.spawn(|| update(&session, "after-a-backup"));
-            let has_failed = wait_for_statements(&front_end);
-            bed.database.query(&format!("KILL {backup}"))?;
-            has_failed?;
-            writer.join().map_err(|_| anyhow!("the writer panicked"))?
+    bed.database
+        .query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 1; KILL USER oneadmin")?;
+    let (socket, session) = (bed.database.socket(), bed.session());
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            let lock = "FLUSH TABLES WITH READ LOCK; SELECT SLEEP(100) AS backup";
+            process::output(
+                Command::new("mariadb")
+                    .arg("--no-defaults")
+                    .arg("--socket")
+                    .arg(&socket)
+                    .args(["-e", lock]),
+            )
+        });
+        let backup = until("the backup", TIMEOUT, || {
+            let find = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP%'";
+            Ok(bed.database.query(find)?.trim().parse::<u64>()?)
         })?;
-        ensure!(is_stored(bed, "after-a-backup")?, "an acknowledged write is lost");
-        front_end.expect_not_restarted(&oned)
-    })
+        let writer = scope.spawn(|| update(&session, "after-a-backup"));
+        let has_failed = wait_for_statements(&front_end);
+        bed.database.query(&format!("KILL {backup}"))?;
+        has_failed?;
+        writer.join().map_err(|_| anyhow!("the writer panicked"))?
+    })?;
+    ensure!(is_stored(bed, "after-a-backup")?, "an acknowledged write is lost");
+    front_end.expect_not_restarted(&oned)
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_write_waits_for_space_on_the_database_disk() -> Result<()> {
-    fault(a_write_waits_for_space_on_the_database_disk, |bed| {
-        bed.database.move_to_own_disk(128)?;
-        bed.database.start()?;
-        let front_end = bed.start_with_data()?;
-        let oned = front_end.service("oned")?;
+#[fault]
+fn a_write_waits_for_space_on_the_database_disk(bed: &mut TestBed) -> Result<()> {
+    bed.database.move_to_own_disk(128)?;
+    bed.database.start()?;
+    let front_end = bed.start_with_data()?;
+    let oned = front_end.service("oned")?;
 
-        let (session, value) = (bed.session(), "large".repeat(100_000));
-        thread::scope(|scope| {
-            let mut writer = None;
-            bed.database.with_full_disk(|| {
-                writer = Some(scope.spawn(|| update(&session, &value)));
-                wait_for_statements(&front_end)?;
-                // It fails more often than an unexplained error may.
-                pause(Duration::from_secs(4));
-                Ok(())
-            })?;
-            writer
-                .and_then(|writer| writer.join().ok())
-                .context("the writer panicked")?
+    let (session, value) = (bed.session(), "large".repeat(100_000));
+    thread::scope(|scope| {
+        let mut writer = None;
+        bed.database.with_full_disk(|| {
+            writer = Some(scope.spawn(|| update(&session, &value)));
+            wait_for_statements(&front_end)?;
+            // It fails more often than an unexplained error may.
+            pause(Duration::from_secs(4));
+            Ok(())
         })?;
-        ensure!(is_stored(bed, &value)?, "an acknowledged write is lost");
-        front_end.expect_not_restarted(&oned)
-    })
+        writer
+            .and_then(|writer| writer.join().ok())
+            .context("the writer panicked")?
+    })?;
+    ensure!(is_stored(bed, &value)?, "an acknowledged write is lost");
+    front_end.expect_not_restarted(&oned)
 }
 
 /// A server in another container may share this directory, so onepod leaves it alone.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn oned_works_without_the_proxy() -> Result<()> {
-    fault(oned_works_without_the_proxy, |bed| {
-        bed.pod.add_volume("/run/mysqld")?;
-        let mut front_end = bed.start_with_data()?;
-        front_end.wait_output("without onepod's proxy")?;
-        bed.database.freeze()?;
-        write_until(bed, "after-a-freeze", |bed| {
-            front_end.wait_unready(&["oned"])?;
-            bed.database.thaw()
-        })?;
-        front_end.wait_ready()?;
-        bed.check_data()
-    })
+#[fault]
+fn oned_works_without_the_proxy(bed: &mut TestBed) -> Result<()> {
+    bed.pod.add_volume("/run/mysqld")?;
+    let mut front_end = bed.start_with_data()?;
+    front_end.wait_output("without onepod's proxy")?;
+    bed.database.freeze()?;
+    write_until(bed, "after-a-freeze", |bed| {
+        front_end.wait_unready(&["oned"])?;
+        bed.database.thaw()
+    })?;
+    front_end.wait_ready()?;
+    bed.check_data()
 }
 
 /// The network fails under a write, and another server answers afterwards. The first one may still execute the write, so it is not sent again.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_write_in_doubt_is_not_repeated() -> Result<()> {
+#[fault]
+fn a_write_in_doubt_is_not_repeated(bed: &mut TestBed) -> Result<()> {
     const DATABASE: &str = "10.9.0.1";
     const POD: &str = "10.9.0.6";
-    fault(a_write_in_doubt_is_not_repeated, |bed| {
-        bed.pod.join_network("pod", POD, DATABASE)?;
-        bed.pod.set("ONEPOD_LISTEN", &format!("{POD}:8080"));
-        bed.pod.write_hosts(POD, DATABASE)?;
-        bed.database.move_to(DATABASE)?;
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        bed.database.query(
+    bed.pod.join_network("pod", POD, DATABASE)?;
+    bed.pod.set("ONEPOD_LISTEN", &format!("{POD}:8080"));
+    bed.pod.write_hosts(POD, DATABASE)?;
+    bed.database.move_to(DATABASE)?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    bed.database.query(
             "CREATE TRIGGER opennebula.slow BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SET @slept = SLEEP(600)",
         )?;
-        let (session, api) = (bed.session(), format!("{POD}:2633").parse()?);
-        let template = [Value::Int(0), Value::Text("IN_DOUBT=1"), Value::Int(1)];
-        let writer = thread::spawn(move || call_at(api, &session, "one.user.update", &template));
-        until("the write at the server", TIMEOUT, || {
-            ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
-            Ok(())
-        })?;
-        let link = |state: &str| process::run(Command::new("ip").args(["link", "set", "pod", state]));
-        link("down")?;
-        bed.database.kill();
-        until("the timeout of the write", Duration::from_mins(1), || {
-            ensure!(front_end.output().contains("statements wait"), "not in the log");
-            Ok(())
-        })?;
-        bed.database.start()?;
-        bed.database.query("DROP TRIGGER opennebula.slow")?;
-        link("up")?;
-        front_end.wait_output("the connection of a write has timed out")?;
-        ensure!(
-            writer.join().is_ok_and(|answer| answer.is_err()),
-            "the write was acknowledged"
-        );
-        let user = bed
-            .database
-            .query("SELECT body FROM opennebula.user_pool WHERE oid = 0")?;
-        ensure!(!user.contains("IN_DOUBT"), "the write was sent again");
+    let (session, api) = (bed.session(), format!("{POD}:2633").parse()?);
+    let template = [Value::Int(0), Value::Text("IN_DOUBT=1"), Value::Int(1)];
+    let writer = thread::spawn(move || call_at(api, &session, "one.user.update", &template));
+    until("the write at the server", TIMEOUT, || {
+        ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
         Ok(())
-    })
+    })?;
+    let link = |state: &str| process::run(Command::new("ip").args(["link", "set", "pod", state]));
+    link("down")?;
+    bed.database.kill();
+    until("the timeout of the write", Duration::from_mins(1), || {
+        ensure!(front_end.output().contains("statements wait"), "not in the log");
+        Ok(())
+    })?;
+    bed.database.start()?;
+    bed.database.query("DROP TRIGGER opennebula.slow")?;
+    link("up")?;
+    front_end.wait_output("the connection of a write has timed out")?;
+    ensure!(
+        writer.join().is_ok_and(|answer| answer.is_err()),
+        "the write was acknowledged"
+    );
+    let user = bed
+        .database
+        .query("SELECT body FROM opennebula.user_pool WHERE oid = 0")?;
+    ensure!(!user.contains("IN_DOUBT"), "the write was sent again");
+    Ok(())
 }

@@ -63,55 +63,37 @@ fn start_with_a_closed_connection(bed: &mut TestBed, number: usize) -> Result<Co
     Ok(front_end)
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_start_outlasts_a_closed_connection() -> Result<()> {
-    fault(a_start_outlasts_a_closed_connection, |bed| {
-        for number in LATER_CONNECTIONS {
-            bed.database.clear()?;
-            bed.pod.replace_volume()?;
-            start_with_a_closed_connection(bed, number)?.stop()?;
-        }
-        Ok(())
-    })
+#[fault]
+fn a_start_outlasts_a_closed_connection(bed: &mut TestBed) -> Result<()> {
+    for number in LATER_CONNECTIONS {
+        bed.database.clear()?;
+        bed.pod.replace_volume()?;
+        start_with_a_closed_connection(bed, number)?.stop()?;
+    }
+    Ok(())
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_start_outlasts_a_stall() -> Result<()> {
-    fault(a_start_outlasts_a_stall, |bed| {
-        bed.pod.set("ONEPOD_LEASE_DURATION", "7");
-        let relay = Relay::start(bed, 2..=2)?;
-        let mut front_end = bed.start()?;
-        let _silent = relay.wait()?;
-        bed.database.freeze()?;
-        front_end.wait_output("cannot renew the lease")?;
-        front_end.wait_output("database: waiting")?;
-        bed.database.thaw()?;
-        front_end.wait_ready()?;
-        front_end.stop()
-    })
+#[fault]
+fn a_start_outlasts_a_stall(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_LEASE_DURATION", "7");
+    let relay = Relay::start(bed, 2..=2)?;
+    let mut front_end = bed.start()?;
+    let _silent = relay.wait()?;
+    bed.database.freeze()?;
+    front_end.wait_output("cannot renew the lease")?;
+    front_end.wait_output("database: waiting")?;
+    bed.database.thaw()?;
+    front_end.wait_ready()?;
+    front_end.stop()
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_shut_out_start_gives_up() -> Result<()> {
-    fault(a_shut_out_start_gives_up, |bed| {
-        bed.pod.timeouts.stop = Duration::from_mins(3);
-        let relay = Relay::start(bed, 2..=usize::MAX)?;
-        thread::spawn(move || relay.chosen.iter().for_each(drop));
-        let mut front_end = bed.start()?;
-        ensure!(front_end.wait()? == 1, "{}", front_end.output());
-        ensure!(front_end.output().contains("database: waiting"));
-        Ok(())
-    })
+#[fault]
+fn a_shut_out_start_gives_up(bed: &mut TestBed) -> Result<()> {
+    bed.pod.timeouts.stop = Duration::from_mins(3);
+    let relay = Relay::start(bed, 2..=usize::MAX)?;
+    thread::spawn(move || relay.chosen.iter().for_each(drop));
+    let mut front_end = bed.start()?;
+    ensure!(front_end.wait()? == 1, "{}", front_end.output());
+    ensure!(front_end.output().contains("database: waiting"));
+    Ok(())
 }

@@ -19,44 +19,38 @@ const DRIVER: &str = "remotes/etc/vnm/OpenNebulaNetwork.conf";
 
 /// From every older line, with MariaDB and with sqlite: data, passwords and changed drivers are there. The table has the seconds
 /// without changes, from the request to stop the old pod.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn upgrades_from_every_line() -> Result<()> {
-    fault(upgrades_from_every_line, |bed| {
-        let with_server = bed.pod.environment.clone();
-        println!("database  from    to      seconds without changes");
-        for backend in ["mysql", "sqlite"] {
-            if backend == "sqlite" {
-                bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
-                bed.pod.set("DB_BACKEND", backend);
-            }
-            for from in LINES {
-                let mut front_end = bed.start_with_data()?;
-                let version = schema(&front_end, backend, bed)?;
-                if from == version {
-                    front_end.stop()?;
-                    lose_everything(bed)?;
-                    break;
-                }
-                let driver = bed.pod.volume().join(DRIVER);
-                let changed = fs::read_to_string(&driver)? + "\n# mine\n";
-                fs::write(&driver, &changed)?;
-                set_schema(&front_end, backend, bed, &version, from)?;
-                let seconds = replace_pod(bed, front_end)?;
-                ensure!(
-                    fs::read_to_string(&driver)? == changed,
-                    "{from}: a changed driver was replaced"
-                );
-                println!("{backend:<9} {from:<7} {version:<7} {seconds:.1}");
-                lose_everything(bed)?;
-            }
-            bed.pod.environment.clone_from(&with_server);
+#[fault]
+fn upgrades_from_every_line(bed: &mut TestBed) -> Result<()> {
+    let with_server = bed.pod.environment.clone();
+    println!("database  from    to      seconds without changes");
+    for backend in ["mysql", "sqlite"] {
+        if backend == "sqlite" {
+            bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
+            bed.pod.set("DB_BACKEND", backend);
         }
-        Ok(())
-    })
+        for from in LINES {
+            let mut front_end = bed.start_with_data()?;
+            let version = schema(&front_end, backend, bed)?;
+            if from == version {
+                front_end.stop()?;
+                lose_everything(bed)?;
+                break;
+            }
+            let driver = bed.pod.volume().join(DRIVER);
+            let changed = fs::read_to_string(&driver)? + "\n# mine\n";
+            fs::write(&driver, &changed)?;
+            set_schema(&front_end, backend, bed, &version, from)?;
+            let seconds = replace_pod(bed, front_end)?;
+            ensure!(
+                fs::read_to_string(&driver)? == changed,
+                "{from}: a changed driver was replaced"
+            );
+            println!("{backend:<9} {from:<7} {version:<7} {seconds:.1}");
+            lose_everything(bed)?;
+        }
+        bed.pod.environment.clone_from(&with_server);
+    }
+    Ok(())
 }
 
 /// Stops the pod and starts a new one; returns the seconds until changes are accepted again.

@@ -19,106 +19,82 @@ use crate::fault;
 pub(crate) const FILLER: &str = "filler";
 
 /// The volume belongs to another user: refused with path, owner and `fsGroup`.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn volume_of_another_user_is_refused() -> Result<()> {
-    fault(volume_of_another_user_is_refused, |bed| {
-        bed.create_stopped()?;
-        let volume = bed.pod.volume();
-        let chown_all = |owner: &str| process::run(Command::new("chown").args(["-R", owner]).arg(&volume));
-        chown_all("1000:1000")?;
-        fs::set_permissions(&volume, Permissions::from_mode(0o755))?;
-        bed.expect_refusal(1, &["/var/lib/one", "1000", "fsGroup"])?;
-        chown_all("9869:9869")?;
-        chown(&volume, Some(0), Some(ONEADMIN))?;
-        fs::set_permissions(&volume, Permissions::from_mode(0o2777))?;
-        bed.start_again().map(drop)
-    })
+#[fault]
+fn volume_of_another_user_is_refused(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    let volume = bed.pod.volume();
+    let chown_all = |owner: &str| process::run(Command::new("chown").args(["-R", owner]).arg(&volume));
+    chown_all("1000:1000")?;
+    fs::set_permissions(&volume, Permissions::from_mode(0o755))?;
+    bed.expect_refusal(1, &["/var/lib/one", "1000", "fsGroup"])?;
+    chown_all("9869:9869")?;
+    chown(&volume, Some(0), Some(ONEADMIN))?;
+    fs::set_permissions(&volume, Permissions::from_mode(0o2777))?;
+    bed.start_again().map(drop)
 }
 
 /// The volume is full at the start: refused with the path and what to do.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn full_volume_is_refused() -> Result<()> {
-    fault(full_volume_is_refused, |bed| {
-        let volume = mount_small(bed)?;
-        bed.create_stopped()?;
-        // Only a start that has a file to write needs space.
-        let missing = files_below(&volume.join("remotes"))
-            .into_iter()
-            .find(|file| fs::metadata(file).is_ok_and(|file| file.len() > 0))
-            .context("the volume has no remotes")?;
-        fs::remove_file(&missing)?;
-        fill(&volume)?;
-        bed.pod.replace_empty_dirs()?;
-        bed.expect_refusal(1, &["/var/lib/one", "enlarge the volume"])?;
-        fs::remove_file(volume.join(FILLER))?;
-        let _front_end = bed.start_again()?;
-        ensure!(missing.exists(), "{} was not restored", missing.display());
-        Ok(())
-    })
+#[fault]
+fn full_volume_is_refused(bed: &mut TestBed) -> Result<()> {
+    let volume = mount_small(bed)?;
+    bed.create_stopped()?;
+    // Only a start that has a file to write needs space.
+    let missing = files_below(&volume.join("remotes"))
+        .into_iter()
+        .find(|file| fs::metadata(file).is_ok_and(|file| file.len() > 0))
+        .context("the volume has no remotes")?;
+    fs::remove_file(&missing)?;
+    fill(&volume)?;
+    bed.pod.replace_empty_dirs()?;
+    bed.expect_refusal(1, &["/var/lib/one", "enlarge the volume"])?;
+    fs::remove_file(volume.join(FILLER))?;
+    let _front_end = bed.start_again()?;
+    ensure!(missing.exists(), "{} was not restored", missing.display());
+    Ok(())
 }
 
 /// The volume becomes full under a running front-end: the API works, oned can restart, and nothing is lost.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn volume_becomes_full() -> Result<()> {
-    fault(volume_becomes_full, |bed| {
-        let volume = mount_small(bed)?;
-        let mut front_end = bed.start_with_data()?;
-        fill(&volume)?;
-        bed.check_data()?;
-        let oned = front_end.service("oned")?;
-        front_end.signal_service(&oned, Signal::KILL)?;
-        front_end.wait_restarted(&oned)?;
-        front_end.wait_ready()?;
-        bed.check_data()?;
-        front_end.expect_alive()?;
-        fs::remove_file(volume.join(FILLER))?;
-        front_end.stop()?;
-        drop(front_end);
-        bed.start_again().map(drop)
-    })
+#[fault]
+fn volume_becomes_full(bed: &mut TestBed) -> Result<()> {
+    let volume = mount_small(bed)?;
+    let mut front_end = bed.start_with_data()?;
+    fill(&volume)?;
+    bed.check_data()?;
+    let oned = front_end.service("oned")?;
+    front_end.signal_service(&oned, Signal::KILL)?;
+    front_end.wait_restarted(&oned)?;
+    front_end.wait_ready()?;
+    bed.check_data()?;
+    front_end.expect_alive()?;
+    fs::remove_file(volume.join(FILLER))?;
+    front_end.stop()?;
+    drop(front_end);
+    bed.start_again().map(drop)
 }
 
 /// The root file system is read-only and nothing needs to write to it. A missing emptyDir is refused by its path.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn missing_empty_dirs_are_named() -> Result<()> {
-    fault(missing_empty_dirs_are_named, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let touched = front_end.exec(&[], &["touch", "/usr/probe", "/etc/probe", "/var/lib/probe"])?;
-        let refusals = touched.stderr.matches("Read-only file system").count();
-        ensure!(
-            touched.code != 0 && refusals == 3,
-            "the root is writable: {}",
-            touched.stderr
-        );
-        front_end.stop()?;
-        drop(front_end);
-        for mount in ["/etc/one", "/run", "/var/log/one"] {
-            bed.pod.replace_empty_dirs()?;
-            bed.pod.without = vec![mount];
-            let code = bed.start()?.wait()?;
-            ensure!(code != 0, "it runs without {mount}");
-            bed.pod.expect_message(&[mount])?;
-        }
-        bed.pod.without.clear();
+#[fault]
+fn missing_empty_dirs_are_named(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let touched = front_end.exec(&[], &["touch", "/usr/probe", "/etc/probe", "/var/lib/probe"])?;
+    let refusals = touched.stderr.matches("Read-only file system").count();
+    ensure!(
+        touched.code != 0 && refusals == 3,
+        "the root is writable: {}",
+        touched.stderr
+    );
+    front_end.stop()?;
+    drop(front_end);
+    for mount in ["/etc/one", "/run", "/var/log/one"] {
         bed.pod.replace_empty_dirs()?;
-        bed.start_again().map(drop)
-    })
+        bed.pod.without = vec![mount];
+        let code = bed.start()?.wait()?;
+        ensure!(code != 0, "it runs without {mount}");
+        bed.pod.expect_message(&[mount])?;
+    }
+    bed.pod.without.clear();
+    bed.pod.replace_empty_dirs()?;
+    bed.start_again().map(drop)
 }
 
 /// Replaces the volume by a small one; returns its path.

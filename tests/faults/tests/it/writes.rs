@@ -30,111 +30,81 @@ fn reject_updates(bed: &TestBed) -> Result<()> {
 }
 
 /// The behaviour of OpenNebula that the proxy exists for. If this fails with a new release, that release has fixed it.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn oned_alone_acknowledges_a_failed_write() -> Result<()> {
-    fault(oned_alone_acknowledges_a_failed_write, |bed| {
-        bed.create_stopped()?;
-        let _oned = bed.start_plain_oned()?;
-        reject_updates(bed)?;
-        update(&bed.session(), "rejected")?;
-        ensure!(!is_stored(bed, "rejected")?, "the write has not failed");
-        Ok(())
-    })
+#[fault]
+fn oned_alone_acknowledges_a_failed_write(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    let _oned = bed.start_plain_oned()?;
+    reject_updates(bed)?;
+    update(&bed.session(), "rejected")?;
+    ensure!(!is_stored(bed, "rejected")?, "the write has not failed");
+    Ok(())
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_write_waits_for_a_read_only_database() -> Result<()> {
-    fault(a_write_waits_for_a_read_only_database, |bed| {
-        bed.encrypt_database()?;
-        let mut front_end = bed.start_with_data()?;
-        let (oned, session) = (front_end.service("oned")?, bed.session());
-        bed.database.query("SET GLOBAL read_only = ON")?;
-        let writer = thread::spawn(move || update(&session, "delayed"));
-        front_end.wait_output("cannot renew the lease")?;
-        bed.database.query("SET GLOBAL read_only = OFF")?;
-        writer.join().map_err(|_| anyhow!("the writer panicked"))??;
-        ensure!(is_stored(bed, "delayed")?, "an acknowledged write is lost");
-        front_end.expect_not_restarted(&oned)
-    })
+#[fault]
+fn a_write_waits_for_a_read_only_database(bed: &mut TestBed) -> Result<()> {
+    bed.encrypt_database()?;
+    let mut front_end = bed.start_with_data()?;
+    let (oned, session) = (front_end.service("oned")?, bed.session());
+    bed.database.query("SET GLOBAL read_only = ON")?;
+    let writer = thread::spawn(move || update(&session, "delayed"));
+    front_end.wait_output("cannot renew the lease")?;
+    bed.database.query("SET GLOBAL read_only = OFF")?;
+    writer.join().map_err(|_| anyhow!("the writer panicked"))??;
+    ensure!(is_stored(bed, "delayed")?, "an acknowledged write is lost");
+    front_end.expect_not_restarted(&oned)
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_write_that_keeps_failing_restarts_oned() -> Result<()> {
-    fault(a_write_that_keeps_failing_restarts_oned, |bed| {
-        let mut front_end = bed.start_with_data()?;
-        let oned = front_end.service("oned")?;
-        reject_updates(bed)?;
-        ensure!(
-            update(&bed.session(), "rejected").is_err(),
-            "a failed write was acknowledged"
-        );
-        bed.database.query("DROP TRIGGER opennebula.reject")?;
-        front_end.wait_output("conflict (error 1213)")?;
-        front_end.wait_restarted(&oned)?;
-        bed.check_data()
-    })
+#[fault]
+fn a_write_that_keeps_failing_restarts_oned(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let oned = front_end.service("oned")?;
+    reject_updates(bed)?;
+    ensure!(
+        update(&bed.session(), "rejected").is_err(),
+        "a failed write was acknowledged"
+    );
+    bed.database.query("DROP TRIGGER opennebula.reject")?;
+    front_end.wait_output("conflict (error 1213)")?;
+    front_end.wait_restarted(&oned)?;
+    bed.check_data()
 }
 
 /// The server would end each session that sends more than `max_allowed_packet`.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_user_cannot_restart_oned_with_a_large_write() -> Result<()> {
-    fault(a_user_cannot_restart_oned_with_a_large_write, |bed| {
-        bed.database.options.push("--max-allowed-packet=64K".to_owned());
-        bed.encrypt_database()?;
-        let front_end = bed.start_with_data()?;
-        let oned = front_end.service("oned")?;
-        for kibibytes in [100, 400, 900] {
-            update(&bed.session(), &"huge".repeat(kibibytes * 256))?;
-        }
-        ensure!(!is_stored(bed, "hugehuge")?, "the write has not failed");
-        bed.check_data()?;
-        front_end.expect_not_restarted(&oned)
-    })
+#[fault]
+fn a_user_cannot_restart_oned_with_a_large_write(bed: &mut TestBed) -> Result<()> {
+    bed.database.options.push("--max-allowed-packet=64K".to_owned());
+    bed.encrypt_database()?;
+    let front_end = bed.start_with_data()?;
+    let oned = front_end.service("oned")?;
+    for kibibytes in [100, 400, 900] {
+        update(&bed.session(), &"huge".repeat(kibibytes * 256))?;
+    }
+    ensure!(!is_stored(bed, "hugehuge")?, "the write has not failed");
+    bed.check_data()?;
+    front_end.expect_not_restarted(&oned)
 }
 
 /// oned outlives a killed PID 1 only for a moment, so a test cannot call it then. Its new connection waits if it holds the
 /// proxy's listening socket itself.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn the_socket_of_the_proxy_lives_as_long_as_oned() -> Result<()> {
+#[fault]
+fn the_socket_of_the_proxy_lives_as_long_as_oned(bed: &mut TestBed) -> Result<()> {
     /// In the column Flags of `/proc/net/unix`.
     const LISTENING: &str = " 00010000 ";
-    fault(the_socket_of_the_proxy_lives_as_long_as_oned, |bed| {
-        bed.encrypt_database()?;
-        let front_end = bed.start_with_data()?;
-        let oned = front_end.pid_of(&front_end.service("oned")?)?;
-        let sockets = fs::read_to_string(format!("/proc/{oned}/net/unix"))?;
-        let listener = sockets
-            .lines()
-            .find(|line| line.contains(LISTENING) && line.ends_with("/mysqld.sock"));
-        let inode = listener
-            .and_then(|line| line.split_whitespace().nth(6))
-            .context("no listening socket")?;
-        let files = fs::read_dir(format!("/proc/{oned}/fd"))?;
-        let mut files = files.filter_map(|file| fs::read_link(file.ok()?.path()).ok());
-        ensure!(
-            files.any(|file| file.ends_with(format!("socket:[{inode}]"))),
-            "oned does not hold it"
-        );
-        Ok(())
-    })
+    bed.encrypt_database()?;
+    let front_end = bed.start_with_data()?;
+    let oned = front_end.pid_of(&front_end.service("oned")?)?;
+    let sockets = fs::read_to_string(format!("/proc/{oned}/net/unix"))?;
+    let listener = sockets
+        .lines()
+        .find(|line| line.contains(LISTENING) && line.ends_with("/mysqld.sock"));
+    let inode = listener
+        .and_then(|line| line.split_whitespace().nth(6))
+        .context("no listening socket")?;
+    let files = fs::read_dir(format!("/proc/{oned}/fd"))?;
+    let mut files = files.filter_map(|file| fs::read_link(file.ok()?.path()).ok());
+    ensure!(
+        files.any(|file| file.ends_with(format!("socket:[{inode}]"))),
+        "oned does not hold it"
+    );
+    Ok(())
 }

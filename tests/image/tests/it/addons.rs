@@ -8,6 +8,7 @@ use std::sync::mpsc;
 use std::thread;
 
 use anyhow::{Context as _, Result, ensure};
+use attributes::contract;
 
 use crate::build_checks::{in_copy, run};
 
@@ -19,11 +20,7 @@ const PACKAGE: &str = "set -e; cd /tmp; rm /mnt/packages; mkdir -p /mnt/packages
     install -m 0700 /dev/null a/var/lib/one/remotes/tm/mine/clone; install -m 0600 /dev/null a/etc/one/mine.conf
     dpkg-deb --build a /mnt/packages/mine.deb";
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn the_files_of_an_added_package_reach_the_pod() -> Result<()> {
     in_copy(the_files_of_an_added_package_reach_the_pod, |_, image| {
         let (_, commands) = PAGE.split_once("target=/mnt/packages \\\n").context("no RUN")?;
@@ -46,11 +43,7 @@ fn the_files_of_an_added_package_reach_the_pod() -> Result<()> {
     })
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn the_login_for_a_repository_stays_in_its_secret() -> Result<()> {
     in_copy(
         the_login_for_a_repository_stays_in_its_secret,

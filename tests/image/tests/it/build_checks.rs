@@ -6,6 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use attributes::contract;
 use support::image::Image;
 use support::namespaces;
 use support::process::{self, Output};
@@ -14,11 +15,7 @@ use crate::unpacked::Unpacked;
 
 const TIMEOUT: Duration = Duration::from_mins(5);
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn missing_programs_and_files_are_named() -> Result<()> {
     in_copy(missing_programs_and_files_are_named, |unpacked, image| {
         run(image, "check.sh", &[])?.success()?;
@@ -54,11 +51,7 @@ fn missing_programs_and_files_are_named() -> Result<()> {
     })
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn unreachable_repositories_are_errors() -> Result<()> {
     in_copy(unreachable_repositories_are_errors, |unpacked, image| {
         fs::create_dir(image.root().join("mnt/key"))?;

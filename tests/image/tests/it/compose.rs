@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
+use attributes::contract;
 use serde_json::Value;
 use support::pod::Identity;
 use support::process;
@@ -12,11 +13,7 @@ use crate::standalone;
 use crate::unpacked::words;
 
 /// runc 1.1.5 ignores the mode of a tmpfs, and uses that of the directory in the image.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn starts_as_in_compose_yaml() -> Result<()> {
     standalone::run(starts_as_in_compose_yaml, Identity::ONEADMIN, |_, standalone| {
         let service = &compose()?["services"]["opennebula"];

@@ -1,6 +1,7 @@
 //! The image's configuration: what a container runtime does without further options.
 
 use anyhow::Result;
+use attributes::contract;
 use serde_json::{Value, json};
 
 use crate::findings::{Findings, text};
@@ -19,11 +20,7 @@ const SECRET: [&str; 7] = [
 ];
 
 /// User, command, stop signal, health check and labels are the published ones, and no secret is in the environment.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn configuration_is_the_published_one() -> Result<()> {
     let image = Unpacked::from_environment()?;
     check(&image.config, &image.release).expect_none()

@@ -3,6 +3,7 @@
 use std::fs;
 
 use anyhow::Result;
+use attributes::contract;
 
 use crate::findings::Findings;
 use crate::rootfs::{self, Entry, Kind};
@@ -25,11 +26,7 @@ const APT: [&str; 2] = ["/etc/apt/", "/usr/share/keyrings/"];
 const MAX_KEY_SIZE: u64 = 64 << 10;
 
 /// No package lists, caches, logs, headers, documentation except copyrights, credentials, or the vendor's repository.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn nothing_superfluous() -> Result<()> {
     let image = Unpacked::from_environment()?;
     let mut findings = Findings::default();

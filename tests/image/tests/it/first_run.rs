@@ -1,6 +1,7 @@
 //! A first start without any setting, a login, and a second start on the same volume.
 
 use anyhow::{Context as _, Result, ensure};
+use attributes::contract;
 use support::container::Container;
 use support::opennebula::TestData;
 use support::pod::Identity;
@@ -20,11 +21,7 @@ const NSS_WRAPPER: [(&str, &str); 3] = [
 ];
 
 /// Ready without any setting. The password that is printed on demand works and is nowhere else, also after a restart.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn runs_without_settings() -> Result<()> {
     standalone::run(runs_without_settings, Identity::ONEADMIN, |_, standalone| {
         start_twice(standalone, |_| Ok(()))
@@ -32,11 +29,7 @@ fn runs_without_settings() -> Result<()> {
 }
 
 /// The same as an arbitrary user: its programs see it as oneadmin, and OpenSSH works in both directions.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn runs_as_an_arbitrary_user() -> Result<()> {
     standalone::run(runs_as_an_arbitrary_user, ARBITRARY, |_, standalone| {
         let host = format!("oneadmin@{}", standalone.pod.hostname);

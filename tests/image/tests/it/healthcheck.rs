@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Error, Result, ensure};
+use attributes::contract;
 use rustix::process::Signal;
 use support::container::Container;
 use support::pod::Identity;
@@ -15,11 +16,7 @@ const START_TIMEOUT: Duration = Duration::from_mins(4);
 const CHANGE_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The health check exits with 0 when the front-end is ready, and with 1 when it is not.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn healthcheck_follows_readiness() -> Result<()> {
     standalone::run(
         healthcheck_follows_readiness,

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
+use attributes::contract;
 
 use crate::findings::{Findings, text};
 use crate::unpacked::{Line, Unpacked};
@@ -11,11 +12,7 @@ use crate::unpacked::{Line, Unpacked};
 const ONEDB: &str = "usr/lib/one/ruby/onedb";
 
 /// `onedb` has the migrator to this release's schema, for the shared and for the local tables.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn migrators_reach_this_release() -> Result<()> {
     let image = Unpacked::from_environment()?;
     check(&image.rootfs, image.line()?).expect_none()

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use attributes::contract;
 use support::pod::Identity;
 use support::wait::until;
 
@@ -10,11 +11,7 @@ use crate::standalone;
 use crate::unpacked::ONEKS;
 
 /// `OneKS` is retried with backoff, the pod is ready, and log and status name what is missing. Before 7.4 it is absent.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn oneks_without_tproxy_is_explained() -> Result<()> {
     standalone::run(
         oneks_without_tproxy_is_explained,

@@ -3,6 +3,7 @@
 use std::fs;
 
 use anyhow::{Context as _, Result};
+use attributes::contract;
 
 use crate::findings::{Findings, text};
 use crate::unpacked::{GRPC_AND_ONEFORM, ONEKS, Unpacked, line};
@@ -69,11 +70,7 @@ struct Package<'a> {
 }
 
 /// OpenNebula's packages of exactly this release, and no superfluous package or program.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn packages_are_of_this_release() -> Result<()> {
     let image = Unpacked::from_environment()?;
     let status = fs::read_to_string(image.rootfs.join(STATUS)).context(STATUS)?;
@@ -89,11 +86,7 @@ fn packages_are_of_this_release() -> Result<()> {
 }
 
 /// Only the optimized onepod has the list.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn scanners_see_the_crates_of_onepod() -> Result<()> {
     let image = Unpacked::from_environment()?;
     let onepod = fs::read(image.rootfs.join(ONEPOD)).context(ONEPOD)?;

@@ -5,6 +5,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use attributes::contract;
 use support::pod::Identity;
 use support::process::run;
 use support::wait::until;
@@ -19,11 +20,7 @@ const GRPC: &str = "2634/tcp";
 const DRIVERS_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// It listens on the ports that the image exposes, and on no others.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn ports_are_the_exposed_ones() -> Result<()> {
     standalone::run(
         ports_are_the_exposed_ones,

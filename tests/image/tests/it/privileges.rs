@@ -3,6 +3,7 @@
 use std::fs;
 
 use anyhow::{Context as _, Result};
+use attributes::contract;
 use rustix::io::Errno;
 
 use crate::findings::Findings;
@@ -10,11 +11,7 @@ use crate::rootfs::{self, Entry, Kind};
 use crate::unpacked::Unpacked;
 
 /// No setuid or setgid file, no file capability, no sudoers; oneadmin is 9869:9869 with the home `/var/lib/one`.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn no_privileges() -> Result<()> {
     let image = Unpacked::from_environment()?;
     let mut findings = Findings::default();

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context as _, Error, Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use support::container::{Container, Service, Stdout};
 use support::image::Image;
 use support::leaks::{ProcessWatcher, Secrets};
@@ -45,10 +45,7 @@ pub(crate) fn run<T: Copy>(
         body(&unpacked, &mut standalone).map_err(|error| {
             standalone.secrets.add_volume(&standalone.pod.volume());
             let logs = standalone.secrets.redacted_tails(standalone.pod.written());
-            Error::msg(format!(
-                "{logs}\n{}",
-                standalone.secrets.redact(&format!("{error:#}"))
-            ))
+            standalone.secrets.failure(&logs, &error)
         })
     })
 }

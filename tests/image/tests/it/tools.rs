@@ -1,6 +1,7 @@
 //! The programs that drivers and commands call work in the restricted container, with the environment of `kubectl exec`.
 
 use anyhow::{Result, ensure};
+use attributes::contract;
 use support::pod::Identity;
 
 use crate::standalone;
@@ -21,11 +22,7 @@ python3 -c 'import decimal, yaml'
 test "$(TZ=Asia/Tokyo date +%z)" = +0900
 "#;
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn programs_of_drivers_and_commands_work() -> Result<()> {
     standalone::run(
         programs_of_drivers_and_commands_work,

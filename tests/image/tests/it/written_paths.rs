@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::fs;
 
 use anyhow::{Result, ensure};
+use attributes::contract;
 use support::opennebula::TestData;
 use support::pod::Identity;
 
@@ -18,11 +19,7 @@ const MAX_EXAMPLES: usize = 3;
 
 /// With a writable root, nothing is written outside of the mounts. `TEST_REPORT` names a file for a table of what is
 /// written below them.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask image contract` prepares it"
-)]
+#[contract]
 fn only_mounts_are_written() -> Result<()> {
     standalone::run(only_mounts_are_written, Identity::ONEADMIN, |_, standalone| {
         standalone.pod.writable_root = true;

@@ -231,7 +231,7 @@ fn the_api_serves_only_its_path_and_method() {
     assert_eq!(http(front.port, "GET /RPC2", "", "").unwrap().status, 405);
     let head = http(front.port, "POST /RPC2", "", "<x/>").unwrap().head;
     assert!(
-        head.contains("Server: Xmlrpc-c_Abyss/1.33.14") && head.contains("Connection: close"),
+        head.contains("server: Xmlrpc-c_Abyss/1.33.14") && head.contains("connection: close"),
         "{head}"
     );
     for port in [front.hook_port, front.monitor_port] {

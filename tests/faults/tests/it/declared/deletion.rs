@@ -13,83 +13,77 @@ fn absent(objects: &[(&str, &[&str])]) -> String {
     format!("cloud:\n{}", objects.iter().map(section).collect::<String>())
 }
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn used_objects_stay() -> Result<()> {
-    fault(used_objects_stay, |bed| {
-        declare(bed, "cloud: {}")?;
-        let (front_end, _) = start(bed)?;
-        by_hand(bed, &front_end, "apply", CLOUD, 0)?;
-        let network = id(bed, "network", "guests")?;
-        bed.call(
-            "one.vn.hold",
-            &[Int(network), Text("LEASES = [IP = 192.0.2.107]")],
-        )?;
-        let vm = allocate_vm(&bed.session(), "CPU = 1\nMEMORY = 64")?;
-        let (host, datastore) = (id(bed, "host", "kvm-1")?, id(bed, "datastore", "scratch")?);
-        bed.call(
-            "one.vm.deploy",
-            &[Int(vm), Int(host), Bool(false), Int(datastore)],
-        )?;
+#[fault]
+fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
+    declare(bed, "cloud: {}")?;
+    let (front_end, _) = start(bed)?;
+    by_hand(bed, &front_end, "apply", CLOUD, 0)?;
+    let network = id(bed, "network", "guests")?;
+    bed.call(
+        "one.vn.hold",
+        &[Int(network), Text("LEASES = [IP = 192.0.2.107]")],
+    )?;
+    let vm = allocate_vm(&bed.session(), "CPU = 1\nMEMORY = 64")?;
+    let (host, datastore) = (id(bed, "host", "kvm-1")?, id(bed, "datastore", "scratch")?);
+    bed.call(
+        "one.vm.deploy",
+        &[Int(vm), Int(host), Bool(false), Int(datastore)],
+    )?;
 
-        refused_changes_write_nothing(bed, &front_end)?;
+    refused_changes_write_nothing(bed, &front_end)?;
 
-        let used = absent(&[
-            ("groups", &["auditors"]),
-            ("users", &["alice"]),
-            ("clusters", &["east"]),
-            ("hosts", &["kvm-1"]),
-            ("datastores", &["scratch", "pictures"]),
-            ("networks", &["guests"]),
-        ]) + "  images: {system: {ensure: absent, owner: alice}}";
-        let run = by_hand(bed, &front_end, "apply", &used, 1)?;
+    let used = absent(&[
+        ("groups", &["auditors"]),
+        ("users", &["alice"]),
+        ("clusters", &["east"]),
+        ("hosts", &["kvm-1"]),
+        ("datastores", &["scratch", "pictures"]),
+        ("networks", &["guests"]),
+    ]) + "  images: {system: {ensure: absent, owner: alice}}";
+    let run = by_hand(bed, &front_end, "apply", &used, 1)?;
+    ensure!(
+        run.writes().is_empty() && run.output.matches("and stays").count() == 8,
+        "{run:#?}"
+    );
+
+    // Each is used only by the next.
+    let unused = absent(&[
+        ("groups", &["developers"]),
+        ("users", &["alice"]),
+        ("hosts", &["kvm-2"]),
+        ("datastores", &["pictures"]),
+        ("templates", &["small"]),
+    ]) + "  images: {system: {ensure: absent, owner: alice}}\n  networks: {tagged: {ensure: absent, owner: alice}}";
+    declare(bed, &unused)?;
+    until("the last deletion", APPLY_TIMEOUT, || {
         ensure!(
-            run.writes().is_empty() && run.output.matches("and stays").count() == 8,
-            "{run:#?}"
+            id(bed, "group", "developers").is_err(),
+            "{}",
+            front_end.status()?["declared"]
         );
+        Ok(())
+    })?;
+    let second = by_hand(bed, &front_end, "apply", &unused, 0)?;
+    ensure!(
+        second.writes().iter().all(|method| *method == "one.zone.update"),
+        "{second:#?}"
+    );
+    info(bed, "image", "blank")?;
 
-        // Each is used only by the next.
-        let unused = absent(&[
-            ("groups", &["developers"]),
-            ("users", &["alice"]),
-            ("hosts", &["kvm-2"]),
-            ("datastores", &["pictures"]),
-            ("templates", &["small"]),
-        ]) + "  images: {system: {ensure: absent, owner: alice}}\n  networks: {tagged: {ensure: absent, owner: alice}}";
-        declare(bed, &unused)?;
-        until("the last deletion", APPLY_TIMEOUT, || {
-            ensure!(
-                id(bed, "group", "developers").is_err(),
-                "{}",
-                front_end.status()?["declared"]
-            );
-            Ok(())
-        })?;
-        let second = by_hand(bed, &front_end, "apply", &unused, 0)?;
-        ensure!(
-            second.writes().iter().all(|method| *method == "one.zone.update"),
-            "{second:#?}"
-        );
-        info(bed, "image", "blank")?;
-
-        // The entry is left in, and somebody uses the name again.
-        bed.call("one.template.allocate", &[Text("NAME = small")])?;
-        declare(bed, &unused)?;
-        expect(
-            &wait_for(&front_end, "drifted")?,
-            &["cloud.templates.small", "was created after"],
-        )?;
-        info(bed, "template", "small")?;
-        front_end.exec(&[], &["onepod", "cloud", "apply"])?.success()?;
-        ensure!(
-            info(bed, "template", "small").is_err(),
-            "an apply by hand has left it"
-        );
-        wait_for(&front_end, "in-sync").map(drop)
-    })
+    // The entry is left in, and somebody uses the name again.
+    bed.call("one.template.allocate", &[Text("NAME = small")])?;
+    declare(bed, &unused)?;
+    expect(
+        &wait_for(&front_end, "drifted")?,
+        &["cloud.templates.small", "was created after"],
+    )?;
+    info(bed, "template", "small")?;
+    front_end.exec(&[], &["onepod", "cloud", "apply"])?.success()?;
+    ensure!(
+        info(bed, "template", "small").is_err(),
+        "an apply by hand has left it"
+    );
+    wait_for(&front_end, "in-sync").map(drop)
 }
 
 fn refused_changes_write_nothing(bed: &mut TestBed, front_end: &Container) -> Result<()> {

@@ -10,82 +10,70 @@ const IMAGE: &str = "cloud:
   templates: {small: {DISK: {IMAGE: system}}}
 ";
 
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn failures_are_repeated() -> Result<()> {
-    fault(failures_are_repeated, |bed| {
-        let server = WebServer::start()?;
-        server.set(WebServer::NOT_FOUND);
-        write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
-        declare(bed, IMAGE)?;
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
-        let status = wait_for(&front_end, "failed")?;
-        expect(&status, &["cloud.images.system", "404"])?;
-        ensure!(!status.contains("system.img"), "{status}");
-        info(bed, "group", "unrelated")?;
+#[fault]
+fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
+    let server = WebServer::start()?;
+    server.set(WebServer::NOT_FOUND);
+    write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
+    declare(bed, IMAGE)?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    let status = wait_for(&front_end, "failed")?;
+    expect(&status, &["cloud.images.system", "404"])?;
+    ensure!(!status.contains("system.img"), "{status}");
+    info(bed, "group", "unrelated")?;
 
-        // It would hold a thread of oned's API for ever.
-        server.set(WebServer::SILENT);
-        let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
-        ensure!(
-            run.writes().is_empty() && run.output.contains("timed out"),
-            "{run:#?}"
-        );
+    // It would hold a thread of oned's API for ever.
+    server.set(WebServer::SILENT);
+    let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
+    ensure!(
+        run.writes().is_empty() && run.output.contains("timed out"),
+        "{run:#?}"
+    );
 
-        server.set(WebServer::BREAKS);
-        let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
-        expect(&run.output, &["failed: "])?;
-        expect(&info(bed, "image", "system")?, &["<STATE>5</STATE>"])?;
+    server.set(WebServer::BREAKS);
+    let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
+    expect(&run.output, &["failed: "])?;
+    expect(&info(bed, "image", "system")?, &["<STATE>5</STATE>"])?;
 
-        server.set(WebServer::STALLS);
-        declare(bed, IMAGE)?;
-        expect(&wait_for(&front_end, "pending")?, &["downloading"])?;
-        let run = by_hand(bed, &front_end, "apply --timeout 7s", IMAGE, 1)?;
-        expect(&run.output, &["cloud.images.system: downloading ("])?;
+    server.set(WebServer::STALLS);
+    declare(bed, IMAGE)?;
+    expect(&wait_for(&front_end, "pending")?, &["downloading"])?;
+    let run = by_hand(bed, &front_end, "apply --timeout 7s", IMAGE, 1)?;
+    expect(&run.output, &["cloud.images.system: downloading ("])?;
 
-        // The front-end finds the download ended, and repeats it by itself.
-        server.set(WebServer::WORKS);
-        front_end.signal_service(&front_end.service("oned")?, rustix::process::Signal::KILL)?;
-        until("a new download", APPLY_TIMEOUT, || {
-            expect(&info(bed, "image", "system")?, &["<STATE>1</STATE>"])
-        })?;
-        wait_for(&front_end, "in-sync")?;
-        info(bed, "template", "small")?;
-        ensure!(
-            !front_end.output().contains("system.img"),
-            "the log has the secret URL"
-        );
-        if is_simulated(bed.image.root()) {
-            return Ok(());
-        }
-        from_a_marketplace(bed, &front_end)
-    })
+    // The front-end finds the download ended, and repeats it by itself.
+    server.set(WebServer::WORKS);
+    front_end.signal_service(&front_end.service("oned")?, rustix::process::Signal::KILL)?;
+    until("a new download", APPLY_TIMEOUT, || {
+        expect(&info(bed, "image", "system")?, &["<STATE>1</STATE>"])
+    })?;
+    wait_for(&front_end, "in-sync")?;
+    info(bed, "template", "small")?;
+    ensure!(
+        !front_end.output().contains("system.img"),
+        "the log has the secret URL"
+    );
+    if is_simulated(bed.image.root()) {
+        return Ok(());
+    }
+    from_a_marketplace(bed, &front_end)
 }
 
 /// The tutorial's next command uses the template.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn joining_waits_for_objects() -> Result<()> {
-    fault(joining_waits_for_objects, |bed| {
-        let server = WebServer::start()?;
-        server.set(WebServer::STALLS);
-        write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
-        declare(bed, IMAGE)?;
-        bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", "192.0.2.1");
-        let mut front_end = bed.start()?;
-        front_end.wait_ready()?;
-        let joined = front_end.exec(&[], &["onepod", "host", "join-script"])?;
-        ensure!(!joined.stderr.contains("do not exist yet"), "{joined:?}");
-        joined.success()?;
-        info(bed, "template", "small").map(drop)
-    })
+#[fault]
+fn joining_waits_for_objects(bed: &mut TestBed) -> Result<()> {
+    let server = WebServer::start()?;
+    server.set(WebServer::STALLS);
+    write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
+    declare(bed, IMAGE)?;
+    bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", "192.0.2.1");
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    let joined = front_end.exec(&[], &["onepod", "host", "join-script"])?;
+    ensure!(!joined.stderr.contains("do not exist yet"), "{joined:?}");
+    joined.success()?;
+    info(bed, "template", "small").map(drop)
 }
 
 /// The simulator has no marketplace drivers.
