@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use onepod_database::{installation as row, restored};
 use onepod_os::files::{self, versioned};
 use onepod_os::paths::Paths;
-use onepod_settings::{Database, Selection, Settings};
+use onepod_settings::{Database, Restore, Selection, Settings};
 
 use super::installation::{self, Installation};
 use super::list::EARLIER;
@@ -75,6 +75,32 @@ pub async fn recall(settings: &Settings, paths: &Paths) -> Result<Memory, Backup
         unfinished,
         notes,
     })
+}
+
+/// Refuses a clone in the database of an installation that runs elsewhere: values that were copied from the original name its server.
+pub async fn check_clone(
+    request: Option<&Restore>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), BackupError> {
+    if !request.is_some_and(|request| request.is_clone) {
+        return Ok(());
+    }
+    let Some(stored) = in_database(settings).await?.filter(|stored| !stored.is_clone) else {
+        return Ok(());
+    };
+    let kept: Option<Installation> = versioned::load(&paths.installation())?;
+    let has_same_name = stored.name.is_some() && stored.name.as_deref() == settings.installation_name();
+    if has_same_name || kept.is_some_and(|kept| kept.id == stored.id) {
+        return Ok(());
+    }
+    Err(BackupError::new(format!(
+        "ONEPOD_RESTORE_CLONE is set, but {} belongs to installation {}{}. Nothing was changed. Give the clone an empty database of its \
+         own: DB_HOST or DB_NAME (Helm: externalDatabase)",
+        onepod_database::describe(settings, paths),
+        stored.id,
+        stored.name.map(|name| format!(" at {name}")).unwrap_or_default()
+    )))
 }
 
 /// The installation of a front-end that has started.

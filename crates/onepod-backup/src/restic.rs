@@ -66,7 +66,7 @@ const ADVICE: [(&str, &str); 8] = [
     ("Permission denied", "Check the rights of the user"),
     (
         "no space left",
-        "The repository is full: enlarge it, or keep fewer backups (ONEPOD_BACKUP_KEEP)",
+        "The repository is full: enlarge it. A lower ONEPOD_BACKUP_KEEP frees space only after a backup has succeeded",
     ),
 ];
 

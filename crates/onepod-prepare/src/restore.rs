@@ -94,7 +94,7 @@ pub(crate) async fn run(
 ) -> Result<Outcome, BackupError> {
     let settings = &database.settings.clone();
     let name = database::describe(settings, paths);
-    let recall = async || memory::recall(settings, paths).await;
+    let recall = async || recall(request, settings, paths).await;
     let memory = database.retry(stage, BackupError::is_of_server, recall).await?;
     let is_left_over = |request| {
         let own = memory.installation.as_ref();
@@ -189,6 +189,16 @@ pub(crate) async fn run(
         installation,
         restored: None,
     })))
+}
+
+/// What the database and the volume remember, unless they are another installation's than the clone's.
+async fn recall(
+    request: Option<&Restore>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<memory::Memory, BackupError> {
+    memory::check_clone(request, settings, paths).await?;
+    memory::recall(settings, paths).await
 }
 
 /// The backups in the repository.

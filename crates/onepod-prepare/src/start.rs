@@ -56,6 +56,14 @@ impl<'a> Start<'a> {
         }
     }
 
+    /// Refuses a clone before it waits for the lease of its original. If the server does not answer, the stage restore does that.
+    pub(crate) async fn check_clone(&self) -> Result<(), PrepareError> {
+        match memory::check_clone(self.settings.restore(), self.settings, self.paths).await {
+            Err(error) if !error.is_of_server() => Err(PrepareError::Restore(error)),
+            _ => Ok(()),
+        }
+    }
+
     /// With several front-ends: waits for the lease.
     pub(crate) async fn takeover(&mut self) -> Result<(), PrepareError> {
         let Self {

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use support::container::Container;
+use support::container::{Container, Stdout};
 use support::image::is_simulated;
 use support::opennebula::{Value, allocate_vm};
 use support::process;
@@ -24,208 +24,221 @@ use crate::repository::{give, restic};
 const RECORDING_SSH: &str = "#!/bin/bash\necho \"$*\" >>/tmp/ssh-calls\nexit 255\n";
 
 /// `keep` says one backup. Those of today stay nevertheless, also after an older one was restored, and so do those of others.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn only_own_expired_backups_are_removed() -> Result<()> {
-    fault(only_own_expired_backups_are_removed, |bed| {
-        configure(bed)?;
-        bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
-        let front_end = bed.start_with_data()?;
-        // With this in the backup, a restored front-end would make up for the runs since then.
-        fs::write(
-            bed.pod.volume().join(".onepod/timers/backup"),
-            "2020-01-01T00:00:00Z run\n",
-        )?;
-        let first = back_up(&front_end)?;
-        fs::remove_file(bed.pod.volume().join(".onepod/timers/backup"))?;
-        let own = installation(&front_end)?;
-        let expired = plant(bed, &front_end, &own, "2020-01-01")?;
-        let foreign = [
-            plant(bed, &front_end, "0123abcd", "2020-01-02")?,
-            plant(bed, &front_end, "0123abcd", "2020-01-03")?,
-        ];
-        let second = back_up(&front_end)?;
+#[fault]
+fn only_own_expired_backups_are_removed(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
+    let front_end = bed.start_with_data()?;
+    // With this in the backup, a restored front-end would make up for the runs since then.
+    fs::write(
+        bed.pod.volume().join(".onepod/timers/backup"),
+        "2020-01-01T00:00:00Z run\n",
+    )?;
+    let first = back_up(&front_end)?;
+    fs::remove_file(bed.pod.volume().join(".onepod/timers/backup"))?;
+    let own = installation(&front_end)?;
+    let expired = plant(bed, &front_end, &own, "2020-01-01")?;
+    let foreign = [
+        plant(bed, &front_end, "0123abcd", "2020-01-02")?,
+        plant(bed, &front_end, "0123abcd", "2020-01-03")?,
+    ];
+    let second = back_up(&front_end)?;
 
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &first);
-        bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
-        let mut front_end = restart(bed, front_end)?;
-        front_end.wait_output(&format!("1 newer backup than {first}; the last is {second}"))?;
-        let status = front_end.status()?;
-        let mut timers = status["timers"].as_array().into_iter().flatten();
-        let timer = timers
-            .find(|timer| timer["name"] == "backup")
-            .context("no timer")?;
-        ensure!(timer["runs"] == 0, "a backup was made up for: {timer}");
-        let third = back_up(&front_end)?;
-        let list = list(&front_end)?;
-        for id in [&first, &second, &third].into_iter().chain(&foreign) {
-            ensure!(list.contains(id), "{id} was removed:\n{list}");
-        }
-        ensure!(
-            !list.contains(&expired) && list.matches("manual").count() == 3,
-            "{list}"
-        );
-        front_end.stop()
-    })
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &first);
+    bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    let mut front_end = restart(bed, front_end)?;
+    front_end.wait_output(&format!("1 newer backup than {first}; the last is {second}"))?;
+    let status = front_end.status()?;
+    let mut timers = status["timers"].as_array().into_iter().flatten();
+    let timer = timers
+        .find(|timer| timer["name"] == "backup")
+        .context("no timer")?;
+    ensure!(timer["runs"] == 0, "a backup was made up for: {timer}");
+    let third = back_up(&front_end)?;
+    let list = list(&front_end)?;
+    for id in [&first, &second, &third].into_iter().chain(&foreign) {
+        ensure!(list.contains(id), "{id} was removed:\n{list}");
+    }
+    ensure!(
+        !list.contains(&expired) && list.matches("manual").count() == 3,
+        "{list}"
+    );
+    front_end.stop()
 }
 
 /// A second installation is restored with the values of the first. `latest` is ambiguous until it has adopted the backups of the first.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_successor_adopts_backups() -> Result<()> {
-    fault(a_successor_adopts_backups, |bed| {
-        configure(bed)?;
-        let mut front_end = bed.start_with_data()?;
-        let (original, first) = (installation(&front_end)?, back_up(&front_end)?);
-        front_end.stop()?;
-        drop(front_end);
+#[fault]
+fn a_successor_adopts_backups(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let mut front_end = bed.start_with_data()?;
+    let (original, first) = (installation(&front_end)?, back_up(&front_end)?);
+    front_end.stop()?;
+    drop(front_end);
 
-        lose_everything(bed)?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        let mut front_end = bed.start_again()?;
-        front_end.wait_output("as the replacement of the original")?;
-        let second = back_up(&front_end)?;
-        front_end.stop()?;
-        drop(front_end);
+    lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let mut front_end = bed.start_again()?;
+    front_end.wait_output("as the replacement of the original")?;
+    let second = back_up(&front_end)?;
+    front_end.stop()?;
+    drop(front_end);
 
-        lose_everything(bed)?;
-        bed.expect_refusal(1, &["several installations", &first, &second])?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &second);
-        let mut front_end = bed.start_again()?;
-        let backups = list(&front_end)?;
-        let row = backups
-            .lines()
-            .find(|row| row.starts_with(&second))
-            .context("no row")?;
-        let between = row.split_whitespace().rev().nth(2).context("no installation")?;
-        let unknown = front_end.exec(&[], &["onepod", "backup", "adopt", "nobody"])?;
+    lose_everything(bed)?;
+    bed.expect_refusal(1, &["several installations", &first, &second])?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &second);
+    let mut front_end = bed.start_again()?;
+    let backups = list(&front_end)?;
+    let row = backups
+        .lines()
+        .find(|row| row.starts_with(&second))
+        .context("no row")?;
+    let between = row.split_whitespace().rev().nth(2).context("no installation")?;
+    let unknown = front_end.exec(&[], &["onepod", "backup", "adopt", "nobody"])?;
+    ensure!(
+        unknown.code == 64 && unknown.stderr.contains(&original),
+        "{}",
+        unknown.text()
+    );
+    for other in [original.as_str(), between] {
+        front_end
+            .exec(&[], &["onepod", "backup", "adopt", other])?
+            .success()?;
+    }
+    let third = back_up(&front_end)?;
+    front_end.stop()?;
+    drop(front_end);
+
+    lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let mut front_end = bed.start_again()?;
+    ensure!(
+        front_end.status()?["installation"]["restored_from"] == third,
+        "another backup"
+    );
+    front_end.stop()
+}
+
+/// The values of the original name its database, and still have the permission of an earlier restore.
+#[fault]
+fn a_clone_refuses_the_originals_data(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    bed.pod
+        .set("OPENNEBULA_INSTALLATION_NAME", "production/opennebula");
+    let mut original = bed.start_with_data()?;
+    back_up(&original)?;
+    let mut clone = bed.pod.sibling("clone")?;
+    clone.set("OPENNEBULA_INSTALLATION_NAME", "test/opennebula");
+    clone.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    clone.set("ONEPOD_RESTORE_CLONE", "yes");
+    clone.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    let mut expect_refusal = || {
+        clone.replace_empty_dirs()?;
+        let mut refused = Container::start(&bed.image, &mut clone, Stdout::File)?;
+        let (code, output) = (refused.wait()?, refused.output());
         ensure!(
-            unknown.code == 64 && unknown.stderr.contains(&original),
-            "{}",
-            unknown.text()
+            code == 1 && output.contains("at production/opennebula"),
+            "{output}"
         );
-        for other in [original.as_str(), between] {
-            front_end
-                .exec(&[], &["onepod", "backup", "adopt", other])?
-                .success()?;
-        }
-        let third = back_up(&front_end)?;
-        front_end.stop()?;
-        drop(front_end);
-
-        lose_everything(bed)?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        let mut front_end = bed.start_again()?;
-        ensure!(
-            front_end.status()?["installation"]["restored_from"] == third,
-            "another backup"
-        );
-        front_end.stop()
-    })
+        Ok(())
+    };
+    expect_refusal()?;
+    original.stop()?;
+    drop(original);
+    expect_refusal()?;
+    bed.pod.replace_empty_dirs()?;
+    bed.start_again()?.stop()
 }
 
 /// A clone with the original's values and ssh key reaches no host, runs nothing by itself, and its backups are nobody's `latest`.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_clone_leaves_its_original_alone() -> Result<()> {
-    fault(a_clone_leaves_its_original_alone, |bed| {
-        configure(bed)?;
-        let key = bed.pod.path("key");
-        process::run(
-            Command::new("ssh-keygen")
-                .args(["-q", "-t", "ed25519", "-N", "", "-f"])
-                .arg(&key),
-        )?;
-        set_secret(bed, "SSH_PRIVATE_KEY", &fs::read_to_string(&key)?)?;
-        bed.image.replace_program("usr/bin/ssh", RECORDING_SSH)?;
-        let mut front_end = bed.start_with_data()?;
-        let remote = "NAME = remote\nDS_MAD = fs\nTM_MAD = shared\nBRIDGE_LIST = storage.invalid";
-        let remote = bed.call("one.datastore.allocate", &[Value::Text(remote), Value::Int(-1)])?;
-        let is_real = !is_simulated(bed.image.root());
-        let vm = add_hook_and_action(bed, is_real)?;
-        let public = fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))?;
-        let original = back_up(&front_end)?;
-        let calls = bed.pod.path("tmp/ssh-calls");
-        until("the original to call ssh", Duration::from_mins(1), || {
-            Ok(fs::metadata(&calls)?)
-        })?;
-        front_end.stop()?;
-        drop(front_end);
+#[fault]
+fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let key = bed.pod.path("key");
+    process::run(
+        Command::new("ssh-keygen")
+            .args(["-q", "-t", "ed25519", "-N", "", "-f"])
+            .arg(&key),
+    )?;
+    set_secret(bed, "SSH_PRIVATE_KEY", &fs::read_to_string(&key)?)?;
+    bed.image.replace_program("usr/bin/ssh", RECORDING_SSH)?;
+    let mut front_end = bed.start_with_data()?;
+    let remote = "NAME = remote\nDS_MAD = fs\nTM_MAD = shared\nBRIDGE_LIST = storage.invalid";
+    let remote = bed.call("one.datastore.allocate", &[Value::Text(remote), Value::Int(-1)])?;
+    let is_real = !is_simulated(bed.image.root());
+    let vm = add_hook_and_action(bed, is_real)?;
+    let public = fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))?;
+    let original = back_up(&front_end)?;
+    let calls = bed.pod.path("tmp/ssh-calls");
+    until("the original to call ssh", Duration::from_mins(1), || {
+        Ok(fs::metadata(&calls)?)
+    })?;
+    front_end.stop()?;
+    drop(front_end);
 
-        lose_everything(bed)?;
-        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-        bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
-        declared::declare(bed, "cloud: {hosts: {new-host: {}}}")?;
-        let front_end = bed.start_again()?;
-        declared::wait_for(&front_end, "paused")?;
-        let refusal = front_end.exec(&[], &["onepod", "cloud", "apply"])?;
-        ensure!(
-            refusal.code == 1 && refusal.stderr.contains("is a clone"),
-            "{refusal:?}"
-        );
-        // It stays a clone without the setting.
-        bed.pod.environment.remove("ONEPOD_RESTORE_CLONE");
-        bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "1");
-        ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
-        let mut front_end = restart(bed, front_end)?;
-        let status = front_end.exec(&[], &["onepod", "status"])?.success()?;
-        ensure!(
-            status.contains(&format!("a clone from backup {original}")),
-            "{status}"
-        );
-        purge::add_finished(bed, "sought", &purge::days_ago(9))?;
-        purge::purge(&front_end)?;
-        ensure!(purge::finished(bed)? == "sought", "a clone has purged");
-        let left = bed.database.query(
+    lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
+    declared::declare(bed, "cloud: {hosts: {new-host: {}}}")?;
+    let front_end = bed.start_again()?;
+    declared::wait_for(&front_end, "paused")?;
+    let refusal = front_end.exec(&[], &["onepod", "cloud", "apply"])?;
+    ensure!(
+        refusal.code == 1 && refusal.stderr.contains("is a clone"),
+        "{refusal:?}"
+    );
+    // It stays a clone without the setting.
+    bed.pod.environment.remove("ONEPOD_RESTORE_CLONE");
+    bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "1");
+    ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
+    let mut front_end = restart(bed, front_end)?;
+    let status = front_end.exec(&[], &["onepod", "status"])?.success()?;
+    ensure!(
+        status.contains(&format!("a clone from backup {original}")),
+        "{status}"
+    );
+    purge::add_finished(bed, "sought", &purge::days_ago(9))?;
+    purge::purge(&front_end)?;
+    ensure!(purge::finished(bed)? == "sought", "a clone has purged");
+    let left = bed.database.query(
             "USE opennebula; SELECT (SELECT COUNT(*) FROM host_pool WHERE state <> 8) + (SELECT COUNT(*) FROM hook_pool) + \
              (SELECT COUNT(*) FROM schedaction_pool WHERE time > done)",
         )?;
-        ensure!(left.trim() == "0", "{left} hosts, hooks and actions are left");
-        for (id, driver) in [(remote.parse()?, "clone-of-fs"), (1, "fs")] {
-            let datastore = bed.call("one.datastore.info", &[Value::Int(id)])?;
-            ensure!(
-                datastore.contains(&format!("<DS_MAD><![CDATA[{driver}]]>")),
-                "{datastore}"
-            );
-        }
+    ensure!(left.trim() == "0", "{left} hosts, hooks and actions are left");
+    for (id, driver) in [(remote.parse()?, "clone-of-fs"), (1, "fs")] {
+        let datastore = bed.call("one.datastore.info", &[Value::Int(id)])?;
         ensure!(
-            fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))? != public,
-            "it has the original's key"
+            datastore.contains(&format!("<DS_MAD><![CDATA[{driver}]]>")),
+            "{datastore}"
         );
-        back_up(&front_end)?;
-        if is_real {
-            // oned has come to the datastore, and an action that is added now has run while the original's has not.
-            front_end.wait_output("Datastore driver 'clone-of-fs' not available")?;
-            let witness = allocate_vm(&bed.session(), "NAME = witness")?;
-            schedule_release(bed, witness)?;
-            until("the scheduler of actions", Duration::from_mins(1), || {
-                ensure!(!is_on_hold(bed, witness)?, "it has not run");
-                Ok(())
-            })?;
-            ensure!(is_on_hold(bed, vm)?, "the action of the original has run");
-        }
-        ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
-        front_end.stop()?;
-        drop(front_end);
+    }
+    ensure!(
+        fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))? != public,
+        "it has the original's key"
+    );
+    back_up(&front_end)?;
+    if is_real {
+        // oned has come to the datastore, and an action that is added now has run while the original's has not.
+        front_end.wait_output("Datastore driver 'clone-of-fs' not available")?;
+        let witness = allocate_vm(&bed.session(), "NAME = witness")?;
+        schedule_release(bed, witness)?;
+        until("the scheduler of actions", Duration::from_mins(1), || {
+            ensure!(!is_on_hold(bed, witness)?, "it has not run");
+            Ok(())
+        })?;
+        ensure!(is_on_hold(bed, vm)?, "the action of the original has run");
+    }
+    ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
+    front_end.stop()?;
+    drop(front_end);
 
-        lose_everything(bed)?;
-        let mut front_end = bed.start_again()?;
-        let installation = &front_end.status()?["installation"];
-        ensure!(
-            installation["restored_from"] == original && installation["clone"] == false,
-            "{installation}"
-        );
-        front_end.stop()
-    })
+    lose_everything(bed)?;
+    let mut front_end = bed.start_again()?;
+    let installation = &front_end.status()?["installation"];
+    ensure!(
+        installation["restored_from"] == original && installation["clone"] == false,
+        "{installation}"
+    );
+    front_end.stop()
 }
 
 /// Adds a hook, and an action that is due in the restored database. Returns its virtual machine. The simulator has no calls for them.
@@ -263,73 +276,67 @@ fn is_on_hold(bed: &TestBed, vm: i64) -> Result<bool> {
 
 /// A backup whose tags name no installation is restored, and after an upgrade it counts among those of the installation. With
 /// `TEST_EARLIER_RELEASE`, a folder with `onepod` and `services.toml`, that release makes it.
-#[test]
-#[cfg_attr(
-    not(image),
-    ignore = "TEST_IMAGE is not set: `cargo xtask faults` prepares it"
-)]
-fn a_backup_of_an_earlier_release_is_restored() -> Result<()> {
+#[fault]
+fn a_backup_of_an_earlier_release_is_restored(bed: &mut TestBed) -> Result<()> {
     const RELEASE: [(&str, &str); 2] = [
         ("onepod", "usr/local/bin/onepod"),
         ("services.toml", "usr/share/onepod/services.toml"),
     ];
-    fault(a_backup_of_an_earlier_release_is_restored, |bed| {
-        configure(bed)?;
-        let earlier = std::env::var_os("TEST_EARLIER_RELEASE").map(PathBuf::from);
-        let install = |bed: &TestBed, from: &Path| {
-            RELEASE
-                .iter()
-                .try_for_each(|(name, place)| bed.image.replace(place, &from.join(name)))
-        };
-        if let Some(earlier) = &earlier {
-            for (name, place) in RELEASE {
-                fs::copy(bed.image.root().join(place), bed.pod.path(name))?;
-            }
-            install(bed, earlier)?;
+    configure(bed)?;
+    let earlier = std::env::var_os("TEST_EARLIER_RELEASE").map(PathBuf::from);
+    let install = |bed: &TestBed, from: &Path| {
+        RELEASE
+            .iter()
+            .try_for_each(|(name, place)| bed.image.replace(place, &from.join(name)))
+    };
+    if let Some(earlier) = &earlier {
+        for (name, place) in RELEASE {
+            fs::copy(bed.image.root().join(place), bed.pod.path(name))?;
         }
-        let mut front_end = bed.start_with_data()?;
-        back_up(&front_end)?;
-        if earlier.is_none() {
-            let own = format!("installation={},manual", installation(&front_end)?);
-            restic(bed, &["tag", "--tag", "opennebula", "--remove", &own])?;
-            fs::remove_file(bed.pod.volume().join(".onepod/installation.json"))?;
-            bed.database.query("DROP TABLE opennebula.onepod_installation")?;
-        }
-        front_end.stop()?;
-        drop(front_end);
-        if earlier.is_some() {
-            install(bed, &bed.pod.path(""))?;
-        }
+        install(bed, earlier)?;
+    }
+    let mut front_end = bed.start_with_data()?;
+    back_up(&front_end)?;
+    if earlier.is_none() {
+        let own = format!("installation={},manual", installation(&front_end)?);
+        restic(bed, &["tag", "--tag", "opennebula", "--remove", &own])?;
+        fs::remove_file(bed.pod.volume().join(".onepod/installation.json"))?;
+        bed.database.query("DROP TABLE opennebula.onepod_installation")?;
+    }
+    front_end.stop()?;
+    drop(front_end);
+    if earlier.is_some() {
+        install(bed, &bed.pod.path(""))?;
+    }
+    let mut front_end = bed.start_again()?;
+    let upgraded = back_up(&front_end)?;
+    let backups = list(&front_end)?;
+    let row = backups
+        .lines()
+        .find(|row| row.contains("earlier"))
+        .context("it is gone")?;
+    let old = row.split_whitespace().next().context("no id")?;
+    front_end.stop()?;
+    drop(front_end);
+    for (selection, expected) in [(old, old), ("latest", &upgraded)] {
+        lose_everything(bed)?;
+        bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", selection);
+        // What an interrupted restore of that release has left.
+        let left = bed.pod.volume().join(".onepod/restored");
+        fs::create_dir_all(&left)?;
+        give(&bed.pod.volume().join(".onepod"))?;
         let mut front_end = bed.start_again()?;
-        let upgraded = back_up(&front_end)?;
-        let backups = list(&front_end)?;
-        let row = backups
-            .lines()
-            .find(|row| row.contains("earlier"))
-            .context("it is gone")?;
-        let old = row.split_whitespace().next().context("no id")?;
+        ensure!(
+            !left.exists(),
+            "the files of an interrupted restore stay on the volume"
+        );
+        ensure!(
+            front_end.status()?["installation"]["restored_from"] == expected,
+            "{selection}"
+        );
         front_end.stop()?;
-        drop(front_end);
-        for (selection, expected) in [(old, old), ("latest", &upgraded)] {
-            lose_everything(bed)?;
-            bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", selection);
-            // What an interrupted restore of that release has left.
-            let left = bed.pod.volume().join(".onepod/restored");
-            fs::create_dir_all(&left)?;
-            give(&bed.pod.volume().join(".onepod"))?;
-            let mut front_end = bed.start_again()?;
-            ensure!(
-                !left.exists(),
-                "the files of an interrupted restore stay on the volume"
-            );
-            ensure!(
-                front_end.status()?["installation"]["restored_from"] == expected,
-                "{selection}"
-            );
-            front_end.stop()?;
-        }
-        Ok(())
-    })
+    }
+    Ok(())
 }
 
 fn installation(front_end: &Container) -> Result<String> {
