@@ -114,7 +114,7 @@ groups:
       # For an hour after the start, because only the next start can resolve a warning. Warnings of the stages layout and remotes are usual.
       - alert: OpenNebulaStartWarnings
         expr: |-
-          max by (namespace, pod, stage) (onepod_stage_notes{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", stage=~"database|migrate|credentials|ssh"}) > 0
+          max by (namespace, pod, stage) (onepod_stage_notes{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", stage=~"restore|database|migrate|credentials|ssh"}) > 0
           and on (namespace, pod) time() - onepod_start_time_seconds{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"} < 3600
         labels:
           severity: warning

@@ -314,7 +314,7 @@ ingress.extraTls has certificates, but ingress.tls.enabled is false. Set it to t
 {{ $value }} is {{ . | quote }}, like that of the web interface: both answer at "/". Choose another host name for OneGate.
 {{- else if and (has . $web) (or $service.secretName $service.annotations) }}
 ingress.{{ $name }} has {{ ternary "secretName" "annotations" (not (empty $service.secretName)) }}, but {{ . | quote }} is the host name of the web interface, whose Ingress it shares. Remove the value, or choose another host name.
-{{- else if hasKey $taken . }}
+{{- else if and (hasKey $taken .) (not (has . $web)) }}
 {{ $value }} is {{ . | quote }}, like {{ get $taken . }}. Choose another host name.
 {{- end -}}
 {{- $_ := set $taken . $value -}}

@@ -6,8 +6,11 @@
   value: {{ . | quote }}
 - name: HTTPS_PROXY
   value: {{ . | quote }}
+{{- end }}
+{{- /* The proxy may be in extraEnv. */}}
+{{- if or .Values.proxy.url (and .Values.proxy.exclude (not (contains "NO_PROXY" (toJson .Values.extraEnv)))) }}
 - name: NO_PROXY
-  value: {{ concat (list ".svc" ".cluster.local") $.Values.proxy.exclude | join "," | quote }}
+  value: {{ concat (list ".svc" ".cluster.local") .Values.proxy.exclude | join "," | quote }}
 {{- end }}
 {{- if .Values.extraCAs }}
 - name: ONEPOD_EXTRA_CAS

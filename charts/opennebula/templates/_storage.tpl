@@ -52,7 +52,7 @@ persistence.{{ $name }} is set, but with persistence.shared.enabled each front-e
 {{- end -}}
 {{- end -}}
 {{- if eq (include "opennebula.database" . | fromYaml).tls "disabled" }}
-{{ $replicas }}, but the connection to the database is not encrypted: the proxy that encrypts it also keeps an old front-end from writing. Set {{ ternary "mariadb.tls.enabled=true" (ternary "mariadbOperator.tls.mode=verify" "externalDatabase.tls.mode=verify" .Values.mariadbOperator.enabled) .Values.mariadb.enabled }}.
+{{ $replicas }}, but the connection to the database is not encrypted: the proxy that encrypts it also keeps an old front-end from writing. Set {{ ternary (ternary "mariadb.tls.existingSecret, because no certificate is created with mariadb.auth.existingSecret" "mariadb.tls.enabled=true" (dig "tls" "enabled" false .Values.mariadb)) (ternary "mariadbOperator.tls.mode=verify" "externalDatabase.tls.mode=verify" .Values.mariadbOperator.enabled) .Values.mariadb.enabled }}.
 {{- end -}}
 {{- if include "opennebula.hasOwnFiles" . -}}
 {{- range $name := list "oneKey" "fireedgeKey" "serveradminSecret" "sshPrivateKey" -}}

@@ -299,6 +299,24 @@ tests:
                 For example another database than before, or a different key. The front-end continues. For the warning:
                 "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
 
+  - name: a request that restores nothing is told
+    interval: 1m
+    input_series:
+      - series: onepod_start_time_seconds{namespace="NAMESPACE", pod="FULLNAME-0"}
+        values: 0x5
+      - series: onepod_stage_notes{namespace="NAMESPACE", pod="FULLNAME-0", stage="restore"}
+        values: 1x5
+    alert_rule_test:
+      - alertname: OpenNebulaStartWarnings
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0, stage: restore}
+            exp_annotations:
+              summary: The start of NAMESPACE/FULLNAME-0 has warned in the stage restore
+              description: >-
+                For example another database than before, or a different key. The front-end continues. For the warning:
+                "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
+
   - name: a service that keeps failing is told once, an essential one by the pod's readiness
     interval: 30s
     input_series:

@@ -99,6 +99,12 @@ fn files_of_the_user_are_mounted_at_their_paths() {
 }
 
 #[test]
+fn exclusions_apply_to_a_proxy_from_a_secret() {
+    let objects = render(&json!({"proxy": {"exclude": [".example.org"]}}));
+    assert!(environment(front_end(&objects)).contains(&("NO_PROXY", ".svc,.cluster.local,.example.org")));
+}
+
+#[test]
 fn proxy_authorities_and_variables_reach_the_front_end() {
     let reference = json!({"name": "a", "key": "b"});
     let objects = render(&json!({

@@ -187,6 +187,10 @@ fn what_would_lose_images_keys_or_writes_is_refused() {
             &["mariadb.tls.enabled=true"],
         ),
         (
+            json!({"mariadb": {"auth": {"existingSecret": "mine"}}}),
+            &["Set mariadb.tls.existingSecret"],
+        ),
+        (
             keys,
             &[
                 "existingSecretKeys.oneKey is empty",

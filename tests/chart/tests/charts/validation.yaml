@@ -185,6 +185,7 @@
 - [{ingress: {enabled: true, tls: {enabled: true}, extraTls: [{hosts: [b.example.org], secretName: b}]}}, 'ingress.extraTls has the host "b.example.org"']
 - [{ingress: {enabled: true, onegate: {hostname: opennebula.local}}}, 'ingress.onegate.hostname is "opennebula.local", like that of the web interface']
 - [{ingress: {enabled: true, api: {hostname: a.org}, oneflow: {hostname: a.org}}}, 'ingress.oneflow.hostname is "a.org", like ingress.api.hostname']
+- [{ingress: {enabled: true, api: {hostname: opennebula.local}, oneflow: {hostname: opennebula.local}}}]
 - [{ingress: {enabled: true, api: {hostname: opennebula.local, secretName: x}}}, ingress.api has secretName, whose Ingress it shares]
 - [{ingress: {enabled: true, api: {secretName: x}}}, ingress.api has no hostname]
 - [{ingress: {enabled: true, oneflow: {hostname: a.org, path: /flow}}}, "cannot be set here: the service answers only at its own paths"]
