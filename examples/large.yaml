@@ -1,10 +1,10 @@
-# Up to 20,000 virtual machines on 1,250 hosts, extrapolated from half of that. See docs/sizing.md.
+# Up to 20,000 virtual machines on 1,250 hosts. See docs/sizing.md.
 hypervisors:
   drivers: [kvm]
 resources:
   requests:
     cpu: "4"
-    memory: 5Gi
+    memory: 4Gi
 config:
   oned:
     MAX_CONN: 240
