@@ -24,9 +24,8 @@ pub(crate) fn add_finished(bed: &TestBed, name: &str, time: &str) -> Result<()> 
     bed.database.query(&statements).map(drop)
 }
 
-/// Creates a virtual machine that still exists, with four records of history from long ago.
-fn add_migrated(bed: &TestBed) -> Result<()> {
-    let id = allocate_vm(&bed.session(), "NAME = migrated")?;
+/// Gives a virtual machine four records of history from long ago.
+pub(crate) fn add_history(bed: &TestBed, id: i64) -> Result<()> {
     let time = days_ago(40);
     let mut fields = "HID CID DS_ID HOSTNAME VM_MAD TM_MAD PSTIME PETIME RSTIME RETIME ESTIME EETIME ACTION UID GID REQUEST_ID"
         .split(' ')
@@ -77,7 +76,7 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     add_finished(bed, "old", &days_ago(31))?;
     add_finished(bed, "recent", &days_ago(29))?;
     add_finished(bed, "undated", "0")?;
-    add_migrated(bed)?;
+    add_history(bed, allocate_vm(&bed.session(), "NAME = migrated")?)?;
     ensure!(purge(&front_end).is_err() && finished(bed)? == "old recent undated");
 
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");

@@ -11,6 +11,7 @@ use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::fault;
+use crate::purge::add_history;
 use crate::quiesce::{PROLOG, set_state};
 
 const HEALTH: ([u8; 4], u16) = ([127, 0, 0, 1], 8080);
@@ -28,6 +29,8 @@ fn wait_for_sample(sample: &str) -> Result<()> {
 #[fault]
 fn interrupted_operations_are_named(bed: &mut TestBed) -> Result<()> {
     let mut killed = bed.start_with_data()?;
+    // Without a history, which every deployed machine has, oned crashes at the retry.
+    add_history(bed, 0)?;
     set_state(bed, PROLOG)?;
     killed.signal(Signal::KILL)?;
     killed.wait()?;
