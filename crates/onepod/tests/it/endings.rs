@@ -125,8 +125,9 @@ fn failing_essential_service_ends_the_pod_with_a_message() {
 
 #[test]
 fn termination_message_has_the_error_and_not_the_printed_configuration() {
-    let script = "echo 'Error bootstrapping database.' >&2; echo 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Configuration'; \
-                  seq -f 'KEY_%g=1' 200; echo 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Stopping'; exit 255";
+    // One write, like oned's: a record ends when its next line is late.
+    let script = "echo 'Error bootstrapping database.' >&2; printf '%s\\n' 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Configuration' \
+                  $(seq -f 'KEY_%g=1' 200) 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Stopping'; exit 255";
     let services = Services::new().script("oned", script, "essential = true");
     let message = services.directory().join("dev/termination-log");
     fs::create_dir_all(message.parent().unwrap()).unwrap();
