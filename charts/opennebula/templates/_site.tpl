@@ -7,8 +7,9 @@
 - name: HTTPS_PROXY
   value: {{ . | quote }}
 {{- end }}
-{{- /* The proxy may be in extraEnv. */}}
-{{- if or .Values.proxy.url (and .Values.proxy.exclude (not (contains "NO_PROXY" (toJson .Values.extraEnv)))) }}
+{{- /* The proxy may be in extraEnv. The user's own list stays, and extraEnvFrom may have one. */}}
+{{- $hasOwn := or .Values.extraEnvFrom (regexMatch "(?i)no_proxy" (toJson (list .Values.extraEnv .Values.jobs.extraEnv))) }}
+{{- if or .Values.proxy.url (and .Values.proxy.exclude (not $hasOwn)) }}
 - name: NO_PROXY
   value: {{ concat (list ".svc" ".cluster.local") .Values.proxy.exclude | join "," | quote }}
 {{- end }}

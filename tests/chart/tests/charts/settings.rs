@@ -105,6 +105,25 @@ fn exclusions_apply_to_a_proxy_from_a_secret() {
 }
 
 #[test]
+fn exclusions_without_a_url_leave_the_users_variable_alone() {
+    let own = |name| json!([{"name": name, "value": "mine"}]);
+    for mut values in [
+        json!({"extraEnv": own("NO_PROXY")}),
+        json!({"extraEnv": own("no_proxy")}),
+        json!({"jobs": {"extraEnv": own("NO_PROXY")}}),
+        json!({"extraEnvFrom": [{"secretRef": {"name": "my-proxy"}}]}),
+    ] {
+        values["proxy"] = json!({"exclude": [".example.org"]});
+        let objects = render(&values);
+        let variables = environment(front_end(&objects));
+        assert!(
+            !variables.contains(&("NO_PROXY", ".svc,.cluster.local,.example.org")),
+            "{values}"
+        );
+    }
+}
+
+#[test]
 fn proxy_authorities_and_variables_reach_the_front_end() {
     let reference = json!({"name": "a", "key": "b"});
     let objects = render(&json!({
