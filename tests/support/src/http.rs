@@ -138,3 +138,21 @@ fn only_a_failed_connection_is_certain() {
     drop(listener);
     assert!(error().is::<NotConnected>());
 }
+
+#[test]
+fn an_upgrade_ends_with_its_head() {
+    use std::io::Write as _;
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let server = std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().unwrap();
+        assert!(stream.read(&mut [0; 1024]).unwrap() > 0);
+        let head = b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n\r\n\x01";
+        stream.write_all(head).unwrap();
+        // A console keeps its connection open.
+        stream
+    });
+    let answer = send_within(TIMEOUT, address, "GET", "/", &[], "").unwrap();
+    assert_eq!((answer.status, answer.body.as_str()), (101, ""));
+    drop(server.join().unwrap());
+}
