@@ -40,7 +40,7 @@ impl Apply<'_> {
     pub async fn run(mut self, client: &Client) -> Result<Plan, DeclaredError> {
         let client = &client.clone().with_timeout(API_TIMEOUT);
         let mut attempts = Attempts::new();
-        let (began, mut reported) = (Instant::now(), Instant::now());
+        let (began, mut next_report) = (Instant::now(), PROGRESS_INTERVAL);
         loop {
             let lock = self.lock().await?;
             let zone = writable_zone(client).await?;
@@ -66,14 +66,15 @@ impl Apply<'_> {
                 .iter()
                 .filter(|change| matches!(change.hold, Some(Hold::Busy(_))))
                 .peekable();
-            if busy.peek().is_none() || began.elapsed() >= self.timeout {
+            let (is_busy, elapsed) = (busy.peek().is_some(), began.elapsed());
+            if elapsed >= next_report {
+                busy.for_each(|change| (self.progress)(&waiting(change, elapsed)));
+                next_report = elapsed + PROGRESS_INTERVAL;
+            }
+            if !is_busy || elapsed >= self.timeout {
                 return Ok(plan);
             }
-            if reported.elapsed() >= PROGRESS_INTERVAL {
-                busy.for_each(|change| (self.progress)(&waiting(change, began.elapsed())));
-                reported = Instant::now();
-            }
-            sleep((began.elapsed() / 5).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1)).await;
+            sleep((elapsed / 5).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1)).await;
         }
     }
 

@@ -22,6 +22,9 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
     expect(&status, &["cloud.images.system", "404"])?;
     ensure!(!status.contains("system.img"), "{status}");
     info(bed, "group", "unrelated")?;
+    // The front-end's own retries would change the image between the next steps.
+    declare(bed, "cloud: {groups: {unrelated: {}}}")?;
+    wait_for(&front_end, "in-sync")?;
 
     // It would hold a thread of oned's API for ever.
     server.set(WebServer::SILENT);
@@ -39,7 +42,7 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
     server.set(WebServer::STALLS);
     declare(bed, IMAGE)?;
     expect(&wait_for(&front_end, "pending")?, &["downloading"])?;
-    let run = by_hand(bed, &front_end, "apply --timeout 7s", IMAGE, 1)?;
+    let run = by_hand(bed, &front_end, "apply --timeout 5s", IMAGE, 1)?;
     expect(&run.output, &["cloud.images.system: downloading ("])?;
 
     // The front-end finds the download ended, and repeats it by itself.
