@@ -16,6 +16,7 @@ pub mod mariadb;
 pub mod namespaces;
 pub mod opennebula;
 pub mod pod;
+pub mod ports;
 pub mod process;
 pub mod prometheus;
 pub mod python;

@@ -1,7 +1,6 @@
 //! How the pod ends: stop requests, services that do not stop, failures, and an invalid services.toml.
 
 use std::fs;
-use std::net::TcpListener;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -16,7 +15,7 @@ fn stop_request_while_the_configuration_is_read_is_not_lost() {
     let directory = TempDir::new().unwrap();
     let services = directory.path().join("services.toml");
     rustix::fs::mkfifoat(CWD, &services, Mode::RWXU).unwrap();
-    let listen = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let listen = support::ports::reserve().unwrap();
     let mut command = in_namespace();
     command
         .args([env!("CARGO_BIN_EXE_onepod"), "supervise", "--services"])

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::fs;
 use std::io::{self, BufRead as _, BufReader, Read as _};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdout, Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -210,7 +210,7 @@ impl Services {
     pub(crate) fn start_unread(self) -> (Pod, ChildStdout) {
         let services = self.directory().join("services.toml");
         fs::write(&services, &self.text).unwrap();
-        let listen = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let listen = support::ports::reserve().unwrap();
         let mut command = in_namespace();
         command
             .arg(env!("CARGO_BIN_EXE_onepod"))

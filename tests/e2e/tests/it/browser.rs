@@ -1,6 +1,6 @@
 //! Chromium without a screen, controlled by the `WebDriver` protocol of the W3C through chromedriver.
 
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -65,7 +65,7 @@ impl Browser {
 
     fn start(options: &[&str]) -> Result<Self> {
         let profile = tempfile::tempdir()?;
-        let address = TcpListener::bind(("127.0.0.1", 0))?.local_addr()?;
+        let address = support::ports::reserve()?;
         let [browser, driver] = programs().context("apt-get install chromium chromium-driver")?;
         let mut command = Command::new(driver);
         command

@@ -6,10 +6,7 @@
 )]
 
 use std::fs;
-use std::net::TcpListener;
-use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::fs::symlink;
-use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::time::{Duration, Instant};
@@ -34,17 +31,8 @@ pub(crate) fn assets() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("assets")
 }
 
-/// A free port that no other test gets: below the range that the kernel gives to connections.
 pub(crate) fn free_port() -> u16 {
-    let is_free = |port: &u16| {
-        // Tests are processes of their own. A socket with this name reserves the port until this one ends.
-        let name = SocketAddr::from_abstract_name(format!("onesim-test-port-{port}")).unwrap();
-        let is_reserved = UnixListener::bind_addr(&name).map(std::mem::forget).is_ok();
-        is_reserved && TcpListener::bind(("0.0.0.0", *port)).is_ok()
-    };
-    // A port that another test has just released may still have connections.
-    let first = 12000 + u16::try_from(std::process::id() * 64 % 19000).unwrap();
-    (first..32000).find(is_free).unwrap()
+    support::ports::reserve().unwrap().port()
 }
 
 /// Polls until `holds`; fails after [`TIMEOUT`].

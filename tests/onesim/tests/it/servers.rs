@@ -17,15 +17,23 @@ fn configure(front: &FrontEnd, name: &str, port: u16) {
     for (packaged, own) in [
         ("localhost:2633", format!("127.0.0.1:{}", front.port)),
         ("localhost:2101", format!("127.0.0.1:{}", front.hook_port)),
-        ("port: 2474", format!("port: {port}")),
-        ("port: 5030", format!("port: {port}")),
-        ("port: 13013", format!("port: {port}")),
-        ("port: 10780", format!("port: {port}")),
-        ("port: 2616", format!("port: {port}")),
+        ("port: 2474\n", format!("port: {port}\n")),
+        ("port: 5030\n", format!("port: {port}\n")),
+        ("port: 13013\n", format!("port: {port}\n")),
+        ("port: 10780\n", format!("port: {port}\n")),
+        ("port: 2616\n", format!("port: {port}\n")),
     ] {
         text = text.replace(packaged, &own);
     }
     fs::write(front.path("etc").join(name), text).unwrap();
+}
+
+#[test]
+fn a_port_may_begin_with_a_packaged_one() {
+    let front = FrontEnd::new();
+    configure(&front, "oneflow", 26164);
+    let text = fs::read_to_string(front.path("etc/oneflow-server.conf")).unwrap();
+    assert!(text.contains(":port: 26164\n"), "{text}");
 }
 
 /// Starts a configured server.

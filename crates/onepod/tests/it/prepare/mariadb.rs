@@ -1,6 +1,5 @@
 //! A real MariaDB for one test: its own data directory and port on the loopback, removed with the test.
 
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -50,12 +49,7 @@ impl Server {
         let (mut process, _) = Process::start(&mut command);
         let code = soon("the data directory", async || process.exit()).await;
         assert_eq!(code, 0, "mariadb-install-db");
-        let port = TcpListener::bind("127.0.0.1:0")
-            .unwrap()
-            .local_addr()
-            .unwrap()
-            .port()
-            .to_string();
+        let port = support::ports::reserve().unwrap().port().to_string();
         Self { dir, port }
     }
 

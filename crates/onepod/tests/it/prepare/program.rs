@@ -2,7 +2,7 @@
 
 use std::fs::{self, Permissions};
 use std::io::Read as _;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
@@ -98,7 +98,7 @@ fn check_of_valid_settings_ends_with_0() {
 
 /// `onepod run` as the image's user, on a free port.
 fn run_as_oneadmin(front: &Front) -> (Command, SocketAddr) {
-    let listen = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let listen = support::ports::reserve().unwrap();
     // The repository may be in a directory that only its owner can enter, such as /root.
     let program = front.dir.path().join("onepod");
     // In another process: a child of another test would inherit the open file, which then cannot be executed.
@@ -115,7 +115,7 @@ fn run_as_oneadmin(front: &Front) -> (Command, SocketAddr) {
 
 /// Runs a shell script in a mount namespace, with the program as $0, the root as $1, and settings for `onepod run`.
 pub(super) fn in_mount_namespace(front: &Front, script: &str) -> (Command, SocketAddr) {
-    let listen = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let listen = support::ports::reserve().unwrap();
     let mut command = Command::new("unshare");
     command
         .args(if getuid().is_root() {
@@ -230,11 +230,7 @@ fn a_waiting_start_says_why_and_can_be_stopped() {
         fs::set_permissions(path, Permissions::from_mode(0o777)).unwrap();
     });
     let (mut command, listen) = run_as_oneadmin(&front);
-    let port = TcpListener::bind("127.0.0.1:0")
-        .unwrap()
-        .local_addr()
-        .unwrap()
-        .port();
+    let port = support::ports::reserve().unwrap().port();
     command
         .env("DB_BACKEND", "mysql")
         .env("DB_HOST", "127.0.0.1")
