@@ -300,6 +300,15 @@ impl Container {
         process::signal(self.pid_of(service)?, signal)
     }
 
+    /// Runs a timer now, or after its scheduled run if that is in progress.
+    pub fn run_timer(&self, name: &str) -> Result<Output> {
+        until(&format!("a run of {name}"), self.timeouts.ready, || {
+            let output = self.exec(&[], &["onepod", "restart", name])?;
+            ensure!(!output.stderr.contains("running already"), "{}", output.stderr);
+            Ok(output)
+        })
+    }
+
     /// Runs a program in the container, as `kubectl exec` does, with variables beside the container's own.
     pub fn exec(&self, environment: &[(&str, &str)], arguments: &[&str]) -> Result<Output> {
         let mut command = Command::new("runc");

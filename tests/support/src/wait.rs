@@ -8,6 +8,9 @@ use anyhow::{Error, Result};
 
 const INTERVAL: Duration = Duration::from_millis(20);
 
+/// The factor on timeouts for tests that share the processors with others.
+pub const LOAD_FACTOR: u32 = 3;
+
 static TIMEOUT_FACTOR: OnceLock<u32> = OnceLock::new();
 
 /// Multiplies every timeout of this process. Only the first call has an effect.

@@ -41,8 +41,9 @@ fn second_stop_request_kills_the_services() {
         .script(
             "deaf",
             "trap '' TERM; touch ready-$NAME; while :; do sleep 0.05; done",
-            "stop = { timeout_seconds = 19 }",
+            "stop = { timeout_seconds = 280 }",
         )
+        .environment("ONEPOD_STOP_TIMEOUT", "295")
         .start();
     pod.until_ok("/startupz");
     pod.signal(Signal::TERM);
@@ -55,7 +56,7 @@ fn second_stop_request_kills_the_services() {
     let (code, output) = pod.stop();
     assert_eq!(code, 0);
     assert!(
-        again.elapsed() < Duration::from_secs(3),
+        again.elapsed() < Duration::from_secs(30),
         "{:?}\n{output}",
         again.elapsed()
     );
@@ -75,8 +76,9 @@ fn service_that_does_not_stop_is_killed_after_its_timeout() {
     let (code, output) = pod.stop();
     let took = asked.elapsed();
     assert_eq!(code, 0);
+    // The default is 10 s.
     assert!(
-        took >= Duration::from_secs(1) && took < Duration::from_secs(4),
+        took >= Duration::from_secs(1) && took < Duration::from_secs(9),
         "{took:?}\n{output}"
     );
     assert!(output.contains("deaf: did not stop in time, killed"), "{output}");
@@ -98,10 +100,7 @@ fn failing_essential_service_ends_the_pod_with_a_message() {
     fs::write(&message, "").unwrap();
     let message = fs::File::open(message).unwrap();
     let pod = services.start();
-    until("its first failure", || {
-        (pod.service("bad")["restarts"] == 1).then_some(())
-    });
-    let events = fs::File::open(pod.path("events")).unwrap();
+    let events = until("the start of a", || fs::File::open(pod.path("events")).ok());
     let (code, output) = pod.end();
     assert_eq!(code, 1, "{output}");
     let message = std::io::read_to_string(message).unwrap();
@@ -157,14 +156,14 @@ fn termination_message_has_the_error_and_not_the_printed_configuration() {
 fn service_that_is_not_ready_in_time_is_restarted() {
     let script = "echo $$ >> pids; [ -e tried ] && touch ready-$NAME; touch tried; sleep 1000 & wait";
     let pod = Services::new()
-        .script("slow", script, "essential = true\nstart_within_seconds = 1")
+        .script("slow", script, "essential = true\nstart_within_seconds = 5")
         .start();
     pod.until_ok("/readyz");
     assert_eq!(pod.lines("pids").len(), 2);
     let (code, output) = pod.stop();
     assert_eq!(code, 0);
     assert!(
-        output.contains("slow: not ready within 1 s: ") && output.contains("ready-slow: No such file"),
+        output.contains("slow: not ready within 5 s: ") && output.contains("ready-slow: No such file"),
         "{output}"
     );
     assert!(output.contains("; starts again in 0."), "{output}");

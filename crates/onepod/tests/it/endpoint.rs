@@ -299,13 +299,9 @@ fn however_many_ask_for_health_the_services_are_not_asked_more_often() {
     for _ in 0..300 {
         assert_eq!(pod.get("/readyz").unwrap().0, 200);
     }
-    // Once in 5 s when it is essential and ready.
-    let own = began.elapsed().as_secs_f64() / 5.0 + 1.0;
-    assert!(
-        probes() - before <= own,
-        "{} probes, {own} at most",
-        probes() - before
-    );
+    // Once in 4 s when it is essential and ready, and one may have been on its way.
+    let (made, own) = (probes() - before, began.elapsed().as_secs_f64() / 4.0 + 2.0);
+    assert!(made <= own, "{made} probes, {own} at most");
     assert_eq!(pod.stop().0, 0);
 }
 

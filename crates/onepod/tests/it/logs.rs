@@ -210,11 +210,11 @@ fn a_stack_trace_is_one_record_without_other_lines_in_between() {
         ),
         ("INFO", "[Z0][VMM][I]: next"),
     ];
-    // The traces come in pieces, while another service writes all the time.
+    // Another service writes all the time. Each record is one write, because a pause of 100 ms would end it.
     let script = "trap 'exit 0' TERM
-        printf '/usr/lib/one/x.rb:61:in `a'\"'\"': it failed (RuntimeError)\\n\\tfrom /usr/lib/one/x.rb:2:in `b'\"'\"'\\n'
-        printf '\\tfrom /usr/lib/one/x.rb:3:in `c'\"'\"'\\n'; echo 'Mon Nov 23 10:14:29 2026 [Z0][VMM][E]: DEPLOY: ERROR: it failed'
-        echo 'error: internal error'; echo 'ExitCode: 255'; echo 'Mon Nov 23 10:14:29 2026 [Z0][VMM][I]: next'
+        printf '/usr/lib/one/x.rb:61:in `a'\"'\"': it failed (RuntimeError)\\n\\tfrom /usr/lib/one/x.rb:2:in `b'\"'\"'\\n\\tfrom /usr/lib/one/x.rb:3:in `c'\"'\"'\\n'
+        printf 'Mon Nov 23 10:14:29 2026 [Z0][VMM][E]: DEPLOY: ERROR: it failed\\nerror: internal error\\nExitCode: 255\\n'
+        echo 'Mon Nov 23 10:14:29 2026 [Z0][VMM][I]: next'
         touch ready-$NAME; sleep 1000 & wait";
     let chatter =
         "trap 'exit 0' TERM; touch ready-$NAME; while :; do echo chatter; echo chatter; sleep 0.01; done";

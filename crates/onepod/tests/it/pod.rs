@@ -14,7 +14,7 @@ use rustix::process::{Pid, Signal, WaitOptions, getuid, kill_process};
 use tempfile::TempDir;
 
 /// How long a test waits for a condition.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Waits until the condition returns a value. Panics with `what` at the timeout.
 pub(crate) fn until<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
@@ -152,12 +152,9 @@ impl Services {
     /// Adds a service that is ready at once, exits on SIGTERM, and writes `start NAME` and `stop NAME` to the file `events`. `more` is
     /// added to its section.
     pub(crate) fn good(self, name: &str, more: &str) -> Self {
-        let body = "trap 'echo stop $NAME >> events; exit 0' TERM; while :; do sleep 0.05 & wait $!; done";
-        self.script(
-            name,
-            &format!("echo start $NAME >> events; touch ready-$NAME; {body}"),
-            more,
-        )
+        let script = "trap 'echo stop $NAME >> events; exit 0' TERM; echo start $NAME >> events; touch ready-$NAME; \
+                      while :; do sleep 0.05 & wait $!; done";
+        self.script(name, script, more)
     }
 
     /// Adds a service that runs a script in the test's directory. It is ready when it has created the file `ready-NAME`.

@@ -124,7 +124,7 @@ fn addons(release: &mut Release) -> Result<()> {
     ensure!(!release.hypervisors()?.contains(&"lxc".to_owned()));
     ensure!(release.exec(&["/var/lib/one/remotes/tm/mine/clone"])? == "cloned\n");
     ensure!(release.exec(&["base64", LOGO])? == "iVBORw0KGgo=\n");
-    until("ssh with another uid", Duration::from_secs(20), || {
+    until("ssh with another uid", Duration::from_mins(1), || {
         release.exec(&["ssh", "-oBatchMode=yes", FRONT_END, "true"])
     })?;
     release.check_vm()

@@ -86,7 +86,7 @@ fn timeout(release: &mut Release, older: &str) -> Result<()> {
     let seconds = if env::var_os("TEST_REAL_PACKAGES").is_some() {
         150
     } else {
-        60
+        90
     };
     let arguments = [release.helm.rollback_flag()?, &format!("--timeout={seconds}s")];
     release
@@ -197,7 +197,7 @@ fn expect_status(release: &Release, expected: &str) -> Result<()> {
 
 /// This release runs, and accepts changes.
 fn expect_working(release: &Release, expected: &str) -> Result<()> {
-    until("changes are accepted", Duration::from_secs(5), || write(release))?;
+    until("changes are accepted", Duration::from_secs(30), || write(release))?;
     let running = version(release)?;
     ensure!(running == expected, "OpenNebula {running} runs");
     Ok(())

@@ -141,8 +141,11 @@ fn upload(release: &mut Release, certificate: &Certificate) -> Result<()> {
             .iter()
             .flat_map(|(name, value)| ["--header".to_owned(), format!("{name}: {value}")]),
     );
-    let opened = output(&mut command)?.text();
-    ensure!(opened.contains("101 Switching Protocols"), "WebSocket: {opened}");
+    until("a WebSocket through the controller", ROUTE_TIMEOUT, || {
+        let opened = output(&mut command)?.text();
+        ensure!(opened.contains("101 Switching Protocols"), "{opened}");
+        Ok(())
+    })?;
 
     let mut file = NamedTempFile::new()?;
     std::io::copy(&mut File::open("/dev/urandom")?.take(UPLOAD_SIZE), &mut file)?;

@@ -2,12 +2,12 @@
 
 use std::fs;
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use support::container::Container;
 use support::testbed::TestBed;
-use support::wait::{pause, until};
+use support::wait::until;
 use support::{clock, process};
 
 use crate::fault;
@@ -45,12 +45,11 @@ fn clock_jumps_disturb_nothing(bed: &mut TestBed) -> Result<()> {
     set_clock(bed, 0)?;
     let mut front_end = bed.start_with_data()?;
     let before = front_end.services()?;
-    runs_of_interval_timer(bed)?;
+    expect_interval_timer(bed)?;
 
     set_clock(bed, DAY)?;
     expect_clock(&front_end, DAY)?;
-    let runs = runs_of_interval_timer(bed).context("after a day forward")?;
-    ensure!(runs <= 6, "the timer with an interval ran {runs} times in 6 s");
+    expect_interval_timer(bed).context("after a day forward")?;
     until("the daily timer after a day forward", JUMP_TIMEOUT, || {
         ensure!(lines(bed, "daily") > 0, "it has not run");
         Ok(())
@@ -60,7 +59,7 @@ fn clock_jumps_disturb_nothing(bed: &mut TestBed) -> Result<()> {
 
     set_clock(bed, -DAY)?;
     expect_clock(&front_end, -DAY)?;
-    runs_of_interval_timer(bed).context("after two days back")?;
+    expect_interval_timer(bed).context("after two days back")?;
     front_end.wait_ready()?;
     front_end.expect_alive()?;
     ensure!(
@@ -95,25 +94,31 @@ fn expect_clock(front_end: &Container, seconds: i64) -> Result<()> {
     front_end.wait_restarted(&service)?;
     let now = date(&["+%s"])?.parse::<i64>()? + seconds;
     let expected = date(&["--utc", &format!("--date=@{now}"), "+%Y-%m-%d"])?;
-    let output = front_end.output();
-    let line = output
-        .lines()
-        .rfind(|line| line.contains(&format!("{KILLED}: ready after")));
-    let line = line.context("no log line about the restarted service")?;
-    ensure!(
-        line.starts_with(&expected),
-        "onepod's clock is not at {expected}: {line}"
-    );
-    Ok(())
+    until("the log line", JUMP_TIMEOUT, || {
+        let output = front_end.output();
+        let line = output
+            .lines()
+            .rfind(|line| line.contains(&format!("{KILLED}: ready after")));
+        let line = line.context("no log line about the restarted service")?;
+        ensure!(
+            line.starts_with(&expected),
+            "onepod's clock is not at {expected}: {line}"
+        );
+        Ok(())
+    })
 }
 
-/// How often the timer with the interval runs in 6 s. It must run.
-fn runs_of_interval_timer(bed: &TestBed) -> Result<usize> {
-    let before = lines(bed, "interval");
-    pause(Duration::from_secs(6));
-    let runs = lines(bed, "interval") - before;
-    ensure!(runs > 0, "the timer with an interval does not run");
-    Ok(runs)
+/// The timer with an interval of 2 s runs, and not in a burst.
+fn expect_interval_timer(bed: &TestBed) -> Result<()> {
+    let (began, before) = (Instant::now(), lines(bed, "interval"));
+    let runs = until("three runs of the timer", JUMP_TIMEOUT, || {
+        let runs = lines(bed, "interval") - before;
+        ensure!(runs >= 3, "it ran {runs} times");
+        Ok(u64::try_from(runs)?)
+    })?;
+    let seconds = began.elapsed().as_secs();
+    ensure!(runs <= seconds + 2, "the timer ran {runs} times in {seconds} s");
+    Ok(())
 }
 
 fn lines(bed: &TestBed, file: &str) -> usize {

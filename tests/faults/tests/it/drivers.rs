@@ -82,7 +82,8 @@ fn unusable_datastores_are_named(bed: &mut TestBed) -> Result<()> {
         let template = format!("NAME={name} DS_MAD=fs {attributes}").replace(' ', "\n");
         bed.call("one.datastore.allocate", &[Text(&template), Int(-1)])?;
     }
-    let text = shell(&front_end, "onepod restart check-datastores; onepod status")?;
+    front_end.run_timer("check-datastores")?;
+    let text = shell(&front_end, "onepod status")?;
     for part in [
         "mount the export at /var/lib/one/datastores/101",
         "fs_lvm_ssh cannot run",
@@ -100,21 +101,24 @@ fn unusable_datastores_are_named(bed: &mut TestBed) -> Result<()> {
 /// The pod is its own hypervisor, through its ssh server.
 #[fault]
 fn changed_remotes_reach_the_hosts(bed: &mut TestBed) -> Result<()> {
-    const SYNC: &str = "onepod restart sync-hosts >&2; cat /var/tmp/one/hooks/own || echo removed";
     const FILE: &str = "var/lib/one/remotes/hooks/own";
+    let sync = |front_end: &Container| {
+        front_end.run_timer("sync-hosts")?;
+        shell(front_end, "cat /var/tmp/one/hooks/own || echo removed")
+    };
     bed.pod.add_volume("/given")?;
     bed.pod.set("ONEPOD_FILES", "/given");
     give(bed, &[(FILE, "first")])?;
     let mut front_end = bed.start_with_data()?;
     shell(&front_end, "onehost create \"$HOSTNAME\" --im kvm --vm kvm")?;
     wait_for_hosts(bed)?;
-    ensure!(shell(&front_end, SYNC)?.trim() == "first");
+    ensure!(sync(&front_end)?.trim() == "first");
     for (files, expected) in [(&[(FILE, "second")][..], "second"), (&[], "removed")] {
         front_end.stop()?;
         drop(front_end);
         give(bed, files)?;
         front_end = bed.start_again()?;
-        let found = shell(&front_end, SYNC)?;
+        let found = sync(&front_end)?;
         ensure!(found.trim() == expected, "{found}");
     }
     Ok(())

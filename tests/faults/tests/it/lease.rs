@@ -56,6 +56,8 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
     bed.database.start()?;
     wait_standby(&mut standby)?;
     first.wait_started()?;
+    // It may have stayed ready. A write passes only after it has renewed the lease.
+    until("a write", TIMEOUT, || bed.check_writable())?;
 
     let oned = first.service("oned")?;
     bed.database.query("DELETE FROM opennebula.onepod_lease")?;

@@ -63,7 +63,7 @@ use support::testbed::TestBed;
 use support::{image, mariadb, namespaces, wait};
 
 /// Only ends a test that hangs: each wait has a deadline of its own, and a busy machine needs several times as long for a whole test.
-const TIMEOUT: Duration = Duration::from_mins(10);
+const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Runs a test on a front-end of its own, in namespaces of its own. `test` is the test function, which names them.
 fn fault<T: Copy>(test: T, body: impl FnOnce(&mut TestBed) -> Result<()>) -> Result<()> {
@@ -76,7 +76,7 @@ fn fault_within<T: Copy>(
     body: impl FnOnce(&mut TestBed) -> Result<()>,
 ) -> Result<()> {
     let rootfs = image::from_environment()?;
-    wait::scale_timeouts(image::timeout_factor(&rootfs));
+    wait::scale_timeouts(image::timeout_factor(&rootfs) * wait::LOAD_FACTOR);
     let folder = env!("CARGO_TARGET_TMPDIR");
     let template = Path::new(folder).join("mariadb");
     mariadb::template(&template)?;

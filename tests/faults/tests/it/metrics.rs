@@ -28,11 +28,14 @@ fn objects_of_the_cloud_have_metrics(bed: &mut TestBed) -> Result<()> {
     let read = || http::get(HEALTH.into(), "/metrics/opennebula")?.success();
     let text = until("metrics of the machine", REFRESH_TIMEOUT, || {
         let text = read()?;
-        ensure!(text.contains(&state), "{text}");
+        // Hosts are read before machines, and perhaps before the host was created.
+        ensure!(
+            text.contains(&state) && text.contains("opennebula_host_total 1\n"),
+            "{text}"
+        );
         Ok(text)
     })?;
     for sample in [
-        "opennebula_host_total 1\n",
         &format!("opennebula_vm_mem_total_bytes{{one_vm_id=\"{vm}\"}} 67108864\n"),
         "opennebula_datastore_total 3\n",
         "one_datastore_type=\"SYSTEM\"",

@@ -78,6 +78,8 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     for pod in [&mut bed.pod, &mut second] {
         pod.set("ONEPOD_OWN_VOLUME", "yes");
     }
+    // The first lease must outlast a restart of the container.
+    bed.pod.set("ONEPOD_LEASE_DURATION", "300");
     let mut first = bed.start_with_data()?;
     let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
     let reason = standby.wait_unready(&["takeover", &bed.pod.hostname, "is active"])?;
@@ -94,6 +96,7 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     // The same pod again: it need not wait for the end of its own lease, and the standby does not get it.
     first.signal(Signal::KILL)?;
     first.wait()?;
+    bed.pod.environment.remove("ONEPOD_LEASE_DURATION");
     let mut first = bed.start_again()?;
     ensure!(standby.get("/readyz?standbyok")?.status == 200, "it took over");
 

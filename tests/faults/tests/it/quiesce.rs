@@ -25,20 +25,25 @@ pub(crate) fn set_state(bed: &TestBed, lcm_state: u32) -> Result<()> {
     bed.database.query(&statement).map(drop)
 }
 
+/// A command waits only briefly for PID 1 to update the status, which a timer does otherwise.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// Changes are refused. The command, the page and the metrics say so, with this cause and the way out.
 pub(crate) fn expect_quiesced(bed: &TestBed, front_end: &Container, cause: &str) -> Result<()> {
     ensure!(bed.check_writable().is_err(), "changes are accepted");
-    let shown = front_end.exec(&[], &["onepod", "status"])?.success()?;
-    let words: Vec<_> = shown.split_whitespace().collect();
-    for text in [
-        words.join(" "),
-        front_end.status()?["quiesced"]["message"].to_string(),
-    ] {
-        ensure!(text.contains(cause) && text.contains("onepod resume"), "{text}");
-    }
-    let metrics = front_end.get("/metrics")?.success()?;
-    ensure!(metrics.contains("\nonepod_quiesced 1\n"), "{metrics}");
-    Ok(())
+    until("the cause in the status", STATUS_TIMEOUT, || {
+        let shown = front_end.exec(&[], &["onepod", "status"])?.success()?;
+        let words: Vec<_> = shown.split_whitespace().collect();
+        for text in [
+            words.join(" "),
+            front_end.status()?["quiesced"]["message"].to_string(),
+        ] {
+            ensure!(text.contains(cause) && text.contains("onepod resume"), "{text}");
+        }
+        let metrics = front_end.get("/metrics")?.success()?;
+        ensure!(metrics.contains("\nonepod_quiesced 1\n"), "{metrics}");
+        Ok(())
+    })
 }
 
 /// An upgrade does not replace the pod. Changes are accepted again: at once, after the time to hold, or with the hook of a rollback. That
@@ -58,9 +63,11 @@ fn abandoned_upgrade_accepts_changes_again(bed: &mut TestBed) -> Result<()> {
     let rollback = || hook("'7.", "0");
     let expect_resumed = || {
         bed.check_writable()?;
-        let quiesced = &front_end.status()?["quiesced"];
-        ensure!(quiesced.is_null(), "{quiesced}");
-        Ok(())
+        until("a status without the cause", STATUS_TIMEOUT, || {
+            let quiesced = &front_end.status()?["quiesced"];
+            ensure!(quiesced.is_null(), "{quiesced}");
+            Ok(())
+        })
     };
     upgrade("0")?;
     expect_resumed()?;
@@ -152,9 +159,7 @@ fn hosts_without_the_new_drivers_are_named(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     crate::drivers::wait_for_hosts(bed)?;
     for _ in 0..2 {
-        front_end
-            .exec(&[], &["onepod", "restart", "sync-hosts"])?
-            .success()?;
+        front_end.run_timer("sync-hosts")?.success()?;
     }
     let status = front_end.status()?;
     let errors = status["errors"].as_array().into_iter().flatten();

@@ -43,7 +43,7 @@ fn migration_is_undone_until_changes_are_accepted(bed: &mut TestBed) -> Result<(
 
     let mut front_end = start(bed)?;
     front_end.wait_started()?;
-    until("changes are accepted", Duration::from_secs(5), || {
+    until("changes are accepted", Duration::from_secs(10), || {
         bed.check_data()
     })?;
     expect_older_hook(bed, &front_end, &version, 1, "cannot be downgraded")?;

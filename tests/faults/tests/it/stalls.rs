@@ -146,6 +146,8 @@ fn a_write_waits_for_space_on_the_database_disk(bed: &mut TestBed) -> Result<()>
 #[fault]
 fn oned_works_without_the_proxy(bed: &mut TestBed) -> Result<()> {
     bed.pod.add_volume("/run/mysqld")?;
+    // Without the proxy, oned is killed if the freeze outlasts the lease.
+    bed.pod.set("ONEPOD_LEASE_DURATION", "120");
     let mut front_end = bed.start_with_data()?;
     front_end.wait_output("without onepod's proxy")?;
     bed.database.freeze()?;

@@ -17,7 +17,7 @@ use crate::unpacked::{GRPC_AND_ONEFORM, exposed_ports};
 /// oned's API over gRPC. One Dockerfile exposes the ports of all release lines.
 const GRPC: &str = "2634/tcp";
 /// Services that are ready listen; their drivers may do so later.
-const DRIVERS_TIMEOUT: Duration = Duration::from_secs(20);
+const DRIVERS_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// It listens on the ports that the image exposes, and on no others.
 #[contract]

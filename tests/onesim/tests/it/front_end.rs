@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use support::http::{Answer, send_within};
 
 /// The limit of every wait in these tests.
-const TIMEOUT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(90);
 pub(crate) const PASSWORD: &str = "secret";
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_onesim");
 const MADS: &str = "onemonitord one_hm one_vmm_exec one_vmm_dummy one_tm one_auth_mad one_datastore one_market one_ipam one_sched";

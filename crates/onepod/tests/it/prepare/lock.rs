@@ -27,6 +27,11 @@ fn settings(server: &Server, changed: &[(&str, &str)]) -> Settings {
     settle(&[&server.settings(), &given[..], changed].concat())
 }
 
+/// With a lease that no test outlasts.
+fn with_long_lease(server: &Server) -> Settings {
+    settings(server, &[("ONEPOD_LEASE_DURATION", "300")])
+}
+
 fn pod() -> String {
     format!("pod {}", rustix::system::uname().nodename().to_string_lossy())
 }
@@ -96,7 +101,7 @@ async fn a_second_front_end_names_the_first_and_takes_over_at_once() {
     let (server, _running, settings) = server().await;
     let (first, second) = (Front::new(), Front::new());
     let board = StatusBoard::new();
-    let holder = first.start(&settings, &board).await.unwrap();
+    let holder = first.start(&with_long_lease(&server), &board).await.unwrap();
     assert_eq!(lock(&board), Some(DatabaseLock::Held));
     let board = StatusBoard::new();
     let story = async {
@@ -112,7 +117,7 @@ async fn a_second_front_end_names_the_first_and_takes_over_at_once() {
     let (prepared, released) = tokio::join!(second.start(&settings, &board), story);
     let _prepared = prepared.unwrap();
     assert!(
-        released.elapsed() < Duration::from_secs(10),
+        released.elapsed() < Duration::from_mins(1),
         "it waited until the lease had expired"
     );
     assert_eq!(lock(&board), Some(DatabaseLock::Held));
@@ -127,10 +132,16 @@ async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
     let (server, _running, settings) = server().await;
     let (front, other) = (Front::new(), Front::new());
     // Dropping it releases the lock of the volume but not the lease, like a SIGKILL.
-    drop(front.start(&settings, &StatusBoard::new()).await.unwrap());
+    drop(
+        front
+            .start(&with_long_lease(&server), &StatusBoard::new())
+            .await
+            .unwrap(),
+    );
     let began = Instant::now();
     let second = front.start(&settings, &StatusBoard::new()).await.unwrap();
-    assert!(began.elapsed() < Duration::from_secs(10), "{:?}", began.elapsed());
+    assert!(began.elapsed() < Duration::from_mins(1), "{:?}", began.elapsed());
+    let began = Instant::now();
     let valid: Vec<f64> = server
         .query(
             "SELECT CAST(TIMESTAMPDIFF(MICROSECOND, UTC_TIMESTAMP(6), valid_until) / 1000000 AS DOUBLE) FROM \
@@ -138,7 +149,6 @@ async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
         )
         .await;
     drop(second);
-    let began = Instant::now();
     other.start(&settings, &StatusBoard::new()).await.unwrap();
     assert!(
         began.elapsed().as_secs_f64() > valid[0] - 0.5,
