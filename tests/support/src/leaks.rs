@@ -126,8 +126,9 @@ impl ProcessWatcher {
         let thread = std::thread::spawn({
             let (seen, stop) = (Arc::clone(&seen), Arc::clone(&stop));
             move || {
+                let mut previous = Readings::new();
                 while !stop.load(Ordering::Relaxed) {
-                    record(&seen);
+                    previous = record(&seen, &previous);
                     wait::pause(SCAN_INTERVAL);
                 }
             }
@@ -142,7 +143,7 @@ impl ProcessWatcher {
     /// What was recorded so far.
     #[must_use]
     pub fn texts(&self) -> BTreeSet<Text> {
-        record(&self.seen);
+        record(&self.seen, &Readings::new());
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
@@ -156,18 +157,27 @@ impl Drop for ProcessWatcher {
     }
 }
 
-fn record(seen: &Mutex<BTreeSet<Text>>) {
+/// The content of files in /proc, by their path.
+type Readings = BTreeMap<String, Vec<u8>>;
+
+/// Converting the unchanged texts at each scan would take processor time from the tests.
+fn record(seen: &Mutex<BTreeSet<Text>>, previous: &Readings) -> Readings {
+    let mut readings = Readings::new();
     for pid in process::pids() {
         for (file, what) in [("cmdline", "arguments"), ("environ", "environment")] {
-            if let Ok(bytes) = fs::read(format!("/proc/{pid}/{file}")) {
+            let path = format!("/proc/{pid}/{file}");
+            let Ok(bytes) = fs::read(&path) else { continue };
+            if previous.get(&path) != Some(&bytes) {
                 let text = String::from_utf8_lossy(&bytes).replace('\0', " ");
                 let place = format!("{what} of {}", process::name(pid).unwrap_or_default());
                 seen.lock()
                     .unwrap_or_else(PoisonError::into_inner)
                     .insert((place, text));
             }
+            readings.insert(path, bytes);
         }
     }
+    readings
 }
 
 /// The path itself if it is a file, otherwise all files below it. Links are not followed.
