@@ -80,9 +80,8 @@ pub(crate) const GOLANGCI_LINT: Tool = Tool::new(
 )
 .prebuilt("golangci-lint");
 /// Evaluates the chart's alerts.
-pub(crate) const PROMTOOL: Tool = Tool::new("promtool", "2.42.0", Registry::Apt("prometheus"))
-    .accepts(">=2.34,<4")
-    .prebuilt("prometheus");
+pub(crate) const PROMTOOL: Tool =
+    Tool::new("promtool", "2.42.0", Registry::Apt("prometheus")).accepts(">=2.34,<4");
 /// Validates manifests against the schemas of Kubernetes releases.
 pub(crate) const KUBECONFORM: Tool = Tool::new(
     "kubeconform",

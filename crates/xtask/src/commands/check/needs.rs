@@ -77,7 +77,7 @@ pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
     );
     need(
         PROMTOOL.find(repo).is_some(),
-        "promtool: apt-get install prometheus, or install micromamba",
+        "promtool: apt-get install prometheus",
         "package(chart-tests) & test(promtool)",
     );
     let has_recordings = |folder: &Path| {
