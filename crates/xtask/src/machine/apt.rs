@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result};
 
 use crate::repo::Repo;
-use crate::sh::{cmd, which};
+use crate::sh::{Cmd, cmd, which};
 
 /// Only Debian has these packages: Ubuntu's browser is a snap, and GitHub's runners have Chrome.
 const BROWSER: [&str; 2] = ["chromium", "chromium-driver"];
@@ -110,13 +110,6 @@ pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<Vec<&'
     }
     let _no_services = NoServices::begin()?;
     let log = repo.logs().join("apt.log");
-    let get = |args: &[&str]| {
-        cmd("apt-get")
-            .args(args)
-            .env("DEBIAN_FRONTEND", "noninteractive")
-            .env("RUNLEVEL", "1")
-            .env("LC_ALL", "C.UTF-8")
-    };
     let mut install = vec!["install", "--yes", "--no-install-recommends"];
     install.extend(&packages);
     // Existing package lists are usually recent enough.
@@ -125,6 +118,16 @@ pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<Vec<&'
         get(&install).run(&log)?;
     }
     Ok(packages)
+}
+
+/// It waits for another apt, such as the unattended upgrade of a machine that has just started.
+fn get(args: &[&str]) -> Cmd {
+    cmd("apt-get")
+        .args(args)
+        .arg("--option=DPkg::Lock::Timeout=600")
+        .env("DEBIAN_FRONTEND", "noninteractive")
+        .env("RUNLEVEL", "1")
+        .env("LC_ALL", "C.UTF-8")
 }
 
 /// The packages that are not installed.
@@ -233,6 +236,32 @@ mod tests {
             "Acquire::http::Proxy \"http://p:1\";\nAcquire::Check-Date \"false\";\nAcquire::http::Proxy::127.0.0.1 \"DIRECT\";\n\
              Acquire::https::Proxy::127.0.0.1 \"DIRECT\";\n"
         );
+    }
+
+    #[test]
+    fn waits_for_another_apt() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = |name: &str| dir.path().join(name);
+        for folder in ["var/lib/apt/lists/partial", "var/cache/apt/archives/partial"] {
+            fs::create_dir_all(file(folder)).unwrap();
+        }
+        fs::write(file("status"), "").unwrap();
+        let settings = format!("Dir {:?}; Dir::State::status {:?};", dir.path(), file("status"));
+        fs::write(file("apt.conf"), settings).unwrap();
+        let lock = fs::File::create(file("lock-frontend")).unwrap();
+        rustix::fs::fcntl_lock(&lock, rustix::fs::FlockOperation::LockExclusive).unwrap();
+
+        let install = get(&["install", "--yes"]).env("APT_CONFIG", file("apt.conf"));
+        let log = file("log");
+        let apt = std::thread::spawn(move || install.run(&log));
+        support::wait::until("apt at the lock", std::time::Duration::from_mins(1), || {
+            let log = fs::read_to_string(file("log"))?;
+            anyhow::ensure!(log.contains("Could not get lock"), "{log}");
+            Ok(())
+        })
+        .unwrap();
+        drop(lock);
+        apt.join().unwrap().unwrap();
     }
 
     #[test]

@@ -36,7 +36,7 @@ const PACKAGES: [(&[&str], &str); 8] = [
     ),
     (
         &["dpkg", "apt-utils", "gnupg", "gpgv"],
-        "(binary_id(onesim::it) & test(/^packages::/)) | (package(xtask) & test(/^release::(detect|report|repository)::/))",
+        "(binary_id(onesim::it) & test(/^packages::/)) | (package(xtask) & test(/^release::(detect|report|repository)::|waits_for_another_apt/))",
     ),
     (
         &["chromium", "fonts-dejavu-core"],
