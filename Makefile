@@ -16,11 +16,11 @@ test: XTASK = test --scope quick
 test-system: XTASK = test --scope system
 test-all: XTASK = test --scope all
 
-# Until xtask is compiled, cargo shows its progress.
+# Until xtask is compiled, cargo shows its progress. Without --package, it compiles the dependencies as the tests need them.
 up down push check test test-system test-all bench:
 	@command -v cargo >/dev/null || { echo "Rust is not installed: see https://rustup.rs" >&2; exit 1; }
 	@command -v cc >/dev/null || { echo "There is no C compiler: apt-get install build-essential" >&2; exit 1; }
-	@if [ -x "$${CARGO_TARGET_DIR:-target}/debug/xtask" ]; then cargo xtask $(XTASK); else \
+	@if [ -x "$${CARGO_TARGET_DIR:-target}/debug/xtask" ]; then cargo run --quiet --bin xtask -- $(XTASK); else \
 		echo "make $@: compiling crates/xtask first, which runs all steps (once, 1 to 2 minutes)" >&2; \
-		cargo run --locked --package xtask -- $(XTASK); \
+		cargo run --locked --bin xtask -- $(XTASK); \
 	fi
