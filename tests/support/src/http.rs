@@ -11,6 +11,8 @@ use ureq::{Agent, Error, Timeout};
 
 /// How long a request may take by default.
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
+/// The head of a request or of an answer must fit into it.
+const BUFFER_SIZE: usize = 8 * 1024;
 
 /// An answer. After a switch of protocols (status 101) it has no body.
 #[derive(Debug)]
@@ -98,6 +100,9 @@ fn exchange(timeout: Duration, request: Request<&str>) -> Result<Answer> {
         .proxy(None)
         .max_redirects(0)
         .http_status_as_error(false)
+        // Without optimization, clearing the default 256 KiB takes longer than the request.
+        .input_buffer_size(BUFFER_SIZE)
+        .output_buffer_size(BUFFER_SIZE)
         .timeout_connect(Some(timeout))
         .timeout_per_read(Some(timeout));
     let response = config.build().new_agent().run(request).map_err(|error| {

@@ -1,23 +1,19 @@
 //! Looks for secrets where they must not be: logs, and arguments and environments of every process. Reports name the secret and
 //! the place, never the value.
 
+mod processes;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::thread::JoinHandle;
-use std::time::Duration;
 
 use anyhow::{Result, ensure};
 
-use crate::{process, wait};
+pub use processes::ProcessWatcher;
 
 /// Shorter values, such as a user's name or a port, occur by chance.
 const MIN_LENGTH: usize = 12;
-/// A process that lives for less than this may be missed.
-const SCAN_INTERVAL: Duration = Duration::from_millis(15);
 const LOG_LINES: usize = 60;
 
 /// A text, and where it was found.
@@ -109,77 +105,6 @@ impl Secrets {
     }
 }
 
-/// Records arguments and environments of all processes of the PID namespace until it is dropped.
-#[derive(Debug)]
-pub struct ProcessWatcher {
-    seen: Arc<Mutex<BTreeSet<Text>>>,
-    stop: Arc<AtomicBool>,
-    thread: Option<JoinHandle<()>>,
-}
-
-impl ProcessWatcher {
-    /// Starts recording.
-    #[must_use]
-    pub fn start() -> Self {
-        let seen: Arc<Mutex<BTreeSet<Text>>> = Arc::default();
-        let stop = Arc::new(AtomicBool::new(false));
-        let thread = std::thread::spawn({
-            let (seen, stop) = (Arc::clone(&seen), Arc::clone(&stop));
-            move || {
-                let mut previous = Readings::new();
-                while !stop.load(Ordering::Relaxed) {
-                    previous = record(&seen, &previous);
-                    wait::pause(SCAN_INTERVAL);
-                }
-            }
-        });
-        Self {
-            seen,
-            stop,
-            thread: Some(thread),
-        }
-    }
-
-    /// What was recorded so far.
-    #[must_use]
-    pub fn texts(&self) -> BTreeSet<Text> {
-        record(&self.seen, &Readings::new());
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-}
-
-impl Drop for ProcessWatcher {
-    fn drop(&mut self) {
-        self.stop.store(true, Ordering::Relaxed);
-        if let Some(thread) = self.thread.take() {
-            let _ = thread.join();
-        }
-    }
-}
-
-/// The content of files in /proc, by their path.
-type Readings = BTreeMap<String, Vec<u8>>;
-
-/// Converting the unchanged texts at each scan would take processor time from the tests.
-fn record(seen: &Mutex<BTreeSet<Text>>, previous: &Readings) -> Readings {
-    let mut readings = Readings::new();
-    for pid in process::pids() {
-        for (file, what) in [("cmdline", "arguments"), ("environ", "environment")] {
-            let path = format!("/proc/{pid}/{file}");
-            let Ok(bytes) = fs::read(&path) else { continue };
-            if previous.get(&path) != Some(&bytes) {
-                let text = String::from_utf8_lossy(&bytes).replace('\0', " ");
-                let place = format!("{what} of {}", process::name(pid).unwrap_or_default());
-                seen.lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .insert((place, text));
-            }
-            readings.insert(path, bytes);
-        }
-    }
-    readings
-}
-
 /// The path itself if it is a file, otherwise all files below it. Links are not followed.
 #[must_use]
 pub fn files_below(path: &Path) -> Vec<PathBuf> {
@@ -211,7 +136,6 @@ pub fn texts_below(paths: &[PathBuf]) -> Vec<Text> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::process::{Command, Stdio};
 
     #[test]
     fn each_line_of_a_secret_is_found_and_redacted() {
@@ -232,23 +156,5 @@ mod tests {
         assert_eq!(error, "secrets are readable: key in a log, password in a log");
         let tails = secrets.redacted_tails(text(leak));
         assert_eq!(tails, "---- last lines of a log\nx <password> <key> y\n");
-    }
-
-    #[test]
-    fn a_secret_in_an_argument_is_found() {
-        let mut secrets = Secrets::default();
-        secrets.add("argument", "a-secret-in-an-argument");
-        let watcher = ProcessWatcher::start();
-        secrets.expect_absent(watcher.texts()).unwrap();
-        let mut command = Command::new("sh");
-        command
-            .args(["-c", "read line", "sh", "a-secret-in-an-argument"])
-            .stdin(Stdio::piped());
-        let _reader = process::Running::start(&mut command).unwrap();
-        wait::until("the argument", Duration::from_secs(10), || {
-            ensure!(secrets.expect_absent(watcher.texts()).is_err(), "not found");
-            Ok(())
-        })
-        .unwrap();
     }
 }
