@@ -1,16 +1,18 @@
 # frozen_string_literal: true
 
 # Shared by the simulated Ruby servers: an HTTP server on plain sockets, XML-RPC calls to oned as a user or as serveradmin on
-# behalf of one, and the fixed duration of a stop. Uses only the standard library.
+# behalf of one, and the fixed duration of a stop. Uses only the standard library, so they start without RubyGems.
 
-require 'fileutils'
-require 'ipaddr'
-require 'json'
-require 'net/http'
-require 'openssl'
 require 'socket'
-require 'uri'
 require 'yaml'
+
+# Most starts need none of these, and loading them would double the processor time of a start.
+autoload :FileUtils, 'fileutils'
+autoload :IPAddr, 'ipaddr'
+autoload :JSON, 'json'
+autoload :Net, 'net/http'
+autoload :OpenSSL, 'openssl'
+autoload :URI, 'uri'
 
 module Cloud
 
@@ -62,7 +64,7 @@ module Cloud
         end
         body = "<?xml version=\"1.0\"?><methodCall><methodName>#{method}</methodName>" \
                "<params>#{values.join}</params></methodCall>"
-        answer = Net::HTTP.post(URI(endpoint), body, 'Content-Type' => 'text/xml').body
+        answer = Net::HTTP.post(URI.parse(endpoint), body, 'Content-Type' => 'text/xml').body
         [answer.include?('<boolean>1</boolean>'), unescape(answer[%r{<string>(.*?)</string>}m, 1].to_s)]
     end
 

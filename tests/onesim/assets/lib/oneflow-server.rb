@@ -1,3 +1,4 @@
+#!/usr/bin/ruby --disable-gems
 # frozen_string_literal: true
 
 # A simulated OneFlow: it authenticates users against oned and lists the services that documents in oned describe.

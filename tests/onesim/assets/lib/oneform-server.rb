@@ -1,3 +1,4 @@
+#!/usr/bin/ruby --disable-gems
 # frozen_string_literal: true
 
 # A simulated OneForm (releases 7.2 and later): it authenticates users of oned, who have no provisions. Like the real one, it

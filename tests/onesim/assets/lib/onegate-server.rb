@@ -1,3 +1,4 @@
+#!/usr/bin/ruby --disable-gems
 # frozen_string_literal: true
 
 # A simulated OneGate: it refuses every request, because no simulated VM has a token.

@@ -1,3 +1,4 @@
+#!/usr/bin/ruby --disable-gems
 # frozen_string_literal: true
 
 # A simulated hook execution manager: it keeps connections to oned's publisher and reply sockets, and runs no hooks.
@@ -13,7 +14,7 @@ stopping = Queue.new
 
 say.call('Starting Hook Execution Manager')
 [conf[:subscriber_endpoint], conf[:replier_endpoint]].each do |endpoint|
-    address = URI(endpoint)
+    address = URI.parse(endpoint)
     Thread.new do
         loop do
             socket = TCPSocket.new(address.host, address.port)

@@ -1,3 +1,4 @@
+#!/usr/bin/ruby --disable-gems
 # frozen_string_literal: true
 
 # A simulated OneKS (releases 7.4 and later): it authenticates users of oned, who have no clusters. Like the real one, it exits
