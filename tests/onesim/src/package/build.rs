@@ -74,7 +74,7 @@ impl Package {
         let mut command = Command::new("dpkg-deb");
         command.env("SOURCE_DATE_EPOCH", EPOCH);
         command
-            .args(["-Zgzip", "--root-owner-group", "--build"])
+            .args(["-Zgzip", "-z1", "--root-owner-group", "--build"])
             .arg(&tree)
             .arg(pool);
         output(&mut command).map(drop)

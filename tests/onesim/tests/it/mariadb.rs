@@ -39,12 +39,12 @@ impl MariaDb {
         fs::create_dir(server.folder.path().join("tmp")).unwrap();
         let mut install = program("/usr/bin/mariadb-install-db");
         install.args(["--auth-root-authentication-method=normal", "--skip-test-db"]);
-        let (code, text) = outcome(&install.args(server.folders()).output().unwrap());
+        let (code, text) = outcome(&install.args(server.data_options()).output().unwrap());
         assert_eq!(code, 0, "{text}");
         server
     }
 
-    fn folders(&self) -> [String; 3] {
+    fn data_options(&self) -> [String; 4] {
         let root = self.folder.path().display();
         // mariadbd only runs as root when it is told to.
         let user = rustix::process::geteuid().as_raw();
@@ -52,6 +52,8 @@ impl MariaDb {
             format!("--datadir={root}/data"),
             format!("--tmpdir={root}/tmp"),
             format!("--user={user}"),
+            // The default of 96 MiB would be written for each test.
+            "--innodb-log-file-size=4M".to_owned(),
         ]
     }
 
@@ -65,7 +67,7 @@ impl MariaDb {
         fs::write(root.join("init.sql"), grants).unwrap();
         let mut command = program("/usr/sbin/mariadbd");
         command
-            .args(self.folders())
+            .args(self.data_options())
             .arg(format!("--socket={}/socket", root.display()))
             .arg(format!("--port={}", self.port))
             .arg(format!("--init-file={}/init.sql", root.display()))

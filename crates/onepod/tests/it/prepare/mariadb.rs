@@ -9,6 +9,9 @@ use tempfile::TempDir;
 
 use crate::pod::Process;
 
+/// The default of 96 MiB would be written for each test.
+const SMALL_LOG: &str = "--innodb-log-file-size=4M";
+
 /// The password of the user `one`.
 pub(crate) const PASSWORD: &str = "S3cr3t-of-the-database";
 
@@ -40,6 +43,7 @@ impl Server {
                 "--no-defaults",
                 "--auth-root-authentication-method=normal",
                 "--skip-test-db",
+                SMALL_LOG,
             ])
             .args(user())
             .arg(format!("--datadir={}", dir.path().join("data").display()))
@@ -93,6 +97,7 @@ impl Server {
                 "--no-defaults",
                 "--bind-address=127.0.0.1",
                 "--innodb-buffer-pool-size=8M",
+                SMALL_LOG,
                 // Its own default is latin1 before 11.6.
                 "--character-set-server=utf8mb4",
             ])
