@@ -54,7 +54,7 @@ impl<K> Object for K where
 
 /// Repeats `attempt` until it succeeds, see [`wait::until`], and seldom enough for the API server.
 pub(crate) fn until<T>(what: &str, timeout: Duration, attempt: impl FnMut() -> Result<T>) -> Result<T> {
-    wait::until_every(Duration::from_millis(200), what, timeout, attempt)
+    wait::until_every(Duration::from_millis(500), what, timeout, attempt)
 }
 
 #[derive(Clone)]
@@ -225,30 +225,34 @@ impl Cluster {
     /// Waits until all pods of `StatefulSets` and Deployments are ready in their newest version.
     pub(crate) fn wait_ready(&self) -> Result<()> {
         until("all pods ready", READY_TIMEOUT, || {
-            let sets = self.list::<StatefulSet>()?.into_iter().map(|set| {
-                let status = set.status.unwrap_or_default();
+            // It returns at the first one that is not ready, because each list takes the API server's time.
+            for set in self.list::<StatefulSet>()? {
+                let (name, status) = (set.name_any(), set.status.unwrap_or_default());
                 let wanted = set.spec.replicas.unwrap_or(1);
                 let rolled_out = status.update_revision == status.current_revision
                     || status.updated_replicas == Some(wanted);
                 let current = status.observed_generation == set.metadata.generation && rolled_out;
-                current && status.ready_replicas.unwrap_or(0) == wanted
-            });
-            let deployments = self.list::<Deployment>()?.into_iter().map(|deployment| {
-                let status = deployment.status.unwrap_or_default();
+                ensure!(
+                    current && status.ready_replicas.unwrap_or(0) == wanted,
+                    "StatefulSet {name} is not ready"
+                );
+            }
+            for deployment in self.list::<Deployment>()? {
+                let (name, status) = (deployment.name_any(), deployment.status.unwrap_or_default());
                 let wanted = deployment.spec.replicas.unwrap_or(1);
-                status.observed_generation == deployment.metadata.generation
-                    && status.updated_replicas == Some(wanted)
-                    && status.ready_replicas == Some(wanted)
-            });
-            let ready: Vec<bool> = sets.chain(deployments).collect();
-            let pods = self.service_pods()?;
-            let states: Vec<_> = pods.iter().map(describe).collect();
-            ensure!(
-                !pods.is_empty() && ready.iter().all(|ready| *ready),
-                "{}",
-                states.join(", ")
-            );
+                ensure!(
+                    status.observed_generation == deployment.metadata.generation
+                        && status.updated_replicas == Some(wanted)
+                        && status.ready_replicas == Some(wanted),
+                    "Deployment {name} is not ready"
+                );
+            }
+            ensure!(!self.service_pods()?.is_empty(), "there are none");
             Ok(())
+        })
+        .with_context(|| {
+            let pods = self.service_pods().unwrap_or_default();
+            pods.iter().map(describe).collect::<Vec<_>>().join(", ")
         })
     }
 
