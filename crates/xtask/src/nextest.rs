@@ -145,6 +145,8 @@ impl Suite<'_> {
             .env("TEST_CACHE", repo.cache.join("tests"))
             // Their errors say what happened; backtraces would hide them.
             .env("RUST_BACKTRACE", "0")
+            // Many container images set it, and each call of pyone would compile its bindings again.
+            .env("PYTHONDONTWRITEBYTECODE", "")
             .tee(&log)?;
         if junit.exists() {
             counts += report::results(&files::read(&junit)?)?;

@@ -5,6 +5,7 @@
 mod summary;
 
 use std::fs;
+use std::panic::resume_unwind;
 use std::path::Path;
 use std::process::ExitCode;
 use std::thread;
@@ -68,6 +69,25 @@ impl Progress {
         let (first, elapsed) = first.map_err(|error| error.context(format!("step \"{name}\"")))?;
         self.done(name, elapsed, Counts::default(), String::new());
         Ok((first, second))
+    }
+
+    /// Runs two sequences of steps at the same time, and waits for both.
+    pub(crate) fn both<A: Send, B>(
+        &mut self,
+        first: impl FnOnce(&mut Self) -> A + Send,
+        second: impl FnOnce(&mut Self) -> B,
+    ) -> (A, B) {
+        let mut other = Self {
+            since: self.since,
+            ..Self::start()
+        };
+        let values = thread::scope(|scope| {
+            let first = scope.spawn(|| first(&mut other));
+            let second = second(self);
+            (first.join().unwrap_or_else(|panic| resume_unwind(panic)), second)
+        });
+        self.rows.append(&mut other.rows);
+        values
     }
 
     /// Runs a step of tests: an error is a failed test, and the command continues. True when all tests passed.
@@ -206,6 +226,30 @@ mod tests {
             format!("{:#}", failed.unwrap_err()),
             "step \"fetch, in parallel\": refused"
         );
+    }
+
+    #[test]
+    fn a_failure_in_either_of_two_sequences_fails_the_command() {
+        for failing in ["first", "second"] {
+            let mut progress = Progress::start();
+            let meeting = std::sync::Barrier::new(2);
+            let run = |name, progress: &mut Progress| {
+                meeting.wait();
+                progress.test(name, || {
+                    Ok(if name == failing {
+                        Counts::FAILED
+                    } else {
+                        Counts::PASSED
+                    })
+                })
+            };
+            let passed = progress.both(
+                |progress| run("first", progress),
+                |progress| run("second", progress),
+            );
+            assert_eq!(passed, (failing != "first", failing != "second"));
+            assert_eq!(progress.finish(), ExitCode::FAILURE);
+        }
     }
 
     #[test]

@@ -173,8 +173,11 @@ pub(crate) fn helms(repo: &Repo) -> Vec<PathBuf> {
     [HELM, HELM3].iter().filter_map(|helm| helm.find(repo)).collect()
 }
 
+/// Compiles in half the time, and shares compiled packages with `cluster/cluster build`.
+pub(crate) const UNOPTIMIZED: &[&str] = &["-gcflags", "all=-N -l -dwarf=false"];
+
 /// Compiles a Go program of this repository, unless the cache has it; returns its file.
-pub(crate) fn compile(repo: &Repo, name: &str, folder: &str) -> Result<PathBuf> {
+pub(crate) fn compile(repo: &Repo, name: &str, folder: &str, options: &[&str]) -> Result<PathBuf> {
     let source = repo.root.join(folder);
     let number = Inputs::default().path(&source)?.number();
     let program = repo.cache.join(format!("tools/{name}-{number}/{name}"));
@@ -184,7 +187,9 @@ pub(crate) fn compile(repo: &Repo, name: &str, folder: &str) -> Result<PathBuf> 
         cmd(go)
             .args(["build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o"])
             .arg(&program)
+            .args(options)
             .arg(".")
+            .env("GOGC", "400")
             .env("CGO_ENABLED", "0")
             .dir(&source)
             .run(&repo.logs().join(format!("{name}-build.log")))?;

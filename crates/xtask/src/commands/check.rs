@@ -71,16 +71,26 @@ pub(crate) fn run(repo: &Repo, parts: &[Part]) -> Result<ExitCode> {
 
 /// `make test`: all lints, and all tests that need no image.
 pub(crate) fn all(repo: &Repo, progress: &mut Progress) -> Result<()> {
-    install(
-        repo,
-        &[apt::LINTERS, apt::CRATES],
-        &[HELM, HELM3, PROMTOOL],
-        progress,
-    )?;
-    lint::all(repo, Install::Quick, progress);
-    lint_charts(repo, progress);
-    test(repo, None, progress);
-    test_documentation(repo, progress);
+    // Before the compiler starts, because apt may replace the C library.
+    install(repo, &[apt::LINTERS, apt::CRATES], &[PROMTOOL], progress)?;
+    let (installed, is_compiled) = progress.both(
+        |progress| -> Result<()> {
+            lint::without_compiler(repo, Install::Quick, progress);
+            install_tools(repo, "Helm 3 and 4", &[HELM, HELM3], progress)?;
+            lint_charts(repo, progress);
+            Ok(())
+        },
+        |progress| {
+            let is_compiled = compile(repo, progress);
+            lint::with_compiler(repo, progress);
+            test_documentation(repo, progress);
+            is_compiled
+        },
+    );
+    installed?;
+    if is_compiled {
+        run_tests(repo, None, progress);
+    }
     Ok(())
 }
 
@@ -94,7 +104,11 @@ fn install(
     if apt::can_install() {
         progress.step("packages of the system", || apt::install(repo, packages))?;
     }
-    progress.step("tools", || {
+    install_tools(repo, "tools", tools, progress)
+}
+
+fn install_tools(repo: &Repo, step: &str, tools: &[Tool], progress: &mut Progress) -> Result<()> {
+    progress.step(step, || {
         let mut tools = tools.iter();
         tools.try_for_each(|tool| tool.install_if_possible(repo).map(drop))
     })
@@ -118,10 +132,18 @@ fn lint_charts(repo: &Repo, progress: &mut Progress) {
 }
 
 fn test(repo: &Repo, only: Option<&str>, progress: &mut Progress) {
-    if let Err(error) = progress.step("compile the tests", || nextest::compile(repo)) {
-        progress.test("tests", || Err(error));
-        return;
+    if compile(repo, progress) {
+        run_tests(repo, only, progress);
     }
+}
+
+fn compile(repo: &Repo, progress: &mut Progress) -> bool {
+    progress.test("compile the tests", || {
+        nextest::compile(repo).map(|_| Counts::default())
+    })
+}
+
+fn run_tests(repo: &Repo, only: Option<&str>, progress: &mut Progress) {
     progress.test("tests", || {
         let helms = env::join_paths(helms(repo)).context("the paths of Helm")?;
         let promtool = OsString::from(PROMTOOL.path(repo));

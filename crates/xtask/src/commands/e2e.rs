@@ -1,6 +1,7 @@
 //! `e2e`: runs the scenarios on their own cluster, offline or kind, and removes it afterwards; or on an existing one. The cluster of `up` can run
 //! beside it.
 
+mod offline_cluster;
 mod published_chart;
 mod scenarios;
 
@@ -12,16 +13,15 @@ use clap::{Args, ValueEnum};
 
 use crate::commands::packages::Packages;
 use crate::devcluster::kind::{self, Content, Kind, NODES};
-use crate::devcluster::leftovers::Traces;
-use crate::devcluster::offline::{self, Cluster};
-use crate::devcluster::{conformance, docker_answers};
-use crate::images::{self, Images, Origin};
+use crate::devcluster::{docker_answers, offline};
+use crate::images::{self, Origin};
 use crate::lock::Lock;
 use crate::machine::{apt, requirements};
-use crate::progress::{self, Counts, Progress};
+use crate::progress::{self, Progress};
 use crate::repo::Repo;
 use crate::vendor::VENDOR;
 use crate::versions::{Line, Versions};
+pub(crate) use offline_cluster::OfflineCluster;
 pub(crate) use scenarios::Selection;
 use scenarios::Target;
 
@@ -97,7 +97,7 @@ impl E2e {
                 if self.packages == Which::Vendor && images.origin == Origin::Simulated {
                     bail!("--packages vendor: cannot reach {VENDOR}");
                 }
-                on_offline_cluster(repo, &images, &self.selection, &mut progress);
+                OfflineCluster::start(repo, &images, &mut progress).test(&self.selection, &mut progress);
             }
             On::Kind => self.on_kind(repo, &mut progress)?,
         }
@@ -171,56 +171,6 @@ impl E2e {
         }
         progress.step("cluster (kind) removed", || kind.delete())
     }
-}
-
-/// Starts the offline cluster, runs the scenarios, removes the cluster, and checks that it leaves nothing on the machine.
-pub(crate) fn on_offline_cluster(
-    repo: &Repo,
-    images: &Images,
-    selection: &Selection,
-    progress: &mut Progress,
-) {
-    let cluster = Cluster::of_scenarios(repo);
-    let mut hypervisors = None;
-    progress.test("test hosts", || {
-        hypervisors = Some(images.hypervisors(repo)?);
-        Ok(Counts::PASSED)
-    });
-    let mut before = None;
-    let mut lock = None;
-    let mut has_older_image = false;
-    let up = progress.test("cluster", || {
-        lock = Some(Lock::take(repo, "scenarios")?);
-        cluster.purge()?; // left by an interrupted run
-        before = Some(Traces::read(&cluster));
-        cluster.up()?;
-        cluster.load(images)?;
-        has_older_image = cluster.load_older(images)?;
-        Ok(Counts::PASSED)
-    });
-    if up {
-        progress.test("features of the cluster", || conformance::check(repo, &cluster));
-        let target = Target {
-            kubeconfig: cluster.kubeconfig(),
-            programs: offline::programs(repo).ok(),
-            missing_features: Some(""),
-            hypervisors,
-            has_guest: images.origin != Origin::Simulated,
-            has_older_image,
-        };
-        scenarios::run(repo, &target, selection, progress);
-    } else {
-        progress.not_tried("scenarios", "the cluster did not start");
-    }
-    progress.test("nothing left of the cluster", || {
-        cluster.purge()?;
-        let Some(before) = before else {
-            bail!("the step \"cluster\" did not start")
-        };
-        before.expect_no_more(&cluster)?;
-        Ok(Counts::PASSED)
-    });
-    drop(lock);
 }
 
 #[cfg(test)]

@@ -45,7 +45,7 @@ fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
         .arg("--rootfs")
         .arg(rootfs)
         .arg("--checker")
-        .arg(tools::compile(repo, "checker", "tests/failover/checker")?)
+        .arg(tools::compile(repo, "checker", "tests/failover/checker", &[])?)
         .arg("--output")
         .arg(repo.state.join("failover"))
         .args(args)

@@ -10,19 +10,17 @@ use anyhow::Result;
 use crate::commands::suite;
 use crate::lock::Lock;
 use crate::nextest::{Missing, Suite};
-use crate::progress::{Counts, Progress};
+use crate::progress::Counts;
 use crate::repo::{Profile, Repo};
 use crate::tools::MYSQL;
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
-    suite::run_alone(repo, |progress| all(repo, args, progress))
+    suite::run_alone(repo, |progress| {
+        suite::test_image(repo, "faults", progress, |image| test(repo, &image.rootfs, args));
+    })
 }
 
-pub(crate) fn all(repo: &Repo, args: &[OsString], progress: &mut Progress) {
-    suite::test_image(repo, "faults", progress, |image| test(repo, &image.rootfs, args));
-}
-
-fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
+pub(crate) fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
     let _lock = Lock::take(repo, "faults")?;
     let is_named = args.iter().any(|arg| arg.to_string_lossy().contains("mysql"));
     let what = if !is_named && !matches!(repo.profile, Profile::Published) {

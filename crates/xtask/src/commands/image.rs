@@ -57,7 +57,12 @@ pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
 }
 
 /// Checks the image of every release line, or of `--repository`.
-pub(crate) fn contract(repo: &Repo, progress: &mut Progress) {
+fn contract(repo: &Repo, progress: &mut Progress) {
+    contract_of_release(repo, progress);
+    contract_of_other_lines(repo, progress);
+}
+
+pub(crate) fn contract_of_other_lines(repo: &Repo, progress: &mut Progress) {
     let releases = match releases(repo) {
         Ok(releases) => releases,
         Err(error) => {
@@ -66,14 +71,17 @@ pub(crate) fn contract(repo: &Repo, progress: &mut Progress) {
             return;
         }
     };
-    for release in releases {
-        contract_of_release(&repo.of_release(&release), progress);
+    for release in releases.iter().filter(|release| **release != repo.release) {
+        contract_of_release(&repo.of_release(release), progress);
     }
 }
 
-pub(crate) fn contract_of_release(repo: &Repo, progress: &mut Progress) {
-    let name = format!("contract of the image {}", repo.release);
-    suite::test_image(repo, &name, progress, |image| check(repo, image));
+fn contract_of_release(repo: &Repo, progress: &mut Progress) {
+    suite::test_image(repo, &contract_step(repo), progress, |image| check(repo, image));
+}
+
+pub(crate) fn contract_step(repo: &Repo) -> String {
+    format!("contract of the image {}", repo.release)
 }
 
 fn releases(repo: &Repo) -> Result<Vec<String>> {
@@ -87,7 +95,7 @@ fn releases(repo: &Repo) -> Result<Vec<String>> {
         .collect())
 }
 
-fn check(repo: &Repo, image: &Unpacked) -> Result<Counts> {
+pub(crate) fn check(repo: &Repo, image: &Unpacked) -> Result<Counts> {
     let _lock = Lock::take(repo, "faults")?;
     let name = format!("contract-{}", repo.release);
     let report = repo.logs().join(format!("{name}.md"));

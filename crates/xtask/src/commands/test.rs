@@ -5,7 +5,8 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
-use crate::commands::{check, e2e, failover, faults, image, release};
+use crate::commands::e2e::{OfflineCluster, Selection};
+use crate::commands::{check, failover, faults, image, release};
 use crate::devcluster::offline;
 use crate::machine::{apt, requirements};
 use crate::progress::Progress;
@@ -32,10 +33,11 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
     }
     match scope {
         Scope::Quick => {}
-        Scope::System => system(repo, &mut progress, image::contract_of_release)?,
+        Scope::System => system(repo, &mut progress)?,
         Scope::All => {
             let repo = &repo.optimized();
-            system(repo, &mut progress, image::contract)?;
+            system(repo, &mut progress)?;
+            image::contract_of_other_lines(repo, &mut progress);
             image::reproduce(repo, &mut progress);
             release::rehearse::all(repo, &mut progress);
             failover::series(repo, &mut progress);
@@ -44,20 +46,31 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
     Ok(progress.finish())
 }
 
-fn system(repo: &Repo, progress: &mut Progress, contract: fn(&Repo, &mut Progress)) -> Result<()> {
+fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
-    let images = offline::build_beside(repo, progress, |progress| images::build(repo, progress).map(drop));
-    if let Err(error) = images {
-        progress::complain(&error);
-        progress.not_tried(
-            "faults, contract and scenarios",
-            "an image or the cluster could not be built",
-        );
-        return Ok(());
-    }
-    faults::all(repo, &[], progress);
-    contract(repo, progress);
+    let unpacked = offline::build_beside(repo, progress, |progress| {
+        // Other checkouts wait while the result exists, so it is fetched again after the faults.
+        drop(images::build(repo, progress)?);
+        images::unpacked(repo, progress)
+    });
+    let unpacked = match unpacked {
+        Ok(unpacked) => unpacked,
+        Err(error) => {
+            progress::complain(&error);
+            progress.not_tried(
+                "faults, contract and scenarios",
+                "an image or the cluster could not be built",
+            );
+            return Ok(());
+        }
+    };
+    progress.test("faults", || faults::test(repo, &unpacked.rootfs, &[]));
     let images = images::build(repo, progress)?;
-    e2e::on_offline_cluster(repo, &images, &e2e::Selection::default(), progress);
+    // Both mostly wait. The faults and the scenarios each keep two cores busy.
+    let (_, cluster) = progress.both(
+        |progress| progress.test(&image::contract_step(repo), || image::check(repo, &unpacked)),
+        |progress| OfflineCluster::start(repo, &images, progress),
+    );
+    cluster.test(&Selection::default(), progress);
     Ok(())
 }

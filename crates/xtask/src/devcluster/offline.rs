@@ -20,6 +20,8 @@ pub(crate) struct Cluster {
     repo: Repo,
     pub(crate) state: PathBuf,
     link: String,
+    /// For the programs of the node.
+    environment: &'static [(&'static str, &'static str)],
 }
 
 impl Cluster {
@@ -29,7 +31,11 @@ impl Cluster {
 
     /// Runs beside that of `up`.
     pub(crate) fn of_scenarios(repo: &Repo) -> Self {
-        Self::new(repo, "e2e", "E2E_CLUSTER_LINK", "10.214.0")
+        Self {
+            // The scenarios are limited by the processors, and not by memory.
+            environment: &[("GOGC", "400"), ("GOMEMLIMIT", "1GiB")],
+            ..Self::new(repo, "e2e", "E2E_CLUSTER_LINK", "10.214.0")
+        }
     }
 
     fn new(repo: &Repo, name: &str, variable: &str, link: &str) -> Self {
@@ -38,11 +44,15 @@ impl Cluster {
             repo: repo.clone(),
             state: repo.state.join(name),
             link,
+            environment: &[],
         }
     }
 
     pub(crate) fn script<T: AsRef<OsStr>>(&self, args: impl IntoIterator<Item = T>) -> Cmd {
-        cmd(script(&self.repo))
+        (self.environment.iter())
+            .fold(cmd(script(&self.repo)), |script, (name, value)| {
+                script.env(name, value)
+            })
             .args(args)
             .env("CLUSTER_STATE", &self.state)
             .env("CLUSTER_LINK", &self.link)
@@ -170,6 +180,7 @@ mod tests {
             state: repo.state.join("x"),
             repo,
             link: "10.213.0".to_owned(),
+            environment: &[],
         };
         assert_eq!(cluster.cgroup(), "k8s-10-213-0");
         assert_eq!(cluster.interface(), "k8s0ad500");

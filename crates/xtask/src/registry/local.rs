@@ -19,12 +19,15 @@ pub(crate) struct LocalRegistry {
 }
 
 impl LocalRegistry {
+    /// Returns the program. The first call on a machine takes a minute or two.
+    pub(crate) fn compile(repo: &Repo) -> Result<PathBuf> {
+        tools::compile(repo, "registry", "tests/registry", tools::UNOPTIMIZED)
+    }
+
     pub(crate) fn start(repo: &Repo, data: &Path) -> Result<Self> {
         fs::create_dir_all(data).with_context(|| data.display().to_string())?;
         let log = repo.logs().join("registry.log");
-        let service = cmd(tools::compile(repo, "registry", "tests/registry")?)
-            .arg(data)
-            .serve(&log)?;
+        let service = cmd(Self::compile(repo)?).arg(data).serve(&log)?;
         let address = service.first_line.parse();
         Ok(Self {
             address: address.with_context(|| format!("the registry did not start, see {}", log.display()))?,

@@ -39,6 +39,11 @@ impl Install {
 
 /// Runs the lints, those that take no time first.
 pub(super) fn all(repo: &Repo, install: Install, progress: &mut Progress) {
+    without_compiler(repo, install, progress);
+    with_compiler(repo, progress);
+}
+
+pub(super) fn without_compiler(repo: &Repo, install: Install, progress: &mut Progress) {
     let mut run = |name: &str, tools: &[Tool], lint: &dyn Fn() -> Result<Counts>| {
         progress.test(name, || {
             for tool in tools {
@@ -53,8 +58,9 @@ pub(super) fn all(repo: &Repo, install: Install, progress: &mut Progress) {
         let log = repo.logs().join(log);
         command.dir(&repo.root).run(&log).map(|()| Counts::PASSED)
     };
-    let cargo = |args: &str, log: &str| passes(cmd("cargo").args(args.split(' ')), log);
-    run("format", &[], &|| cargo("fmt --all --check", "fmt.log"));
+    run("format", &[], &|| {
+        passes(cmd("cargo").args(["fmt", "--all", "--check"]), "fmt.log")
+    });
     run("shell scripts", &[SHELLCHECK], &|| {
         let mut scripts = sources(repo)?;
         scripts.retain(|source| ["sh", "bash"].contains(&source.interpreter.as_str()));
@@ -81,13 +87,18 @@ pub(super) fn all(repo: &Repo, install: Install, progress: &mut Progress) {
         }
         Err(error) => run("other languages", &[], &|| anyhow::bail!("{error:#}")),
     }
-    run("clippy", &[], &|| {
-        cargo(
-            "clippy --locked --workspace --all-targets -- --deny warnings",
-            "clippy.log",
-        )
+}
+
+pub(super) fn with_compiler(repo: &Repo, progress: &mut Progress) {
+    progress.test("clippy", || {
+        cmd("cargo")
+            .args(["clippy", "--locked", "--workspace", "--all-targets"])
+            .args(["--", "--deny", "warnings"])
+            .dir(&repo.root)
+            .run(&repo.logs().join("clippy.log"))
+            .map(|()| Counts::PASSED)
     });
-    run("values of the charts", &[], &|| {
+    progress.test("values of the charts", || {
         charts::check(repo).map(|()| Counts::PASSED)
     });
 }

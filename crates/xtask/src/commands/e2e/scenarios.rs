@@ -11,6 +11,7 @@ use super::published_chart;
 use crate::images::OLDER_TAG;
 use crate::nextest::{Missing, Suite};
 use crate::progress::{Counts, Progress};
+use crate::registry::LocalRegistry;
 use crate::repo::{Profile, Repo};
 use crate::sh::which;
 use crate::tools::{HELM, HELM3};
@@ -44,7 +45,12 @@ pub(crate) struct Selection {
 }
 
 pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress: &mut Progress) {
-    if let Err(error) = progress.step("Helm 3 and 4", || {
+    let checks_published_chart = selection.args.is_empty();
+    if let Err(error) = progress.step("tools of the scenarios", || {
+        // Beside the scenarios, the compiler would use up their timeouts.
+        if checks_published_chart {
+            LocalRegistry::compile(repo)?;
+        }
         HELM.install(repo).and_then(|()| HELM3.install(repo))
     }) {
         progress.test("scenarios", || Err(error));
@@ -52,7 +58,7 @@ pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress:
     }
     thread::scope(|scope| {
         let check = || published_chart::check(repo, &target.kubeconfig).map(|()| Counts::PASSED);
-        let published = selection.args.is_empty().then(|| scope.spawn(check));
+        let published = checks_published_chart.then(|| scope.spawn(check));
         let others = selection.from.as_ref().map(|_| format!("not {LAST_RELEASE}"));
         progress.test("scenarios", || {
             test(repo, target, selection, "scenarios", others.as_deref())
@@ -102,6 +108,8 @@ fn test(
         ("TEST_HELM", helm.as_os_str()),
         ("TEST_HELM3", helm3.as_os_str()),
         ("TEST_PICTURES", logs.as_os_str()),
+        // Helm and kubectl end before a garbage collection would pay off.
+        ("GOGC", OsStr::new("800")),
     ];
     environment.extend(
         target
