@@ -16,7 +16,7 @@ use crate::image::Image;
 use crate::namespaces;
 use crate::pod::{Pod, Timeouts};
 use crate::process::{self, Output, Running};
-use crate::wait::{GiveUp, until};
+use crate::wait::{GiveUp, INTERVAL, until, until_every};
 
 /// How long a service that was killed may take until it is ready again.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(20);
@@ -238,9 +238,10 @@ impl Container {
         )
     }
 
-    /// Waits until its output contains a text.
+    /// Waits until its output contains a text, and returns soon enough to interrupt what follows it.
     pub fn wait_output(&mut self, text: &str) -> Result<()> {
-        until(&format!("\"{text}\" in the log"), self.timeouts.ready, || {
+        let what = format!("\"{text}\" in the log");
+        until_every(INTERVAL, &what, self.timeouts.ready, || {
             if self.output().contains(text) {
                 return Ok(());
             }

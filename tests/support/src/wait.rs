@@ -2,20 +2,30 @@
 
 use std::fmt;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Error, Result};
 
-const INTERVAL: Duration = Duration::from_millis(20);
+/// The shortest interval of [`until`], for waits that aim at a moment.
+pub const INTERVAL: Duration = Duration::from_millis(20);
+const LONGEST_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The factor on timeouts for tests that share the processors with others.
 pub const LOAD_FACTOR: u32 = 3;
 
 static TIMEOUT_FACTOR: OnceLock<u32> = OnceLock::new();
+static BACKS_OFF: AtomicBool = AtomicBool::new(false);
 
 /// Multiplies every timeout of this process. Only the first call has an effect.
 pub fn scale_timeouts(factor: u32) {
     let _ = TIMEOUT_FACTOR.set(factor);
+}
+
+/// Lets the interval of [`until`] grow with the time that it has waited, in this process. Attempts take processor time from the tests
+/// beside it; a program that measures time must not call this.
+pub fn back_off() {
+    BACKS_OFF.store(true, Ordering::Relaxed);
 }
 
 /// The error that ends a wait before its deadline: the condition cannot become true any more, or must not have been false.
@@ -33,12 +43,28 @@ impl std::error::Error for GiveUp {}
 /// Repeats `attempt` until it succeeds. Its errors mean "not yet", except [`GiveUp`]. After the timeout the error names what was
 /// waited for and the last reason.
 pub fn until<T>(what: &str, timeout: Duration, attempt: impl FnMut() -> Result<T>) -> Result<T> {
-    until_every(INTERVAL, what, timeout, attempt)
+    let backs_off = BACKS_OFF.load(Ordering::Relaxed);
+    let longest = if backs_off { LONGEST_INTERVAL } else { INTERVAL };
+    repeat(
+        |waited| (waited / 4).clamp(INTERVAL, longest),
+        what,
+        timeout,
+        attempt,
+    )
 }
 
 /// The same with an interval between two attempts.
 pub fn until_every<T>(
     interval: Duration,
+    what: &str,
+    timeout: Duration,
+    attempt: impl FnMut() -> Result<T>,
+) -> Result<T> {
+    repeat(|_| interval, what, timeout, attempt)
+}
+
+fn repeat<T>(
+    interval: impl Fn(Duration) -> Duration,
     what: &str,
     timeout: Duration,
     mut attempt: impl FnMut() -> Result<T>,
@@ -56,7 +82,7 @@ pub fn until_every<T>(
                     last_reason(&error).context(format!("{what}: not within {} s", timeout.as_secs()))
                 );
             }
-            Err(_) => pause(interval),
+            Err(_) => pause(interval(start.elapsed())),
         }
     }
 }

@@ -7,7 +7,7 @@ use anyhow::{Result, bail, ensure};
 use rustix::process::Signal;
 use support::container::Container;
 use support::testbed::TestBed;
-use support::wait::until;
+use support::wait::{INTERVAL, until, until_every};
 
 use crate::{TIMEOUT, fault, fault_within};
 
@@ -71,7 +71,7 @@ fn interrupted_bootstrap_is_repeated() -> Result<()> {
 fn interrupt(bed: &mut TestBed, victim: Victim, statements: u64) -> Result<Container> {
     let before = processed(bed)?;
     let mut front_end = bed.start()?;
-    until("the bootstrap", READY_TIMEOUT, || {
+    until_every(INTERVAL, "the bootstrap", READY_TIMEOUT, || {
         let ready = front_end.get("/readyz").is_ok_and(|answer| answer.status == 200);
         let reached = processed(bed)?.saturating_sub(before) >= statements;
         ensure!(reached || ready, "fewer than {statements} statements");

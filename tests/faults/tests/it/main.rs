@@ -77,6 +77,7 @@ fn fault_within<T: Copy>(
 ) -> Result<()> {
     let rootfs = image::from_environment()?;
     wait::scale_timeouts(image::timeout_factor(&rootfs) * wait::LOAD_FACTOR);
+    wait::back_off();
     let folder = env!("CARGO_TARGET_TMPDIR");
     let template = Path::new(folder).join("mariadb");
     mariadb::template(&template)?;
