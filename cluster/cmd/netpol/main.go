@@ -13,11 +13,22 @@ import (
 	"github.com/cloudnativelabs/kube-router/v2/pkg/controllers/netpol"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/healthcheck"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/options"
+	core "k8s.io/api/core/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/clientcmd"
 )
+
+// hasAddress tells whether a pod can appear in rules. The controller writes all
+// rules again for each event, also for those of other pods.
+func hasAddress(object any) bool {
+	pod, isPod := object.(*core.Pod)
+	if !isPod {
+		return true // a deletion that the informer has missed
+	}
+	return pod.Status.PodIP != "" && pod.Status.Phase != core.PodSucceeded && pod.Status.Phase != core.PodFailed
+}
 
 func main() {
 	kubeconfig := flag.String("kubeconfig", "", "how to reach the API server")
@@ -56,7 +67,7 @@ func main() {
 		log.Fatal(err)
 	}
 	for informer, handler := range map[cache.SharedIndexInformer]cache.ResourceEventHandler{
-		pods:       controller.PodEventHandler,
+		pods:       cache.FilteringResourceEventHandler{FilterFunc: hasAddress, Handler: controller.PodEventHandler},
 		namespaces: controller.NamespaceEventHandler,
 		policies:   controller.NetworkPolicyEventHandler,
 	} {
