@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use k8s_openapi::NamespaceResourceScope;
@@ -152,6 +152,13 @@ impl Cluster {
         );
         call.with_context(|| format!("change the status of {} {name}", K::kind(&())))
             .map(drop)
+    }
+
+    /// Gives a pod its changed Secrets now, and not within 90 s: the kubelet updates the volumes of a pod that has changed.
+    pub(crate) fn refresh_volumes(&self, pod: &str) -> Result<()> {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis();
+        let annotations = json!({"e2e/secret-changed": now.to_string()});
+        self.patch::<Pod>(pod, &json!({"metadata": {"annotations": annotations}}))
     }
 
     pub(crate) fn delete<K: Object>(&self, name: &str) -> Result<()> {

@@ -11,18 +11,14 @@ use support::wait::GiveUp;
 use crate::cluster::until;
 use crate::install::expect_no_leaks;
 use crate::pod::{describe, is_ready, restarts};
-use crate::release::{FRONT_END, HEALTH_PORT, Release, scenario};
+use crate::release::{FRONT_END, HEALTH_PORT, Release};
 
 /// The StatefulSet of the database, and its Secret.
 const SERVER: &str = "opennebula-mariadb";
 /// The kubelet updates a mounted Secret within about 90 s.
 const SECRET_TIMEOUT: Duration = Duration::from_mins(4);
 
-#[scenario]
-fn database_trouble(release: &mut Release) -> Result<()> {
-    release.step("install with a host and a VM", |release| {
-        release.install_with_vm(&json!({}))
-    })?;
+pub(crate) fn steps(release: &mut Release) -> Result<()> {
     release.step("wrong password", wrong_password)?;
     release.step("lost and back", lost_and_back)?;
     release.step("absent at the start", absent_at_start)?;
@@ -53,6 +49,7 @@ fn wrong_password(release: &mut Release) -> Result<()> {
     );
     expect_no_leaks(release)?;
     set(release, &right)?;
+    release.cluster.refresh_volumes(FRONT_END)?;
     until("the pod ready", SECRET_TIMEOUT, || {
         let pod = release.front_end()?;
         ensure!(is_ready(&pod), "{}", describe(&pod));

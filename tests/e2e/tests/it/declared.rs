@@ -7,15 +7,14 @@ use serde_json::{Value, json};
 
 use crate::cluster::until;
 use crate::install;
-use crate::release::{Release, scenario};
+use crate::release::Release;
 use crate::shell::Shell;
 
 const PAGE: &str = include_str!("../../../../docs/declared-cloud.md");
 
-#[scenario]
-fn declared_cloud(release: &mut Release) -> Result<()> {
+/// The release must not have a declared cloud yet.
+pub(crate) fn steps(release: &mut Release) -> Result<()> {
     let shell = Shell::new(release)?;
-    release.step("install without a cloud", |release| release.install(&json!({})))?;
     let pod = release.front_end()?;
     release.step(
         "the first declaration, with a Secret, needs no restart",

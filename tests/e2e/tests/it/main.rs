@@ -45,6 +45,7 @@ mod install;
 mod maintenance;
 mod migration;
 mod needs;
+mod operations;
 mod pod;
 mod pyone;
 mod release;

@@ -8,15 +8,11 @@ use serde_json::json;
 
 use crate::cluster::until;
 use crate::pod::{describe, is_ready};
-use crate::release::{Release, scenario};
+use crate::release::Release;
 
 const MONITORD: &str = "opennebula-monitord";
 
-#[scenario]
-fn maintenance_and_load_balancer(release: &mut Release) -> Result<()> {
-    release.step("install with a host and a VM", |release| {
-        release.install_with_vm(&json!({}))
-    })?;
+pub(crate) fn steps(release: &mut Release) -> Result<()> {
     release.step("the address of a load balancer", load_balancer)?;
     release.step("maintenance", maintenance)
 }

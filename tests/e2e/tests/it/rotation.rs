@@ -1,25 +1,21 @@
 //! Oneadmin's password changes in the Secret of a running front-end.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use k8s_openapi::api::core::v1::{Pod, Secret};
+use k8s_openapi::api::core::v1::Secret;
 use serde_json::{Value, json};
 
 use crate::cluster::until;
 use crate::install::expect_no_leaks;
-use crate::release::{FRONT_END, PASSWORD, Release, scenario};
+use crate::release::{FRONT_END, PASSWORD, Release};
 
 /// The kubelet updates a mounted Secret within about 90 s, and onepod reads the files every 10 s.
 const ROTATION_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The new password works, the old one does not, and pod, container and oned are the same. The chart's own password returns in the
 /// same way.
-#[scenario]
-fn password_rotation(release: &mut Release) -> Result<()> {
-    release.step("install with a host and a VM", |release| {
-        release.install_with_vm(&json!({}))
-    })?;
+pub(crate) fn steps(release: &mut Release) -> Result<()> {
     let (old, new) = (
         release.cluster.secret(PASSWORD.0, PASSWORD.1)?,
         "AnotherPasswordOfOneadmin7",
@@ -35,13 +31,7 @@ fn rotate(release: &mut Release, old: &str, new: &str) -> Result<()> {
         .cluster
         .patch::<Secret>(PASSWORD.0, &json!({"stringData": {PASSWORD.1: new}}))?;
     release.learn_secrets();
-    // The kubelet updates the volumes of a pod at once when the pod changes.
-    let now = SystemTime::now()
-        .duration_since(UNIX_EPOCH)?
-        .as_millis()
-        .to_string();
-    let annotation = json!({"metadata": {"annotations": {"e2e/secret-changed": now}}});
-    release.cluster.patch::<Pod>(FRONT_END, &annotation)?;
+    release.cluster.refresh_volumes(FRONT_END)?;
     until("a login with the new password", ROTATION_TIMEOUT, || {
         release.login()
     })?;
