@@ -207,10 +207,19 @@ impl Container {
 
     /// Waits until the pod is ready.
     pub fn wait_ready(&mut self) -> Result<()> {
-        until("the front-end ready", self.timeouts.ready, || {
-            self.expect_running()?;
-            self.get("/readyz")?.success().map(drop)
+        until("the front-end ready", self.timeouts.ready, || self.expect_ready())
+    }
+
+    /// The same without back-off, for a test of what works as soon as the front-end reports ready.
+    pub fn wait_just_ready(&mut self) -> Result<()> {
+        until_every(INTERVAL, "the front-end ready", self.timeouts.ready, || {
+            self.expect_ready()
         })
+    }
+
+    fn expect_ready(&mut self) -> Result<()> {
+        self.expect_running()?;
+        self.get("/readyz")?.success().map(drop)
     }
 
     /// Waits until all services have started.

@@ -44,13 +44,12 @@ impl std::error::Error for GiveUp {}
 /// waited for and the last reason.
 pub fn until<T>(what: &str, timeout: Duration, attempt: impl FnMut() -> Result<T>) -> Result<T> {
     let backs_off = BACKS_OFF.load(Ordering::Relaxed);
+    repeat(|waited| interval(waited, backs_off), what, timeout, attempt)
+}
+
+fn interval(waited: Duration, backs_off: bool) -> Duration {
     let longest = if backs_off { LONGEST_INTERVAL } else { INTERVAL };
-    repeat(
-        |waited| (waited / 4).clamp(INTERVAL, longest),
-        what,
-        timeout,
-        attempt,
-    )
+    (waited / 4).clamp(INTERVAL, longest)
 }
 
 /// The same with an interval between two attempts.
@@ -114,6 +113,14 @@ mod tests {
             Ok(attempts)
         });
         assert_eq!(found.unwrap(), 3);
+    }
+
+    #[test]
+    fn the_interval_grows_only_with_back_off() {
+        let intervals =
+            |backs_off| [0, 400, 60_000].map(|ms| interval(Duration::from_millis(ms), backs_off).as_millis());
+        assert_eq!(intervals(true), [20, 100, 250]);
+        assert_eq!(intervals(false), [20, 20, 20]);
     }
 
     #[test]

@@ -13,6 +13,21 @@ const FAILURE_TIMEOUT: Duration = Duration::from_mins(1);
 const ONED: &str = "usr/bin/oned";
 const SERVICES: &str = "usr/share/onepod/services.toml";
 
+/// A Service sends requests to a pod as soon as it is ready: after the first start, and after a later one.
+#[fault]
+fn the_api_answers_as_soon_as_the_pod_is_ready(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start()?;
+    front_end.wait_just_ready()?;
+    bed.create_data()?;
+    front_end.stop()?;
+    drop(front_end);
+
+    bed.pod.replace_empty_dirs()?;
+    let mut front_end = bed.start()?;
+    front_end.wait_just_ready()?;
+    bed.check_database()
+}
+
 /// oned exits at once: after five runs the pod exits with 1, and names the service, the count, the exit code and the last lines.
 #[fault]
 fn essential_service_keeps_failing(bed: &mut TestBed) -> Result<()> {
