@@ -15,7 +15,7 @@ use crate::release::{FRONT_END, HEALTH_PORT, Release};
 
 /// The StatefulSet of the database, and its Secret.
 const SERVER: &str = "opennebula-mariadb";
-/// The kubelet updates a mounted Secret within about 90 s.
+/// Also enough for a kubelet that updates a mounted Secret only by its own period, within about 90 s.
 const SECRET_TIMEOUT: Duration = Duration::from_mins(4);
 
 pub(crate) fn steps(release: &mut Release) -> Result<()> {

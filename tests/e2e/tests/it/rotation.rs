@@ -10,7 +10,7 @@ use crate::cluster::until;
 use crate::install::expect_no_leaks;
 use crate::release::{FRONT_END, PASSWORD, Release};
 
-/// The kubelet updates a mounted Secret within about 90 s, and onepod reads the files every 10 s.
+/// Also enough for a kubelet that updates a mounted Secret only by its own period, within about 90 s. onepod reads the files every 10 s.
 const ROTATION_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The new password works, the old one does not, and pod, container and oned are the same. The chart's own password returns in the
