@@ -63,7 +63,9 @@ spec:
         - {name: tcp-2474, containerPort: 2474}
         - {name: tcp-5030, containerPort: 5030}
         - {name: traefik, containerPort: 8080}
-        readinessProbe: {httpGet: {path: /ping, port: traefik}, periodSeconds: 1}
+        # The only replica must stay in its Service while tests keep the processors busy.
+        resources: {requests: {cpu: 20m}}
+        readinessProbe: {httpGet: {path: /ping, port: traefik}, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 30}
         securityContext:
           allowPrivilegeEscalation: false
           capabilities: {drop: [ALL]}
