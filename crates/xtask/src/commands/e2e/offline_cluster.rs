@@ -36,9 +36,7 @@ impl<'a> OfflineCluster<'a> {
             lock = Some(Lock::take(repo, "scenarios")?);
             cluster.purge()?; // left by an interrupted run
             before = Some(Traces::read(&cluster));
-            cluster.up()?;
-            cluster.load(images)?;
-            has_older_image = cluster.load_older(images)?;
+            has_older_image = cluster.up_with(images)?;
             Ok(Counts::PASSED)
         });
         if is_up {
