@@ -2,11 +2,10 @@
 
 use std::ffi::OsStr;
 use std::fs;
-use std::panic::resume_unwind;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::thread;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, anyhow};
 
 use crate::files;
 use crate::images::{Image, Images};
@@ -91,43 +90,40 @@ impl Cluster {
 
     /// Loads the images that the cluster does not have. True when the front-end's image is new there.
     pub(crate) fn load(&self, images: &Images) -> Result<bool> {
-        let load = |image: &Image| {
-            let is_new = !files::read(&self.mark(image)).is_ok_and(|loaded| loaded == image.number);
-            if is_new {
-                self.import(image, &images.export(image)?)?;
-            }
+        thread::scope(|scope| {
+            let mariadb = scope.spawn(|| self.load_image(images, &images.mariadb));
+            let is_new = self.load_image(images, &images.front_end)?;
+            (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))??;
             Ok(is_new)
-        };
-        let (is_new, _) = both(|| load(&images.front_end), || load(&images.mariadb))?;
-        Ok(is_new)
+        })
     }
 
-    /// Starts a new cluster with the images, and with the one that mocks an older release. Returns false if this line has no such image.
-    pub(crate) fn up_with(&self, images: &Images) -> Result<bool> {
-        let archive = |image| Ok((image, images.export(image)?));
-        let older = images.older()?;
-        let all = [&images.front_end, &images.mariadb].into_iter().chain(&older);
-        // The start mostly waits.
-        let (archives, ()) = both(|| all.map(archive).collect::<Result<Vec<_>>>(), || self.up())?;
-        let import = |archives: &[(&Image, PathBuf)]| {
-            (archives.iter()).try_for_each(|(image, tar)| self.import(image, tar))
+    /// Builds and loads the image that mocks an older release. Returns false if this line has no such image.
+    pub(crate) fn load_older(&self, images: &Images) -> Result<bool> {
+        let Some(older) = images.older()? else {
+            return Ok(false);
         };
-        let (front_end, others) = archives.split_at(1);
-        both(|| import(front_end), || import(others))?;
-        Ok(older.is_some())
+        self.load_image(images, &older)?;
+        Ok(true)
     }
 
-    /// Loads the archive of an image, and removes it.
-    fn import(&self, image: &Image, tar: &Path) -> Result<()> {
+    /// Loads an image unless the cluster has this version of it. True when it was loaded now.
+    fn load_image(&self, images: &Images, image: &Image) -> Result<bool> {
+        let Image { name, number, .. } = image;
+        let slug: String = name
+            .chars()
+            .map(|c| if c.is_ascii_alphanumeric() { c } else { '-' })
+            .collect();
+        let mark = self.state.join("loaded").join(&slug);
+        if files::read(&mark).is_ok_and(|loaded| loaded == *number) {
+            return Ok(false);
+        }
+        let tar = images.export(image)?;
         self.script(["load".as_ref(), tar.as_os_str()])
-            .run(&self.log(&format!("load-{}", slug(image))))?;
-        fs::remove_file(tar).with_context(|| tar.display().to_string())?;
-        files::write(&self.mark(image), &image.number)
-    }
-
-    /// The file with the version of an image that the cluster has.
-    fn mark(&self, image: &Image) -> PathBuf {
-        self.state.join("loaded").join(slug(image))
+            .run(&self.log(&format!("load-{slug}")))?;
+        fs::remove_file(&tar).with_context(|| tar.display().to_string())?;
+        files::write(&mark, number)?;
+        Ok(true)
     }
 
     fn log(&self, what: &str) -> PathBuf {
@@ -147,24 +143,6 @@ pub(crate) fn build_beside<T>(
     let log = repo.logs().join("programs.log");
     let ((), value) = progress.beside("programs of the cluster", || build.run(&log), steps)?;
     Ok(value)
-}
-
-fn both<A: Send, B>(
-    first: impl FnOnce() -> Result<A> + Send,
-    second: impl FnOnce() -> Result<B>,
-) -> Result<(A, B)> {
-    thread::scope(|scope| {
-        let first = scope.spawn(first);
-        let second = second();
-        Ok((
-            first.join().unwrap_or_else(|panic| resume_unwind(panic))?,
-            second?,
-        ))
-    })
-}
-
-fn slug(image: &Image) -> String {
-    image.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-")
 }
 
 fn script(repo: &Repo) -> PathBuf {

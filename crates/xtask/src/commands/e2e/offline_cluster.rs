@@ -36,7 +36,9 @@ impl<'a> OfflineCluster<'a> {
             lock = Some(Lock::take(repo, "scenarios")?);
             cluster.purge()?; // left by an interrupted run
             before = Some(Traces::read(&cluster));
-            has_older_image = cluster.up_with(images)?;
+            cluster.up()?;
+            cluster.load(images)?;
+            has_older_image = cluster.load_older(images)?;
             Ok(Counts::PASSED)
         });
         if is_up {
