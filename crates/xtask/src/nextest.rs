@@ -5,6 +5,7 @@ mod report;
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::path::PathBuf;
+use std::time::Instant;
 
 use anyhow::{Result, bail};
 
@@ -43,6 +44,8 @@ pub(crate) struct Suite<'a> {
     pub(crate) only: Option<&'a str>,
     pub(crate) missing: &'a [Missing],
     pub(crate) ignored: Ignored,
+    /// For a suite of many short tests: only some of those that pass are shown, as progress. The log has all.
+    pub(crate) is_brief: bool,
     /// Arguments as for a test program: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--test-threads=N`.
     pub(crate) args: &'a [OsString],
 }
@@ -83,6 +86,24 @@ fn split_arguments(args: &[OsString]) -> (Vec<&OsStr>, Vec<&OsStr>) {
         }
     }
     (of_run, of_tests)
+}
+
+/// Thins out nextest's lines about passed tests, which count the finished ones.
+struct Brief {
+    shown: Instant,
+}
+
+impl Brief {
+    fn shows(&mut self, line: &str, now: Instant) -> bool {
+        if !line.trim_start().starts_with("PASS [") {
+            return true;
+        }
+        let is_due = now >= self.shown + sh::REPORT_INTERVAL;
+        if is_due {
+            self.shown = now;
+        }
+        is_due
+    }
 }
 
 impl Suite<'_> {
@@ -140,6 +161,9 @@ impl Suite<'_> {
         let mut options = vec![ignored, &no_tests];
         options.extend(of_run);
         let run = select("run", &possible, &options);
+        let mut brief = Brief {
+            shown: Instant::now(),
+        };
         let status = (self.environment.iter())
             .fold(run, |run, (name, value)| run.env(name, value))
             .env("TEST_CACHE", repo.cache.join("tests"))
@@ -147,7 +171,7 @@ impl Suite<'_> {
             .env("RUST_BACKTRACE", "0")
             // Many container images set it, and each call of pyone would compile its bindings again.
             .env("PYTHONDONTWRITEBYTECODE", "")
-            .tee(&log)?;
+            .tee_some(&log, |line| !self.is_brief || brief.shows(line, Instant::now()))?;
         if junit.exists() {
             counts += report::results(&files::read(&junit)?)?;
         }
@@ -164,6 +188,26 @@ impl Suite<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_brief_suite_shows_every_failure_and_some_passes() {
+        let start = Instant::now();
+        let mut brief = Brief { shown: start };
+        let due = start + sh::REPORT_INTERVAL;
+        let passed = "        PASS [   0.012s] (  17/1137) xtask a_test";
+        let failed = passed.replace("PASS", "FAIL");
+        let lines = [
+            (passed, start),
+            (&failed, start),
+            (passed, due),
+            (passed, due),
+            (&failed, due),
+        ];
+        assert_eq!(
+            lines.map(|(line, now)| brief.shows(line, now)),
+            [false, true, true, false, true]
+        );
+    }
 
     #[test]
     fn only_the_selection_follows_the_options_of_nextest() {

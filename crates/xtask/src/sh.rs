@@ -19,7 +19,7 @@ use anyhow::{Context as _, Result, bail};
 use crate::progress;
 
 /// How often a long command is reported.
-const REPORT_INTERVAL: Duration = Duration::from_secs(30);
+pub(crate) const REPORT_INTERVAL: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Lines of a failed command's output that its error shows.
 const SHOWN_LINES: usize = 40;
@@ -107,7 +107,16 @@ impl Cmd {
     }
 
     /// Runs it with its output on the terminal and in `log`.
-    pub(crate) fn tee(mut self, log: &Path) -> Result<ExitStatus> {
+    pub(crate) fn tee(self, log: &Path) -> Result<ExitStatus> {
+        self.tee_some(log, |_| true)
+    }
+
+    /// The same, with only these lines on the terminal.
+    pub(crate) fn tee_some(
+        mut self,
+        log: &Path,
+        mut is_shown: impl FnMut(&str) -> bool,
+    ) -> Result<ExitStatus> {
         let (mut copy, _) = log_file(log)?;
         let (read, write) = pipe().context("pipe")?;
         let second = write.try_clone().context("pipe")?;
@@ -120,7 +129,9 @@ impl Cmd {
             .with_context(|| self.shown.clone())?;
         drop(self.command); // closes our writing ends, so that reading ends with the program
         for line in BufReader::new(read).lines().map_while(Result::ok) {
-            progress::aside(&line);
+            if is_shown(&line) {
+                progress::aside(&line);
+            }
             writeln!(copy, "{line}").with_context(|| log.display().to_string())?;
         }
         child.wait().context(self.shown)

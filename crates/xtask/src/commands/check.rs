@@ -158,6 +158,7 @@ fn run_tests(repo: &Repo, only: Option<&str>, progress: &mut Progress) {
                 Some(_) => Ignored::Run,
                 None => Ignored::Skip("the vendor's files: set OPENNEBULA_FIXTURES, see CONTRIBUTING.md"),
             },
+            is_brief: true,
             args: &[],
         };
         suite.run(repo)
