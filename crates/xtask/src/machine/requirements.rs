@@ -136,7 +136,7 @@ fn problems(machine: &Machine) -> Vec<String> {
     };
     check(
         machine.is_root,
-        "you are not root, and namespaces, mounts and cgroups need it: use sudo".to_owned(),
+        r#"you are not root, and namespaces, mounts and cgroups need it: repeat the command after sudo --preserve-env env "PATH=$PATH" "HOME=$HOME""#.to_owned(),
     );
     check(
         ["debian", "ubuntu"].contains(&id.as_str()),

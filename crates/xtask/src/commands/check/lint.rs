@@ -119,7 +119,7 @@ fn check_dependencies(repo: &Repo) -> Result<Counts> {
     counts += if answers {
         check(&["advisories"])?
     } else {
-        Counts::skipped("the known vulnerabilities of crates: cannot reach RustSec's list")
+        Counts::skipped("the known vulnerabilities of crates: cannot reach RustSec's list on github.com")
     };
     Ok(counts)
 }

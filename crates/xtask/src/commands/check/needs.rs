@@ -51,7 +51,7 @@ pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
         let what = what.to_owned();
         missing.extend((!is_met).then_some(Missing { what, tests }));
     };
-    need(apt::is_root(), "root", ROOT);
+    need(apt::is_root(), "root: see \"Commands\" in CONTRIBUTING.md", ROOT);
     let unshare = cmd("unshare").args(["--map-root-user", "--pid", "--fork", "--mount-proc", "true"]);
     need(
         apt::is_root() || unshare.succeeds(),
