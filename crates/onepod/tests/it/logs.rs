@@ -211,11 +211,12 @@ fn a_stack_trace_is_one_record_without_other_lines_in_between() {
         ("INFO", "[Z0][VMM][I]: next"),
     ];
     // Another service writes all the time. Each record is one write, because a pause of 100 ms would end it.
-    let script = "trap 'exit 0' TERM
+    // No trap: a shell that outlives SIGTERM reports its terminated child.
+    let script = "
         printf '/usr/lib/one/x.rb:61:in `a'\"'\"': it failed (RuntimeError)\\n\\tfrom /usr/lib/one/x.rb:2:in `b'\"'\"'\\n\\tfrom /usr/lib/one/x.rb:3:in `c'\"'\"'\\n'
         printf 'Mon Nov 23 10:14:29 2026 [Z0][VMM][E]: DEPLOY: ERROR: it failed\\nerror: internal error\\nExitCode: 255\\n'
         echo 'Mon Nov 23 10:14:29 2026 [Z0][VMM][I]: next'
-        touch ready-$NAME; sleep 1000 & wait";
+        touch ready-$NAME; exec sleep 1000";
     let chatter =
         "trap 'exit 0' TERM; touch ready-$NAME; while :; do echo chatter; echo chatter; sleep 0.01; done";
     for format in ["text", "json"] {
