@@ -99,6 +99,8 @@ struct Report {
 enum RunEvent {
     /// The result of the probe has changed.
     Probe(Result<(), String>),
+    /// The stop signal that waited for its work was sent.
+    Signalled,
     Exited(ExitKind),
 }
 
@@ -322,6 +324,7 @@ impl Supervisor {
                 runner.probed(result, state, &self.context);
                 self.step(event);
             }
+            RunEvent::Signalled => self.step(Event::Signalled(index)),
             RunEvent::Exited(exit) => {
                 let was_requested = matches!(state, State::Stopping { .. }) && runner.timeout.is_none();
                 self.follower.catch_up(runner.name());

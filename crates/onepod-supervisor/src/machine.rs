@@ -24,8 +24,8 @@
 //!   failed to start. An inactive unit counts as ready when its own dependencies do.
 //! * A service or task that failed restarts at once if it was ready for 30 s, otherwise after 0.5 s, doubling to 30 s. Five
 //!   such failures in a row end the pod if the unit is essential; a task that has succeeded once never ends it.
-//! * A unit gets its stop signal when all units that depend on it have stopped. It is killed at the end of its own timeout
-//!   or of the timeout for all.
+//! * A unit gets its stop signal when all units that depend on it have stopped. It is killed at the end of its own timeout,
+//!   which counts from the signal, or of the timeout for all.
 //! * A unit that writes to the database is killed at once when this front-end cannot renew the lease, and starts again with
 //!   the lease.
 //! * A unit with the role leader only runs while this front-end leads. Without the lead these units stop in order, and all
@@ -182,6 +182,7 @@ impl Machine {
                 outcome,
                 jitter,
             } => actions.extend(self.exited(unit, outcome, jitter)),
+            Event::Signalled(index) => self.signalled(index),
             Event::Due(index) => self.due(index),
             Event::Restart(index) if self.phase == Phase::Running => actions.extend(self.restart(index)),
             Event::Lead(leads) => self.lead(leads),

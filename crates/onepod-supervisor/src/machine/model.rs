@@ -107,6 +107,8 @@ pub enum Event {
         /// A random number that spreads the restarts.
         jitter: u8,
     },
+    /// A unit has received the stop signal that waited for its work.
+    Signalled(Index),
     /// A timer is due, or a task has to run again.
     Due(Index),
     /// A service has to restart.

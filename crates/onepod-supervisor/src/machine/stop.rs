@@ -80,6 +80,17 @@ impl Machine {
         Some(Action::Terminate(index))
     }
 
+    /// The time that its work has not used is not added to its own timeout.
+    pub(super) fn signalled(&mut self, index: Index) {
+        if let Some(node) = self.nodes.get_mut(index)
+            && let State::Stopping {
+                kill_at: Some(kill_at),
+            } = &mut node.state
+        {
+            *kill_at = self.now.saturating_add(node.unit.stop_timeout).min(*kill_at);
+        }
+    }
+
     /// When a unit that stops now is killed. Its work gets time to finish, but the dependencies keep enough time to stop in
     /// order before the deadline for all.
     fn kill_time(&self, index: Index) -> Option<Now> {

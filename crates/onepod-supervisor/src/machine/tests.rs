@@ -426,6 +426,29 @@ fn stop_of_the_pod_shortens_the_drain_of_a_restart() {
 }
 
 #[test]
+fn timeout_counts_from_the_signal_that_waited_for_work() {
+    for event in [Event::Stop, Event::Restart(0)] {
+        let (mut machine, _) = begun(&[draining(&[])]);
+        assert_eq!(machine.step(Event::Ready(0), ms(10)), []);
+        assert_eq!(machine.step(event, ms(100)), [Terminate(0)]);
+        assert_eq!(machine.step(Event::Signalled(0), ms(300)), []);
+        // No drain is left to shorten, so it gets no second signal.
+        assert_eq!(machine.step(Event::Stop, ms(400)), []);
+        assert_eq!(machine.next_tick(), Some(ms(1_300)));
+        assert_eq!(machine.step(Event::Tick, ms(1_300)), [Kill(0)]);
+    }
+}
+
+#[test]
+fn late_signal_takes_no_time_from_the_dependencies() {
+    let (mut machine, _) = begun(&[draining(&[])]);
+    assert_eq!(machine.step(Event::Stop, ms(100)), [Terminate(0)]);
+    let before = machine.state(0);
+    assert_eq!(machine.step(Event::Signalled(0), ms(9_600)), []);
+    assert_eq!(machine.state(0), before);
+}
+
+#[test]
 fn only_a_stop_of_the_pod_leaves_time_for_operations() {
     for (event, kill_at) in [(Event::Stop, 9_100), (Event::Restart(1), 1_100)] {
         let waiting = Unit {

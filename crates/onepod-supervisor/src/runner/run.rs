@@ -14,7 +14,7 @@ use tokio::sync::mpsc::UnboundedSender;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
-use super::stop;
+use super::stop::Stop;
 use crate::machine::Index;
 use crate::probe::{Probe, notify_socket};
 use crate::services::builtin::Trigger;
@@ -25,6 +25,7 @@ use crate::{ExitKind, Report, RunEvent, SupervisorContext};
 pub(super) struct Run {
     started: Instant,
     work: Work,
+    reporter: Reporter,
 }
 
 #[derive(Debug)]
@@ -48,7 +49,7 @@ pub(super) struct Reporter {
 }
 
 impl Reporter {
-    fn report(&self, event: RunEvent) {
+    pub(super) fn report(&self, event: RunEvent) {
         // Without a receiver the supervisor has finished.
         let _ = self.reports.send(Report {
             unit: self.unit,
@@ -71,13 +72,14 @@ impl Run {
                 remove_leftovers(unit);
                 let mut command = Command::new(path);
                 command.args(arguments);
-                spawn(unit, command, context, tail, reporter)?
+                spawn(unit, command, context, tail, reporter.clone())?
             }
-            Exec::Builtin(name) => call(name, trigger, context, reporter)?,
+            Exec::Builtin(name) => call(name, trigger, context, reporter.clone())?,
         };
         Ok(Self {
             started: Instant::now(),
             work,
+            reporter,
         })
     }
 
@@ -102,24 +104,19 @@ impl Run {
             Work::Builtin(call) => return call.abort(),
         };
         probe.iter().for_each(AbortHandle::abort);
-        let reaper = context.reaper.clone();
+        let stop = Stop {
+            unit: unit.clone(),
+            pid,
+            deadline,
+            context: context.clone(),
+            reporter: self.reporter.clone(),
+        };
         let waiting = if let Some(work) = &unit.drain {
-            tokio::spawn(stop::after_process(
-                work.process.clone(),
-                unit.clone(),
-                pid,
-                deadline,
-                reaper,
-            ))
+            tokio::spawn(stop.after_process(work.process.clone()))
         } else if unit.after_operations.is_some() && deadline > Instant::now() {
-            tokio::spawn(stop::after_operations(
-                unit.clone(),
-                pid,
-                deadline,
-                context.clone(),
-            ))
+            tokio::spawn(stop.after_operations())
         } else {
-            return reaper.signal(pid, unit.stop_signal);
+            return context.reaper.signal(pid, unit.stop_signal);
         };
         if let Some(earlier) = drain.replace(waiting.abort_handle()) {
             earlier.abort();

@@ -5,39 +5,66 @@ use std::time::Duration;
 
 use onepod_os::process::drain::{self, Drained};
 use onepod_os::process::idle;
-use onepod_os::process::reaper::Reaper;
 use rustix::process::{Pid, Signal};
 use tokio::time::{self, Instant};
 
-use crate::SupervisorContext;
+use super::run::Reporter;
 use crate::services::builtin::{EXPECT_NO_STATEMENTS, Trigger, WAIT_FOR_OPERATIONS};
 use crate::services::{Ending, Unit};
+use crate::{RunEvent, SupervisorContext};
 
 const IDLE_INTERVAL: Duration = Duration::from_millis(50);
 
-pub(super) async fn after_operations(unit: Unit, pid: Pid, deadline: Instant, context: SupervisorContext) {
-    let name = &unit.name;
-    let has_none = time::timeout_at(deadline, succeeds(WAIT_FOR_OPERATIONS, &context)).await;
-    if has_none.is_err() {
-        tracing::warn!(
-            "{name}: cannot wait longer for operations (terminationGracePeriodSeconds, ONEPOD_STOP_TIMEOUT): after the next \
-             start, `onepod recover` lists those that were interrupted"
-        );
-    }
-    context.reaper.signal(pid, unit.stop_signal);
-    let may_end_early = unit.after_operations == Some(Ending::KilledWhenIdle) && has_none == Ok(true);
-    // The state machine would also grant it the time that the operations have not used.
-    tokio::select! {
-        () = time::sleep(unit.stop_timeout) => tracing::warn!("{name}: did not stop in time, killed"),
-        () = until_idle(pid, &context), if may_end_early => {
-            tracing::info!("{name}: no operation and no statement is in flight, so the rest of its stop is skipped");
+/// The stop of one run. The state machine kills a run that outlasts it.
+pub(super) struct Stop {
+    pub(super) unit: Unit,
+    pub(super) pid: Pid,
+    /// The end of the wait for its work.
+    pub(super) deadline: Instant,
+    pub(super) context: SupervisorContext,
+    pub(super) reporter: Reporter,
+}
+
+impl Stop {
+    pub(super) async fn after_operations(self) {
+        let name = &self.unit.name;
+        let has_none = time::timeout_at(self.deadline, succeeds(WAIT_FOR_OPERATIONS, &self.context)).await;
+        if has_none.is_err() {
+            tracing::warn!(
+                "{name}: cannot wait longer for operations (terminationGracePeriodSeconds, ONEPOD_STOP_TIMEOUT): after the \
+                 next start, `onepod recover` lists those that were interrupted"
+            );
+        }
+        self.signal();
+        if self.unit.after_operations == Some(Ending::KilledWhenIdle) && has_none == Ok(true) {
+            until_idle(self.pid, &self.context).await;
+            tracing::info!(
+                "{name}: no operation and no statement is in flight, so the rest of its stop is skipped"
+            );
             // As it would itself: the next start would take them for the signs of a crash.
-            for path in &unit.remove_before_start {
+            for path in &self.unit.remove_before_start {
                 let _ = fs::remove_file(path);
             }
+            self.context.reaper.signal(self.pid, Signal::KILL);
         }
     }
-    context.reaper.signal(pid, Signal::KILL);
+
+    pub(super) async fn after_process(self, process: String) {
+        let (pid, deadline) = (self.pid, self.deadline);
+        if wait_for_work(&self.unit.name, pid, &process, deadline).await == Drained::TimedOut {
+            // The work has to end before the service: what a service leaves in its process group is killed.
+            for member in drain::members(pid, &process).await {
+                self.context.reaper.signal_member(pid, member, Signal::INT);
+            }
+            drain::wait(pid, &process, deadline + self.unit.stop_timeout / 2).await;
+        }
+        self.signal();
+    }
+
+    fn signal(&self) {
+        self.context.reaper.signal(self.pid, self.unit.stop_signal);
+        self.reporter.report(RunEvent::Signalled);
+    }
 }
 
 /// oned closes its API at once, and then waits a second for each of its managers (`Driver::stop_driver`, 7.0.2 to 7.4.0).
@@ -60,17 +87,6 @@ async fn succeeds(builtin: &str, context: &SupervisorContext) -> bool {
         Some(call) => call.await.is_ok(),
         None => false,
     }
-}
-
-pub(super) async fn after_process(process: String, unit: Unit, pid: Pid, deadline: Instant, reaper: Reaper) {
-    if wait_for_work(&unit.name, pid, &process, deadline).await == Drained::TimedOut {
-        // The work has to end before the service: what a service leaves in its process group is killed.
-        for member in drain::members(pid, &process).await {
-            reaper.signal_member(pid, member, Signal::INT);
-        }
-        drain::wait(pid, &process, deadline + unit.stop_timeout / 2).await;
-    }
-    reaper.signal(pid, unit.stop_signal);
 }
 
 async fn wait_for_work(name: &str, pid: Pid, process: &str, deadline: Instant) -> Drained {

@@ -4,6 +4,7 @@ use std::fs;
 
 use rustix::process::Signal;
 
+use crate::endpoint::control;
 use crate::pod::{Services, until};
 
 #[test]
@@ -88,6 +89,43 @@ fn stop_waits_for_running_work() {
     let all = std::io::read_to_string(events).unwrap();
     assert_eq!(all, "start oned\napplied\nstop oneform\nstop oned\n", "{output}");
     assert!(output.contains("oneform: terraform has finished"), "{output}");
+}
+
+/// A service loses the signal, for instance while its interpreter starts. It may wait an hour for work, but has none.
+fn deaf() -> Services {
+    Services::new()
+        .good("oned", "")
+        .script(
+            "oneform",
+            "trap 'echo signal >> events' TERM; touch ready-oneform; while :; do sleep 0.05 & wait $!; done",
+            "after = [\"oned\"]\nstop = { wait_for_process = \"terraform\", wait_seconds = 3600, timeout_seconds = 1 }",
+        )
+        .environment("ONEPOD_STOP_TIMEOUT", "3600")
+}
+
+#[test]
+fn stop_kills_a_service_without_work_that_ignores_the_signal() {
+    let pod = deaf().start();
+    pod.until_ok("/startupz");
+    let events = fs::File::open(pod.path("events")).unwrap();
+    let (code, output) = pod.stop();
+    assert_eq!(code, 0, "{output}");
+    let all = std::io::read_to_string(events).unwrap();
+    assert_eq!(all, "start oned\nsignal\nstop oned\n", "{output}");
+    assert!(
+        output.contains("oneform: did not stop in time, killed"),
+        "{output}"
+    );
+}
+
+#[test]
+fn restart_kills_a_service_without_work_that_ignores_the_signal() {
+    let pod = deaf().start();
+    pod.until_ok("/startupz");
+    let (code, text) = control(&pod, &["restart", "oneform"]);
+    assert_eq!(code, 0, "{text}");
+    assert_eq!(pod.service("oneform")["restarts"], 1);
+    assert_eq!(pod.lines("events"), ["start oned", "signal"]);
 }
 
 #[test]

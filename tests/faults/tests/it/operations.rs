@@ -103,7 +103,7 @@ fn a_slave_is_not_killed(bed: &mut TestBed) -> Result<()> {
     bed.image.write("etc/slave.yaml", SLAVE, 0o644)?;
     bed.pod.set("ONEPOD_CONFIG", "/etc/slave.yaml");
     let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    front_end.wait_ready()?;
     front_end.stop()?;
     let output = front_end.output();
     ensure!(

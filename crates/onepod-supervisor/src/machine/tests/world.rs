@@ -129,6 +129,7 @@ prop_compose! {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Due {
     Ready,
+    Signal,
     Exit,
 }
 
@@ -151,6 +152,8 @@ struct Known {
     ready: bool,
     started: Now,
     terminated: Option<Now>,
+    /// When its drain ended with the stop signal, until it is killed.
+    signalled: Option<Now>,
     stopped_for: Option<StopReason>,
     restart_requested: bool,
     /// Since it was last on standby.
@@ -314,6 +317,7 @@ impl World {
             | Event::Begin
             | Event::Ready(_)
             | Event::Unready(_)
+            | Event::Signalled(_)
             | Event::Exited { .. }
             | Event::Tick => {}
         }
@@ -353,6 +357,8 @@ impl World {
                     self.known[index].runs && (overdue || (self.stopping && now >= self.deadline)),
                     "{index} was killed too early"
                 );
+                self.known[index].signalled = None;
+                self.due.retain(|due| (due.1, due.2) != (index, Due::Signal));
                 self.due.insert((now + ms(1), index, Due::Exit));
             }
             Fence(index) => {
@@ -363,6 +369,8 @@ impl World {
                 let known = &mut self.known[index];
                 known.stopped_for.get_or_insert(StopReason::Fenced);
                 known.terminated.get_or_insert(now);
+                known.signalled = None;
+                self.due.retain(|due| (due.1, due.2) != (index, Due::Signal));
                 self.due.insert((now + ms(1), index, Due::Exit));
             }
             GiveUp(index) => {
@@ -456,6 +464,10 @@ impl World {
                 "{index} was stopped before {later}"
             );
         }
+        if self.unit(index).drain.is_some() {
+            let work = ms(u64::from(self.scenario.jitter) * 10);
+            self.due.insert((now + work, index, Due::Signal));
+        }
         let takes = self.scenario.units[index].1.stop_takes;
         self.due
             .extend(takes.map(|takes| (now + ms(takes), index, Due::Exit)));
@@ -491,6 +503,10 @@ impl World {
                     (known.ready, known.was_ready, known.ready_at) = (true, true, Some(at));
                     return Some((at, Event::Ready(index)));
                 }
+                Due::Signal => {
+                    self.known[index].signalled = Some(at);
+                    return Some((at, Event::Signalled(index)));
+                }
                 Due::Exit => return Some((at, self.exit(index, at))),
             }
         }
@@ -506,6 +522,7 @@ impl World {
         let known = &mut self.known[index];
         known.runs = false;
         known.ready = false;
+        known.signalled = None;
         let success = known.starts > behaviour.fails && known.terminated.is_none();
         let outcome = if success {
             Outcome::Success
@@ -549,6 +566,11 @@ impl World {
     /// Checks after a step that everything runs that has to.
     fn check_completeness(&self, now: Now) {
         for (index, known) in self.known.iter().enumerate() {
+            let timeout = self.unit(index).stop_timeout;
+            assert!(
+                known.signalled.is_none_or(|at| now < at + timeout),
+                "{index} outlasts its stop signal"
+            );
             if !self.is_enabled(index) || self.stopping {
                 continue;
             }
