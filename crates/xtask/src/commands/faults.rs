@@ -14,13 +14,23 @@ use crate::progress::Counts;
 use crate::repo::{Profile, Repo};
 use crate::tools::MYSQL;
 
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Part {
+    All,
+    /// They compute most of the time, and take about as long as the start of the cluster.
+    Backups,
+    Others,
+}
+
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
     suite::run_alone(repo, |progress| {
-        suite::test_image(repo, "faults", progress, |image| test(repo, &image.rootfs, args));
+        suite::test_image(repo, "faults", progress, |image| {
+            test(repo, &image.rootfs, Part::All, args)
+        });
     })
 }
 
-pub(crate) fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
+pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) -> Result<Counts> {
     let _lock = Lock::take(repo, "faults")?;
     let is_named = args.iter().any(|arg| arg.to_string_lossy().contains("mysql"));
     let what = if !is_named && !matches!(repo.profile, Profile::Published) {
@@ -33,13 +43,19 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Coun
         tests: "test(/^mysql::/)",
     });
     let mysql = MYSQL.path(repo);
+    let (log, only) = match part {
+        Part::All => ("faults", None),
+        Part::Backups => ("faults-of-backups", Some("test(/^backup::/)")),
+        Part::Others => ("faults", Some("not test(/^backup::/)")),
+    };
     let suite = Suite {
         profile: "faults",
-        log: "faults",
+        log,
         environment: &[
             ("TEST_IMAGE", rootfs.as_os_str()),
             ("TEST_MYSQL", mysql.as_os_str()),
         ],
+        only,
         missing: missing.as_slice(),
         args,
         ..Suite::default()

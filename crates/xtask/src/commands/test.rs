@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 
 use crate::commands::e2e::{OfflineCluster, Selection};
+use crate::commands::faults::Part;
 use crate::commands::{check, failover, faults, image, release};
 use crate::devcluster::offline;
 use crate::machine::{apt, requirements};
@@ -64,11 +65,15 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
             return Ok(());
         }
     };
-    progress.test("faults", || faults::test(repo, &unpacked.rootfs, &[]));
+    let faults = |part| faults::test(repo, &unpacked.rootfs, part, &[]);
+    progress.test("faults", || faults(Part::Others));
     let images = images::build(repo, progress)?;
-    // Both mostly wait. The faults and the scenarios each keep two cores busy.
-    let (_, cluster) = progress.both(
-        |progress| progress.test(&image::contract_step(repo), || image::check(repo, &unpacked)),
+    // The start of the cluster mostly waits. The faults and the scenarios each keep two cores busy.
+    let ((), cluster) = progress.both(
+        |progress| {
+            progress.test("faults of backups", || faults(Part::Backups));
+            progress.test(&image::contract_step(repo), || image::check(repo, &unpacked));
+        },
         |progress| OfflineCluster::start(repo, &images, progress),
     );
     cluster.test(&Selection::default(), progress);

@@ -50,7 +50,7 @@ pub(crate) fn check(repo: &Repo, cluster: &Cluster) -> Result<Counts> {
     site.check_policies()?;
     site.check_growing_claims()?;
     site.check_validation()?;
-    site.run("delete", &["delete", "namespace", NAMESPACE])?;
+    site.run("delete", &["delete", "--wait=false", "namespace", NAMESPACE])?;
     Ok(Counts::passed(4))
 }
 
