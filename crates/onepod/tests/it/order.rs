@@ -98,7 +98,7 @@ fn deaf() -> Services {
         .script(
             "oneform",
             "trap 'echo signal >> events' TERM; touch ready-oneform; while :; do sleep 0.05 & wait $!; done",
-            "after = [\"oned\"]\nstop = { wait_for_process = \"terraform\", wait_seconds = 3600, timeout_seconds = 1 }",
+            "after = [\"oned\"]\nstop = { wait_for_process = \"terraform\", wait_seconds = 3600, timeout_seconds = 4 }",
         )
         .environment("ONEPOD_STOP_TIMEOUT", "3600")
 }
