@@ -50,7 +50,7 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
 fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
     let unpacked = offline::build_beside(repo, progress, |progress| {
-        // Other checkouts wait while the result exists, so it is fetched again after the faults.
+        // Other checkouts wait while the result exists, so it is fetched again for the cluster.
         drop(images::build(repo, progress)?);
         images::unpacked(repo, progress)
     });
