@@ -5,7 +5,6 @@ package main
 
 import (
 	"flag"
-	"fmt"
 	"log"
 	"strings"
 	"sync"
@@ -14,7 +13,6 @@ import (
 	"github.com/cloudnativelabs/kube-router/v2/pkg/controllers/netpol"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/healthcheck"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/options"
-	"github.com/cloudnativelabs/kube-router/v2/pkg/utils"
 	core "k8s.io/api/core/v1"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
@@ -30,60 +28,6 @@ func hasAddress(object any) bool {
 		return true // a deletion that the informer has missed
 	}
 	return pod.Status.PodIP != "" && pod.Status.Phase != core.PodSucceeded && pod.Status.Phase != core.PodFailed
-}
-
-// cachedTables answers the checks of the controller's fixed chains, which it
-// repeats before each sync with twenty calls of iptables. The rules of pods and
-// policies do not pass through here.
-type cachedTables struct {
-	utils.IPTablesHandler
-	answers map[string]any
-	expires time.Time
-}
-
-// Other programs, such as kube-proxy, may move the controller's rules.
-const cacheTime = 10 * time.Second
-
-func cached[T any](c *cachedTables, call func() (T, error), question ...any) (T, error) {
-	if now := time.Now(); now.After(c.expires) {
-		c.answers, c.expires = map[string]any{}, now.Add(cacheTime)
-	}
-	key := fmt.Sprintf("%q", question)
-	if answer, isKnown := c.answers[key].(T); isKnown {
-		return answer, nil
-	}
-	answer, err := call()
-	if err == nil {
-		c.answers[key] = answer
-	}
-	return answer, err
-}
-
-func (c *cachedTables) Exists(table, chain string, rule ...string) (bool, error) {
-	return cached(c, func() (bool, error) { return c.IPTablesHandler.Exists(table, chain, rule...) }, "rule", table, chain, rule)
-}
-
-func (c *cachedTables) ChainExists(table, chain string) (bool, error) {
-	return cached(c, func() (bool, error) { return c.IPTablesHandler.ChainExists(table, chain) }, "chain", table, chain)
-}
-
-func (c *cachedTables) List(table, chain string) ([]string, error) {
-	return cached(c, func() ([]string, error) { return c.IPTablesHandler.List(table, chain) }, "list", table, chain)
-}
-
-func (c *cachedTables) Insert(table, chain string, position int, rule ...string) error {
-	clear(c.answers)
-	return c.IPTablesHandler.Insert(table, chain, position, rule...)
-}
-
-func (c *cachedTables) Delete(table, chain string, rule ...string) error {
-	clear(c.answers)
-	return c.IPTablesHandler.Delete(table, chain, rule...)
-}
-
-func (c *cachedTables) NewChain(table, chain string) error {
-	clear(c.answers)
-	return c.IPTablesHandler.NewChain(table, chain)
 }
 
 func main() {
@@ -117,9 +61,6 @@ func main() {
 	tables, sets, err := netpol.NewIPTablesHandlers(settings)
 	if err != nil {
 		log.Fatal(err)
-	}
-	for family, handler := range tables {
-		tables[family] = &cachedTables{IPTablesHandler: handler}
 	}
 	controller, err := netpol.NewNetworkPolicyController(client, settings, pods, policies, namespaces, &sync.Mutex{}, tables, sets)
 	if err != nil {
