@@ -153,8 +153,7 @@ fn upload(release: &mut Release, certificate: &Certificate) -> Result<()> {
     let answer = until("an upload through the controller", ROUTE_TIMEOUT, || {
         let session = certificate.log_in(release)?;
         let mut command = certificate.curl(address, "/fireedge/api/image/upload");
-        // With HTTP/2, curl 7.88 keeps a core busy while it waits for the server.
-        command.args(["--http1.1", "--config"]).arg(session.path());
+        command.arg("--config").arg(session.path());
         run(command.args(["--form", &format!("files=@{}", file.path().display())]))
     })?;
     let parsed: Value = serde_json::from_str(&answer).unwrap_or_default();
