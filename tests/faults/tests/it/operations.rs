@@ -1,4 +1,4 @@
-//! The pod gets SIGTERM while a driver works.
+//! The pod gets SIGTERM while a driver works, or could be working.
 
 use std::thread;
 use std::time::Duration;
@@ -65,6 +65,32 @@ fn operation_outlasts_the_grace_period(bed: &mut TestBed) -> Result<()> {
     front_end.stop()?;
     ensure!(!front_end.output().contains(WAITING));
     Ok(())
+}
+
+/// Their signal may be delayed by most of the grace period. With nothing to wait for, each gets only its own timeout.
+#[fault]
+fn frozen_services_do_not_use_the_time_for_operations(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "3600");
+    bed.pod.timeouts.stop = Duration::from_mins(2);
+    let mut front_end = bed.start_with_data()?;
+    front_end.wait_started()?;
+    let mut frozen = front_end.services()?;
+    frozen.retain(|service| {
+        ["oned", "onegate", "oneform"].contains(&service.name.as_str()) && service.state != "absent"
+    });
+    for service in &frozen {
+        front_end.signal_service(service, Signal::STOP)?;
+    }
+    front_end.stop()?;
+    let output = front_end.output();
+    for name in frozen.iter().map(|service| &service.name) {
+        ensure!(
+            output.contains(&format!("{name}: did not stop in time, killed")),
+            "{output}"
+        );
+    }
+    drop(front_end);
+    bed.start_again().map(drop)
 }
 
 /// The rest of oned's stop is only waiting, unless a statement has no answer yet.
