@@ -55,6 +55,7 @@ pub struct Client {
     endpoint: Endpoint,
     credentials: Credentials,
     timeout: Duration,
+    connect_retry: Duration,
     response_limit: usize,
 }
 
@@ -66,6 +67,7 @@ impl Client {
             endpoint,
             credentials,
             timeout: DEFAULT_TIMEOUT,
+            connect_retry: Duration::ZERO,
             response_limit: DEFAULT_RESPONSE_LIMIT,
         }
     }
@@ -83,6 +85,14 @@ impl Client {
     #[must_use]
     pub fn with_timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
+        self
+    }
+
+    /// Retries a call for `period` while it cannot resolve the name or connect. Each attempt has the whole timeout. A request that
+    /// was sent is never repeated.
+    #[must_use]
+    pub fn with_connect_retry(mut self, period: Duration) -> Self {
+        self.connect_retry = period;
         self
     }
 
@@ -337,7 +347,7 @@ impl Client {
         let mut all = vec![Argument::Text(&session)];
         all.extend_from_slice(arguments);
         let request = wire::request(method, &all);
-        let answer = transport::post(&self.endpoint, request, self.timeout, read).await;
+        let answer = transport::post(&self.endpoint, request, self.timeout, self.connect_retry, read).await;
         answer.map_err(|source| Error::Transport {
             method,
             authority: self.endpoint.authority(),

@@ -13,8 +13,11 @@ use hyper::header::{CONNECTION, CONTENT_TYPE, HOST, USER_AGENT};
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use tokio::net::{TcpStream, lookup_host};
+use tokio::time::{self, Instant};
 
 use crate::endpoint::Endpoint;
+
+const CONNECT_RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Why there is no HTTP answer.
 #[derive(Debug, thiserror::Error)]
@@ -52,17 +55,25 @@ fn root_cause(error: &hyper::Error) -> String {
 }
 
 /// Posts `body` to `endpoint`, and reads the answer's body with `read`. `timeout` covers everything from the resolver to the last byte.
+/// An attempt without a connection has sent nothing, so it is repeated during `retry_period`.
 pub(crate) async fn post<T>(
     endpoint: &Endpoint,
     body: String,
     timeout: Duration,
+    retry_period: Duration,
     read: impl AsyncFnOnce(Incoming) -> Result<T, TransportError>,
 ) -> Result<T, TransportError> {
-    let exchange = async {
-        let stream = connect(endpoint).await?;
-        exchange(stream, endpoint, body, read).await
+    let first_attempt = Instant::now();
+    let (stream, remaining) = loop {
+        let attempt = Instant::now();
+        let connection = time::timeout(timeout, connect(endpoint)).await;
+        match connection.unwrap_or(Err(TransportError::Timeout(timeout))) {
+            Ok(stream) => break (stream, timeout.saturating_sub(attempt.elapsed())),
+            Err(error) if first_attempt.elapsed() >= retry_period => return Err(error),
+            Err(_) => time::sleep(CONNECT_RETRY_INTERVAL).await,
+        }
     };
-    tokio::time::timeout(timeout, exchange)
+    time::timeout(remaining, exchange(stream, endpoint, body, read))
         .await
         .unwrap_or(Err(TransportError::Timeout(timeout)))
 }

@@ -10,5 +10,6 @@ mod exchanges {
     pub(crate) mod failures;
     pub(crate) mod pools;
     pub(crate) mod recorded;
+    pub(crate) mod retries;
     pub(crate) mod server;
 }

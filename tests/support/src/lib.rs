@@ -21,6 +21,7 @@ pub mod process;
 pub mod prometheus;
 pub mod python;
 pub mod random;
+pub mod relay;
 pub mod testbed;
 pub mod traffic;
 pub mod wait;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use support::container::Container;
+use support::relay;
 use support::testbed::TestBed;
 use support::wait::until;
 
@@ -88,6 +89,20 @@ fn abandoned_upgrade_accepts_changes_again(bed: &mut TestBed) -> Result<()> {
     let polls = front_end.output().matches("one.zone.info invoked").count();
     ensure!(polls == 0, "the log has {polls} polls of the zone");
     Ok(())
+}
+
+/// As through a Service whose pod is briefly not ready.
+#[fault]
+fn upgrade_hook_retries_refused_connections(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    front_end.wait_started()?;
+    let newer = bed.image.read(SCHEMA)?.replace("'7.", "'8.");
+    bed.image.write(SCHEMA, &newer, 0o644)?;
+    let api = relay::refusing_every_other(([127, 0, 0, 1], 2633).into())?;
+    let api = format!("--api=http://{api}/RPC2");
+    let hook = ["onepod", "quiesce", "--before-upgrade", "--hold=3600", &api];
+    front_end.exec(&[], &hook)?.success()?;
+    expect_quiesced(bed, &front_end, "an upgrade")
 }
 
 /// A virtual machine stays in PROLOG: the command names it, and OpenNebula accepts changes again. Once it runs, changes are refused

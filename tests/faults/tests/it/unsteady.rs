@@ -1,13 +1,14 @@
 //! The database fails one request of a start that already has the lease. The start waits, as it does before it has the lease.
 
-use std::net::{Shutdown, TcpListener, TcpStream};
+use std::net::{TcpListener, TcpStream};
 use std::ops::RangeInclusive;
 use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread;
 use std::time::Duration;
-use std::{io, thread};
 
 use anyhow::{Result, ensure};
 use support::container::Container;
+use support::relay;
 use support::testbed::TestBed;
 
 use crate::fault;
@@ -41,11 +42,7 @@ impl Relay {
                 chosen.send(client)?;
                 continue;
             }
-            let server = TcpStream::connect((server, 3306))?;
-            for (mut from, mut to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
-                to.set_nodelay(true)?;
-                thread::spawn(move || io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both)));
-            }
+            relay::join(client, TcpStream::connect((server, 3306))?)?;
         }
         Ok(())
     }

@@ -18,6 +18,9 @@ use crate::commands::{Failure, print};
 /// Network policies can refuse all connections of a new pod at first.
 const NETWORK_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// After the login, a failed call fails the upgrade. The cluster's DNS or the Service may be unavailable for this long.
+const CONNECT_RETRY_PERIOD: Duration = Duration::from_secs(20);
+
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Fails if this image is too old. Returns a client if the running OpenNebula is about to be migrated.
@@ -62,6 +65,7 @@ pub(super) async fn check(api: &Api, paths: &Paths) -> Result<Option<Client>, Fa
 }
 
 async fn with_api(client: Client, needed: &Schema, paths: &Paths) -> Result<Option<Client>, Failure> {
+    let client = client.with_connect_retry(CONNECT_RETRY_PERIOD);
     let running = Version::parse(&client.system_version().await?);
     if running.line() < needed.local.line() {
         return Ok(Some(client));
