@@ -31,6 +31,18 @@ pub struct TestBed {
 }
 
 impl TestBed {
+    /// Whether the image has real OpenNebula. If not, `part` of the test is reported as skipped.
+    #[must_use]
+    #[expect(clippy::print_stdout, reason = "xtask counts these lines")]
+    pub fn has_real_packages_for(&self, part: &str) -> bool {
+        let is_real = !crate::image::is_simulated(self.image.root());
+        if !is_real {
+            // libtest may not have ended the line with the test's name.
+            println!("\nskipped: {part}: needs real packages");
+        }
+        is_real
+    }
+
     /// Mounts an unpacked image in an empty folder and starts the database. `template` is that of [`crate::mariadb::template`].
     pub fn new(rootfs: &Path, dir: &Path, template: &Path) -> Result<Self> {
         let database = Database::start_new(&dir.join("mariadb"), template)?;

@@ -11,33 +11,36 @@ async fn failure(bytes: impl Into<Vec<u8>>) -> Error {
     answer(bytes).await.client().system_version().await.unwrap_err()
 }
 
-/// The endpoint of a new listener; `None` when this machine does not have the address.
-async fn listen(address: &str) -> Option<(TcpListener, Endpoint)> {
-    let listener = TcpListener::bind((address, 0)).await.ok()?;
+async fn listen(address: &str) -> (TcpListener, Endpoint) {
+    let listener = TcpListener::bind((address, 0)).await.unwrap();
     let endpoint = format!("http://{}/RPC2", listener.local_addr().unwrap());
-    Some((listener, endpoint.parse().unwrap()))
+    (listener, endpoint.parse().unwrap())
+}
+
+async fn expect_refused(address: &str) {
+    let (listener, endpoint) = listen(address).await;
+    drop(listener);
+    let error = client(&endpoint).system_version().await.unwrap_err();
+    let Error::Transport {
+        source: TransportError::Connect(tried, source),
+        ..
+    } = &error
+    else {
+        panic!("{error:?}")
+    };
+    assert_eq!(source.kind(), std::io::ErrorKind::ConnectionRefused);
+    assert_eq!(tried.ip().to_string(), address);
+    assert!(error.to_string().contains(&format!("http://{tried}")), "{error}");
 }
 
 #[tokio::test]
 async fn a_refused_connection_is_reported_with_its_address() {
-    for address in ["127.0.0.1", "::1"] {
-        let Some((listener, endpoint)) = listen(address).await else {
-            println!("skipped: this machine has no {address}");
-            continue;
-        };
-        drop(listener);
-        let error = client(&endpoint).system_version().await.unwrap_err();
-        let Error::Transport {
-            source: TransportError::Connect(tried, source),
-            ..
-        } = &error
-        else {
-            panic!("{error:?}")
-        };
-        assert_eq!(source.kind(), std::io::ErrorKind::ConnectionRefused);
-        assert_eq!(tried.ip().to_string(), address);
-        assert!(error.to_string().contains(&format!("http://{tried}")), "{error}");
-    }
+    expect_refused("127.0.0.1").await;
+}
+
+#[tokio::test]
+async fn a_refused_connection_is_reported_with_its_ipv6_address() {
+    expect_refused("::1").await;
 }
 
 #[tokio::test]
@@ -52,7 +55,7 @@ async fn an_unknown_name_is_reported() {
 
 #[tokio::test]
 async fn a_silent_server_runs_into_the_time_limit() {
-    let (_listener, endpoint) = listen("127.0.0.1").await.unwrap();
+    let (_listener, endpoint) = listen("127.0.0.1").await;
     let limit = Duration::from_millis(200);
     let begin = Instant::now();
     let error = client(&endpoint)

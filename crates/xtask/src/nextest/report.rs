@@ -8,8 +8,10 @@ use serde_json::Value;
 
 use crate::progress::Counts;
 
-/// How a scenario reports a step that it skips.
+/// How a test reports a step that it skips.
 const SKIPPED_STEP: &str = "skipped: ";
+/// Before each line of a test that runs in its own namespaces.
+const NESTED_OUTPUT: &str = "| ";
 /// How a test that prints long logs marks its error.
 const CAUSE: &str = "cause of the failure: ";
 const MAX_CAUSE_CHARS: usize = 600;
@@ -67,7 +69,8 @@ pub(super) fn results(junit: &str) -> Result<Counts> {
         let output = child("system-out")
             .and_then(|node| node.text())
             .unwrap_or_default();
-        for step in output.lines().filter_map(|line| line.strip_prefix(SKIPPED_STEP)) {
+        let lines = output.lines().map(|line| line.trim_start_matches(NESTED_OUTPUT));
+        for step in lines.filter_map(|line| line.strip_prefix(SKIPPED_STEP)) {
             counts += Counts::skipped(step);
         }
         let seconds = attribute("time")
@@ -87,7 +90,8 @@ mod tests {
         let counts = results(
             r#"<testsuites><testsuite name="e2e::it">
                  <testcase name="a" classname="e2e::it" time="1.500"><system-out>x: passed
-skipped: grow: no such volume</system-out></testcase>
+skipped: grow: no such volume
+| skipped: hooks: needs real packages</system-out></testcase>
                  <testcase name="b" classname="e2e::it" time="0.250"><failure type="test failure"/><system-out>| logs
 | cause of the failure: ready: not within 30 s
 </system-out></testcase>
@@ -96,10 +100,13 @@ skipped: grow: no such volume</system-out></testcase>
                </testsuite></testsuites>"#,
         )
         .unwrap();
-        assert_eq!((counts.passed, counts.failed, counts.skipped), (1, 2, 1));
+        assert_eq!((counts.passed, counts.failed, counts.skipped), (1, 2, 2));
         assert_eq!(counts.failures, ["e2e::it b", "e2e::it c"]);
         assert_eq!(counts.causes, ["e2e::it b: ready: not within 30 s"]);
-        assert_eq!(counts.skip_reasons, ["grow: no such volume"]);
+        assert_eq!(
+            counts.skip_reasons,
+            ["grow: no such volume", "hooks: needs real packages"]
+        );
         assert_eq!(
             counts.durations[0],
             (Duration::from_millis(1500), "e2e::it a".to_owned())

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use support::container::{Container, Stdout};
-use support::image::is_simulated;
 use support::opennebula::{Value, allocate_vm};
 use support::process;
 use support::testbed::TestBed;
@@ -164,7 +163,7 @@ fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     let remote = "NAME = remote\nDS_MAD = fs\nTM_MAD = shared\nBRIDGE_LIST = storage.invalid";
     let remote = bed.call("one.datastore.allocate", &[Value::Text(remote), Value::Int(-1)])?;
-    let is_real = !is_simulated(bed.image.root());
+    let is_real = bed.has_real_packages_for("a clone runs no scheduled action");
     let vm = add_hook_and_action(bed, is_real)?;
     let public = fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))?;
     let original = back_up(&front_end)?;

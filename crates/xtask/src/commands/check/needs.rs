@@ -1,5 +1,6 @@
 //! What some tests of the crates and charts need from the machine. Such a test fails without it, so it is skipped here instead.
 
+use std::net::{Ipv6Addr, TcpListener};
 use std::path::Path;
 
 use crate::machine::apt::{self, CRATES};
@@ -58,6 +59,11 @@ pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
         "user namespaces: allow them, or use root",
         PID_NAMESPACES,
     );
+    need(
+        TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).is_ok(),
+        "IPv6 on loopback",
+        "package(one-xmlrpc) & test(with_its_ipv6_address)",
+    );
     for (packages, tests) in PACKAGES {
         let mut absent = apt::absent(&[CRATES]);
         absent.retain(|package| packages.contains(package));
@@ -73,7 +79,7 @@ pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
     need(
         helm4,
         "Helm 4: install it, micromamba or Go",
-        "(package(chart-tests) & test(/^notes::/)) | (package(xtask) & test(packages_are_reproducible))",
+        "(package(chart-tests) & test(/^notes::/)) | (package(xtask) & test(/^release::chart::package::/))",
     );
     need(
         PROMTOOL.find(repo).is_some(),

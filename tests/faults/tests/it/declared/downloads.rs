@@ -1,7 +1,5 @@
 //! Declared images whose servers fail.
 
-use support::image::is_simulated;
-
 use super::*;
 
 const IMAGE: &str = "cloud:
@@ -57,7 +55,7 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
         !front_end.output().contains("system.img"),
         "the log has the secret URL"
     );
-    if is_simulated(bed.image.root()) {
+    if !bed.has_real_packages_for("an image from a marketplace") {
         return Ok(());
     }
     from_a_marketplace(bed, &front_end)
