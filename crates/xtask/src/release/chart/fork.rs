@@ -1,10 +1,13 @@
 //! Makes the package of a fork install the fork's image and link to the fork's pages. The files in the repository do not change.
 
+use std::path::Path;
+
 use crate::registry::Name;
 use crate::release::destination::{Destination, UPSTREAM};
 
-/// The text of a file of the chart for a destination. `image` is what the chart in the repository installs.
-pub(crate) fn rename(text: &str, image: &Name, destination: &Destination) -> String {
+/// The text of a file of the chart for a destination. `file` is relative to the chart, and `image` is what the chart in the repository
+/// installs.
+pub(crate) fn rename(file: &Path, text: &str, image: &Name, destination: &Destination) -> String {
     let to = &destination.image;
     // The default of image.registry in values.yaml, files/defaults.json and README.md.
     let registry = |host: &str| {
@@ -20,7 +23,10 @@ pub(crate) fn rename(text: &str, image: &Name, destination: &Destination) -> Str
         (image.to_string(), to.to_string()),
         (image.path.clone(), to.path.clone()),
     ];
-    names.extend(registry(&image.host).into_iter().zip(registry(&to.host)));
+    // In a subchart, image.registry is that of another image.
+    if !file.starts_with("charts") {
+        names.extend(registry(&image.host).into_iter().zip(registry(&to.host)));
+    }
     replace(text, &names)
 }
 
@@ -49,7 +55,7 @@ mod tests {
         let fork = destination("Me/cloud", "a.test/me/one", "").unwrap();
         let renamed = |file: &str| {
             let text = files::read(&root.join("charts/opennebula").join(file)).unwrap();
-            rename(&text, &image, &fork)
+            rename(Path::new(file), &text, &image, &fork)
         };
         for (file, pointer) in [
             ("values.yaml", "/image"),
@@ -74,7 +80,7 @@ mod tests {
             "docker.io/up/one:7 up/one docker.io/library/mariadb https://github.com/{UPSTREAM}/issues"
         );
         assert_eq!(
-            rename(&text, &image, &fork),
+            rename(Path::new("README.md"), &text, &image, &fork),
             "a.test/mirror/up/one:7 mirror/up/one docker.io/library/mariadb https://github.com/Me/cloud/issues"
         );
     }

@@ -43,7 +43,11 @@ pub(crate) fn package_for(
     let ours = images::repository(root)?.parse()?;
     let listed = cmd("find").arg(&chart).args(["-type", "f"]).read()?;
     for file in listed.lines().map(Path::new) {
-        files::write(file, fork::rename(&files::read(file)?, &ours, destination))?;
+        let text = files::read(file)?;
+        files::write(
+            file,
+            fork::rename(file.strip_prefix(&chart)?, &text, &ours, destination),
+        )?;
     }
     let touch = ["-exec", "touch", &format!("--date=@{EPOCH}"), "{}", "+"];
     cmd("find").arg(&chart).args(touch).read()?;
@@ -81,10 +85,30 @@ pub(crate) fn push(repo: &Repo, helm: &Path, dir: &Path, target: &str) -> Result
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use tempfile::TempDir;
 
     use super::*;
+    use crate::release::destination::tests::destination;
     use crate::tools::HELM;
+
+    #[test]
+    fn a_fork_moves_only_its_own_image() {
+        let repo = Repo::find().unwrap();
+        let (helm, dir) = (HELM.path(&repo), TempDir::new().unwrap());
+        let fork = destination("Me/cloud", "a.test:5000/me/one", "").unwrap();
+        let archive = package_for(&fork, &repo.root, &helm, dir.path(), None).unwrap();
+        let template = cmd(&helm).args(["template", "--kube-version=1.35.0"]);
+        let objects = template.arg(archive).read().unwrap();
+        let names: BTreeSet<_> = objects
+            .lines()
+            .filter_map(|line| line.trim().strip_prefix("image: "))
+            .filter_map(|image| image.trim_matches('"').split('@').next())
+            .map(|image| image.rsplit_once(':').unwrap().0)
+            .collect();
+        assert_eq!(names, ["a.test:5000/me/one", "docker.io/library/mariadb"].into());
+    }
 
     #[test]
     fn packages_are_reproducible() {

@@ -127,7 +127,7 @@ impl Stage<'_> {
             image.starts_with(&self.github.images.name) && image.ends_with(&format!("@{latest}"))
         };
         let mut images = values("image: ");
-        images.retain(|image| !image.contains("/mariadb:"));
+        images.retain(|image| !image.starts_with("docker.io/library/mariadb:"));
         ensure!(
             !images.is_empty() && images.iter().all(|image| is_latest(image)),
             "the chart must install {}, not {images:?}",
