@@ -17,6 +17,7 @@
 //! | `TEST_HYPERVISORS` | the folder that `cargo xtask e2e --prepare-hypervisors` prints; needs root and the cluster of `cluster/` |
 //! | `TEST_REAL_PACKAGES` | set if the image and that folder have real OpenNebula, for the tutorial |
 //! | `TEST_LAST_RELEASE` | the last published chart, for the upgrade from it |
+//! | `TEST_LAST_TAG` | the `image.tag` that it is installed with; by default its own |
 //! | `TEST_OLDER_TAG` | the tag of an image with an older line of OpenNebula, for upgrades that migrate |
 //! | `TEST_LONG` | set for long scenarios that repeat others with Helm 3 |
 //! | `TEST_CACHE` | a folder for pyone, which comes from `PyPI` |

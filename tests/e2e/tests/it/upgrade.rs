@@ -114,8 +114,9 @@ fn last_release() -> Result<()> {
     scenario(last_release, |release| {
         let published = std::env::var_os("TEST_LAST_RELEASE").context("TEST_LAST_RELEASE is not set")?;
         let chart = std::mem::replace(&mut release.helm.chart, PathBuf::from(published));
+        let tag = std::env::var("TEST_LAST_TAG").unwrap_or_default();
         // The node may have another image of that name.
-        let pulled = json!({"image": {"pullPolicy": "Always"}});
+        let pulled = json!({"image": {"tag": tag, "pullPolicy": "Always"}});
         release.step("install the last release", |release| {
             release.install_with_vm(&pulled)
         })?;

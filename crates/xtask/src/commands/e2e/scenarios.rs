@@ -15,6 +15,7 @@ use crate::registry::LocalRegistry;
 use crate::repo::{Profile, Repo};
 use crate::sh::which;
 use crate::tools::{HELM, HELM3};
+use crate::versions::Versions;
 
 const LAST_RELEASE: &str = "test(=upgrade::last_release)";
 
@@ -116,6 +117,7 @@ fn test(
             .missing_features
             .map(|list| ("TEST_CLUSTER_LACKS", OsStr::new(list))),
     );
+    environment.extend(pinned_tag(repo)?.map(|tag| ("TEST_LAST_TAG", OsStr::new(tag))));
     let mut missing = Vec::new();
     for (variable, value, what, tests) in [
         (
@@ -167,4 +169,22 @@ fn test(
         ..Suite::default()
     };
     suite.run(repo)
+}
+
+/// The `image.tag` of users who stay on this line. From the published chart's own image, an older line would be a downgrade.
+fn pinned_tag(repo: &Repo) -> Result<Option<&str>> {
+    let default = Versions::read(&repo.versions())?.default_release()?;
+    Ok((repo.release != default.to_string()).then_some(&repo.release))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_older_line_upgrades_from_its_own_published_image() {
+        let repo = Repo::find().unwrap();
+        assert_eq!(pinned_tag(&repo).unwrap(), None);
+        assert_eq!(pinned_tag(&repo.of_release("7.0.0")).unwrap(), Some("7.0.0"));
+    }
 }
