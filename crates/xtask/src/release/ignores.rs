@@ -7,14 +7,17 @@ use std::fmt::Write as _;
 use anyhow::{Context as _, Result, bail, ensure};
 use jiff::civil::Date;
 use jiff::{Span, Timestamp};
-use serde::Deserialize;
+use packageurl::PackageUrl;
+use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
+use serde_saphyr::Spanned;
 
 use super::destination::Destination;
 
 /// Every entry is reviewed again after this time.
 const MAX_DAYS: i32 = 180;
 const MIN_WORDS: usize = 5;
+const HEADING: &str = "vulnerabilities:";
 /// Directories of the vendor's packages. Only the vendor can update the libraries in them.
 const VENDOR_DIRECTORIES: [&str; 3] = ["usr/lib/one/", "usr/share/one/", "usr/share/onepod/data/"];
 /// How the package URLs of the distribution begin.
@@ -32,7 +35,13 @@ const JUSTIFICATIONS: [&str; 5] = [
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Ignores {
+    #[serde(deserialize_with = "list_or_null")]
     pub(crate) vulnerabilities: Vec<Entry>,
+}
+
+/// Entries can be appended to a bare `vulnerabilities:`, but not to `[]`.
+fn list_or_null<'de, D: Deserializer<'de>>(list: D) -> Result<Vec<Entry>, D::Error> {
+    Option::deserialize(list).map(Option::unwrap_or_default)
 }
 
 #[derive(Debug, Deserialize)]
@@ -44,19 +53,25 @@ pub(crate) struct Entry {
     paths: Vec<String>,
     purls: Vec<String>,
     /// The first day on which the entry has no effect: Trivy reads it as midnight.
-    expired_at: String,
+    expired_at: Spanned<String>,
     statement: String,
 }
 
 impl Ignores {
     /// Fails if an entry is not allowed.
     pub(crate) fn parse(text: &str, today: Date) -> Result<Self> {
+        let text = text.trim_start_matches('\u{feff}');
+        let headings = text.lines().filter(|line| line.starts_with(HEADING));
+        ensure!(
+            headings.count() <= 1,
+            "has `{HEADING}` more than once: put all entries below the first"
+        );
         let ignores: Self =
             serde_saphyr::from_str(text).context("is not a valid list of accepted vulnerabilities")?;
         let errors: Vec<String> = ignores
             .vulnerabilities
             .iter()
-            .filter_map(|entry| Some(format!("\n  {}: {}", entry.id, entry.check(today).err()?)))
+            .filter_map(|entry| Some(format!("\n  {}: {}", entry.id, entry.check(text, today).err()?)))
             .collect();
         ensure!(errors.is_empty(), "has invalid entries{}", errors.concat());
         Ok(ignores)
@@ -83,7 +98,19 @@ impl Ignores {
 }
 
 impl Entry {
-    fn check(&self, today: Date) -> Result<()> {
+    /// `file` is the text that it was read from. An entry that Trivy cannot parse would fail every scan.
+    fn check(&self, file: &str, today: Date) -> Result<()> {
+        ensure!(
+            !self.id.trim().is_empty(),
+            "id must name a vulnerability, such as CVE-2026-1234"
+        );
+        if let Some(purl) = self
+            .purls
+            .iter()
+            .find(|purl| purl.parse::<PackageUrl<'_>>().is_err())
+        {
+            bail!("{purl} is not a valid package URL: copy it from Trivy's report");
+        }
         ensure!(
             !self.purls.is_empty(),
             "purls must not be empty: Trivy would ignore the vulnerability in every package"
@@ -92,15 +119,14 @@ impl Entry {
             !self.paths.is_empty() || self.purls.iter().all(|purl| purl.starts_with(DISTRIBUTION)),
             "paths must not be empty for a library: Trivy would ignore every copy of it"
         );
-        if let Some(path) = self.paths.iter().find(|path| path.contains(['*', '?', '{'])) {
+        if let Some(path) = self
+            .paths
+            .iter()
+            .find(|path| path.contains(['*', '?', '{', '}', '[', '\\']))
+        {
             bail!("{path} must be a path as in Trivy's report, not a pattern");
         }
-        let Ok(day) = self.expired_at.parse::<Date>() else {
-            bail!(
-                "expired_at must be a date such as 2026-12-31, not {}",
-                self.expired_at
-            );
-        };
+        let day = self.expiry(file)?;
         ensure!(
             day > today,
             "expired on {day}: remove the entry if there is a fix, or set a later date"
@@ -115,6 +141,22 @@ impl Entry {
             "statement must explain in at least {MIN_WORDS} words why this is acceptable"
         );
         Ok(())
+    }
+
+    /// Trivy reads a date only as a YAML timestamp, which has hyphens and no quotes.
+    fn expiry(&self, file: &str) -> Result<Date> {
+        let Spanned { value, defined, .. } = &self.expired_at;
+        let day = value.parse::<Date>().ok().filter(|day| day.to_string() == *value);
+        let day =
+            day.with_context(|| format!("expired_at must be a date such as 2026-12-31, not {value}"))?;
+        let [line, column] =
+            [defined.line(), defined.column()].map(|from_one| usize::try_from(from_one.saturating_sub(1)));
+        let first = file.lines().nth(line?).unwrap_or_default().chars().nth(column?);
+        ensure!(
+            !matches!(first, Some('"' | '\'')),
+            "expired_at must be {day} without quotes"
+        );
+        Ok(day)
     }
 
     /// Splits a statement such as `vulnerable_code_not_present: why`.
@@ -194,7 +236,7 @@ pub(crate) fn propose(report: &str, today: Date) -> Result<Proposal> {
             }
         }
     }
-    let mut entries = String::from("vulnerabilities:\n");
+    let mut entries = format!("{HEADING}\n");
     for ((id, _), ProposedEntry { about, paths, purls }) in proposed {
         writeln!(entries, "  # {about}\n  - id: {id}")?;
         // JSON is YAML, too.
@@ -219,146 +261,4 @@ fn is_vendors(path: &str) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use insta::assert_snapshot;
-
-    use super::*;
-    use crate::release::destination::tests::destination;
-
-    const GOOD: &str = "vulnerabilities:
-  - id: CVE-2026-1
-    paths: [usr/share/one/gems/rexml.gemspec]
-    purls: [pkg:gem/rexml@3.2.5]
-    expired_at: 2026-12-31
-    statement: 'vulnerable_code_not_in_execute_path: The parser reads files of the image alone'
-";
-
-    fn parse(text: &str, today: &str) -> Result<Ignores> {
-        Ignores::parse(text, today.parse().unwrap())
-    }
-
-    #[test]
-    fn refuses_invalid_entries() {
-        let refused = |from: &str, to: &str, today: &str| {
-            let error = parse(&GOOD.replace(from, to), today).unwrap_err();
-            error.to_string()
-        };
-        let path = "usr/share/one/gems/rexml.gemspec";
-        let (day, end) = ("2026-12-30", "2026-12-31");
-        assert!(parse(GOOD, day).is_ok() && parse(GOOD, "2026-07-04").is_ok());
-        let all = [
-            refused("", "", end),
-            refused("", "", "2026-07-03"),
-            refused(end, "soon", day),
-            refused("pkg:gem/rexml@3.2.5", "", day),
-            refused(path, "'**'", day),
-            refused(path, "", day),
-            refused("files of the image alone", "it", day),
-        ];
-        assert_snapshot!(all.map(|text| text.replace("has invalid entries\n  CVE-2026-1: ", "")).join("\n"), @"
-        expired on 2026-12-31: remove the entry if there is a fix, or set a later date
-        expired_at must be within 180 days, not 2026-12-31
-        expired_at must be a date such as 2026-12-31, not soon
-        purls must not be empty: Trivy would ignore the vulnerability in every package
-        ** must be a path as in Trivy's report, not a pattern
-        paths must not be empty for a library: Trivy would ignore every copy of it
-        statement must explain in at least 5 words why this is acceptable
-        ");
-        // Trivy would ignore everything, or nothing.
-        for (from, to) in [
-            ("    purls: [pkg:gem/rexml@3.2.5]\n", ""),
-            ("paths", "path"),
-            ("vulnerabilities", "secrets"),
-        ] {
-            assert_eq!(
-                refused(from, to, day),
-                "is not a valid list of accepted vulnerabilities"
-            );
-        }
-    }
-
-    #[test]
-    fn openvex_has_justifications_and_actions() {
-        let other = GOOD.replace("'vulnerable_code_not_in_execute_path: ", "'");
-        let text = GOOD.to_owned() + other.trim_start_matches("vulnerabilities:\n");
-        let ignores = parse(&text, "2026-12-30").unwrap();
-        let vex = ignores.vex(
-            &destination("a/b", "a.test/me/one", "").unwrap(),
-            Timestamp::UNIX_EPOCH,
-        );
-        let said = "The parser reads files of the image alone";
-        let products = json!([{"@id": "pkg:oci/one", "subcomponents": [{"@id": "pkg:gem/rexml@3.2.5"}]}]);
-        assert_eq!(
-            vex,
-            json!({
-                "@context": "https://openvex.dev/ns/v0.2.0",
-                "@id": "https://github.com/a/b/vex/0",
-                "author": "https://github.com/a/b",
-                "timestamp": "1970-01-01T00:00:00Z",
-                "version": 1,
-                "statements": [
-                    {"vulnerability": {"name": "CVE-2026-1"}, "products": products, "status": "not_affected",
-                     "justification": "vulnerable_code_not_in_execute_path", "impact_statement": said},
-                    {"vulnerability": {"name": "CVE-2026-1"}, "products": products, "status": "affected", "action_statement": said},
-                ],
-            })
-        );
-    }
-
-    #[test]
-    fn proposes_entries_for_what_we_cannot_fix() {
-        let unfixed = |name: &str| {
-            json!({"VulnerabilityID": "CVE-5", "Severity": "HIGH", "PkgName": name, "InstalledVersion": "2.39", "Title": "glibc",
-                   "PkgIdentifier": {"PURL": format!("pkg:deb/ubuntu/{name}@2.39?arch=amd64&distro=ubuntu-24.04")}})
-        };
-        let found = |id: &str, path: Option<&str>| {
-            json!({"VulnerabilityID": id, "Severity": "HIGH", "PkgName": "rexml", "InstalledVersion": "3.2.5", "FixedVersion": "3.2.7",
-                   "PkgPath": path, "PkgIdentifier": {"PURL": "pkg:gem/rexml@3.2.5"}, "Title": "rexml: a title"})
-        };
-        let report = json!({"Results": [
-            {"Target": "Ruby", "Vulnerabilities": [found("CVE-1", Some("usr/lib/one/b.gemspec")), found("CVE-1", Some("usr/lib/one/a.gemspec")), found("CVE-2", Some("var/lib/gems/a.gemspec"))]},
-            {"Target": "usr/share/onepod/data/remotes/datastore/restic/restic", "Vulnerabilities": [found("CVE-3", None)]},
-            {"Target": "x (ubuntu 24.04)", "Vulnerabilities": [found("CVE-4", None), unfixed("libc-bin"), unfixed("libc6")]},
-            {"Target": "Node.js"},
-        ]});
-        let Proposal {
-            entries: text,
-            fixable,
-        } = propose(&report.to_string(), "2026-12-01".parse().unwrap()).unwrap();
-        assert_snapshot!(text, @r#"
-        vulnerabilities:
-          # HIGH in rexml 3.2.5, fixed in 3.2.7: rexml: a title
-          - id: CVE-1
-            paths: ["usr/lib/one/a.gemspec","usr/lib/one/b.gemspec"]
-            purls: ["pkg:gem/rexml@3.2.5"]
-            expired_at: 2027-05-30
-            statement: ""
-          # HIGH in rexml 3.2.5, fixed in 3.2.7: rexml: a title
-          - id: CVE-3
-            paths: ["usr/share/onepod/data/remotes/datastore/restic/restic"]
-            purls: ["pkg:gem/rexml@3.2.5"]
-            expired_at: 2027-05-30
-            statement: ""
-          # HIGH in libc6 2.39, fixed in no version yet: glibc
-          - id: CVE-5
-            purls: ["pkg:deb/ubuntu/libc-bin","pkg:deb/ubuntu/libc6"]
-            expired_at: 2027-05-30
-            statement: ""
-        "#);
-        assert_snapshot!(fixable.join("\n"), @r"
-        CVE-2, HIGH in rexml 3.2.5, fixed in 3.2.7, var/lib/gems/a.gemspec
-        CVE-4, HIGH in rexml 3.2.5, fixed in 3.2.7, x (ubuntu 24.04)
-        ");
-        let refused = parse(&text, "2026-12-01").unwrap_err().to_string();
-        assert_eq!(
-            refused.matches("statement must explain").count(),
-            3,
-            "only the statements are missing: {refused}"
-        );
-        parse(
-            &text.replace("\"\"", "Nothing in the image calls it"),
-            "2026-12-01",
-        )
-        .unwrap();
-    }
-}
+mod tests;

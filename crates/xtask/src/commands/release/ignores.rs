@@ -36,7 +36,7 @@ impl Ignores {
                 progress::aside(&format!("has a fix, update the package: {finding}"));
             }
             progress::aside(&format!(
-                "Review these entries, write their statements, and add them to {FILE}:"
+                "Review these entries, write their statements, and append them to {FILE} without the first line:"
             ));
             progress::say(proposal.entries.trim_end());
             return Ok(());

@@ -188,10 +188,8 @@ impl<'a> Stage<'a> {
             .take_while(|line| line.starts_with(' '))
             .collect();
         let entries = entries.replace("\"\"", "There is no fix, and no service runs it");
-        files::write(
-            &self.github.origin.join(IGNORES),
-            format!("vulnerabilities:\n{entries}"),
-        )?;
+        let accepted = self.github.origin.join(IGNORES);
+        files::write(&accepted, files::read(&accepted)? + &entries)?;
         self.expect_build(3, |github| succeed(&github.push()?, &["image"]))?;
         self.publish_chart(Some(Architecture::Amd64))
     }
