@@ -59,7 +59,7 @@ jobs:
   report-failure:
     name: report a failure
     # If another workflow calls this one, it reports failures itself.
-    if: failure() && github.workflow == 'chart-image'
+    if: (failure() || contains(needs.*.result, 'cancelled')) && github.workflow == 'chart-image'
     needs: update
     permissions:
       issues: write # opens an issue

@@ -116,7 +116,7 @@ jobs:
 
   report-failure:
     name: report a failure
-    if: failure()
+    if: failure() || contains(needs.*.result, 'cancelled')
     needs: [image, release]
     permissions:
       issues: write # opens an issue

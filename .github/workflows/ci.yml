@@ -36,7 +36,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-lint
@@ -65,7 +65,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-tests
@@ -96,7 +96,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-chart
@@ -127,7 +127,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-image
@@ -156,7 +156,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-faults
@@ -187,7 +187,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-hypervisors
@@ -218,7 +218,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-rehearsal
@@ -281,7 +281,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-${{ matrix.line }}
@@ -304,7 +304,7 @@ jobs:
 
   report-failure:
     name: report a failure
-    if: failure() && github.event_name == 'push'
+    if: (failure() || contains(needs.*.result, 'cancelled')) && github.event_name == 'push'
     needs: [lint, tests, chart, image, faults, hypervisors, rehearsal, lines, e2e]
     permissions:
       issues: write # opens an issue

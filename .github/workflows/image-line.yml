@@ -183,7 +183,7 @@ jobs:
           LINE: ${{ inputs.line }}
         run: cargo xtask e2e --on kind --line "$LINE" --image "$IMAGE@$DIGEST"
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-${{ inputs.candidate }}-${{ matrix.architecture }}

@@ -128,7 +128,7 @@ jobs:
 
   report-failure:
     name: report a failure
-    if: failure()
+    if: failure() || contains(needs.*.result, 'cancelled')
     needs: [plan, line, chart, description]
     permissions:
       issues: write # opens an issue

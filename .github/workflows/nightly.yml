@@ -34,7 +34,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-all
@@ -102,7 +102,7 @@ jobs:
         with:
           key: ${{ steps.cache.outputs.key }}
       - name: Upload logs
-        if: failure()
+        if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: logs-${{ matrix.line }}-${{ matrix.kubernetes }}
@@ -112,7 +112,7 @@ jobs:
 
   report-failure:
     name: report a failure
-    if: failure()
+    if: failure() || contains(needs.*.result, 'cancelled')
     needs: [all, lines, e2e]
     permissions:
       issues: write # opens an issue

@@ -91,7 +91,7 @@ jobs:
 
   report-failure:
     name: report a failure
-    if: failure()
+    if: failure() || contains(needs.*.result, 'cancelled')
     needs: [detect, keep-alive]
     permissions:
       issues: write # opens an issue

@@ -1,8 +1,12 @@
-//! Checks workflows beyond actionlint and zizmor: jobs have a time limit, and schedules are kept alive. `release rehearse` runs them.
+//! Checks workflows beyond actionlint and zizmor: jobs have a time limit that is reported, and schedules are kept alive.
+//! `release rehearse` runs them.
 
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+
+/// GitHub cancels a job at its time limit, and `failure()` is false after that.
+const TIMED_OUT: &str = "contains(needs.*.result, 'cancelled')";
 
 /// All problems of some workflows, given as path and text.
 pub(crate) fn problems(files: &[(String, String)]) -> Vec<String> {
@@ -26,6 +30,18 @@ pub(crate) fn problems(files: &[(String, String)]) -> Vec<String> {
             if job.get("uses").is_none() && job.get("timeout-minutes").is_none() {
                 problems.push(format!("{path}, job {name}: has no timeout-minutes"));
             }
+            let condition = job["if"].as_str().unwrap_or_default();
+            if condition.contains("failure()") && !condition.contains(TIMED_OUT) {
+                problems.push(format!(
+                    "{path}, job {name}: misses a job that timed out: add `|| {TIMED_OUT}`"
+                ));
+            }
+            let mut steps = job["steps"].as_array().into_iter().flatten();
+            if steps.any(|step| step["if"] == "failure()") {
+                problems.push(format!(
+                    "{path}, job {name}: a step is skipped after a timeout: add `|| cancelled()`"
+                ));
+            }
         }
     }
     // GitHub disables the schedules of a repository without commits for sixty days.
@@ -47,6 +63,9 @@ jobs:
   keep-alive:
     timeout-minutes: 10
     strategy: {matrix: {workflow: [good.yml]}}
+    if: failure() || contains(needs.*.result, 'cancelled')
+    steps:
+      - if: failure() || cancelled()
 ";
 
     fn problems_of(text: &str) -> Vec<String> {
@@ -63,6 +82,8 @@ jobs:
                 "[]",
                 "the job keep-alive must have the workflows {\"good.yml\"}, not {}",
             ),
+            (TIMED_OUT, "false", "misses a job that timed out"),
+            (" || cancelled()", "", "skipped after a timeout"),
             ("jobs:", "jobs: [", "is not valid YAML"),
         ] {
             let problems = problems_of(&GOOD.replace(from, to));

@@ -116,25 +116,35 @@ impl Scope {
     /// A missing property is null, and a missing context an error.
     fn look_up(&self, parts: &[SpannedExpr<'_>]) -> Result<Value> {
         let (first, properties) = parts.split_first().context("the context is empty")?;
-        let mut value = match &first.inner {
+        let value = match &first.inner {
             Expr::Identifier(name) => {
                 let context = self.contexts.get(name.as_str()).cloned();
                 context.with_context(|| format!("the context {} is not available here", name.as_str()))?
             }
             _ => self.evaluate(first)?,
         };
-        for property in properties {
-            let key = match &property.inner {
-                Expr::Identifier(name) => json!(name.as_str()),
-                Expr::Index(index) => self.evaluate(index)?,
-                _ => bail!("object filters are not implemented"),
-            };
-            value = match key.as_u64() {
-                Some(index) => value[usize::try_from(index)?].clone(),
-                None => value[to_text(&key)?].clone(),
-            };
+        self.descend(&value, properties)
+    }
+
+    fn descend(&self, value: &Value, properties: &[SpannedExpr<'_>]) -> Result<Value> {
+        let Some((property, rest)) = properties.split_first() else {
+            return Ok(value.clone());
+        };
+        let key = match (&property.inner, value) {
+            (Expr::Identifier(name), _) => json!(name.as_str()),
+            (Expr::Index(index), _) => self.evaluate(index)?,
+            (Expr::Star, Value::Object(members)) => {
+                return members
+                    .values()
+                    .map(|member| self.descend(member, rest))
+                    .collect();
+            }
+            _ => bail!("* is only implemented for objects"),
+        };
+        match key.as_u64() {
+            Some(index) => self.descend(&value[usize::try_from(index)?], rest),
+            None => self.descend(&value[to_text(&key)?], rest),
         }
-        Ok(value)
     }
 
     fn call(&self, call: &Call<'_>) -> Result<Value> {

@@ -49,6 +49,16 @@ fn a_skipped_job_skips_all_descendants_without_a_status_function() {
 }
 
 #[test]
+fn a_filter_lists_the_results_of_all_needed_jobs() {
+    let report = run(r#"
+  first: {steps: []}
+  optional: {if: 'vars.UNSET', steps: []}
+  found: {needs: [first, optional], if: "failure() || contains(needs.*.result, 'skipped')", steps: []}
+  absent: {needs: [first, optional], if: "failure() || contains(needs.*.result, 'cancelled')", steps: []}"#);
+    assert_eq!(report.jobs_with(Success), ["first", "found"].into());
+}
+
+#[test]
 fn failure_is_true_after_any_failed_ancestor() {
     let report = run("
   first:
