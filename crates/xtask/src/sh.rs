@@ -248,6 +248,11 @@ impl Drop for Service {
     }
 }
 
+/// Finds an installer for conda-forge. GitHub's runners have conda, and no micromamba.
+pub(crate) fn conda() -> Option<PathBuf> {
+    which("micromamba").or_else(|| which("conda"))
+}
+
 /// Finds a program in `PATH`.
 pub(crate) fn which(program: &str) -> Option<PathBuf> {
     let path: OsString = std::env::var_os("PATH")?;

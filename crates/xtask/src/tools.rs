@@ -1,5 +1,5 @@
 //! Programs of others, and those of this repository in Go. Compiling takes minutes, so a program is taken from the first place that has
-//! a suitable release: the cache, `PATH`, conda-forge if micromamba is installed, and only then its own registry.
+//! a suitable release: the cache, `PATH`, conda-forge if micromamba or conda is installed, and only then its own registry.
 
 mod install;
 

@@ -8,7 +8,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail};
 
 use crate::repo::Repo;
-use crate::sh::{cmd, which};
+use crate::sh::{cmd, conda, which};
 
 /// For the compilers, or for the cluster with an installation. A machine sold with 4 GiB has a little less.
 const MEMORY_MIB: u64 = 4 * 1024 - 300;
@@ -117,10 +117,7 @@ impl Machine {
                 FIRST_RUN_DISK_GIB
             },
             has_go: which("go").is_some(),
-            has_conda: is_later_run
-                || ["micromamba", "conda"]
-                    .into_iter()
-                    .any(|name| which(name).is_some()),
+            has_conda: is_later_run || conda().is_some(),
             has_c_compiler: which("cc").is_some(),
         })
     }

@@ -9,7 +9,7 @@ use super::{Registry, TOOLCHAIN, Tool};
 use crate::lock::Lock;
 use crate::machine::apt;
 use crate::repo::Repo;
-use crate::sh::{cmd, which};
+use crate::sh::{cmd, conda, which};
 use crate::{files, progress};
 
 impl Tool {
@@ -71,15 +71,14 @@ impl Tool {
         if self.find(repo).is_some() {
             return Ok(true);
         }
-        let (Some(package), Some(micromamba)) = (self.conda_package, which("micromamba")) else {
+        let (Some(package), Some(conda)) = (self.conda_package, conda()) else {
             return Ok(false);
         };
         let folder = self.folder(repo);
         files::remove_folder(&folder)?;
-        let status = cmd(micromamba)
+        let status = cmd(conda)
             .args(["create", "--yes", "--override-channels", "--channel=conda-forge"])
-            .arg("--root-prefix")
-            .arg(repo.cache.join("conda"))
+            .env("MAMBA_ROOT_PREFIX", repo.cache.join("conda"))
             .arg("--prefix")
             .arg(&folder)
             .arg(format!("{package}{}", self.requirement()))
