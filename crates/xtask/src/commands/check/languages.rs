@@ -13,9 +13,10 @@ use crate::tools::{ESLINT, GOLANGCI_LINT, MYPY, RUBOCOP, RUFF, Tool};
 
 const EXEMPT: &str = include_str!("../../../../../.config/lint-exempt.txt");
 
-/// `ESLint`'s recommended rules, from the packages that it depends on.
+/// `ESLint`'s recommended rules, from the packages that it depends on. It ignores a script without an extension unless `files` matches.
 const ESLINT_CONFIG: &str = "const { node, browser } = require.main.require('globals');
-module.exports = [require.main.require('@eslint/js').configs.recommended, { languageOptions: { globals: { ...node, ...browser } } }];";
+module.exports = [require.main.require('@eslint/js').configs.recommended,
+  { files: ['**/!(*.*)'] }, { languageOptions: { globals: { ...node, ...browser } } }];";
 
 pub(super) struct Linter {
     pub(super) name: &'static str,
@@ -41,12 +42,11 @@ const LINTERS: [Linter; 5] = [
         name: "Python's types",
         tool: MYPY,
         run: |repo, files| {
-            lint(
-                repo,
-                &MYPY,
-                &["--strict", "--scripts-are-modules", "--cache-dir=.state/mypy"],
-                files,
-            )
+            let options = ["--strict", "--scripts-are-modules", "--cache-dir=.state/mypy"];
+            // One run refuses two scripts of the same name.
+            files
+                .iter()
+                .try_for_each(|file| lint(repo, &MYPY, &options, &[file]))
         },
         applies: |source| {
             is_written_in(source, &["py"], "python") && !source.path.split('/').any(|part| part == "tests")
@@ -63,7 +63,12 @@ const LINTERS: [Linter; 5] = [
         tool: ESLINT,
         run: |repo, files| {
             files::write(&repo.state.join("eslint.cjs"), ESLINT_CONFIG)?;
-            lint(repo, &ESLINT, &["--config=.state/eslint.cjs"], files)
+            lint(
+                repo,
+                &ESLINT,
+                &["--config=.state/eslint.cjs", "--max-warnings=0"],
+                files,
+            )
         },
         applies: |source| is_written_in(source, &["js", "cjs", "mjs"], "node"),
     },
