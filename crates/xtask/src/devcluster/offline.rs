@@ -207,13 +207,32 @@ mod tests {
         }
     }
 
-    #[test]
-    fn the_script_names_what_installs_kubernetes() {
+    fn folder_with(programs: &str) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
-        let needed = "bash dirname mkdir flock";
-        for program in needed.split(' ') {
+        for program in programs.split(' ') {
             std::os::unix::fs::symlink(which(program).unwrap(), dir.path().join(program)).unwrap();
         }
+        dir
+    }
+
+    #[test]
+    fn the_definitions_need_go_and_no_gnu_tools() {
+        let dir = folder_with("bash dirname");
+        let definitions = cmd(script(&Repo::find().unwrap())).arg("definitions");
+        let error = definitions
+            .env("PATH", dir.path())
+            .read()
+            .unwrap_err()
+            .to_string();
+        assert!(
+            error.contains(": go: ") && !error.contains("sha256sum"),
+            "{error}"
+        );
+    }
+
+    #[test]
+    fn the_script_names_what_installs_kubernetes() {
+        let dir = folder_with("bash dirname mkdir flock");
         let build = cmd(script(&Repo::find().unwrap()))
             .arg("build")
             .env("PATH", dir.path())
