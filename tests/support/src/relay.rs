@@ -2,9 +2,9 @@
 
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
-use std::{io, thread};
+use std::{fs, io, thread};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 
 use crate::{ports, wait};
 
@@ -22,7 +22,8 @@ pub fn join(client: TcpStream, server: TcpStream) -> Result<()> {
 pub fn refusing_every_other(server: SocketAddr) -> Result<SocketAddr> {
     let address = ports::reserve()?;
     let mut listener = TcpListener::bind(address)?;
-    let refused = || procfs::net::snmp().map(|counters| counters.tcp_attempt_fails);
+    // An error in the thread would only show as a closed port.
+    refused()?;
     thread::spawn(move || -> Result<()> {
         loop {
             let (client, _) = listener.accept()?;
@@ -37,4 +38,16 @@ pub fn refusing_every_other(server: SocketAddr) -> Result<SocketAddr> {
         }
     });
     Ok(address)
+}
+
+/// Not `procfs::net::snmp`, which fails on kernels without UDP-Lite.
+fn refused() -> Result<u64> {
+    let counters = fs::read_to_string("/proc/net/snmp")?;
+    let mut rows = counters.lines().filter(|line| line.starts_with("Tcp:"));
+    let (names, values) = rows.next().zip(rows.next()).context("no counters of TCP")?;
+    let mut columns = names.split(' ').zip(values.split(' '));
+    let (_, count) = columns
+        .find(|(name, _)| *name == "AttemptFails")
+        .context("no counter AttemptFails")?;
+    Ok(count.parse()?)
 }

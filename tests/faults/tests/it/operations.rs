@@ -73,7 +73,6 @@ fn frozen_services_do_not_use_the_time_for_operations(bed: &mut TestBed) -> Resu
     bed.pod.set("ONEPOD_STOP_TIMEOUT", "3600");
     bed.pod.timeouts.stop = Duration::from_mins(2);
     let mut front_end = bed.start_with_data()?;
-    front_end.wait_started()?;
     let mut frozen = front_end.services()?;
     frozen.retain(|service| {
         ["oned", "onegate", "oneform"].contains(&service.name.as_str()) && service.state != "absent"

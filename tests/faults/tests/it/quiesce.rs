@@ -94,14 +94,14 @@ fn abandoned_upgrade_accepts_changes_again(bed: &mut TestBed) -> Result<()> {
 /// As through a Service whose pod is briefly not ready.
 #[fault]
 fn upgrade_hook_retries_refused_connections(bed: &mut TestBed) -> Result<()> {
-    let mut front_end = bed.start_with_data()?;
-    front_end.wait_started()?;
+    let front_end = bed.start_with_data()?;
     let newer = bed.image.read(SCHEMA)?.replace("'7.", "'8.");
     bed.image.write(SCHEMA, &newer, 0o644)?;
     let api = relay::refusing_every_other(([127, 0, 0, 1], 2633).into())?;
     let api = format!("--api=http://{api}/RPC2");
     let hook = ["onepod", "quiesce", "--before-upgrade", "--hold=3600", &api];
-    front_end.exec(&[], &hook)?.success()?;
+    let output = front_end.exec(&[], &hook)?.success()?;
+    ensure!(output.contains("refuses changes"), "{output}");
     expect_quiesced(bed, &front_end, "an upgrade")
 }
 
