@@ -10,7 +10,8 @@ permissions: {}
 
 concurrency:
   group: nightly
-  cancel-in-progress: true
+  # A cancelled run would be reported as a failure.
+  cancel-in-progress: false
 
 jobs:
   all:
