@@ -4,7 +4,11 @@
 #   buildah bud --ignorefile image/Dockerfile.dockerignore -f image/Dockerfile -t opennebula .
 #
 # Arguments select another distribution (BASE_IMAGE) or package repository (ONE_REPOSITORY, ONE_REPOSITORY_KEY and _FINGERPRINT).
-# `--build-context onepod=FOLDER` uses a compiled onepod.
+# Three stages can be replaced by folders of the client:
+#
+#   --build-context onepod=FOLDER       has a compiled onepod
+#   --build-context key=FOLDER          has the repository's key, as opennebula.asc
+#   --build-context repository=FOLDER   is an apt repository; set ONE_REPOSITORY=file:///mnt/repository with it
 
 # Ubuntu 24.04 as of 2026-05-09 (noble-20260509.1).
 ARG BASE_IMAGE=docker.io/library/ubuntu:24.04@sha256:786a8b558f7be160c6c8c4a54f9a57274f3b4fb1491cf65146521ae77ff1dc54
@@ -35,6 +39,9 @@ ARG ONE_REPOSITORY_KEY
 # hadolint ignore=DL3020
 ADD --chmod=0644 ${ONE_REPOSITORY_KEY} /opennebula.asc
 
+# Empty, unless a build context replaces it.
+FROM scratch AS repository
+
 FROM ${BASE_IMAGE}
 ARG ONE_VERSION
 ARG ONE_REPOSITORY
@@ -46,6 +53,7 @@ ARG SOURCE_DATE_EPOCH=1751328000
 RUN --mount=type=bind,from=key,target=/mnt/key --mount=type=bind,source=image/install.sh,target=/mnt/install.sh \
     --mount=type=bind,source=image/packages,target=/mnt/packages --mount=type=secret,id=apt --mount=type=secret,id=ca \
     --mount=type=bind,source=image/check.sh,target=/mnt/check.sh --mount=type=secret,id=auth \
+    --mount=type=bind,from=repository,target=/mnt/repository \
     bash /mnt/install.sh && bash /mnt/check.sh
 # Saves a part of the start of each driver, server and command. An empty RUBYLIB disables the cache.
 ENV RUBYLIB=/usr/share/onepod/ruby

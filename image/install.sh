@@ -20,6 +20,9 @@ upstream() { local version=${1#*:}; echo "${version%%[-+~]*}"; }
 [[ $ONE_VERSION =~ ^[0-9]+(\.[0-9]+){2,3}$ ]] ||
   die "ONE_VERSION is \"$ONE_VERSION\": must be three numbers such as 7.0.0, or four such as 7.0.0.1"
 
+[[ $ONE_REPOSITORY != file://* || -d ${ONE_REPOSITORY#file://}/dists ]] ||
+  die "ONE_REPOSITORY is the folder $ONE_REPOSITORY, which a build cannot read: use \`make push\`, which sends the folder to the build, or an http:// address"
+
 # Files that are removed at the end.
 scaffold=(/etc/apt/sources.list.d/opennebula.list /etc/apt/opennebula.asc /etc/dpkg/dpkg.cfg.d/opennebula-image)
 install -m 0644 /mnt/key/opennebula.asc /etc/apt/opennebula.asc
@@ -125,7 +128,9 @@ chmod -R u+rwX,go+rX,go-w /usr/share/onepod/etc /usr/share/onepod/data
 # Without volumes, oneadmin and the group 0 can write here. An arbitrary uid has the group 0.
 install -d -o 9869 -g 0 -m 0775 /var/lib/one /var/log/one /run/lock/one /run/onepod /run/mysqld
 install -d -o 9869 -g 0 -m 0770 /etc/one /run/one
-# runc 1.1.5 gives a tmpfs the mode of the directory below it, see compose.yaml.
+# Docker gives an empty volume the owner of the directory that it is mounted on. Without /backup, that owner would be root.
+install -d -o 9869 -g 0 -m 0770 /backup
+# runc gives a tmpfs the mode of the directory below it, see compose.yaml.
 chmod g+w /run
 chown -R 9869:0 /etc/one /var/log/one
 chmod -R g=u /etc/one /var/log/one

@@ -3,13 +3,14 @@
 //! The index is read here without checking its signature. It only decides which release is built, and whether to build it
 //! again; apt checks the signature when it installs.
 
-use std::net::SocketAddr;
+use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 
+use crate::files;
 use crate::sh::cmd;
-use crate::vendor::{COMPONENT, SUITE};
+use crate::vendor::{COMPONENT, SUITE, VENDOR_FINGERPRINT, vendor_key};
 use crate::versions::{CORE, Version};
 
 /// In seconds.
@@ -61,28 +62,41 @@ impl Repository {
             .with_context(|| format!("cannot read {address}: check --repository (ONE_REPOSITORY)"))
     }
 
-    /// The addresses of the repository and its key for a build. `serve` serves local folders, which a build cannot read.
-    pub(crate) fn served(&self, serve: impl Fn(&Path) -> Result<SocketAddr>) -> Result<(String, String)> {
-        let address = match self.address.strip_prefix("file://") {
-            Some(folder) => format!("http://{}", serve(Path::new(folder))?),
-            None => self.address.clone(),
-        };
-        let is_remote = self.key.starts_with("http://") || self.key.starts_with("https://");
-        let path = Path::new(self.key.strip_prefix("file://").unwrap_or(&self.key));
-        let key = match (is_remote, path.parent(), path.file_name()) {
-            (true, ..) => self.key.clone(),
-            (false, Some(folder), Some(name)) if path.is_file() => {
-                let folder = folder
-                    .canonicalize()
-                    .with_context(|| folder.display().to_string())?;
-                format!("http://{}/{}", serve(&folder)?, name.to_string_lossy())
-            }
-            _ => bail!(
-                "cannot read the repository's key {}: check --repository-key (ONE_REPOSITORY_KEY)",
-                path.display()
-            ),
-        };
-        Ok((address, key))
+    /// The repository's folder, if it is one of this machine.
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        self.address.strip_prefix("file://").map(Path::new)
+    }
+
+    /// The options that make `image/Dockerfile` install from this repository. A key of this machine is copied to `key_folder`.
+    ///
+    /// Files of this machine become build contexts. The engine may run on another machine, and its cache depends on their content only.
+    pub(crate) fn build_options(&self, key_folder: &Path) -> Result<Vec<String>> {
+        let argument = |name: &str, value: &str| format!("--build-arg=ONE_{name}={value}");
+        let context = |name: &str, folder: &Path| format!("--build-context={name}={}", folder.display());
+        // Only the vendor's key is pinned.
+        let is_pinned = self.key == vendor_key();
+        let fingerprint = if is_pinned { VENDOR_FINGERPRINT } else { "" };
+        let mut options = vec![argument("REPOSITORY_FINGERPRINT", fingerprint)];
+        match self.folder() {
+            Some(folder) => options.extend([
+                argument("REPOSITORY", "file:///mnt/repository"),
+                context("repository", folder),
+            ]),
+            None => options.push(argument("REPOSITORY", &self.address)),
+        }
+        if self.key.starts_with("http://") || self.key.starts_with("https://") {
+            options.push(argument("REPOSITORY_KEY", &self.key));
+        } else {
+            let path = self.key.strip_prefix("file://").unwrap_or(&self.key);
+            let key = fs::read(path).with_context(|| {
+                format!(
+                    "cannot read the repository's key {path}: check --repository-key (ONE_REPOSITORY_KEY)"
+                )
+            })?;
+            files::write(&key_folder.join("opennebula.asc"), key)?;
+            options.push(context("key", key_folder));
+        }
+        Ok(options)
     }
 }
 
@@ -96,10 +110,7 @@ fn newest(list: &str) -> Option<Version> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
-    use crate::serve::serve;
 
     /// Makes a repository with one list of packages, and a key beside it.
     fn folder(list: &str) -> (tempfile::TempDir, Repository) {
@@ -171,20 +182,37 @@ mod tests {
     }
 
     #[test]
-    fn serves_local_folders() {
-        let (_dir, repository) = folder(LIST);
-        let (address, key) = repository.served(serve).unwrap();
-        assert_eq!(cmd("curl").args(["--silent", &key]).read().unwrap(), "the key");
-        let index = format!("{address}/dists/stable/InRelease");
+    fn local_files_become_build_contexts() {
+        let (dir, repository) = folder(LIST);
+        let key = dir.path().join("key");
         assert_eq!(
-            cmd("curl").args(["--silent", &index]).read().unwrap(),
-            "SHA256: 1"
+            repository.build_options(&key).unwrap(),
+            [
+                "--build-arg=ONE_REPOSITORY_FINGERPRINT=".to_owned(),
+                "--build-arg=ONE_REPOSITORY=file:///mnt/repository".to_owned(),
+                format!("--build-context=repository={}/repo", dir.path().display()),
+                format!("--build-context=key={}", key.display()),
+            ]
         );
+        assert_eq!(files::read(&key.join("opennebula.asc")).unwrap(), "the key");
         let missing = Repository {
             key: "/nowhere/key.asc".to_owned(),
             ..repository
         };
-        let error = missing.served(serve).unwrap_err().to_string();
+        let error = missing.build_options(&key).unwrap_err().to_string();
         assert!(error.contains("/nowhere/key.asc"), "{error}");
+    }
+
+    #[test]
+    fn a_mirror_with_the_vendors_key_keeps_its_fingerprint() {
+        let mirror = Repository {
+            address: "http://mirror/one".to_owned(),
+            key: vendor_key(),
+        };
+        let options = mirror.build_options(Path::new("/nowhere")).unwrap().join(" ");
+        assert!(
+            options.contains(VENDOR_FINGERPRINT) && !options.contains("context"),
+            "{options}"
+        );
     }
 }

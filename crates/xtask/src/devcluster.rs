@@ -7,10 +7,10 @@ pub(crate) mod leftovers;
 pub(crate) mod offline;
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use anyhow::Result;
 
+use crate::docker;
 use crate::images::{self, Origin};
 use crate::machine::{apt, requirements};
 use crate::progress::Progress;
@@ -18,8 +18,6 @@ use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
 use kind::Kind;
 use offline::Cluster;
-
-const DOCKER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A running cluster that has the images.
 #[derive(Debug)]
@@ -50,14 +48,9 @@ impl Access {
     }
 }
 
-/// Whether a Docker engine answers; a client alone is not enough.
-pub(crate) fn docker_answers() -> bool {
-    cmd("docker").arg("info").succeeds_within(DOCKER_TIMEOUT)
-}
-
 /// Starts the cluster of `make up` and loads the images.
 pub(crate) fn start(repo: &Repo, progress: &mut Progress) -> Result<Access> {
-    if docker_answers() {
+    if docker::engine().is_ok() {
         progress.expect_steps(6);
         return Kind::new(repo).start(progress);
     }

@@ -8,6 +8,7 @@ mod ci;
 mod commands;
 mod devcluster;
 mod digest;
+mod docker;
 mod files;
 mod images;
 mod lock;

@@ -1,4 +1,4 @@
-//! Serves a folder over HTTP on 127.0.0.1, for apt in an image build. It answers only GET requests for files, one per connection.
+//! Serves a folder over HTTP on 127.0.0.1, for apt in the tests. It answers only GET requests for files, one per connection.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};

@@ -13,7 +13,8 @@ use clap::{Args, ValueEnum};
 
 use crate::commands::packages::Packages;
 use crate::devcluster::kind::{self, Content, Kind, NODES};
-use crate::devcluster::{docker_answers, offline};
+use crate::devcluster::offline;
+use crate::docker;
 use crate::images::{self, Origin};
 use crate::lock::Lock;
 use crate::machine::{apt, requirements};
@@ -150,9 +151,7 @@ impl E2e {
 
     fn on_kind(&self, repo: &Repo, progress: &mut Progress) -> Result<()> {
         let kind = Kind::of_scenarios(repo, self.node()?, self.content()?);
-        if !docker_answers() {
-            bail!("kind needs a Docker engine, and none answers: use `--on offline`");
-        }
+        docker::engine().context("kind needs a Docker engine; `--on offline` does not")?;
         let _lock = Lock::take(repo, "scenarios")?;
         kind.delete()?; // left by an interrupted run
         match kind.start(progress) {

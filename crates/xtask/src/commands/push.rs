@@ -2,22 +2,22 @@
 //! installs it. Unlike `up`, it never falls back to the simulated packages.
 
 mod destination;
+mod newer;
 pub(super) mod rehearse;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 
 use crate::commands::packages::Packages;
-use crate::devcluster::docker_answers;
 use crate::images::{Origin, Source};
 use crate::progress::{self, Progress};
 use crate::registry::Digest;
 use crate::repo::Repo;
 use crate::sh::{cmd, which};
 use crate::versions::{Architecture, Version};
-use crate::{files, serve};
+use crate::{docker, files};
 use destination::Destination;
 
 #[derive(Debug, clap::Args)]
@@ -53,8 +53,18 @@ impl Push {
         if let Some(release) = self.release {
             repo.release = release.to_string();
         }
-        let command = self.publish(&repo, &Origin::for_published_base(&repo))?;
+        let origin = Origin::for_published_base(&repo);
+        let notice = match &origin {
+            Origin::Repository(repository) => newer::notice(repo.release.parse()?, repository),
+            Origin::Simulated => None,
+        };
+        // Before the build, which takes minutes, and again where the user reads.
+        notice.iter().for_each(|notice| progress::aside(notice));
+        let command = self.publish(&repo, &origin)?;
         progress::say(&format!("\nThe image is pushed. Install it with:\n\n{command}"));
+        notice
+            .iter()
+            .for_each(|notice| progress::say(&format!("\n{notice}")));
         Ok(ExitCode::SUCCESS)
     }
 
@@ -65,12 +75,7 @@ impl Push {
             "cannot reach the vendor's packages of {}: check the release and the network, or set ONE_REPOSITORY to a mirror",
             repo.release
         );
-        let builder = match self.builder {
-            Some(builder) => builder,
-            None if docker_answers() => Builder::Docker,
-            None if which("buildah").is_some() => Builder::Buildah,
-            None => bail!("cannot build the image: start Docker, or install buildah"),
-        };
+        let builder = self.builder()?;
         let source = Source::prepare(repo, origin)?;
         let image = self.registry.image(&repo.release);
         let mut progress = Progress::start();
@@ -87,29 +92,35 @@ impl Push {
             .helm_install(&repo.release, &digest, self.architecture))
     }
 
+    fn builder(&self) -> Result<Builder> {
+        if let Some(Builder::Buildah) = self.builder {
+            return Ok(Builder::Buildah);
+        }
+        match docker::engine() {
+            Ok(()) => Ok(Builder::Docker),
+            Err(error) if self.builder.is_none() && which("buildah").is_some() => {
+                progress::aside(&format!("Building with buildah, because {error}"));
+                Ok(Builder::Buildah)
+            }
+            Err(error) => Err(error.context("cannot build the image, which needs Docker or buildah")),
+        }
+    }
+
     fn build(&self, repo: &Repo, builder: Builder, source: &Source, image: &str) -> Result<()> {
         let command = match builder {
-            Builder::Docker => cmd("docker").arg("build").env("DOCKER_BUILDKIT", "1"),
-            // The OCI format has no HEALTHCHECK.
-            Builder::Buildah => cmd("buildah").args([
-                "bud",
-                "--format",
-                "docker",
-                "--ignorefile",
-                "image/Dockerfile.dockerignore",
-            ]),
+            Builder::Docker => docker::build(repo, source, image)?,
+            Builder::Buildah => cmd("buildah")
+                // The OCI format has no HEALTHCHECK. With --layers, buildah 1.28 would not notice changed packages in a build context.
+                .args(["bud", "--format", "docker"])
+                .args(["--ignorefile", "image/Dockerfile.dockerignore"])
+                .args(["--file", "image/Dockerfile", "--tag", image, "--network", "host"])
+                .args(source.build_options(repo)?)
+                .dir(&repo.root),
         };
-        let arguments = source.arguments(serve::serve)?;
         command
-            .args(["--file", "image/Dockerfile", "--tag", image])
             .args(["--platform", &format!("linux/{}", self.architecture)])
-            // A repository in a folder is served on 127.0.0.1.
-            .args(["--network", "host"])
-            .args(["--build-arg", &format!("ONE_VERSION={}", repo.release)])
-            .args(arguments.iter().flat_map(|argument| ["--build-arg", argument]))
             .args(&self.options)
             .arg(".")
-            .dir(&repo.root)
             .run(&repo.logs().join("push-build.log"))
     }
 

@@ -11,13 +11,12 @@ use serde_json::json;
 
 use super::{Access, offline};
 use crate::apt_repository::Repository;
-use crate::files;
 use crate::images::{Origin, Source, name};
 use crate::progress::Progress;
 use crate::repo::Repo;
-use crate::serve;
 use crate::sh::{Cmd, cmd};
 use crate::tools::{HELM, KIND};
+use crate::{docker, files};
 
 /// Releases of Kubernetes, the newest first, with the node images that the notes of kind 0.33.0 list.
 pub(crate) const NODES: [(&str, &str); 4] = [
@@ -272,7 +271,6 @@ impl Kind {
 
     /// True when the image changed.
     fn build(&self, image: &str, source: &Source) -> Result<bool> {
-        let [repository, key, fingerprint] = source.arguments(serve::serve)?;
         let id = || {
             cmd("docker")
                 .args(["image", "inspect", "--format", "{{.Id}}", image])
@@ -280,15 +278,8 @@ impl Kind {
                 .unwrap_or_default()
         };
         let before = id();
-        cmd("docker")
-            .args(["build", "--network", "host", "--tag", image])
-            .args(["--build-arg", &format!("ONE_VERSION={}", self.repo.release)])
-            .args(["--build-arg", &repository, "--build-arg", &key])
-            .args(["--build-arg", &fingerprint])
-            .arg("--file")
-            .arg(self.repo.root.join("image/Dockerfile"))
-            .arg(&self.repo.root)
-            .env("DOCKER_BUILDKIT", "1")
+        docker::build(&self.repo, source, image)?
+            .arg(".")
             .run(&self.log("image"))?;
         Ok(before != id())
     }

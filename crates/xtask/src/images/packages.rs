@@ -2,8 +2,7 @@
 //! packages of this workspace.
 
 use std::fs;
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 
@@ -15,7 +14,7 @@ use crate::machine::requirements::Distribution;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::RESTIC;
-use crate::vendor::{SUITE, VENDOR, VENDOR_FINGERPRINT, vendor_key};
+use crate::vendor::{SUITE, VENDOR, vendor_key};
 
 /// In seconds. Without an answer, the simulated packages are used.
 const ANSWER_TIMEOUT: &str = "5";
@@ -86,7 +85,7 @@ pub(crate) struct Source {
 #[derive(Debug)]
 enum Location {
     Repository(Repository),
-    /// The simulated packages, which this program serves during a build.
+    /// The simulated packages.
     Folder {
         dir: PathBuf,
         release: String,
@@ -139,7 +138,7 @@ impl Source {
     }
 
     /// Where this machine reads the packages.
-    pub(super) fn repository(&self) -> Repository {
+    pub(crate) fn repository(&self) -> Repository {
         match &self.location {
             Location::Repository(repository) => repository.clone(),
             Location::Folder { dir, release } => Repository {
@@ -157,35 +156,16 @@ impl Source {
         }
     }
 
-    /// Whether the repository is a folder of this machine.
-    pub(super) fn is_local(&self) -> bool {
-        match &self.location {
-            Location::Repository(repository) => repository.address.starts_with("file://"),
-            Location::Folder { .. } => true,
-        }
+    /// The options of `docker build` or `buildah bud` that select these packages and their release.
+    pub(crate) fn build_options(&self, repo: &Repo) -> Result<Vec<String>> {
+        build_options(repo, &self.repository())
     }
+}
 
-    /// The build arguments for the repository, its key and the key's fingerprint. `serve` serves folders of this machine.
-    pub(crate) fn arguments(&self, serve: impl Fn(&Path) -> Result<SocketAddr>) -> Result<[String; 3]> {
-        let (repository, key, fingerprint) = match &self.location {
-            Location::Repository(repository) => {
-                let (address, key) = repository.served(serve)?;
-                // Only the vendor's key is pinned.
-                let pinned = repository.key == vendor_key();
-                (address, key, if pinned { VENDOR_FINGERPRINT } else { "" })
-            }
-            Location::Folder { dir, release } => {
-                let address = serve(dir)?;
-                let repository = format!("http://{address}/repo/{release}/Ubuntu/24.04");
-                (repository, format!("http://{address}/repo/repo2.key"), "")
-            }
-        };
-        Ok([
-            format!("ONE_REPOSITORY={repository}"),
-            format!("ONE_REPOSITORY_KEY={key}"),
-            format!("ONE_REPOSITORY_FINGERPRINT={fingerprint}"),
-        ])
-    }
+pub(super) fn build_options(repo: &Repo, repository: &Repository) -> Result<Vec<String>> {
+    let mut options = repository.build_options(&repo.state.join("key"))?;
+    options.push(format!("--build-arg=ONE_VERSION={}", repo.release));
+    Ok(options)
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::front_end::name;
 use super::https::HttpsProxy;
 use super::layers::{self, Layer};
-use super::packages::Source;
+use super::packages::{Source, build_options};
 use crate::digest::Inputs;
 use crate::files;
 use crate::machine::apt;
@@ -361,16 +361,12 @@ impl Store {
         stored: &str,
     ) -> Result<()> {
         let root = &self.repo.root;
-        let [mut repository, key, fingerprint] = source.arguments(serve::serve)?;
+        let mut repository = source.repository();
         let mut bud = self.bud(stored)?;
         let proxy;
-        if source.is_local() {
-            let backend = repository.split('/').nth(2).unwrap_or_default();
-            proxy = HttpsProxy::start(backend, &self.log("https"))?;
-            repository = repository.replace(
-                &format!("http://{backend}"),
-                &format!("https://{}", proxy.address()),
-            );
+        if let Some(folder) = repository.folder() {
+            proxy = HttpsProxy::start(&serve::serve(folder)?.to_string(), &self.log("https"))?;
+            repository.address = format!("https://{}", proxy.address());
             bud = bud.args([
                 "--secret",
                 &format!("id=ca,src={}", proxy.certificate().display()),
@@ -379,9 +375,7 @@ impl Store {
         let context = self.onepod_context(onepod)?;
         bud.args(["--build-context", &format!("onepod={}", context.display())])
             .args(["--build-arg", &format!("BASE_IMAGE={base}")])
-            .args(["--build-arg", &format!("ONE_VERSION={}", self.repo.release)])
-            .args(["--build-arg", &repository, "--build-arg", &key])
-            .args(["--build-arg", &fingerprint])
+            .args(build_options(&self.repo, &repository)?)
             .args(["--build-arg", &format!("SOURCE_DATE_EPOCH={EPOCH}")])
             .args(["--timestamp", EPOCH])
             .args(more)

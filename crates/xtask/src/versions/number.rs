@@ -78,6 +78,15 @@ impl Version {
         ((self.line.major * 10 + self.line.minor) * 100 + self.patch) * 10 + self.fix
     }
 
+    /// The next maintenance release of the line.
+    pub(crate) fn next(self) -> Self {
+        Self {
+            patch: self.patch.saturating_add(1),
+            fix: 0,
+            ..self
+        }
+    }
+
     pub(crate) fn is_preview(self) -> bool {
         self.patch >= FIRST_PREVIEW
     }
