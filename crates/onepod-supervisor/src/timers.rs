@@ -202,10 +202,10 @@ mod tests {
     #[test]
     fn reads_the_files_of_earlier_releases() {
         let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../onepod/tests/data/stored");
-        for release in ["73ec1da", "53ab896"] {
+        for (release, day) in [("73ec1da", 25), ("53ab896", 25), ("99c1c87", 29)] {
             let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
             assert!(
-                last.has_run && last.time.to_string().starts_with("2026-12-25T"),
+                last.has_run && last.time.to_string().starts_with(&format!("2026-12-{day}T")),
                 "{release}"
             );
         }

@@ -114,16 +114,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_the_digests_of_53ab896_and_refuses_newer_ones_by_name() {
-        let dump = include_str!("../../../onepod/tests/data/stored/53ab896/database.sql");
-        let row = &dump[dump.find("INSERT INTO `onepod_settings`").unwrap()..];
-        let text = row[row.find('{').unwrap()..=row.find('}').unwrap()].replace('\\', "");
-        let published: Digests = versioned::parse(text.as_bytes()).unwrap();
-        let mut own = published.clone();
-        let release = own.0.get_mut("the release of OpenNebula").unwrap();
-        assert_eq!(*release, format::hexadecimal(&Sha256::digest("7.0.0")));
-        release.clear();
-        assert_eq!(differences(&own, &published), ["the release of OpenNebula"]);
+    fn reads_the_digests_of_earlier_releases_and_refuses_newer_ones_by_name() {
+        for dump in [
+            include_str!("../../../onepod/tests/data/stored/53ab896/database.sql"),
+            include_str!("../../../onepod/tests/data/stored/99c1c87/database.sql"),
+        ] {
+            let row = &dump[dump.find("INSERT INTO `onepod_settings`").unwrap()..];
+            let text = row[row.find('{').unwrap()..=row.find('}').unwrap()].replace('\\', "");
+            let published: Digests = versioned::parse(text.as_bytes()).unwrap();
+            let mut own = published.clone();
+            let release = own.0.get_mut("the release of OpenNebula").unwrap();
+            assert_eq!(*release, format::hexadecimal(&Sha256::digest("7.0.0")));
+            release.clear();
+            assert_eq!(differences(&own, &published), ["the release of OpenNebula"]);
+        }
         let error = versioned::parse::<Digests>(br#"{"version": 2}"#).unwrap_err();
         assert!(
             error.to_string().contains("onepod_settings has format version 2"),

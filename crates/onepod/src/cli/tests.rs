@@ -184,7 +184,7 @@ fn documented_commands_are_valid() {
 
 /// The tests of the chart have the other entries.
 #[test]
-fn the_commands_and_the_status_of_53ab896_are_whole() {
+fn the_commands_and_the_status_of_the_releases_are_whole() {
     fn has_field(value: &serde_json::Value, path: &[&str]) -> bool {
         let [name, rest @ ..] = path else { return true };
         match name.strip_suffix("[]") {
@@ -194,8 +194,10 @@ fn the_commands_and_the_status_of_53ab896_are_whole() {
             None => value.get(name).is_some_and(|value| has_field(value, rest)),
         }
     }
-    let status: onepod_status::view::Status =
-        serde_json::from_str(include_str!("../../tests/data/status.json")).unwrap();
+    let parse = |text| serde_json::from_str::<serde_json::Map<_, _>>(text).unwrap();
+    let mut status = parse(include_str!("../../tests/data/status.json"));
+    status.extend(parse(include_str!("../../tests/data/status-optional.json")));
+    let status: onepod_status::view::Status = serde_json::from_value(status.into()).unwrap();
     let (status, root) = (serde_json::to_value(status).unwrap(), command());
     let has_command = |words: &str| {
         let found = words.split(' ').try_fold(&root, |command, word| {
@@ -218,6 +220,9 @@ fn the_commands_and_the_status_of_53ab896_are_whole() {
         Some(("status", path)) => !has_field(&status, &path.split('.').skip(1).collect::<Vec<_>>()),
         _ => false,
     };
-    let list = include_str!("../../../../tests/chart/interface-53ab896.txt");
+    let list = concat!(
+        include_str!("../../../../tests/chart/interface-53ab896.txt"),
+        include_str!("../../../../tests/chart/interface-99c1c87.txt")
+    );
     assert_eq!(list.lines().filter(is_gone).collect::<Vec<_>>(), [""; 0]);
 }

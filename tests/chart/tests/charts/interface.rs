@@ -6,7 +6,7 @@ use crate::defaults::everything;
 use crate::{names, render, text, yaml};
 
 #[test]
-fn the_interface_of_53ab896_is_whole() {
+fn the_interfaces_of_the_releases_are_whole() {
     let schemas =
         ["charts/opennebula", "charts/mariadb"].map(|chart| yaml(format!("{chart}/values.schema.json")));
     // onepod's tests compare these two pages with its code.
@@ -33,7 +33,8 @@ fn the_interface_of_53ab896_is_whole() {
             cells.find(|cell| cell.contains(&format!("`{name}`")) || cell.contains(&format!("`{name}{{")));
         found.map(str::to_owned)
     };
-    let list = text("tests/chart/interface-53ab896.txt");
+    let list = ["53ab896", "99c1c87"].map(|release| text(format!("tests/chart/interface-{release}.txt")));
+    let list = list.concat();
     let is_gone = |line: &&str| match line.split(' ').collect::<Vec<_>>()[..] {
         ["value", path] => {
             !has_value(0, path)
