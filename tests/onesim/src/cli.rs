@@ -1,7 +1,7 @@
 //! The command line tools that scripts and people call: oneuser, onehost, onevm and others.
 //!
 //! Names, arguments, exit codes (0, 255) and messages are those of the real tools as far as scripts depend on them. Objects are
-//! given by id, lists only have ids and names, and `show` prints XML.
+//! given by id, except the template of `instantiate`; lists have few columns, and `show` prints XML.
 
 use std::fs;
 use std::path::PathBuf;
@@ -20,6 +20,7 @@ pub(crate) const TOOLS: &[&str] = &[
     "onevm",
     "onezone",
     "oneimage",
+    "onetemplate",
     "oneshowback",
 ];
 
@@ -181,18 +182,48 @@ fn run(client: &Client, tool: &str, command: &str, arguments: &Arguments<'_>) ->
             let template = fs::read_to_string(file).map_err(|error| format!("{file}: {error}"))?;
             client.call("datastore.allocate", &[template.into(), (-1).into()])
         }
+        ("onetemplate", "instantiate") => {
+            let (given, pool) = (arguments.at(0)?, client.call("templatepool.info", &[])?);
+            let templates = xml::parse(&pool).unwrap_or_default().children;
+            let is_given =
+                |template: &&xml::Element| ["ID", "NAME"].iter().any(|key| template.text_at(key) == given);
+            let oid = templates
+                .iter()
+                .find(is_given)
+                .and_then(|template| template.number_at("ID"));
+            let oid = oid.ok_or_else(|| format!("VMTEMPLATE named {given} not found."))?;
+            let created = client.call("template.instantiate", &[oid.into(), "".into(), false.into()])?;
+            Ok(format!("VM {created}"))
+        }
         ("oneshowback", "calculate") => client.call("vmpool.calculateshowback", &[]),
         _ => Err(format!("Command {command} not found")),
     }
 }
 
-/// Ids and names.
+/// Ids and names; of virtual machines also the state and the host.
 fn table(pool: &str) -> String {
     let pool = xml::parse(pool).unwrap_or_default();
     let objects = pool
         .children
         .iter()
         .filter(|object| object.child("NAME").is_some());
+    if pool.name == "VM_POOL" {
+        let lines = objects.map(|vm| {
+            let [id, name, host] =
+                ["ID", "NAME", "HISTORY_RECORDS/HISTORY/HOSTNAME"].map(|path| vm.text_at(path));
+            let state = match (vm.text_at("STATE"), vm.text_at("LCM_STATE")) {
+                ("1", _) => "pend",
+                ("2", _) => "hold",
+                ("3", "3") => "runn",
+                ("3", "36") => "fail",
+                _ => "unkn",
+            };
+            format!("\n{id:>4} {name:<15} {state} {host}")
+        });
+        return lines.fold("  ID NAME            STAT HOST".to_owned(), |table, line| {
+            table + &line
+        });
+    }
     let lines = objects.map(|object| format!("\n{:>4} {}", object.text_at("ID"), object.text_at("NAME")));
     lines.fold("  ID NAME".to_owned(), |table, line| table + &line)
 }

@@ -182,8 +182,8 @@ fn place(oned: &Oned, scheduler: &mut Scheduler) -> Result<(), DbError> {
     Ok(())
 }
 
-/// A monitored host and a system datastore, or which of them is missing. Of the requirements only `ID=N` for the datastore is
-/// simulated.
+/// A system datastore and a monitored host in one of its clusters, or which of them is missing. Of the requirements only `ID=N` for the
+/// datastore is simulated.
 fn choose(oned: &Oned, vm: &Element) -> Result<Result<(Element, Element), &'static str>, DbError> {
     let required = vm.text_at("USER_TEMPLATE/SCHED_DS_REQUIREMENTS");
     let required = required.strip_prefix("ID=");
@@ -197,7 +197,9 @@ fn choose(oned: &Oned, vm: &Element) -> Result<Result<(Element, Element), &'stat
         return Ok(Err("Cannot dispatch VM: No system datastores found"));
     };
     let mut hosts = oned.store.all(HOST)?.into_iter();
-    let host = hosts.find(|host| host.text_at("STATE") == "2");
+    let clusters = datastore.child("CLUSTERS").cloned().unwrap_or_default().children;
+    let is_near = |host: &Element| clusters.iter().any(|id| id.text == host.text_at("CLUSTER_ID"));
+    let host = hosts.find(|host| host.text_at("STATE") == "2" && is_near(host));
     Ok(host
         .map(|host| (host, datastore))
         .ok_or("Cannot dispatch VM: No hosts found"))

@@ -9,6 +9,7 @@ use crate::oned::random_hex;
 use crate::oned::scheduler::{deploy, monitor_datastore};
 use crate::oned::session::sha256;
 use crate::rpc::Value;
+use crate::template::Template;
 use crate::xml::Element;
 
 /// The method of this name without `one.`.
@@ -31,7 +32,8 @@ pub(super) fn find(name: &str) -> Option<Method> {
         "vn.hold" => networks::hold,
         "vm.deploy" => deploy_vm,
         "datastore.allocate" => allocate_datastore,
-        "vm.allocate" => allocate_vm,
+        "vm.allocate" => |c| create_vm(c, &c.template(1)?, "one", c.flag(2)),
+        "template.instantiate" => instantiate,
         "vm.action" => act_on_vm,
         "vm.recover" => recover_vm,
         "zone.enable" => enable_zone,
@@ -300,8 +302,15 @@ fn deploy_vm(context: &Context<'_>) -> Outcome {
     Ok(context.int(1)?.into())
 }
 
-fn allocate_vm(context: &Context<'_>) -> Outcome {
-    let template = context.template(1)?;
+/// Without the parameters for a name and for more attributes. Images and leases are not taken.
+fn instantiate(context: &Context<'_>) -> Outcome {
+    let body = context.object(TEMPLATE, context.int(1)?)?;
+    let template = body.child("TEMPLATE").map(Template::of_xml).unwrap_or_default();
+    create_vm(context, &template, body.text_at("NAME"), context.flag(3))
+}
+
+/// A VM without a name gets `PREFIX-ID`.
+fn create_vm(context: &Context<'_>, template: &Template, prefix: &str, on_hold: bool) -> Outcome {
     for (name, kind) in [("CPU", "float or integer"), ("MEMORY", "integer")] {
         let value = template.get(name).and_then(|v| v.trim().parse::<f64>().ok());
         if value.is_none_or(|value| value <= 0.0) {
@@ -312,15 +321,8 @@ fn allocate_vm(context: &Context<'_>) -> Outcome {
     let oid = context.store().next_id(VM)?;
     let name = template
         .get("NAME")
-        .map_or_else(|| format!("one-{oid}"), str::to_owned);
-    let body = objects::vm(
-        oid,
-        &context.caller,
-        &name,
-        &template,
-        clock::now(),
-        context.flag(2),
-    );
+        .map_or_else(|| format!("{prefix}-{oid}"), str::to_owned);
+    let body = objects::vm(oid, &context.caller, &name, template, clock::now(), on_hold);
     context.store().insert(VM, &body)?;
     Ok(oid.into())
 }
