@@ -14,15 +14,16 @@ use crate::repo::Repo;
 pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
     let _lock = Lock::take(repo, "cluster")?;
     let mut progress = Progress::start();
+    let mut kinds = vec![Kind::new(repo), Kind::of_scenarios(repo, None, Content::Built)];
+    kinds.retain(Kind::has_state);
+    kinds.iter().try_for_each(Kind::require_engine)?;
     for cluster in [Cluster::of_up(repo), Cluster::of_scenarios(repo)] {
         if cluster.state.exists() {
             progress.step("cluster", || cluster.purge())?;
         }
     }
-    for kind in [Kind::new(repo), Kind::of_scenarios(repo, None, Content::Built)] {
-        if kind.has_state() {
-            progress.step("cluster (kind)", || kind.delete())?;
-        }
+    for kind in kinds {
+        progress.step("cluster (kind)", || kind.delete())?;
     }
     files::remove_folder(&repo.state)?;
     progress::say(&format!(

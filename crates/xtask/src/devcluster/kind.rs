@@ -4,13 +4,14 @@
 //! definitions. kind enforces NetworkPolicies itself. Its volumes cannot grow.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, anyhow, bail};
 use serde_json::json;
 
-use super::{Access, offline};
+use super::{Access, Kubectl, offline, tag_of_content};
 use crate::apt_repository::Repository;
+use crate::digest::Inputs;
 use crate::images::{Origin, Source, name};
 use crate::progress::Progress;
 use crate::repo::Repo;
@@ -111,12 +112,12 @@ impl Kind {
         Ok(cmd(KIND.path(&self.repo)).args(args))
     }
 
-    /// The kubectl inside the node, so that the machine needs none.
-    fn kubectl<'a>(&self, args: impl IntoIterator<Item = &'a str>) -> Cmd {
-        cmd("docker")
-            .args(["exec", "--interactive", &format!("{}-control-plane", self.name)])
-            .args(["kubectl", "--kubeconfig", "/etc/kubernetes/admin.conf"])
-            .args(args)
+    fn container(&self) -> String {
+        format!("{}-control-plane", self.name)
+    }
+
+    pub(super) fn kubectl(&self) -> Kubectl {
+        Kubectl::InNode(self.container())
     }
 
     fn folder(&self) -> String {
@@ -132,46 +133,22 @@ impl Kind {
 
     /// Builds the image, starts the cluster and loads the image.
     pub(crate) fn start(&self, progress: &mut Progress) -> Result<Access> {
-        fs::create_dir_all(&self.dir).with_context(|| self.dir.display().to_string())?;
         let kubeconfig = self.dir.join("kubeconfig");
         let image = name(&self.repo.root)?;
-        let (origin, image_is_new) = self.front_end(&image, progress)?;
-        progress.step("cluster (kind)", || {
-            if self.exists()? {
-                return self
-                    .kind(["export", "kubeconfig", "--name", self.name, "--kubeconfig"])?
-                    .arg(&kubeconfig)
-                    .run(&self.log("up"));
-            }
-            let config = self.dir.join("config.yaml");
-            files::write(&config, configuration(self.reach))?;
-            self.kind(["create", "cluster", "--wait", "120s", "--name", self.name])?
-                .args(self.node.iter().flat_map(|node| ["--image", node]))
-                .arg("--kubeconfig")
-                .arg(&kubeconfig)
-                .arg("--config")
-                .arg(config)
-                .run(&self.log("up"))
-        })?;
-        progress.step("image into the cluster", || {
-            let second = self.second_tag.map(|tag| with_tag(&image, tag));
-            if let Some(second) = &second {
-                cmd("docker")
-                    .args(["tag", &image, second])
-                    .run(&self.log("load"))?;
-            }
-            self.kind(["load", "docker-image", "--name", self.name, &image])?
-                .args(second)
-                .run(&self.log("load"))
-        })?;
+        let origin = self.front_end(&image, progress)?;
+        progress.step("cluster (kind)", || self.create_or_resume(&kubeconfig))?;
+        let tag = progress.step("image into the cluster", || self.load(&image))?;
+        let kubectl = self.kubectl();
         let address = self.address()?;
         progress.step("Ingress controller and Gateway", || {
             let apply = |objects: &str| {
-                self.kubectl(["apply", "--server-side", "--force-conflicts", "--filename", "-"])
+                kubectl
+                    .call(["apply", "--server-side", "--force-conflicts", "--filename", "-"])
                     .feed(objects, &self.log("ingress"))
             };
             apply(&offline::definitions(&self.repo)?)?;
-            self.kubectl(["wait", "--for=condition=Established", "--timeout=60s"])
+            kubectl
+                .call(["wait", "--for=condition=Established", "--timeout=60s"])
                 .args(
                     ["gatewayclasses", "gateways"]
                         .map(|kind| format!("crd/{kind}.gateway.networking.k8s.io")),
@@ -182,26 +159,97 @@ impl Kind {
                 let objects = files::read(&self.repo.root.join(file))?;
                 apply(&with_published_images(&objects, &address))?;
             }
-            self.kubectl([
-                "-n",
-                "kube-system",
-                "rollout",
-                "status",
-                "--timeout=180s",
-                "deployment/traefik",
-            ])
-            .run(&self.log("ingress"))
+            kubectl
+                .call([
+                    "-n",
+                    "kube-system",
+                    "rollout",
+                    "status",
+                    "--timeout=180s",
+                    "deployment/traefik",
+                ])
+                .run(&self.log("ingress"))
         })?;
         HELM.install(&self.repo)?;
         Ok(Access {
-            kubectl: format!("kubectl --kubeconfig {}", kubeconfig.display()),
+            kubectl,
             kubeconfig,
-            root: self.repo.root.clone(),
             ingress: format!("{address}:{HTTP_PORT}"),
             helm: HELM.path(&self.repo),
-            image_is_new,
+            tag,
             origin,
         })
+    }
+
+    fn create_or_resume(&self, kubeconfig: &Path) -> Result<()> {
+        // kind lists a cluster as soon as its container exists, and cannot continue to set it up.
+        let unfinished = self.dir.join("unfinished");
+        if unfinished.exists() {
+            // Another checkout may have created the cluster again since.
+            let claims = self
+                .kubectl()
+                .call(["get", "pvc", "--output=name", "--request-timeout=20s"]);
+            if claims.read().unwrap_or_default().is_empty() {
+                self.delete()?;
+            }
+        }
+        if self.exists()? {
+            self.resume()?;
+            self.kind(["export", "kubeconfig", "--name", self.name, "--kubeconfig"])?
+                .arg(kubeconfig)
+                .run(&self.log("up"))?;
+        } else {
+            let config = self.dir.join("config.yaml");
+            files::write(&config, configuration(self.reach))?;
+            files::write(&unfinished, "")?;
+            self.kind(["create", "cluster", "--wait", "120s", "--name", self.name])?
+                .args(self.node.iter().flat_map(|node| ["--image", node]))
+                .arg("--kubeconfig")
+                .arg(kubeconfig)
+                .arg("--config")
+                .arg(config)
+                .run(&self.log("up"))?;
+        }
+        if unfinished.exists() {
+            fs::remove_file(&unfinished).with_context(|| unfinished.display().to_string())?;
+        }
+        Ok(())
+    }
+
+    /// The node's container can be stopped, as after a restart of Docker.
+    fn resume(&self) -> Result<()> {
+        cmd("docker")
+            .args(["start", &self.container()])
+            .run(&self.log("up"))?;
+        let wait = "until kubectl get namespace default --request-timeout=5s; do sleep 1; done";
+        cmd("docker")
+            .args(["exec", &self.container(), "timeout", "180", "sh", "-c", wait])
+            .run(&self.log("up"))
+            .context("the cluster does not answer: restart Docker, or delete the cluster and its data with `make down`")
+    }
+
+    /// Copies the image into the node, and returns its tag there. Only the scenarios get it under the chart's default name too.
+    fn load(&self, image: &str) -> Result<String> {
+        let tag = match self.second_tag {
+            Some(tag) => tag.to_owned(),
+            None => tag_of_content(&self.repo, &content_digest(image)?),
+        };
+        let (tagged, log) = (with_tag(image, &tag), self.log("load"));
+        // kind compares ids, and would copy an unchanged image again. ctr lists only an image that is complete and unpacked.
+        let present = cmd("docker")
+            .args(["exec", &self.container(), "ctr", "--namespace=k8s.io"])
+            .args(["images", "check", "--quiet", &format!("name=={tagged}")]);
+        if self.second_tag.is_none() && present.read().is_ok_and(|name| name == tagged) {
+            return Ok(tag);
+        }
+        cmd("docker").args(["tag", image, &tagged]).run(&log)?;
+        let loaded = self
+            .kind(["load", "docker-image", "--name", self.name, &tagged])?
+            .args(self.second_tag.map(|_| image))
+            .run(&log);
+        // The tag would keep `docker image prune` from removing the image after the next build.
+        let untagged = cmd("docker").args(["image", "rm", &tagged]).read();
+        loaded.and(untagged).map(|_| tag)
     }
 
     fn address(&self) -> Result<String> {
@@ -213,7 +261,7 @@ impl Kind {
                     "--format",
                     "{{.NetworkSettings.Networks.kind.IPAddress}}",
                 ])
-                .arg(format!("{}-control-plane", self.name))
+                .arg(self.container())
                 .read(),
         }
     }
@@ -245,8 +293,8 @@ impl Kind {
     }
 
     /// Puts the front-end's image into the Docker engine under the name that the chart uses. Returns the origin of its
-    /// packages, and whether the image changed.
-    fn front_end(&self, image: &str, progress: &mut Progress) -> Result<(Origin, bool)> {
+    /// packages.
+    fn front_end(&self, image: &str, progress: &mut Progress) -> Result<Origin> {
         if let Content::Published(published) = &self.content {
             progress.step("front-end image (published)", || {
                 cmd("docker").args(["pull", published]).run(&self.log("image"))?;
@@ -255,7 +303,7 @@ impl Kind {
                     .run(&self.log("image"))
             })?;
             let (address, key) = (published.clone(), String::new());
-            return Ok((Origin::Repository(Repository { address, key }), true));
+            return Ok(Origin::Repository(Repository { address, key }));
         }
         let origin = Origin::for_published_base(&self.repo);
         if self.content == Content::BuiltFromVendor && origin == Origin::Simulated {
@@ -265,28 +313,33 @@ impl Kind {
             );
         }
         let source = progress.step("OpenNebula packages", || Source::prepare(&self.repo, &origin))?;
-        let new = progress.step("front-end image (docker build)", || self.build(image, &source))?;
-        Ok((origin, new))
-    }
-
-    /// True when the image changed.
-    fn build(&self, image: &str, source: &Source) -> Result<bool> {
-        let id = || {
-            cmd("docker")
-                .args(["image", "inspect", "--format", "{{.Id}}", image])
-                .read()
-                .unwrap_or_default()
-        };
-        let before = id();
-        docker::build(&self.repo, source, image)?
-            .arg(".")
-            .run(&self.log("image"))?;
-        Ok(before != id())
+        progress.step("front-end image (docker build)", || {
+            let build = docker::build(&self.repo, &source, image)?;
+            build.arg(".").run(&self.log("image"))
+        })?;
+        Ok(origin)
     }
 
     /// Whether this checkout used the cluster.
     pub(crate) fn has_state(&self) -> bool {
         self.dir.exists()
+    }
+
+    /// Makes a cluster that exists already this checkout's, so that `make down` deletes it.
+    pub(super) fn adopt(&self) -> Result<()> {
+        if self.exists()? {
+            fs::create_dir_all(&self.dir).with_context(|| self.dir.display().to_string())?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn require_engine(&self) -> Result<()> {
+        docker::engine().map_err(|error| {
+            anyhow!(
+                "{error}.\nThe cluster of this checkout runs in Docker, and nothing was changed. If Docker is gone for good, remove {}.",
+                self.dir.display()
+            )
+        })
     }
 
     fn exists(&self) -> Result<bool> {
@@ -298,6 +351,14 @@ impl Kind {
         self.kind(["delete", "cluster", "--name", self.name])?
             .run(&self.log("down"))
     }
+}
+
+/// A digest of an image's layers and settings. With Docker's containerd image store, the image's id changes with every build, also with a
+/// cached one, because it covers the build's provenance.
+fn content_digest(image: &str) -> Result<String> {
+    let format = "{{json .RootFS.Layers}} {{json .Config}}";
+    let content = cmd("docker").args(["image", "inspect", "--format", format, image]);
+    Ok(Inputs::default().word(&content.read()?).number())
 }
 
 fn with_tag(image: &str, tag: &str) -> String {
@@ -330,8 +391,6 @@ fn with_published_images(objects: &str, address: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
 
     fn repository_file(path: &str) -> String {

@@ -88,13 +88,12 @@ impl Cluster {
         self.script(["down", "--purge"]).run(&self.log("down"))
     }
 
-    /// Loads the images that the cluster does not have. True when the front-end's image is new there.
-    pub(crate) fn load(&self, images: &Images) -> Result<bool> {
+    /// Loads the images that the cluster does not have.
+    pub(crate) fn load(&self, images: &Images) -> Result<()> {
         thread::scope(|scope| {
             let mariadb = scope.spawn(|| self.load_image(images, &images.mariadb));
-            let is_new = self.load_image(images, &images.front_end)?;
-            (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))??;
-            Ok(is_new)
+            self.load_image(images, &images.front_end)?;
+            (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))?
         })
     }
 
@@ -107,8 +106,8 @@ impl Cluster {
         Ok(true)
     }
 
-    /// Loads an image unless the cluster has this version of it. True when it was loaded now.
-    fn load_image(&self, images: &Images, image: &Image) -> Result<bool> {
+    /// Loads an image unless the cluster has this version of it.
+    fn load_image(&self, images: &Images, image: &Image) -> Result<()> {
         let Image { name, number, .. } = image;
         let slug: String = name
             .chars()
@@ -116,14 +115,13 @@ impl Cluster {
             .collect();
         let mark = self.state.join("loaded").join(&slug);
         if files::read(&mark).is_ok_and(|loaded| loaded == *number) {
-            return Ok(false);
+            return Ok(());
         }
         let tar = images.export(image)?;
         self.script(["load".as_ref(), tar.as_os_str()])
             .run(&self.log(&format!("load-{slug}")))?;
         fs::remove_file(&tar).with_context(|| tar.display().to_string())?;
-        files::write(&mark, number)?;
-        Ok(true)
+        files::write(&mark, number)
     }
 
     fn log(&self, what: &str) -> PathBuf {

@@ -13,7 +13,8 @@ use support::container::Service;
 use support::leaks::Text;
 
 use crate::cluster::{Cluster, Object, until};
-use crate::release::{DUMMY, FRONT_END, HEALTH_PORT, Release, dummy_drivers, scenario};
+use crate::demo;
+use crate::release::{DUMMY, FRONT_END, HEALTH_PORT, Release, scenario};
 
 /// What the chart's Job creates. The search for leaks would prove nothing without them.
 const GENERATED: [&str; 9] = [
@@ -35,7 +36,11 @@ fn install_and_use(release: &mut Release) -> Result<()> {
     release.step("helm install without values", install_defaults)?;
     release.step("helm test", helm_test)?;
     release.step("login with the generated password", |release| release.login())?;
-    release.step("more drivers by values", add_drivers)?;
+    release.step("more drivers by the values of make up", add_drivers)?;
+    release.step(
+        "the commands of make up lead to a running VM",
+        demo::follow_instructions,
+    )?;
     release.step("a host and a VM", Release::create_vm)?;
     release.step("status as a page, as JSON and by onepod", status)?;
     release.step("no readable secrets", expect_no_leaks)?;
@@ -91,7 +96,7 @@ fn add_drivers(release: &mut Release) -> Result<()> {
         !drivers.is_empty() && !drivers.iter().any(|name| name == DUMMY),
         "oned has the drivers {drivers:?}"
     );
-    release.replace_pod(|release| release.upgrade(&dummy_drivers()))?;
+    release.replace_pod(|release| release.upgrade(&demo::values()?))?;
     drivers.push(DUMMY.to_owned());
     let found = release.hypervisors()?;
     ensure!(

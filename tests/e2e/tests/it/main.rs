@@ -36,6 +36,7 @@ mod cluster;
 mod connections;
 mod database;
 mod declared;
+mod demo;
 mod failed_upgrade;
 mod forward;
 mod gitops;

@@ -1,0 +1,41 @@
+//! The cloud of `make up`, and the commands that it prints.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+
+use crate::cluster::until;
+use crate::release::{PASSWORD, Release};
+use crate::shell::Shell;
+
+const INSTRUCTIONS: &str = include_str!("../../../../crates/xtask/src/commands/up/instructions.txt");
+
+pub(crate) fn values() -> Result<Value> {
+    Ok(serde_saphyr::from_str(include_str!(
+        "../../../../examples/demo.yaml"
+    ))?)
+}
+
+/// The release must have [`values`], and no VM yet.
+pub(crate) fn follow_instructions(release: &mut Release) -> Result<()> {
+    release.exec(&["onepod", "cloud", "apply"])?; // as `make up` does before it prints them
+    let shell = Shell::new(release)?;
+    let run = |label: &str| {
+        let line = INSTRUCTIONS.lines().find_map(|line| line.strip_prefix(label));
+        let kubectl = "kubectl --namespace opennebula";
+        shell.run(&line.context(label.to_owned())?.replace("KUBECTL", kubectl))
+    };
+    let password = release.cluster.secret(PASSWORD.0, PASSWORD.1)?;
+    ensure!(run("password")?.trim() == password, "it prints another password");
+    run("start a VM")?;
+    for (label, expected) in [("status", "oned"), ("objects", "pod/opennebula-0")] {
+        let output = run(label)?;
+        ensure!(output.contains(expected), "{label}: {output}");
+    }
+    until("the VM runs", Duration::from_mins(2), || {
+        let list = run("see it run")?;
+        ensure!(list.contains(" runn ") && list.contains("dummy-host"), "{list}");
+        Ok(())
+    })
+}
