@@ -1,6 +1,8 @@
 //! Hypervisors: the script that prepares one, the checks of its connections, its registration, and its copy of the remotes.
 
 use std::fmt;
+use std::io::{self, Seek as _, Write as _};
+use std::os::fd::OwnedFd;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -8,6 +10,7 @@ use one_xmlrpc::{Client, Object, Pool};
 use onepod_settings as settings;
 
 pub mod check;
+mod directories;
 pub mod drivers;
 pub mod join;
 mod monitor_log;
@@ -151,6 +154,14 @@ fn with_variables(script: &str, variables: &[(&str, &str)]) -> String {
         &variables.iter().map(assign).collect::<String>(),
         1,
     )
+}
+
+/// A script as the standard input of a shell.
+fn as_input(script: &str) -> io::Result<OwnedFd> {
+    let mut file = tempfile::tempfile()?;
+    file.write_all(script.as_bytes())?;
+    file.rewind()?;
+    Ok(file.into())
 }
 
 #[cfg(test)]

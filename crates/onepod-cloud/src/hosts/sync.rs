@@ -1,4 +1,4 @@
-//! Copies the remotes to the hypervisors after an upgrade, and after a change of the user's own files among them.
+//! Copies the remotes to the hypervisors after an upgrade, and after a change of their directory there or of the user's own files.
 //!
 //! A hypervisor that reports keeps its old copy, because oned only copies the remotes when it starts to monitor it (7.0.2 to 7.4.0,
 //! `src/im_mad/im_exec/one_im_exec.rb`). One that is down therefore gets them when it is back; others are retried here.
@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use one_xmlrpc::Endpoint;
-use oned_conf::Document;
 use onepod_os::files::{self, FileError};
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -21,9 +20,12 @@ use onepod_settings::onegate_proxy;
 use onepod_status::StatusBoard;
 use sha2::{Digest as _, Sha256};
 
-use super::{Host, HostName, HostState};
+use super::directories::Directories;
+use super::{Host, HostName, HostState, as_input, with_variables};
 
 const COPY_TIMEOUT: Duration = Duration::from_mins(5);
+
+const SSH_OPTIONS: [&str; 2] = ["-oBatchMode=yes", "-oConnectTimeout=10"];
 
 /// As in the vendor's tool.
 const CONCURRENT_HOSTS: usize = 15;
@@ -53,24 +55,35 @@ impl HostSync {
     }
 
     pub async fn run(&self) -> Result<(), SyncError> {
-        let (record, revision) = (self.paths.synced_remotes(), self.revision()?);
+        let directories = &Directories::read(&self.paths)?;
+        let (record, revision) = (self.paths.synced_remotes(), self.revision(directories)?);
         if !self.is_record_stale.load(Ordering::Relaxed)
             && files::read_text(&record)?.as_ref() == Some(&revision)
         {
             if let Some(names) = files::read_text(&self.paths.unsynced_hosts())? {
                 let reports = |host: &Host| matches!(host.state, HostState::Monitored | HostState::Disabled);
-                self.copy(|host| reports(host) && names.lines().any(|name| name == host.name))
-                    .await?;
+                self.copy(directories, |host| {
+                    reports(host) && names.lines().any(|name| name == host.name)
+                })
+                .await?;
             }
             return Ok(());
         }
         // oned is copying to a new host right now.
         let failed = self
-            .copy(|host| !matches!(host.state, HostState::Init | HostState::Offline))
+            .copy(directories, |host| {
+                !matches!(host.state, HostState::Init | HostState::Offline)
+            })
             .await?;
         if !failed.is_empty() {
+            let condition = match directories {
+                Directories::Configured(_) => "can be reached again",
+                Directories::Packaged => {
+                    "can be reached and have the node package of this release: see `onepod host join-script --upgrade`"
+                }
+            };
             let problem = format!(
-                "the drivers could not be copied to {}: these hosts get them when they can be reached again",
+                "the drivers could not be copied to {}: these hosts get them when they {condition}",
                 format::list(&failed)
             );
             tracing::warn!("hosts: {problem}");
@@ -81,9 +94,10 @@ impl HostSync {
         Ok(())
     }
 
-    /// The release, and a line for each of the user's files.
-    fn revision(&self) -> Result<String, FileError> {
-        let mut lines = vec![files::read_text(&self.paths.release())?.unwrap_or_default()];
+    /// The release, the directory on the hosts, and a line for each of the user's files.
+    fn revision(&self, directories: &Directories) -> Result<String, FileError> {
+        let release = files::read_text(&self.paths.release())?.unwrap_or_default();
+        let mut lines = vec![release, format!("{}\n", directories.drivers())];
         for file in onegate_proxy::extra_files(&self.settings, &self.paths)? {
             if let Place::Remote(path) = &file.place {
                 let digest = format::hexadecimal(&Sha256::digest(&file.content));
@@ -94,17 +108,17 @@ impl HostSync {
     }
 
     /// Copies to the selected hosts, and records and returns the names of those that failed.
-    async fn copy(&self, is_selected: impl Fn(&Host) -> bool) -> Result<Vec<String>, SyncError> {
-        let configuration = Document::parse(files::read(&self.paths.oned_conf())?.unwrap_or_default())?;
-        let directory = configuration
-            .get("SCRIPTS_REMOTE_DIR")
-            .filter(|path| !path.trim_matches('/').is_empty());
-        let directory = &*directory.ok_or("SCRIPTS_REMOTE_DIR in oned.conf must name a directory")?;
+    async fn copy(
+        &self,
+        directories: &Directories,
+        is_selected: impl Fn(&Host) -> bool,
+    ) -> Result<Vec<String>, SyncError> {
+        let directory = directories.drivers();
         let client = auth::log_in(&self.oned, None, &self.paths).await?;
         let mut hosts = super::registered(&client.with_timeout(super::API_TIMEOUT)).await?;
         hosts.retain(|host| host.driver_name != "dummy" && is_selected(host));
         let copy =
-            |host: Host| async move { self.rsync(&host, directory).await.is_err().then_some(host.name) };
+            |host: Host| async move { self.update(&host, directory).await.is_err().then_some(host.name) };
         let results: Vec<_> = stream::iter(hosts)
             .map(copy)
             .buffer_unordered(CONCURRENT_HOSTS)
@@ -119,21 +133,39 @@ impl HostSync {
         Ok(failed)
     }
 
-    /// The same copy as that of `onehost sync --force` (`HostSyncManager.rb`), which refuses to run in group 0, as on `OpenShift`.
-    async fn rsync(&self, host: &Host, directory: &str) -> Result<(), SyncError> {
+    async fn update(&self, host: &Host, directory: &str) -> Result<(), SyncError> {
         let name: HostName = host.name.parse()?;
+        self.rsync(&name, directory).await?;
+        let script = with_variables(
+            include_str!("sync/stop-old-clients.sh"),
+            &[("directory", directory), ("id", &host.id.to_string())],
+        );
+        let mut ssh = Tool::new("ssh", "/usr/bin/ssh", COPY_TIMEOUT);
+        let arguments = SSH_OPTIONS.into_iter().chain([&name.0, "bash -s"]);
+        ssh.arguments = arguments.map(Into::into).collect();
+        ssh.stdin = Some(as_input(&script)?);
+        Ok(tool::run(&self.tools, ssh).await?.success()?)
+    }
+
+    /// The same copy as that of `onehost sync --force` (`HostSyncManager.rb`), which refuses to run in group 0, as on `OpenShift`.
+    async fn rsync(&self, name: &HostName, directory: &str) -> Result<(), SyncError> {
         let (source, target) = (
             format!("{}/", self.paths.remotes().display()),
             format!("{name}:{directory}/"),
         );
         let mut rsync = Tool::new("rsync", "/usr/bin/rsync", COPY_TIMEOUT);
-        let ssh = "--rsh=ssh -oBatchMode=yes -oConnectTimeout=10";
+        let ssh = &format!("--rsh=ssh {}", SSH_OPTIONS.join(" "));
+        let create = with_variables(
+            "--rsync-path=# VARIABLES\nmkdir -p -- \"$directory\" && rsync",
+            &[("directory", directory)],
+        );
         rsync.arguments = [
             "--archive",
             "--copy-links",
             "--compress",
             "--delete",
             ssh,
+            &create,
             &source,
             &target,
         ]

@@ -1,12 +1,16 @@
-//! `OPENNEBULA_HYPERVISOR_DRIVERS`.
+//! The drivers for hypervisors: which ones start (`OPENNEBULA_HYPERVISOR_DRIVERS`), and where the hosts get them.
 
 use std::fs;
+use std::os::unix::fs::chown;
 
 use anyhow::{Result, ensure};
 use support::opennebula::Value::{Int, Text};
+use support::pod::ONEADMIN;
 use support::testbed::TestBed;
+use support::wait::until;
 
 use crate::backup::restart;
+use crate::drivers::wait_for_hosts;
 use crate::fault;
 
 const SETTING: &str = "OPENNEBULA_HYPERVISOR_DRIVERS";
@@ -43,4 +47,39 @@ fn only_selected_start(bed: &mut TestBed) -> Result<()> {
     let _front_end = restart(bed, front_end)?;
     ensure!(loaded(bed)? == ["kvm", "qemu", "lxc"]);
     Ok(())
+}
+
+/// Release 7.6 has no `SCRIPTS_REMOTE_DIR`, and ignores one that is still set. The pod is its own hypervisor, through its ssh server.
+#[fault]
+fn remotes_move_in_7_6(bed: &mut TestBed) -> Result<()> {
+    const PACKAGED: &str = "usr/share/onepod/etc/oned.conf";
+    const DIRECTORY: &str = "/var/lib/one-remotes";
+    bed.pod.add_volume(DIRECTORY)?;
+    chown(bed.pod.path(&DIRECTORY.replace('/', "-")), Some(ONEADMIN), None)?;
+    let front_end = bed.start_with_data()?;
+    let shell = |script: &str| front_end.exec(&[], &["bash", "-ec", script])?.success();
+    let created = shell("onehost create \"$HOSTNAME\" --im kvm --vm kvm")?;
+    let id = created.trim().trim_start_matches("ID: ");
+    wait_for_hosts(bed)?;
+    front_end.run_timer("sync-hosts")?.success()?;
+    // A stand-in with the command line of a monitoring client; returns its pid.
+    let client = |directory: &str, id: &str| {
+        let program = format!("{directory}/im/kvm.d/monitord-client.rb");
+        shell(&format!(
+            "echo 'print fork {{ [$stdout, $stderr].each {{ _1.reopen(File::NULL) }}; sleep }}' | install -D /dev/stdin {program}
+             ruby {program} kvm {id} name"
+        ))
+    };
+    let old = client("/tmp/old", id)?;
+    let (current, of_another_host) = (client(DIRECTORY, id)?, client("/tmp/old", "999")?);
+
+    let packaged = bed.image.read(PACKAGED)?;
+    bed.image
+        .write(PACKAGED, &packaged.replace("SCRIPTS_REMOTE_DIR", "#"), 0o644)?;
+    front_end.run_timer("sync-hosts")?.success()?;
+    shell(&format!("diff --recursive /var/lib/one/remotes {DIRECTORY}"))?;
+    until("the end of the old client", bed.pod.timeouts.stop, || {
+        shell(&format!("test ! -e /proc/{old}"))
+    })?;
+    shell(&format!("test -e /proc/{current} -a -e /proc/{of_another_host}")).map(drop)
 }
