@@ -13,6 +13,7 @@ use onepod_settings::advertised::ONEGATE_PROXY_ADDRESS;
 use serde::Serialize;
 use tokio::net::UdpSocket;
 
+use super::directories::Directories;
 use super::{Driver, Host, HostName, HostState, monitor_log};
 
 mod probe;
@@ -35,6 +36,9 @@ pub enum Check {
     MonitoringUdp,
     Onegate,
     State,
+    Console,
+    Remotes,
+    Migration,
 }
 
 impl Check {
@@ -50,13 +54,15 @@ pub enum Outcome {
     Ok,
     Failed,
     Skipped,
+    /// The host can run guests, but something else may not work.
+    Warning,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Verdict {
     pub result: Outcome,
     pub detail: String,
-    /// Only of a failed check.
+    /// Only of a failure or a warning.
     pub remedy: Option<String>,
 }
 
@@ -73,6 +79,7 @@ pub struct Row {
 pub struct FrontEnd {
     release: String,
     uid: u32,
+    directories: Directories,
     hostname: String,
     /// Address and port of its ssh server; `None` without an address for hypervisors.
     ssh: Option<(String, u16)>,
@@ -104,6 +111,7 @@ impl FrontEnd {
         Ok(Self {
             release,
             uid: rustix::process::geteuid().as_raw(),
+            directories: Directories::read(paths)?,
             hostname: settings.hostname().to_owned(),
             ssh: advertised
                 .ssh_address

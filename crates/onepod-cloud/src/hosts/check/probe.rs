@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Read as _, Seek as _, Write as _};
-use std::time::Duration;
+use std::io::{self, Read as _, Seek as _};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use hyper::Uri;
 use onepod_os::paths::Paths;
@@ -11,10 +11,14 @@ use onepod_os::process::reaper::Exit;
 use onepod_os::process::tool::{self, Tool, Tools};
 
 use super::{FrontEnd, Target};
-use crate::hosts::{monitor_log, with_variables};
+use crate::hosts::{as_input, monitor_log, with_variables};
 
-/// Longer than the connection and the slowest probe.
-const SSH_TIMEOUT: Duration = Duration::from_mins(1);
+/// Longer than the connection and both rounds of probes.
+const SSH_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// Prints the fact `logged-in`, in seconds since the epoch. ssh runs this command on the front-end at the moment when a tunnel would
+/// listen: after the authentication, and before the host's login scripts.
+const PRINT_LOGIN_TIME: &str = "-oLocalCommand=date +onepod%%tlogged-in%%t0%%t%%s.%%N";
 
 /// In bytes.
 const MAX_OUTPUT_LENGTH: u64 = 1 << 20;
@@ -59,8 +63,15 @@ pub(super) async fn run(
     tools: &Tools,
 ) -> Result<Facts, String> {
     let message = monitor_log::unique_message();
+    let start = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let output = ssh(target, &script(target, front_end, &message), paths, tools).await;
     let mut facts = Facts::parse(&output.map_err(|error| error.to_string())?);
+    if let Ok(Ok(end)) = facts.get("logged-in").map(str::parse::<f64>) {
+        let seconds = end - start.as_secs_f64();
+        facts
+            .0
+            .insert("login-seconds".to_owned(), Ok(seconds.to_string()));
+    }
     // Sending proves nothing for UDP, and for TCP only that some load balancer listens.
     for protocol in ["tcp", "udp"] {
         if let Some(fact @ Ok(_)) = facts.0.get_mut(&format!("monitoring-{protocol}"))
@@ -85,6 +96,11 @@ fn script(target: &Target, front_end: &FrontEnd, message: &str) -> String {
         &[
             ("name", &target.name.0),
             ("peers", &peers.join(" ")),
+            ("drivers_directory", front_end.directories.drivers()),
+            (
+                "state_directory",
+                front_end.directories.state().unwrap_or_default(),
+            ),
             ("front_end", &front_end.hostname),
             ("monitor_address", &front_end.monitor_address),
             ("monitor_port", &front_end.monitor_port.to_string()),
@@ -103,24 +119,17 @@ fn script(target: &Target, front_end: &FrontEnd, message: &str) -> String {
 }
 
 async fn ssh(target: &Target, script: &str, paths: &Paths, tools: &Tools) -> io::Result<String> {
-    const OPTIONS: &str =
-        "-A -oBatchMode=yes -oConnectTimeout=10 -oControlMaster=no -oControlPath=none -oLogLevel=ERROR --";
-    let (mut input, output, errors) = (
-        tempfile::tempfile()?,
-        tempfile::tempfile()?,
-        tempfile::tempfile()?,
-    );
-    input.write_all(script.as_bytes())?;
-    input.rewind()?;
+    const OPTIONS: &str = "-A -oBatchMode=yes -oConnectTimeout=10 -oControlMaster=no -oControlPath=none -oLogLevel=ERROR -oPermitLocalCommand=yes";
+    let (output, errors) = (tempfile::tempfile()?, tempfile::tempfile()?);
     let mut ssh = Tool::new("ssh", "/usr/bin/ssh", SSH_TIMEOUT);
     ssh.arguments = OPTIONS
         .split(' ')
-        .chain([target.name.0.as_str(), "bash -s"])
+        .chain([PRINT_LOGIN_TIME, "--", target.name.0.as_str(), "bash -s"])
         .map(Into::into)
         .collect();
     ssh.environment
         .push(("SSH_AUTH_SOCK", paths.run_one().join("ssh-agent.sock").into()));
-    ssh.stdin = Some(input.into());
+    ssh.stdin = Some(as_input(script)?);
     ssh.stdout = Some(output.try_clone()?.into());
     ssh.stderr = Some(errors.try_clone()?.into());
     let exit = tool::run(tools, ssh).await.map_err(io::Error::other)?.exit;

@@ -18,10 +18,58 @@ probe() {
 ssh=(ssh -o BatchMode=yes -o ConnectTimeout=8 -o ControlMaster=no -o ControlPath=none -o LogLevel=ERROR)
 [[ $monitor_address != auto ]] || monitor_address=${SSH_CLIENT%% *}
 
+# writable DIRECTORY...: each is writable or can be created. Prints those that are not.
+writable() {
+  local directory nearest code=0
+  for directory; do
+    nearest=$directory
+    while [[ ! -e $nearest ]]; do nearest=$(dirname -- "$nearest"); done
+    [[ -d $nearest && -w $nearest ]] || { echo "$directory"; code=1; }
+  done
+  return $code
+}
+
+# on HOST COMMAND...
+on() {
+  if [[ $1 == "$name" ]]; then "${@:2}"; else $peer_ssh "$1" "$(printf '%q ' "${@:2}")"; fi
+}
+
+# listen HOST TOKEN: prints "listens NAME PORT", and answers connections with the token until its standard input ends. NAME is the one
+# that the host's libvirt tells the source of a migration. PORT is the last free one of migrations, because libvirt takes the first.
+listen() {
+  local program='port = 49215;
+    begin; servers = Socket.tcp_server_sockets(port); rescue Errno::EADDRINUSE; (port -= 1) < 49152 ? raise : retry; end;
+    name = `virsh --quiet --connect qemu:///system hostname 2>/dev/null`.split.first || Socket.gethostname;
+    Thread.new { Socket.accept_loop(servers) { |client| client.puts(ARGV[0]); client.close } };
+    puts "", "listens #{name} #{port}"; $stdout.flush; $stdin.read'
+  on "$1" ruby --disable-gems -rsocket -e "${program//$'\n'/}" "$2" 2>&1
+}
+
+# migrate SOURCE DESTINATION: connects as QEMU does in a live migration. Only a listener tells an open port from a firewall that rejects.
+migrate() {
+  local token="$message-$1-$2" line='' reason='' host port answer
+  # `read` keeps the coprocess alive after a failure: bash would close its output before the reason is read.
+  coproc { listen "$2" "$token"; exec >&-; read -r; }
+  until [[ $line == 'listens '* ]]; do
+    reason=$line
+    read -r line <&"${COPROC[0]}" || { echo "cannot listen on $2: $reason"; return 1; }
+  done
+  read -r _ host port <<<"$line"
+  answer=$(on "$1" env LC_ALL=C timeout 5 bash -c 'head -n 1 <"$0"' "/dev/tcp/$host/$port" 2>&1)
+  [[ $answer != *"$token"* ]] || return 0
+  reason=$(sed -n '\,^/dev/tcp/,{ s/.*: //p; q }' <<<"$answer")
+  echo "$host:$port: ${reason:-no answer of $2}"
+  return 1
+}
+
+export -f writable on listen migrate
+export name message peer_ssh=${ssh[*]}
+
 seconds=25
 probe uid id -u
 probe version sh -c 'dpkg-query -Wf "\${db:Status-Status} \${Version}" "$0" 2>/dev/null | grep ^installed ||
   rpm -q --qf "installed %{VERSION}" "$0" 2>/dev/null' opennebula-node-kvm
+probe remotes bash -c 'writable "$@"' - "$drivers_directory" ${state_directory:+"$state_directory"}
 probe libvirt virsh --quiet --connect qemu:///system uri
 probe virtualization test -c /dev/kvm -a -r /dev/kvm -a -w /dev/kvm
 probe ssh-to-front-end "${ssh[@]}" "$front_end" test -S /run/onepod/control
@@ -39,4 +87,12 @@ case $onegate_scheme in
     "/dev/tcp/$onegate_address/$onegate_port" ;;
   https) probe onegate bash -c 'exec 3<>"$0"' "/dev/tcp/$onegate_address/$onegate_port" ;;
 esac
+wait
+
+# A round of its own: sshd drops logins when more than ten are in progress.
+seconds=25
+for peer in $peers; do
+  probe "migration to $peer" bash -c 'migrate "$@"' - "$name" "$peer"
+  probe "migration from $peer" bash -c 'migrate "$@"' - "$peer" "$name"
+done
 wait

@@ -7,6 +7,7 @@ fn front_end() -> FrontEnd {
     FrontEnd {
         release: "7.4.0".to_owned(),
         uid: 9869,
+        directories: Directories::Packaged,
         hostname: "192.0.2.1".to_owned(),
         ssh: Some(("192.0.2.1".to_owned(), 22)),
         monitor_address: "192.0.2.1".to_owned(),
@@ -31,7 +32,8 @@ fn host(name: &str) -> Host {
 /// The rows that are not ok, for a healthy host with one other fact.
 fn findings(fact: &str, front_end: &FrontEnd) -> Vec<(Check, Verdict)> {
     let healthy = "uid|0|9869,version|0|installed 7.4.0-1,libvirt|0|,virtualization|0|,ssh-to-front-end|0|,to b|0|,from b|0|,\
-                   monitoring-tcp|0|,monitoring-udp|0|,onegate|0|";
+                   monitoring-tcp|0|,monitoring-udp|0|,onegate|0|,login-seconds|0|0.99,remotes|0|,migration to b|0|,\
+                   migration from b|0|";
     let lines = healthy.split(',').chain([fact]);
     let output: String = lines
         .map(|line| format!("onepod|{line}\n").replace('|', "\t"))
@@ -74,9 +76,26 @@ fn each_fault_fails_one_row_with_its_remedy() {
         ),
         ("monitoring-tcp|124|", Check::MonitoringTcp, "TCP port 4124"),
         ("monitoring-udp|1|", Check::MonitoringUdp, "UDP port 4124"),
+        (
+            "remotes|1|/var/lib/one-remotes-db",
+            Check::Remotes,
+            "oneadmin: /var/lib/one-remotes-db",
+        ),
+        (
+            "migration to b|1|b:49215: No route to host",
+            Check::Migration,
+            "49152 to 49215 from a to b",
+        ),
+        (
+            "migration from b|1|a:49215: Name or service not known",
+            Check::Migration,
+            "let b resolve",
+        ),
+        ("login-seconds|0|1.01", Check::Console, "UseDNS no"),
         ("onegate|1|", Check::Onegate, "192.0.2.1:5030"),
     ] {
-        let rows = findings(fact, &front_end());
+        let mut rows = findings(fact, &front_end());
+        rows.retain(|(_, verdict)| verdict.detail != "needs ssh-to-hosts");
         let has_remedy =
             |verdict: &Verdict| verdict.remedy.as_ref().is_some_and(|text| text.contains(remedy));
         assert!(

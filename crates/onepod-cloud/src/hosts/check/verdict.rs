@@ -7,6 +7,9 @@ use crate::hosts::{Driver, Host, HostName, HostState, NO_ADDRESS};
 /// oneadmin's uid in the vendor's packages.
 const VENDOR_UID: u32 = 9869;
 
+/// Sunstone connects to its ssh tunnel after this time, in seconds (`src/fireedge/src/server/utils/sshTunnel.js`, 7.0.0 to 7.4.0).
+const CONSOLE_TUNNEL_DELAY: f64 = 1.0;
+
 const JOIN: &str = "run the script of `onepod host join-script` on the host";
 
 /// `facts` has the output of ssh if the login has failed.
@@ -20,14 +23,17 @@ pub(super) fn of_probes(
     };
     vec![
         (Check::Ssh, login(facts.err(), &target.name)),
+        judge(Check::Console, &console),
         judge(Check::Uid, &|facts| uid(facts, front_end)),
         judge(Check::Version, &|facts| version(facts, &front_end.release)),
+        judge(Check::Remotes, &|facts| remotes(facts, front_end)),
         judge(Check::Libvirt, &libvirt),
         judge(Check::Virtualization, &|facts| {
             virtualization(facts, target.driver)
         }),
         judge(Check::SshToFrontEnd, &|facts| ssh_to_front_end(facts, front_end)),
         judge(Check::SshToHosts, &|facts| ssh_to_hosts(facts, target)),
+        judge(Check::Migration, &|facts| migration(facts, target)),
         judge(Check::MonitoringTcp, &|facts| {
             monitoring(facts.get("monitoring-tcp"), "TCP", front_end)
         }),
@@ -103,6 +109,25 @@ fn login(error: Option<&str>, name: &HostName) -> Verdict {
     failed(output.trim().lines().next_back().unwrap_or_default(), remedy)
 }
 
+fn console(facts: &Facts) -> Verdict {
+    let Ok(Ok(seconds)) = facts.get("login-seconds").map(str::parse::<f64>) else {
+        return skipped("ssh has not reported the time of its login");
+    };
+    let detail = format!("the ssh login takes {seconds:.2} s");
+    if seconds <= CONSOLE_TUNNEL_DELAY {
+        return ok(detail);
+    }
+    Verdict {
+        result: Outcome::Warning,
+        ..failed(
+            format!(
+                "{detail}, and Sunstone waits only {CONSOLE_TUNNEL_DELAY} s for its tunnel: consoles show \"Disconnected\""
+            ),
+            "set `UseDNS no` and `GSSAPIAuthentication no` in the host's sshd, and see how long the pod takes to resolve the host's name",
+        )
+    }
+}
+
 fn uid(facts: &Facts, front_end: &FrontEnd) -> Verdict {
     let (Ok(text) | Err(text)) = facts.get("uid");
     // Some platforms choose the pod's uid.
@@ -137,12 +162,25 @@ fn version(facts: &Facts, release: &str) -> Verdict {
     )
 }
 
+fn remotes(facts: &Facts, front_end: &FrontEnd) -> Verdict {
+    let Err(directories) = facts.get("remotes") else {
+        return ok(front_end.directories.drivers());
+    };
+    if front_end.directories.state().is_some() && version(facts, &front_end.release).result != Outcome::Ok {
+        return skipped("needs the node package of the front-end's release");
+    }
+    failed(
+        format!("oneadmin cannot write to {directories}"),
+        format!("run `mkdir -p {directories}` and `chown -R oneadmin: {directories}` on the host"),
+    )
+}
+
 fn libvirt(facts: &Facts) -> Verdict {
     match facts.get("libvirt") {
         Ok(_) => ok("qemu:///system"),
         Err(error) => failed(
             error,
-            format!("{JOIN}, and see `systemctl status libvirtd` there"),
+            format!("{JOIN}, and see `systemctl status libvirtd virtqemud` there"),
         ),
     }
 }
@@ -198,6 +236,31 @@ fn ssh_to_hosts(facts: &Facts, target: &Target) -> Verdict {
     }
     let peers: Vec<String> = target.peers.iter().map(ToString::to_string).collect();
     ok(format!("to and from {}", peers.join(", ")))
+}
+
+fn migration(facts: &Facts, target: &Target) -> Verdict {
+    let logins = ssh_to_hosts(facts, target);
+    match logins.result {
+        Outcome::Failed => return skipped("needs ssh-to-hosts"),
+        Outcome::Skipped => return logins,
+        Outcome::Ok | Outcome::Warning => {}
+    }
+    let mut verdict = ok(format!("ports and names, {}", logins.detail));
+    for peer in &target.peers {
+        for (probe, from, to) in [("to", &target.name, peer), ("from", peer, &target.name)] {
+            match facts.get(&format!("migration {probe} {peer}")) {
+                Ok(_) => {}
+                Err(error) if error.starts_with("cannot listen") => verdict = skipped(error),
+                Err(error) => {
+                    let remedy = format!(
+                        "allow TCP ports 49152 to 49215 from {from} to {to}, and let {from} resolve what `virsh hostname` prints on {to}"
+                    );
+                    return failed(format!("from {from} to {to}: {error}"), remedy);
+                }
+            }
+        }
+    }
+    verdict
 }
 
 fn monitoring(fact: Result<&str, &str>, protocol: &str, front_end: &FrontEnd) -> Verdict {

@@ -4,7 +4,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use onepod_cloud::hosts::check::{Check, Target};
+use onepod_cloud::hosts::check::{Check, Outcome, Target};
 use onepod_cloud::hosts::register::{self, RegisterError};
 use onepod_cloud::hosts::{Host, HostName, HostState, NO_ADDRESS};
 use onepod_os::format;
@@ -50,6 +50,12 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let mut rows = cloud.check(&target, options, paths).await;
     // The state is what this command is about to repair.
     rows.retain(|row| row.check != Check::State);
+    // Guests run without live migration, so it does not keep a host out.
+    for row in &mut rows {
+        if (row.check, row.verdict.result) == (Check::Migration, Outcome::Failed) {
+            row.verdict.result = Outcome::Warning;
+        }
+    }
     print(&table(&rows));
     if has_failure(&rows) {
         return Err(format!(

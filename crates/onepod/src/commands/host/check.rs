@@ -153,6 +153,7 @@ pub(super) fn table(rows: &[Row]) -> String {
         let result = match verdict.result {
             Outcome::Ok => coloured("ok", Colour::Good),
             Outcome::Failed => coloured("failed", Colour::Bad),
+            Outcome::Warning => coloured("warning", Colour::Warn),
             Outcome::Skipped => coloured("skipped", Colour::Dim),
         };
         table.push([cell(host), cell(check.name()), result, cell(&verdict.detail)]);
