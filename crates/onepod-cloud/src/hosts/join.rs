@@ -33,7 +33,7 @@ impl FromStr for PublicUrl {
     }
 }
 
-/// Where the node package comes from.
+/// Where the node package comes from, and what the script leaves alone.
 #[derive(Debug, clap::Args)]
 pub struct NodePackage {
     /// A mirror of the apt or dnf repository for the host's distribution [default: the vendor's]
@@ -45,6 +45,12 @@ pub struct NodePackage {
     /// Replace a node package of an older release; otherwise the script refuses such a host
     #[arg(long)]
     upgrade: bool,
+    /// Set up only keys and ssh, on a host that already has the node package [default: on distributions other than Debian, Ubuntu and the RHEL family]
+    #[arg(long, conflicts_with_all = ["repository", "repository_key", "upgrade"])]
+    ssh_only: bool,
+    /// Do not open the ports of live migrations in firewalld
+    #[arg(long)]
+    keep_firewall: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -70,13 +76,16 @@ pub fn script(
     let host_key = host_key
         .filter(|_| !public_keys.is_empty())
         .ok_or(JoinError::NoKeys)?;
+    let yes_or_no = |flag| if flag { "yes" } else { "no" };
     Ok(with_variables(
         include_str!("join/join.sh"),
         &[
             ("release", release),
             ("repository", package.repository.as_ref().map_or("", |url| &url.0)),
             ("repository_key", &package.repository_key.0),
-            ("upgrade", if package.upgrade { "yes" } else { "no" }),
+            ("upgrade", yes_or_no(package.upgrade)),
+            ("ssh_only", yes_or_no(package.ssh_only)),
+            ("keep_firewall", yes_or_no(package.keep_firewall)),
             ("front_end", settings.hostname()),
             ("address", address),
             ("port", &advertised.ssh_port.to_string()),

@@ -1,6 +1,7 @@
 //! Scenarios with hypervisors: two hosts with systemd, sshd and libvirt, which `scripts/hypervisors` runs beside the cluster's node.
 
 mod console;
+mod distributions;
 mod drivers;
 mod guest;
 mod joining;

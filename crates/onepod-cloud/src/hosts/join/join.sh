@@ -11,13 +11,18 @@ repository=${ONE_REPOSITORY:-$repository}
 repository_key=${ONE_REPOSITORY_KEY:-$repository_key}
 vendor=https://downloads.opennebula.io/repo/$release
 package=opennebula-node-kvm
+datastores=/var/lib/one/datastores
+migration_ports=49152-49215/tcp
+virtqemud_units='virtqemud.service virtqemud.socket virtqemud-ro.socket virtqemud-admin.socket'
+other_modular_daemons='virtinterfaced virtnetworkd virtnodedevd virtnwfilterd virtproxyd virtsecretd virtstoraged'
 
-fail() { echo "join: $*" >&2; exit 1; }
+warn() { echo "join: $*" >&2; }
+fail() { warn "$@"; exit 1; }
 has() { command -v "$1" >/dev/null; }
 # write FILE LINE...
 write() { file=$1; shift; printf '%s\n' "$@" | cmp -s - "$file" || printf '%s\n' "$@" >"$file"; }
 # append FILE TEXT: on a line of its own.
-append() { [ -z "$(tail -c1 "$1")" ] || echo >>"$1"; printf '%s\n' "$2" >>"$1"; }
+append() { [ ! -s "$1" ] || [ -z "$(tail -c1 "$1")" ] || echo >>"$1"; printf '%s\n' "$2" >>"$1"; }
 
 # add_source FILE LINE...: the file is restored if the installation fails.
 add_source() {
@@ -52,27 +57,37 @@ install_rpm() {
     dnf -y install "https://dl.fedoraproject.org/pub/epel/epel-release-latest-$major.noarch.rpm"
   if has crb; then crb enable; fi
   dnf -y install "$package-$release"
+  # RHEL 10 has moved the modules that filter the guests' traffic into this package.
+  modules=kernel-modules-extra-$(uname -r)
+  [ "$major" -lt 10 ] || dnf -y install "$modules" || warn "cannot install $modules, which security groups need"
 }
 
-configure_libvirt() {
-  for group in kvm libvirt; do
-    if getent group $group >/dev/null && ! id -Gn oneadmin | grep -qw $group; then usermod -aG $group oneadmin; fi
-  done
-  # libvirt refuses migrations between machines with the same UUID, as clones have.
-  if ! grep -q '^host_uuid' /etc/libvirt/libvirtd.conf; then
-    append /etc/libvirt/libvirtd.conf "host_uuid = \"$(cat /proc/sys/kernel/random/uuid)\""
-    restart=yes
-  fi
-  profile=/etc/apparmor.d/abstractions/libvirt-qemu
-  [ ! -f $profile ] || grep -qF /var/lib/one/datastores/ $profile || append $profile '  /var/lib/one/datastores/** rwk,'
-  # The package configures libvirtd, not the modular daemon.
-  if has virtqemud; then systemctl mask --now virtqemud.service virtqemud.socket virtqemud-ro.socket virtqemud-admin.socket; fi
-  systemctl enable libvirtd
-  runuser -u oneadmin -- virsh -c qemu:///system version >/dev/null 2>&1 || restart=yes
-  [ $restart = no ] || systemctl restart libvirtd
+# Sets "format" and "repository". "format" stays empty on a distribution for which this script cannot install packages.
+read_distribution() {
+  ID=unknown ID_LIKE='' VERSION_ID='' format='' default=''
+  [ ! -r /etc/os-release ] || . /etc/os-release
+  major=${VERSION_ID%%.*}
+  case "$ID $ID_LIKE" in
+    'debian '*) format=deb default=$vendor/Debian/$major ;;
+    'ubuntu '*) format=deb default=$vendor/Ubuntu/$VERSION_ID ;;
+    'rhel '*) format=rpm default=$vendor/RedHat/$major/\$basearch ;;
+    *' '*rhel*) format=rpm default=$vendor/AlmaLinux/$major/\$basearch ;;
+  esac
+  repository=${repository:-$default}
+}
+
+install_package() {
+  installed=$("installed_$format")
+  [ "${installed%%-*}" != "$release" ] || return 0
+  [ -z "$installed" ] || [ "$upgrade" = yes ] ||
+    fail "$package $installed is installed, but the front-end has $release: see --upgrade. Nothing was changed"
+  "install_$format"
+  trap - EXIT
+  restart=yes
 }
 
 configure_ssh() {
+  mkdir -p /etc/ssh/ssh_config.d
   write /etc/ssh/opennebula_known_hosts "$front_end $host_key"
   write /etc/ssh/ssh_config.d/opennebula.conf "Match localuser oneadmin originalhost $front_end" \
     "  HostName $address" "  Port $port" "  HostKeyAlias $front_end" '  UserKnownHostsFile /etc/ssh/opennebula_known_hosts' \
@@ -81,7 +96,127 @@ configure_ssh() {
   # shellcheck disable=SC2016
   printf '%s\n' "$public_keys" | runuser -u oneadmin -- sh -ec 'umask 077; mkdir -p ~/.ssh; cd ~/.ssh
     while read -r key; do grep -qsF "$key" authorized_keys || printf "\n%s\n" "$key" >>authorized_keys; done'
-  if has restorecon; then restorecon -R /var/lib/one/.ssh; fi
+  if has restorecon; then restorecon -R ~oneadmin/.ssh; fi
+  # The file is not needed to reach a front-end by its address on port 22.
+  [ "$front_end:$port" = "$address:22" ] || runuser -u oneadmin -- ssh -TG "$front_end" | grep -qi '^hostkeyalias ' ||
+    fail "ssh does not read /etc/ssh/ssh_config.d/opennebula.conf: make \"Include /etc/ssh/ssh_config.d/*.conf\" the first line of" \
+      "/etc/ssh/ssh_config, and run this script again"
+}
+
+# Also in permissive mode, so that guests still start when the host enforces later.
+configure_selinux() {
+  [ "$format" = rpm ] && has selinuxenabled && selinuxenabled || return 0
+  has semanage || dnf -y install policycoreutils-python-utils
+  runuser -u oneadmin -- mkdir -p $datastores
+  semanage fcontext --list --locallist | grep -qF "$datastores(/.*)? " || semanage fcontext --add --type virt_image_t "$datastores(/.*)?"
+  # RHEL's policy lets the disks of running guests keep the labels that libvirt gave them. Debian's would reset them.
+  restorecon -R $datastores
+  semanage boolean --list --locallist | grep -q '^virt_use_nfs .* on)' || setsebool -P virt_use_nfs on
+}
+
+# Opens the ports of live migrations in the zone that faces the front-end. Consoles need no port: Sunstone tunnels them over ssh.
+configure_firewalld() {
+  [ "$keep_firewall" = no ] && has firewall-cmd || return 0
+  interface=$(ip route get "$(getent ahosts "$address" | awk '{ print $1; exit }')" 2>/dev/null | sed -n 's/.* dev \([^ ]*\).*/\1/p')
+  if firewall-cmd --state >/dev/null 2>&1; then
+    # Both configurations are changed, because a reload would drop the rules that others have added at run time.
+    set -- firewall-cmd 'firewall-cmd --permanent'
+  elif systemctl --quiet is-enabled firewalld; then
+    set -- firewall-offline-cmd
+  else
+    return 0
+  fi
+  zone=$($1 --get-zone-of-interface="$interface" 2>/dev/null) || zone=$($1 --get-default-zone)
+  for tool; do
+    $tool --zone="$zone" --query-port=$migration_ports >/dev/null || $tool --zone="$zone" --add-port=$migration_ports >/dev/null
+  done
+  echo "join: firewalld allows $migration_ports in the zone $zone, for live migrations"
+}
+
+is_loaded() { [ "$(systemctl show --property=LoadState --value "$1")" = loaded ]; }
+is_running() { systemctl --quiet is-active "$1.service" "$1.socket"; }
+is_configured() { grep -qs '^unix_sock_group.*oneadmin' "/etc/libvirt/$1.conf"; }
+is_enabled() { systemctl --quiet is-enabled "$1.service" "$1.socket"; }
+libvirt_answers() { answer=$(runuser -u oneadmin -- timeout 60 virsh --connect qemu:///system version 2>&1); }
+
+# libvirt runs either as modular daemons or as the monolithic libvirtd, and the node package's choice depends on its release and on
+# the distribution. Prints the daemon that runs, else the one that the package has configured, else the one that starts at boot.
+libvirt_daemon() {
+  for condition in is_running is_configured is_enabled; do
+    for daemon in virtqemud libvirtd; do
+      if is_loaded $daemon.service && $condition $daemon; then echo $daemon; return; fi
+    done
+  done
+  if has virtqemud; then echo virtqemud; else echo libvirtd; fi
+}
+
+# The two kinds of daemon stop each other, so only one kind may start at boot.
+disable_daemon() {
+  for unit in "$1.service" "$1.socket" "$1-ro.socket" "$1-admin.socket"; do
+    if systemctl --quiet is-enabled "$unit" 2>/dev/null; then systemctl disable --now "$unit"; fi
+  done
+}
+
+enable_virtqemud() {
+  # shellcheck disable=SC2086
+  systemctl unmask $virtqemud_units
+  disable_daemon libvirtd
+  systemctl enable virtqemud.service
+  for name in virtqemud virtqemud-ro $other_modular_daemons; do
+    if is_loaded "$name.socket"; then systemctl enable --now "$name.socket"; fi
+  done
+}
+
+enable_libvirtd() {
+  if has virtqemud; then
+    # shellcheck disable=SC2086
+    systemctl mask --now $virtqemud_units
+    for name in $other_modular_daemons; do disable_daemon "$name"; done
+    # virsh prefers these sockets to libvirtd's, even when nothing listens on them.
+    rm -f /run/libvirt/virtqemud-sock /run/libvirt/virtqemud-sock-ro /run/libvirt/virtqemud-admin-sock
+  fi
+  systemctl enable libvirtd.service
+}
+
+configure_libvirt() {
+  for group in kvm libvirt; do
+    if getent group $group >/dev/null && ! id -Gn oneadmin | grep -qw $group; then usermod -aG $group oneadmin; fi
+  done
+  daemon=$(libvirt_daemon)
+  # libvirt refuses migrations between machines with the same UUID, as clones have.
+  if ! grep -qs '^host_uuid' "/etc/libvirt/$daemon.conf"; then
+    append "/etc/libvirt/$daemon.conf" "host_uuid = \"$(cat /proc/sys/kernel/random/uuid)\""
+    restart=yes
+  fi
+  profile=/etc/apparmor.d/abstractions/libvirt-qemu
+  [ ! -f $profile ] || grep -qF $datastores/ $profile || append $profile "  $datastores/** rwk,"
+  "enable_$daemon"
+  [ $restart = no ] && libvirt_answers || systemctl restart "$daemon.service" ||
+    fail "libvirt does not start: see \"journalctl --unit $daemon\", and run this script again"
+}
+
+join_fully() {
+  restart=no
+  install_package
+  configure_ssh
+  configure_selinux
+  configure_firewalld
+  configure_libvirt
+  libvirt_answers || fail "libvirt does not answer oneadmin: see \"journalctl --unit $daemon\", and run this script again. virsh says: $answer"
+  echo "join: this host is ready for OpenNebula $release, with $daemon. Next, on the front-end: onepod host add NAME"
+}
+
+# join_ssh_only REASON
+join_ssh_only() {
+  id oneadmin >/dev/null 2>&1 ||
+    fail "$1, and the user oneadmin does not exist: install $package $release yourself, and run this script again. Nothing was changed"
+  configure_ssh
+  echo "join: keys and ssh are set up. $package $release, libvirt, SELinux and the firewall are left to you, because $1"
+  if libvirt_answers; then
+    echo "join: libvirt answers. Next, on the front-end: onepod host add NAME"
+  else
+    warn "this host cannot run guests yet, because libvirt does not answer oneadmin. virsh says: $answer"
+  fi
 }
 
 main() {
@@ -89,28 +224,14 @@ main() {
   export PATH="$PATH:/usr/sbin:/sbin"
   umask 022
   cd /
-  ID=unknown ID_LIKE='' VERSION_ID='' restart=no
-  [ ! -r /etc/os-release ] || . /etc/os-release
-  major=${VERSION_ID%%.*}
-  case "$ID $ID_LIKE" in
-    'debian '*) format=deb default=$vendor/Debian/$major ;;
-    'ubuntu '*) format=deb default=$vendor/Ubuntu/$VERSION_ID ;;
-    'rhel '*) format=rpm default=$vendor/RedHat/$major/\$basearch ;;
-    *' '*rhel*) format=rpm default=$vendor/AlmaLinux/$major/\$basearch ;;
-    *) fail "the distribution \"$ID\" is not supported: use Debian, Ubuntu or one of the RHEL family. Nothing was changed" ;;
-  esac
-  repository=${repository:-$default}
-  installed=$(installed_$format)
-  if [ "${installed%%-*}" != "$release" ]; then
-    [ -z "$installed" ] || [ "$upgrade" = yes ] ||
-      fail "$package $installed is installed, but the front-end has $release: see --upgrade. Nothing was changed"
-    install_$format
-    trap - EXIT
-    restart=yes
+  read_distribution
+  if [ "$ssh_only" = yes ]; then
+    join_ssh_only "the script was made with --ssh-only"
+  elif [ -z "$format" ]; then
+    join_ssh_only "this script installs no packages on the distribution \"$ID\""
+  else
+    join_fully
   fi
-  configure_libvirt
-  configure_ssh
-  echo "join: this host is ready for OpenNebula $release. Next, on the front-end: onepod host add NAME"
 }
 
 # Nothing runs until the whole script has arrived.

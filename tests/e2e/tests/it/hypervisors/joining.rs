@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{Pod, Service};
 use serde_json::{Value, json};
 use support::process::{Output, output};
 
-use super::{Host, Hosts};
+use super::{Host, Hosts, distributions};
 use crate::cluster::until;
 use crate::release::{FRONT_END, Release, scenario};
 use crate::shell::Shell;
@@ -53,6 +53,10 @@ fn join_add_check() -> Result<()> {
         release.step("the script again changes nothing", |_| {
             expect_unchanged(first, || first.run(&script).map(drop))
         })?;
+        release.step("SUSE gets keys and ssh", |_| distributions::suse(first, &script))?;
+        release.step("libvirt refuses oneadmin", |_| {
+            distributions::silent_libvirt(first, &script)
+        })?;
         release.step("names with shell characters", |release| bad_names(release, shell))?;
         release.step("no /dev/kvm", |release| {
             expect_refusal(release, shell, first, "kvm", "virtualization")
@@ -85,6 +89,13 @@ fn join_add_check() -> Result<()> {
         release.step("add the second host", |release| {
             add(release, shell, second)?;
             expect_all_ok(shell, "", 2)
+        })?;
+        release.step(
+            "a slow login, and a name that the other host does not resolve",
+            |_| warnings(shell, &hosts),
+        )?;
+        release.step("a host like AlmaLinux", |_| {
+            distributions::rhel(shell, second, &script)
         })?;
         release.step("change to node ports, and join again", |release| {
             // The tutorial has the default ports, and may run at the same time.
@@ -119,6 +130,12 @@ fn faults(hosts: &Hosts) -> Vec<Fault> {
         // A bad checksum: as behind a firewall, the packets vanish and the sender gets no error.
         blocked("monitoring-udp", "output", "udp dport 4124 ip checksum set 0"),
         blocked("onegate", "output", "tcp dport 5030 reject with tcp reset"),
+        Fault {
+            name: "the directory of the drivers belongs to root".to_owned(),
+            check: "remotes",
+            inject: "mkdir /var/tmp/one".to_owned(),
+            repair: "rmdir /var/tmp/one".to_owned(),
+        },
         Fault {
             name: "a changed host key".to_owned(),
             check: "ssh",
@@ -181,6 +198,23 @@ fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
     host.run("mv /usr/bin/ruby.good /usr/bin/ruby").map(drop)
 }
 
+/// Neither keeps `add` from succeeding.
+fn warnings(shell: &Shell, hosts: &Hosts) -> Result<()> {
+    let (first, second) = (&hosts.first, &hosts.second);
+    first.run("sed -i.good /kvm-2/d /etc/hosts")?;
+    first.run("sed -i.good '1i account optional pam_exec.so /bin/sleep 1' /etc/pam.d/sshd")?;
+    let output = onepod_host(shell, &format!("add {}", first.address))?.success()?;
+    first.run("mv /etc/hosts.good /etc/hosts && mv /etc/pam.d/sshd.good /etc/pam.d/sshd")?;
+    for (check, detail) in [
+        ("console", "Disconnected"),
+        ("migration", &format!("to {}: kvm-2:", second.address)),
+    ] {
+        let is_warning = |line: &str| [check, "warning", detail].iter().all(|part| line.contains(part));
+        ensure!(output.lines().any(is_warning), "{output}");
+    }
+    Ok(())
+}
+
 fn unknown_distribution(host: &Host, script: &str) -> Result<()> {
     host.run("mv /etc/os-release /root && printf 'ID=plan9\\nVERSION_ID=4\\n' >/etc/os-release")?;
     expect_script_error(host, script, "plan9")?;
@@ -235,8 +269,12 @@ fn expect_refusal(release: &Release, shell: &Shell, host: &Host, driver: &str, c
 fn expect_all_ok(shell: &Shell, arguments: &str, hosts: usize) -> Result<()> {
     let (code, rows) = run_checks(shell, arguments)?;
     let checked = rows.iter().filter(|row| row["check"] == "ssh").count();
-    // The driver qemu needs no hardware virtualization.
-    let is_ok = |row: &Value| row["result"] == "ok" || row["check"] == "virtualization";
+    // The driver qemu needs no hardware virtualization, and logins are slow while other tests run.
+    let is_ok = |row: &Value| {
+        row["result"] == "ok"
+            || row["check"] == "virtualization"
+            || (row["check"] == "console" && row["result"] == "warning")
+    };
     ensure!(
         code == 0 && checked == hosts && rows.iter().all(is_ok),
         "exit code {code}: {rows:?}"
@@ -252,7 +290,7 @@ fn expect_script_error(host: &Host, script: &str, reason: &str) -> Result<()> {
     })
 }
 
-fn expect_unchanged(host: &Host, action: impl FnOnce() -> Result<()>) -> Result<()> {
+pub(super) fn expect_unchanged(host: &Host, action: impl FnOnce() -> Result<()>) -> Result<()> {
     host.run(&format!("({SNAPSHOT}) >/run/before"))?;
     action()?;
     host.run(&format!("({SNAPSHOT}) | diff /run/before -")).map(drop)
@@ -262,7 +300,7 @@ fn is_registered(release: &Release, host: &Host) -> Result<bool> {
     Ok(release.exec(&["onehost", "list"])?.contains(&host.address))
 }
 
-fn run_checks(shell: &Shell, arguments: &str) -> Result<(i32, Vec<Value>)> {
+pub(super) fn run_checks(shell: &Shell, arguments: &str) -> Result<(i32, Vec<Value>)> {
     let output = onepod_host(shell, &format!("check {arguments} --json"))?;
     Ok((
         output.code,
@@ -271,7 +309,7 @@ fn run_checks(shell: &Shell, arguments: &str) -> Result<(i32, Vec<Value>)> {
 }
 
 /// Through kubectl, which reports the exit code.
-fn onepod_host(shell: &Shell, arguments: &str) -> Result<Output> {
+pub(super) fn onepod_host(shell: &Shell, arguments: &str) -> Result<Output> {
     output(&mut shell.command(&format!(
         "kubectl --namespace opennebula exec {FRONT_END} -- onepod host {arguments}"
     ))?)

@@ -1,0 +1,65 @@
+//! The join script on hosts that differ from plain Debian. Each is a Debian host that has joined, and is then changed.
+
+use anyhow::{Context as _, Result, ensure};
+
+use super::Host;
+use super::joining::{expect_unchanged, onepod_host, run_checks};
+use crate::shell::Shell;
+
+/// The node package was installed by hand. The script must bring back the same keys and ssh settings, and change nothing else.
+pub(super) fn suse(host: &Host, script: &str) -> Result<()> {
+    expect_unchanged(host, || {
+        host.run(
+            "rm -r /etc/ssh/ssh_config.d /etc/ssh/opennebula_known_hosts /var/lib/one/.ssh/authorized_keys && mv /etc/os-release /root
+             printf '%s\\n' ID=opensuse-leap 'ID_LIKE=\"suse opensuse\"' VERSION_ID=16.0 >/etc/os-release",
+        )?;
+        let output = host.run(script)?;
+        ensure!(
+            output.contains("keys and ssh are set up") && output.contains("libvirt answers"),
+            "{output}"
+        );
+        host.run("mv /root/os-release /etc").map(drop)
+    })
+}
+
+/// libvirt starts, but demands a password.
+pub(super) fn silent_libvirt(host: &Host, script: &str) -> Result<()> {
+    const FILE: &str = "/etc/libvirt/libvirtd.conf";
+    host.run(&format!(
+        "sed -i.good -e /^auth_unix_rw/d -e '1i auth_unix_rw = \"sasl\"' {FILE} && systemctl restart libvirtd"
+    ))?;
+    let error = host.run(script).err().context("the script succeeds")?;
+    ensure!(
+        format!("{error:#}").contains("libvirt does not answer"),
+        "{error:#}"
+    );
+    host.run(&format!("mv {FILE}.good {FILE} && systemctl restart libvirtd"))
+        .map(drop)
+}
+
+/// `scripts/rhel-host` says which parts are real. The host stays like this.
+pub(super) fn rhel(shell: &Shell, host: &Host, script: &str) -> Result<()> {
+    host.run(include_str!("../../../scripts/rhel-host"))?;
+    host.run(&onepod_host(shell, "join-script --keep-firewall")?.success()?)?;
+    let (code, mut rows) = run_checks(shell, &host.address)?;
+    rows.retain(|row| row["result"] == "failed");
+    ensure!(
+        code == 1 && rows.len() == 1 && rows[0]["check"] == "migration",
+        "{rows:?}"
+    );
+
+    host.run(script)?;
+    expect_unchanged(host, || host.run(script).map(drop))?;
+    host.run(
+        "set -ex
+         systemctl is-active virtqemud
+         systemctl is-enabled virtqemud
+         uuid=$(grep ^host_uuid /etc/libvirt/virtqemud.conf | grep -oE '[-0-9a-f]{36}')
+         virsh --connect qemu:///system capabilities | grep $uuid
+         grep '^/var/lib/one/datastores.*:virt_image_t:' /etc/selinux/fcontext
+         grep -x /var/lib/one/datastores /run/labelled
+         grep '^virt_use_nfs' /etc/selinux/boolean
+         firewall-cmd --permanent --zone=work --query-port=49152-49215/tcp",
+    )
+    .map(drop)
+}
