@@ -4,9 +4,13 @@
 # Settings of the official image; MYSQL_… also works for MARIADB_…, and NAME_FILE for each NAME:
 #   MARIADB_ROOT_PASSWORD, MARIADB_RANDOM_ROOT_PASSWORD or MARIADB_ALLOW_EMPTY_ROOT_PASSWORD: one is required
 #   MARIADB_ROOT_HOST (%)  MARIADB_DATABASE  MARIADB_USER  MARIADB_PASSWORD
-#   MARIADB_AUTO_UPGRADE   ignored: there is only one version
-# They are used only at the first start. Files in /docker-entrypoint-initdb.d are an error.
+#   MARIADB_AUTO_UPGRADE   creates the health check's user if its file is missing; there is no older version to upgrade
+# Files in /docker-entrypoint-initdb.d are an error.
+#
+# As in the official image, a start is the first one only while the folder "mysql" is missing. If that start is interrupted, no later
+# one creates the user or the database.
 set -euo pipefail
+shopt -s inherit_errexit
 
 data=/var/lib/mysql
 log() { echo "entrypoint: $*" >&2; }
@@ -39,34 +43,37 @@ text() { local v=${1//\\/\\\\}; printf "'%s'" "${v//\'/\'\'}"; }
 identifier() { printf '\140%s\140' "${1//\`/\`\`}"; } # 140: a backtick
 secret() { head -c 24 /dev/urandom | base64 | tr -d '/+=\n'; }
 
-# Prints the SQL of the first start, one statement per line, as the bootstrap mode requires.
-statements() {
-  local root host user password database check
+# Prints the SQL for the health check's user, and writes its login.
+health_check_user() {
+  local host password
+  password=$(secret)
+  (umask 077 && printf '[client]\nuser=healthcheck\npassword=%s\n' "$password" >$data/.my-healthcheck.cnf)
+  for host in localhost 127.0.0.1 ::1; do
+    echo "CREATE OR REPLACE USER healthcheck@$(text "$host") IDENTIFIED BY $(text "$password");"
+  done
+}
+
+# Prints the SQL for root, the database and its user.
+accounts() {
+  local root host user password database
   root=$(setting ROOT_PASSWORD)
   host=$(setting ROOT_HOST %)
   database=$(setting DATABASE)
   user=$(setting USER)
   password=$(setting PASSWORD)
-  if [[ -z $root ]]; then
-    if [[ -n $(setting RANDOM_ROOT_PASSWORD) ]]; then
-      root=$(secret)
-    elif [[ -z $(setting ALLOW_EMPTY_ROOT_PASSWORD) ]]; then
-      die "the database is empty: set MARIADB_ROOT_PASSWORD, MARIADB_RANDOM_ROOT_PASSWORD or MARIADB_ALLOW_EMPTY_ROOT_PASSWORD"
-    fi
+  if [[ -n $(setting RANDOM_ROOT_PASSWORD) ]]; then
+    root=$(secret)
+  elif [[ -z $root && -z $(setting ALLOW_EMPTY_ROOT_PASSWORD) ]]; then
+    die "the database is empty: set MARIADB_ROOT_PASSWORD, MARIADB_RANDOM_ROOT_PASSWORD or MARIADB_ALLOW_EMPTY_ROOT_PASSWORD"
   fi
   [[ -z $user || -n $password ]] || die "MARIADB_USER needs MARIADB_PASSWORD"
-  check=$(secret)
-  (umask 077 && printf '[client]\nuser=healthcheck\npassword=%s\n' "$check" >$data/.my-healthcheck.cnf)
 
-  echo "FLUSH PRIVILEGES;"
+  echo "DROP USER IF EXISTS root@'127.0.0.1', root@'::1';"
   echo "ALTER USER root@localhost IDENTIFIED BY $(text "$root");"
   if [[ $host != localhost ]]; then
     echo "CREATE USER root@$(text "$host") IDENTIFIED BY $(text "$root");"
     echo "GRANT ALL ON *.* TO root@$(text "$host") WITH GRANT OPTION;"
   fi
-  for host in localhost 127.0.0.1 ::1; do
-    echo "CREATE USER healthcheck@$(text "$host") IDENTIFIED BY $(text "$check");"
-  done
   [[ -z $database ]] || echo "CREATE DATABASE IF NOT EXISTS $(identifier "$database");"
   if [[ -n $user ]]; then
     echo "CREATE USER $(text "$user")@'%' IDENTIFIED BY $(text "$password");"
@@ -74,21 +81,18 @@ statements() {
   fi
 }
 
-# An interrupted start leaves the mark, and the next one starts from scratch.
+# initialize SERVER [OPTION...]: the options apply here too, so that the database gets the server's character set.
 initialize() {
-  local sql mark=$data/.initializing
-  if [[ -e $mark ]]; then
-    log "the first start was interrupted: initializing again"
-    find $data -mindepth 1 -maxdepth 1 ! -name .initializing -exec rm -rf {} +
-  elif [[ -d $data/mysql ]]; then
+  local sql=
+  if [[ ! -d $data/mysql ]]; then
+    log "initializing the database"
+    sql=$(accounts)
+    mariadb-install-db --datadir=$data --skip-test-db --auth-root-authentication-method=normal --skip-name-resolve --skip-log-bin >/dev/null
+  elif [[ -e $data/.my-healthcheck.cnf || ${MARIADB_AUTO_UPGRADE:-0} == 0 ]]; then
     return 0
   fi
-  touch $mark
-  log "initializing the database"
-  sql=$(statements)
-  mariadb-install-db --datadir=$data --skip-test-db --auth-root-authentication-method=normal --skip-name-resolve --skip-log-bin >/dev/null
-  mariadbd --bootstrap --skip-log-bin <<<"$sql"
-  rm $mark
+  # The bootstrap mode needs one statement per line.
+  printf '%s\n' "FLUSH PRIVILEGES;" "$(health_check_user)" "$sql" | "$@" --bootstrap --skip-log-bin
 }
 
 [[ ${1:-} != -* ]] || set -- mariadbd "$@"
@@ -96,8 +100,8 @@ initialize() {
 [[ -z $(find /docker-entrypoint-initdb.d -type f -print -quit 2>/dev/null) ]] ||
   die "this stand-in for the official image does not run the files in /docker-entrypoint-initdb.d: remove them"
 if (($(id -u) == 0)); then # like the official image: root only changes the owner of the volume
-  chown 999:999 $data /run/mysqld
+  chown --recursive 999:999 $data /run/mysqld
   exec setpriv --reuid 999 --regid 999 --clear-groups "$0" "$@"
 fi
-initialize
+initialize "$@"
 exec "$@"

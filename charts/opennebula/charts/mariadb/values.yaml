@@ -15,6 +15,7 @@ global:
 
 image:
   registry: docker.io
+  # The official image, or one with its docker-entrypoint.sh and healthcheck.sh.
   # @schema notEmpty
   repository: library/mariadb
   # A long-term support series.

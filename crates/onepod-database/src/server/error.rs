@@ -116,7 +116,8 @@ impl MySqlError {
             ),
             Self::HostNotAllowed => format!(
                 "the server does not accept \"{user}\" from this pod's address; create the user for '%' or for the pod \
-                 network, and flush blocked hosts"
+                 network, and flush blocked hosts. If the server is a new container of MariaDB, see \"An interrupted first start\" in \
+                 docs/databases.md"
             ),
             Self::Tls(error) | Self::Other(error) => error.clone(),
         };

@@ -21,6 +21,7 @@ mod clock;
 mod credentials;
 mod dashboards;
 mod database;
+mod database_image;
 mod declared;
 mod drivers;
 mod encryption;

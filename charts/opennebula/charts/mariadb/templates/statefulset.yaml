@@ -96,6 +96,12 @@ spec:
         - name: mariadb
           image: {{ include "mariadb.image" (dict "root" . "image" .Values.image) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command:
+            - bash
+            - -c
+            - |
+              {{- .Files.Get "files/start.sh" | trim | nindent 14 }}
+            - start.sh
           args:
             # Ignores the file system's lost+found.
             - --ignore-db-dirs=lost+found
