@@ -63,6 +63,8 @@ pub(super) fn for_server(file: &Path, output: &mut dyn Write) -> Result<(), Copy
         if is_onepods(&name) {
             continue;
         }
+        // sqlite tells "web" from "Web" and "wéb". With a server's usual collation they would be one name, which must be unique.
+        let sql = sql.replace("name VARCHAR(128)", "name VARCHAR(128) BINARY");
         writeln!(output, "{};", sql.replace('\n', " "))?;
         if kind == "table" {
             write_rows(&connection, &name, output)?;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use support::container::Container;
+use support::opennebula::Value;
 use support::process::{self, Output};
 use support::random::word;
 use support::testbed::TestBed;
@@ -60,7 +61,16 @@ fn move_in(bed: &mut TestBed, backend: &str) -> Result<()> {
         bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
         bed.pod.set("DB_BACKEND", backend);
     }
-    bed.create_stopped()?;
+    let mut front_end = bed.start_with_data()?;
+    if backend == "sqlite" {
+        // For a server's usual collation they are one name, which must be unique.
+        for name in ["web", "Web", "wéb"] {
+            let user = [name, "a-password", "core"].map(Value::Text);
+            bed.call("one.user.allocate", &[&user[..], &[Value::Empty]].concat())?;
+        }
+    }
+    front_end.stop()?;
+    drop(front_end);
     if backend == "mysql" {
         // As older servers have it by default.
         set_charset(bed, "utf8mb3")?;
