@@ -1,4 +1,4 @@
-//! The ways into the chart: from its version 0.2.6, and from a machine with the vendor's packages. The commands are those of
+//! The ways into the chart: from the earlier chart with MariaDB or `SQLite`, and from a machine with the vendor's packages. The commands are those of
 //! the pages, as they stand there.
 
 use std::fs;
@@ -24,16 +24,26 @@ const IMAGES: &str = include_str!("../../../../charts/opennebula/images.txt");
 /// The password of oneadmin in the old release.
 const PASSWORD: &str = "ThePasswordOfOldTimes4";
 
+/// The database of the earlier chart.
+#[derive(Clone, Copy)]
+enum Earlier {
+    /// Up to 0.2.6, with utf8mb3 as its default.
+    MariaDb,
+    Sqlite,
+}
+
 /// Virtual machines, the old password and the old keys survive both moves.
 #[scenario]
 fn ways_in(release: &mut Release) -> Result<()> {
-    let shell = Shell::new(release)?;
-    let drivers = format!("config: {}\n", dummy_drivers()["config"]);
-    fs::write(shell.directory.path().join("values.yaml"), drivers)?;
-    release.step("the release 0.2.6", |release| install_earlier(release, &shell))?;
+    let shell = shell_with_values(release)?;
+    release.step("the release 0.2.6", |release| {
+        install_earlier(release, &shell, Earlier::MariaDb)
+    })?;
     let key = release.exec(&["cat", "/var/lib/one/.one/one_key"])?;
     release.step("the steps from 0.2.6", |release| {
-        shell.play(FROM_CHART_PAGE, "## Steps")?;
+        for step in ["## 1.", "## 2.", "## 3a.", "## 4."] {
+            shell.play(FROM_CHART_PAGE, step)?;
+        }
         check(release, &key)
     })?;
     release.step("an archive, and nothing else is left", |release| {
@@ -53,6 +63,29 @@ fn ways_in(release: &mut Release) -> Result<()> {
     })
 }
 
+/// The same survives the move from `SQLite`.
+#[scenario]
+fn way_in_from_sqlite(release: &mut Release) -> Result<()> {
+    let shell = shell_with_values(release)?;
+    release.step("the release with SQLite", |release| {
+        install_earlier(release, &shell, Earlier::Sqlite)
+    })?;
+    let key = release.exec(&["cat", "/var/lib/one/.one/one_key"])?;
+    release.step("the steps from SQLite", |release| {
+        for step in ["## 2.", "## 3b.", "## 4."] {
+            shell.play(FROM_CHART_PAGE, step)?;
+        }
+        check(release, &key)
+    })
+}
+
+fn shell_with_values(release: &Release) -> Result<Shell> {
+    let shell = Shell::new(release)?;
+    let drivers = format!("config: {}\n", dummy_drivers()["config"]);
+    fs::write(shell.directory.path().join("values.yaml"), drivers)?;
+    Ok(shell)
+}
+
 /// Fails unless the front-end has the host of before, its password and its key.
 fn check(release: &Release, key: &str) -> Result<()> {
     expect_oneadmin(&release.pyone_with(PASSWORD, &["login"])?)?;
@@ -67,8 +100,8 @@ fn check(release: &Release, key: &str) -> Result<()> {
     Ok(())
 }
 
-/// Names, volumes and Secrets of a release of the chart 0.2.6, whose MariaDB has utf8mb3 as its default.
-fn install_earlier(release: &mut Release, shell: &Shell) -> Result<()> {
+/// Names, volumes and Secrets of a release of the earlier chart.
+fn install_earlier(release: &mut Release, shell: &Shell, earlier: Earlier) -> Result<()> {
     release.cluster.create::<Secret>(json!({
         "metadata": {"name": "opennebula-credentials"},
         "stringData": {"oneadmin-password": PASSWORD, "database-password": PASSWORD},
@@ -91,13 +124,12 @@ fn install_earlier(release: &mut Release, shell: &Shell) -> Result<()> {
         .lines()
         .find(|image| image.contains("/mariadb:"))
         .context("there is no image of MariaDB")?;
-    for (name, objects) in [
-        ("database.yaml", earlier_database(database)),
-        ("front-end.yaml", earlier_front_end(&image)),
-    ] {
-        let text: Vec<String> = objects.iter().map(Value::to_string).collect();
-        fs::write(chart.join("templates").join(name), text.join("\n---\n"))?;
+    let mut objects = vec![earlier_front_end(&image, earlier)];
+    if let Earlier::MariaDb = earlier {
+        objects.extend(earlier_database(database));
     }
+    let text: Vec<String> = objects.iter().map(Value::to_string).collect();
+    fs::write(chart.join("templates/objects.yaml"), text.join("\n---\n"))?;
     run(Command::new(&release.helm.program)
         .args(["install", "opennebula"])
         .arg(&chart)
@@ -174,7 +206,7 @@ fn earlier_database(image: &str) -> Vec<Value> {
     ]
 }
 
-fn earlier_front_end(image: &str) -> Vec<Value> {
+fn earlier_front_end(image: &str, earlier: Earlier) -> Value {
     let places = [
         ("data", "/var/lib/one"),
         ("etc", "/etc/one"),
@@ -184,21 +216,27 @@ fn earlier_front_end(image: &str) -> Vec<Value> {
         ("var-tmp", "/var/tmp"),
     ];
     let mounts = places.map(|(name, path)| json!({"name": name, "mountPath": path}));
+    let mut environment = vec![password("ONEADMIN_PASSWORD", "oneadmin-password")];
+    match earlier {
+        Earlier::MariaDb => environment.extend([
+            json!({"name": "DB_BACKEND", "value": "mysql"}),
+            json!({"name": "DB_HOST", "value": "opennebula-mariadb"}),
+            password("DB_PASSWORD", "database-password"),
+        ]),
+        Earlier::Sqlite => environment.push(json!({"name": "DB_BACKEND", "value": "sqlite"})),
+    }
     let container = json!({
         "name": "opennebula", "image": image, "securityContext": security(),
-        "env": [
-            {"name": "DB_BACKEND", "value": "mysql"}, {"name": "DB_HOST", "value": "opennebula-mariadb"},
-            password("DB_PASSWORD", "database-password"), password("ONEADMIN_PASSWORD", "oneadmin-password"),
-        ],
+        "env": environment,
         "readinessProbe": {"httpGet": {"path": "/readyz", "port": 8080}, "periodSeconds": 1},
         "volumeMounts": mounts,
     });
-    vec![stateful_set(
+    stateful_set(
         "opennebula",
         9869,
         &container,
         &["etc", "run", "log", "tmp", "var-tmp"],
-    )]
+    )
 }
 
 /// Leaves `opennebula.tar.gz` in the directory of the commands, with the files that docs/migrate-from-packages.md puts into it.
