@@ -18,6 +18,7 @@ pub mod charset;
 pub mod clone;
 pub mod contents;
 pub mod dump;
+pub mod encoded_twice;
 pub mod encryption;
 pub mod growth;
 pub mod installation;

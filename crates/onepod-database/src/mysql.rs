@@ -21,7 +21,7 @@ pub(crate) use option_file::option_file;
 const TABLES_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long it may take to look at all rows.
-const QUERY_TIMEOUT: Duration = Duration::from_mins(10);
+pub(crate) const QUERY_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Fails unless the user may read `OpenNebula`'s tables. The database itself may be missing: oned creates it.
 pub async fn check_privileges(connection: &mut Conn, server: &MySql) -> Result<(), MySqlError> {
@@ -82,6 +82,11 @@ pub(super) async fn pairs(
     query: &str,
 ) -> Result<Vec<(String, String)>, MySqlError> {
     use_database(connection, server).await?;
+    within(QUERY_TIMEOUT, async { Ok(connection.query(query).await?) }).await
+}
+
+/// The rows of a query with one column.
+pub(super) async fn column(connection: &mut Conn, query: &str) -> Result<Vec<String>, MySqlError> {
     within(QUERY_TIMEOUT, async { Ok(connection.query(query).await?) }).await
 }
 

@@ -6,4 +6,5 @@ mod auth;
 pub(crate) mod handshake;
 pub(crate) mod packet;
 pub(crate) mod relay;
+mod session_charset;
 pub(crate) mod upstream;

@@ -15,7 +15,7 @@ use onepod_backup::{BackupError, memory, place};
 use onepod_database::dump::ClientPrograms;
 use onepod_database::objects::{self, Objects};
 use onepod_database::state::DatabaseState;
-use onepod_database::{encryption, mysql};
+use onepod_database::{encoded_twice, encryption, mysql};
 use onepod_os::files;
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -295,6 +295,16 @@ impl Import<'_> {
                 "one_key decrypts only {} of {} passwords and other values in the database: it belongs to another OpenNebula",
                 trial.readable, trial.values
             )));
+        }
+        if let Database::MySql(server) = self.settings.database()
+            && encoded_twice::is_in(server)
+                .await
+                .map_err(|error| BackupError::new(error.describe(server)))?
+        {
+            tracing::warn!(
+                "import: the dump has text that is encoded twice, such as \"Ã¼\" for \"ü\": {}",
+                encoded_twice::HELP
+            );
         }
         let objects = objects::count(self.settings, self.paths)
             .await

@@ -13,6 +13,10 @@ use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, IoError, OptsBuilder, Row, Value};
 use rusqlite::types::ValueRef;
 
+mod collation;
+
+const SOCKET: &str = "/run/mysqld/mysqld.sock";
+
 #[derive(Clone)]
 pub(crate) struct MysqlAddress {
     /// `localhost` is the Unix socket.
@@ -53,7 +57,7 @@ impl Db {
 
     /// Connects like oned: creates the database if it is missing and the user may, and holds `held` more connections.
     pub(crate) fn mysql(address: MysqlAddress, held: usize) -> Result<Self, DbError> {
-        let mut link = MysqlLink::connect(address)?;
+        let mut link = MysqlLink::connect(address, Program::Oned)?;
         let create = format!("CREATE DATABASE IF NOT EXISTS `{}`", link.address.name);
         link.run(&create, &[])
             .map_err(|e| DbError(format!("Could not create the database: {e}")))?;
@@ -68,7 +72,7 @@ impl Db {
 
     /// Connects like onedb, to a database that exists.
     pub(crate) fn existing_mysql(address: MysqlAddress) -> Result<Self, DbError> {
-        Self::using(MysqlLink::connect(address)?)
+        Self::using(MysqlLink::connect(address, Program::Onedb)?)
     }
 
     fn using(mut link: MysqlLink) -> Result<Self, DbError> {
@@ -125,8 +129,17 @@ fn sqlite_query(
     rows.collect()
 }
 
+/// Whose connection is simulated.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Program {
+    Oned,
+    /// It sets its character set with a statement.
+    Onedb,
+}
+
 /// A connection that is opened again when it was lost.
 pub(crate) struct MysqlLink {
+    program: Program,
     address: MysqlAddress,
     runtime: tokio::runtime::Runtime,
     connection: Option<Conn>,
@@ -138,9 +151,10 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl MysqlLink {
-    fn connect(address: MysqlAddress) -> Result<Self, DbError> {
+    fn connect(address: MysqlAddress, program: Program) -> Result<Self, DbError> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let mut link = Self {
+            program,
             address,
             runtime: runtime.map_err(|e| DbError(e.to_string()))?,
             connection: None,
@@ -153,7 +167,7 @@ impl MysqlLink {
     fn open(&self, database: Option<String>) -> Result<Conn, DbError> {
         let address = &self.address;
         let port = if address.port == 0 { 3306 } else { address.port };
-        let socket = (address.server == "localhost").then_some("/run/mysqld/mysqld.sock");
+        let socket = (address.server == "localhost").then_some(SOCKET);
         let options = OptsBuilder::default()
             .ip_or_hostname(address.server.clone())
             .tcp_port(port)
@@ -163,11 +177,17 @@ impl MysqlLink {
             .prefer_socket(false)
             // Without these two the library asks the server for them. oned's library sends nothing of its own.
             .max_allowed_packet(Some(1 << 30))
-            .wait_timeout(Some(28_800))
-            .socket(socket);
+            .wait_timeout(Some(28_800));
+        let connect = async {
+            let socket = match socket {
+                Some(socket) if self.program == Program::Oned => Some(collation::relay(socket).await?),
+                other => other.map(str::to_owned),
+            };
+            Conn::new(options.socket(socket)).await
+        };
         let opened = self
             .runtime
-            .block_on(async { tokio::time::timeout(CONNECT_TIMEOUT, Conn::new(options)).await });
+            .block_on(async { tokio::time::timeout(CONNECT_TIMEOUT, connect).await });
         match opened {
             Ok(connection) => connection.map_err(|error| self.describe(&error)),
             Err(_) => Err(DbError(format!(
@@ -184,7 +204,7 @@ impl MysqlLink {
             mysql_async::Error::Server(e) => e.message.clone(),
             mysql_async::Error::Io(IoError::Io(io)) => match io.raw_os_error() {
                 Some(code) if server == "localhost" => {
-                    format!("Can't connect to local server through socket '/run/mysqld/mysqld.sock' ({code})")
+                    format!("Can't connect to local server through socket '{SOCKET}' ({code})")
                 }
                 Some(code) => format!("Can't connect to server on '{server}' ({code})"),
                 None => format!("Unknown server host '{server}' (-2)"),

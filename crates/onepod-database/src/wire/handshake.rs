@@ -106,6 +106,11 @@ impl Login {
         })
     }
 
+    /// The number of the collation that the client asks for.
+    pub(crate) fn collation(&self) -> u8 {
+        self.options[4]
+    }
+
     /// Alone, with `is_encrypted`, it asks the server for TLS.
     pub(crate) fn header(&self, is_encrypted: bool) -> Vec<u8> {
         let capabilities = self.capabilities | if is_encrypted { SSL } else { 0 };

@@ -4,6 +4,7 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Waker};
+use std::time::Duration;
 
 use mysql_async::{Error, ServerError};
 use onepod_settings::MySql;
@@ -15,6 +16,7 @@ use tokio_rustls::TlsConnector;
 use super::auth::{Exchange, FAST_SUCCESS};
 use super::handshake::{Fields, Greeting, Login};
 use super::packet::{self, EOF, ERROR, OK, Packet, QUERY, not_mysql, read, server_error, write};
+use super::session_charset::SessionCharset;
 use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 use crate::thread;
 use crate::tls::{self, Configurations};
@@ -80,6 +82,7 @@ pub(crate) fn from_server(error: ServerError) -> MySqlError {
 pub(crate) struct Upstream {
     pub(crate) server: MySql,
     tls: Option<Arc<Configurations>>,
+    charset: SessionCharset,
 }
 
 /// A connection before its login.
@@ -102,6 +105,7 @@ impl Upstream {
         Self {
             server: server.clone(),
             tls: server.tls().cloned().map(Configurations::new).map(Arc::new),
+            charset: SessionCharset::default(),
         }
     }
 
@@ -188,7 +192,10 @@ impl Upstream {
             accepted: unless_error(result)?,
             max_request: usize::MAX,
         };
-        session.adjust().await?;
+        let granted = session.adjust().await?;
+        self.charset
+            .correct(&mut session, &login, &granted, account)
+            .await?;
         Ok(session)
     }
 }
@@ -222,12 +229,12 @@ fn unless_error(payload: Vec<u8>) -> Result<Vec<u8>, UpstreamError> {
 }
 
 impl Session {
-    /// Overrides settings of the server with which oned would fail, or never commit.
-    async fn adjust(&mut self) -> Result<(), UpstreamError> {
+    /// Overrides settings of the server with which oned would fail, or never commit. Returns the session's character set.
+    async fn adjust(&mut self) -> Result<String, UpstreamError> {
         let values = self
-            .query("SELECT @@sql_mode, @@autocommit, @@max_allowed_packet")
+            .query("SELECT @@sql_mode, @@autocommit, @@max_allowed_packet, @@character_set_client")
             .await?;
-        let Ok([modes, autocommit, max_request]) = <[String; 3]>::try_from(values) else {
+        let Ok([modes, autocommit, max_request, charset]) = <[String; 4]>::try_from(values) else {
             return Err(not_mysql().into());
         };
         self.max_request = max_request.parse().unwrap_or(usize::MAX);
@@ -240,7 +247,7 @@ impl Session {
             ))
             .await?;
         }
-        Ok(())
+        Ok(charset)
     }
 
     /// Lets the next holder of the lease recognize this session.
@@ -264,11 +271,28 @@ impl Session {
 
     /// The values of all rows. NULL is an empty text.
     pub(crate) async fn query(&mut self, statement: &str) -> Result<Vec<String>, UpstreamError> {
-        self.command(&[&[QUERY], statement.as_bytes()].concat()).await
+        self.query_within(REQUEST_TIMEOUT, statement).await
+    }
+
+    pub(super) async fn query_within(
+        &mut self,
+        limit: Duration,
+        statement: &str,
+    ) -> Result<Vec<String>, UpstreamError> {
+        self.command_within(limit, &[&[QUERY], statement.as_bytes()].concat())
+            .await
     }
 
     pub(crate) async fn command(&mut self, payload: &[u8]) -> Result<Vec<String>, UpstreamError> {
-        let answer = server::within(REQUEST_TIMEOUT, async {
+        self.command_within(REQUEST_TIMEOUT, payload).await
+    }
+
+    async fn command_within(
+        &mut self,
+        limit: Duration,
+        payload: &[u8],
+    ) -> Result<Vec<String>, UpstreamError> {
+        let answer = server::within(limit, async {
             write(&mut self.stream, 0, payload).await?;
             let (mut answer, mut progress) = (Vec::new(), packet::Answer::default());
             while !progress.is_complete() {

@@ -50,6 +50,7 @@ mod rollback;
 mod services;
 mod stalls;
 mod stops;
+mod text;
 mod unsteady;
 mod upgrade;
 mod volume;

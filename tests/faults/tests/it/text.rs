@@ -1,0 +1,84 @@
+//! Text outside of ASCII, on a server whose default character set is latin1, as that of the tests is.
+
+use anyhow::{Context as _, Result, ensure};
+use support::opennebula::{Value, allocate_vm};
+use support::testbed::TestBed;
+
+use crate::backup::{back_up, configure, lose_everything};
+use crate::fault;
+
+const PAGE: &str = include_str!("../../../../docs/databases.md");
+
+/// Characters of two and three bytes, and one whose second byte Windows-1252 leaves undefined. oned's XML-RPC library can refuse those
+/// of four bytes (seen with 7.4.0).
+const TEXT: &str = "Grüße Ё 雲";
+
+/// What oned writes is stored as UTF-8, and comes back from a backup. Text that a plain oned has encoded twice keeps its meaning, new
+/// text matches it, and the page's statements repair both.
+#[fault]
+fn text_keeps_its_meaning(bed: &mut TestBed) -> Result<()> {
+    let (once, twice) = ("body", "CONVERT(body USING latin1)");
+    configure(bed)?;
+    let mut front_end = bed.start_with_data()?;
+    write(bed)?;
+    expect_text(bed, once, 1)?;
+    back_up(&front_end)?;
+    front_end.stop()?;
+    lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let mut front_end = bed.start_again()?;
+    expect_text(bed, once, 1)?;
+    front_end.stop()?;
+
+    // Only MySQL's library gets such sessions, and the simulator acts like it.
+    if !support::image::is_simulated(bed.image.root()) && !has_library_of_mysql(bed)? {
+        println!("\nskipped: text that is encoded twice: needs an oned with MySQL's library");
+        return Ok(());
+    }
+    bed.database
+        .query("UPDATE opennebula.vm_pool SET body = CONVERT(CAST(body AS BINARY) USING latin1)")?;
+    let mut front_end = bed.start_again()?;
+    front_end.wait_output("encoded twice")?;
+    write(bed)?;
+    expect_text(bed, twice, 2)?;
+    front_end.stop()?;
+
+    let (_, section) = PAGE
+        .split_once("### Text that is encoded twice")
+        .context("no section")?;
+    let repair = section.split("```").find_map(|block| block.strip_prefix("sql"));
+    bed.database.query(repair.context("no statements")?)?;
+    let mut front_end = bed.start_again()?;
+    expect_text(bed, once, 2)?;
+    front_end.stop()
+}
+
+fn has_library_of_mysql(bed: &TestBed) -> Result<bool> {
+    let oned = std::fs::read(bed.image.root().join("usr/bin/oned"))?;
+    Ok(String::from_utf8_lossy(&oned).contains("libmysqlclient.so"))
+}
+
+fn write(bed: &TestBed) -> Result<()> {
+    allocate_vm(&bed.session(), &format!("NAME = \"text\"\nNOTE = \"{TEXT}\"")).map(drop)
+}
+
+/// Fails unless so many virtual machines have the text: in the API, and in the bytes of the expression `stored`.
+fn expect_text(bed: &TestBed, stored: &str, expected: usize) -> Result<()> {
+    let bytes = TEXT
+        .bytes()
+        .map(|byte| format!("{byte:02X}"))
+        .collect::<Vec<_>>()
+        .concat();
+    let ids = bed.database.query(&format!(
+        "SELECT oid FROM opennebula.vm_pool WHERE HEX({stored}) LIKE '%{bytes}%'"
+    ))?;
+    ensure!(
+        ids.lines().count() == expected,
+        "the text is in {stored} of {ids:?}"
+    );
+    for id in ids.lines() {
+        let vm = bed.call("one.vm.info", &[Value::Int(id.parse()?)])?;
+        ensure!(vm.contains(TEXT), "{vm}");
+    }
+    Ok(())
+}
