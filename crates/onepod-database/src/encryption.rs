@@ -12,20 +12,21 @@ use cbc::Decryptor;
 use oned_conf::Document;
 use onepod_os::files;
 use onepod_os::paths::Paths;
+use onepod_settings::vendor::keys::{self, Key};
 use onepod_settings::{Secret, Settings};
 
 use super::query;
 
-/// The setting in oned.conf for attributes of a kind of object, without its end, and the table of these objects.
-const KINDS: [(&str, &str); 8] = [
-    ("CLUSTER", "cluster_pool"),
-    ("DATASTORE", "datastore_pool"),
-    ("DOCUMENT", "document_pool"),
-    ("HOST", "host_pool"),
-    ("IMAGE", "image_pool"),
-    ("USER", "user_pool"),
-    ("VM", "vm_pool"),
-    ("VNET", "network_pool"),
+/// The setting in oned.conf for the encrypted attributes of a kind of object, and the table of these objects.
+const KINDS: [(Key, &str); 8] = [
+    (keys::CLUSTER_ENCRYPTED, "cluster_pool"),
+    (keys::DATASTORE_ENCRYPTED, "datastore_pool"),
+    (keys::DOCUMENT_ENCRYPTED, "document_pool"),
+    (keys::HOST_ENCRYPTED, "host_pool"),
+    (keys::IMAGE_ENCRYPTED, "image_pool"),
+    (keys::USER_ENCRYPTED, "user_pool"),
+    (keys::VM_ENCRYPTED, "vm_pool"),
+    (keys::VNET_ENCRYPTED, "network_pool"),
 ];
 
 /// How many objects are tried for each attribute. All have the same key.
@@ -60,7 +61,7 @@ pub async fn try_key(key: &Secret, settings: &Settings, paths: &Paths) -> Result
         .map_err(|error| format!("cannot parse {}: {error}", path.display()))?;
     let mut trial = Trial::default();
     for (kind, table) in KINDS {
-        for attribute in configuration.get_all(&format!("{kind}_ENCRYPTED_ATTR")) {
+        for attribute in configuration.get_all(kind.name) {
             // `CONTEXT/PASSWORD` is PASSWORD in the vector CONTEXT.
             let name = attribute.rsplit('/').next().unwrap_or_default();
             let query = format!(

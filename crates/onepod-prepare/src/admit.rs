@@ -159,7 +159,9 @@ pub(crate) fn admit_limits(
 }
 
 fn configured_connections(settings: &Settings, section: &str) -> Option<u64> {
-    let value = settings.overrides().text(section, "DB/CONNECTIONS")?;
+    let value = settings
+        .overrides()
+        .text(section, onepod_settings::vendor::keys::DB_CONNECTIONS.name)?;
     value.trim().parse().ok()
 }
 

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use oned_conf::Document;
 use onepod_settings::overrides::Section;
+use onepod_settings::vendor::keys;
 use onepod_settings::{ConfigError, ConfigErrors, Database, Settings};
 
 use super::{Problem, RenderError};
@@ -19,7 +20,7 @@ pub(super) fn find(document: &Document) -> Option<Problem> {
             reason,
         })
     };
-    let drivers = document.get_in("AUTH_MAD", "AUTHN");
+    let drivers = keys::AUTH_DRIVERS.read(document);
     let drivers: Vec<&str> = drivers
         .iter()
         .flat_map(|list| list.split(','))
@@ -27,32 +28,32 @@ pub(super) fn find(document: &Document) -> Option<Problem> {
         .collect();
     if !drivers.is_empty() && !drivers.contains(&"server_cipher") {
         return conflict(
-            "AUTH_MAD/AUTHN",
+            keys::AUTH_DRIVERS.name,
             format!(
                 "must contain server_cipher, with which FireEdge, OneFlow and OneGate log in; it is {:?}",
                 drivers.join(",")
             ),
         );
     }
-    if let Some(driver) = document.get("DEFAULT_AUTH")
+    if let Some(driver) = keys::DEFAULT_AUTH.read(document)
         && driver != "default"
         && !driver.is_empty()
         && !drivers.is_empty()
         && !drivers.contains(&&*driver)
     {
         return conflict(
-            "DEFAULT_AUTH",
+            keys::DEFAULT_AUTH.name,
             format!(
                 "must be one of AUTH_MAD/AUTHN ({}); it is {driver:?}",
                 drivers.join(", ")
             ),
         );
     }
-    let mode = document.get_in("FEDERATION", "MODE").unwrap_or_default();
-    let master = document.get_in("FEDERATION", "MASTER_ONED").unwrap_or_default();
+    let mode = keys::FEDERATION_MODE.read(document).unwrap_or_default();
+    let master = keys::FEDERATION_MASTER.read(document).unwrap_or_default();
     if matches!(mode.to_ascii_uppercase().as_str(), "SLAVE" | "CACHE") && master.is_empty() {
         return conflict(
-            "FEDERATION/MASTER_ONED",
+            keys::FEDERATION_MASTER.name,
             format!("must be the URL of the master zone's API when FEDERATION/MODE is {mode}"),
         );
     }
@@ -62,8 +63,15 @@ pub(super) fn find(document: &Document) -> Option<Problem> {
 /// Keys of the connection to the database that only the other backend has, a sentence for each.
 pub(super) fn without_effect(section: &Section, settings: &Settings) -> Vec<String> {
     let (backend, others): (_, &[&str]) = match settings.database() {
-        Database::Sqlite => ("sqlite", &["DB/CONNECTIONS", "DB/COMPARE_BINARY", "DB/ENCODING"]),
-        Database::MySql(_) => ("mysql", &["DB/TIMEOUT"]),
+        Database::Sqlite => (
+            "sqlite",
+            &[
+                keys::DB_CONNECTIONS.name,
+                keys::DB_COMPARE_BINARY.name,
+                keys::DB_ENCODING.name,
+            ],
+        ),
+        Database::MySql(_) => ("mysql", &[keys::DB_TIMEOUT.name]),
     };
     let names = section.values.iter().map(|one| one.place.name());
     names
@@ -80,7 +88,8 @@ pub(super) fn without_effect(section: &Section, settings: &Settings) -> Vec<Stri
 /// A warning about logins to `FireEdge` that cannot work or need no password (`routes/api/auth`, 7.0.2 to 7.4.0).
 pub(super) fn fireedge_logins(section: &Section, release: &str) -> Option<String> {
     let mut values = section.values.iter();
-    let auth = values.find(|one| section.file.section == "fireedge" && one.place.name() == "auth")?;
+    let auth = values
+        .find(|one| section.file.section == "fireedge" && one.place.name() == keys::FIREEDGE_AUTH.name)?;
     let problem = match auth.value.as_str()? {
         "remote" => {
             "lets everyone who reaches the web interface log in as any user of the driver public, without a password"
@@ -96,7 +105,8 @@ pub(super) fn fireedge_logins(section: &Section, release: &str) -> Option<String
 /// A warning about an API that only the pod itself reaches, which is where onepod probes it.
 pub(super) fn local_api(section: &Section) -> Option<String> {
     let mut values = section.values.iter();
-    let given = values.find(|one| section.file.section == "oned" && one.place.name() == "LISTEN_ADDRESS")?;
+    let given =
+        values.find(|one| section.file.section == "oned" && one.place.name() == keys::API_ADDRESS.name)?;
     let address: IpAddr = given.value.as_str()?.parse().ok()?;
     address.is_loopback().then(|| {
         format!("LISTEN_ADDRESS (ONEPOD_CONFIG, oned) is {address}: the pod will be ready, but no Service or other client reaches the API")
@@ -139,7 +149,10 @@ pub(super) fn check_drivers(settings: &Settings, directory: &Path) -> Result<(),
 
 /// Refuses values with which oned does not bootstrap an empty database.
 pub fn check_bootstrap(settings: &Settings) -> Result<(), RenderError> {
-    for (key, required) in [("FEDERATION/SERVER_ID", "-1"), ("FEDERATION/MODE", "STANDALONE")] {
+    for (key, required) in [
+        (keys::SERVER_ID.name, "-1"),
+        (keys::FEDERATION_MODE.name, "STANDALONE"),
+    ] {
         let given = settings.overrides().text("oned", key);
         if let Some(value) = given.filter(|value| !value.trim().eq_ignore_ascii_case(required)) {
             let setting = format!("oned: {key} = {value}");

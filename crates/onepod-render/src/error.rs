@@ -23,6 +23,18 @@ pub enum RenderError {
         /// The file.
         path: PathBuf,
     },
+    /// The release does not have keys that onepod depends on.
+    #[error(
+        "OpenNebula {release} does not have keys that onepod reads, sets or guards: {}. Build a release of versions.json, or \
+         add their new names to crates/onepod-settings/src/vendor/keys.rs",
+        missing.join(", ")
+    )]
+    MissingKeys {
+        /// The release of the image.
+        release: String,
+        /// Each key with its file.
+        missing: Vec<String>,
+    },
     /// The file is mounted and has other values.
     #[error(
         "{} is mounted into the pod, and onepod cannot write {} into it: remove the mount and set your values as \

@@ -15,7 +15,7 @@ use onepod_settings::Settings;
 use onepod_settings::external_auth::{Driver, DriverConfig, ExternalAuth};
 use onepod_settings::extra_files::Place;
 use onepod_settings::overrides::Override;
-use onepod_settings::vendor::{File, LDAP, SAML};
+use onepod_settings::vendor::{File, LDAP, SAML, keys};
 use serde_json::{Map, Value};
 
 use super::known::KnownKeys;
@@ -43,11 +43,10 @@ pub(super) fn plan(
     }
     plan.warnings.extend(auth.warnings());
     let oned = files::read_text(&from.join("oned.conf"))?.unwrap_or_default();
-    let given = settings.overrides().text("oned", "AUTH_MAD/AUTHN");
+    let given = settings.overrides().text("oned", keys::AUTH_DRIVERS.name);
     let supported = given.or_else(|| {
-        Document::parse(&oned)
-            .ok()?
-            .get_in("AUTH_MAD", "AUTHN")
+        keys::AUTH_DRIVERS
+            .read(&Document::parse(&oned).ok()?)
             .map(Into::into)
     });
     for config in &auth.drivers {
@@ -125,7 +124,7 @@ fn text(config: &DriverConfig) -> String {
         write_entry(&mut text, "", &format!(":{key}"), value);
     }
     if config.driver == Driver::Saml {
-        text.push_str(":identity_providers:\n");
+        let _ = writeln!(text, ":{}:", keys::SAML_PROVIDERS.name);
         indent = "  ";
     }
     for (name, entry) in &config.entries {
@@ -147,7 +146,7 @@ fn write_entry(text: &mut String, indent: &str, key: &str, value: &Value) {
             Ok(())
         }
         // Rules in their order, which a map does not keep.
-        Value::Array(rules) if key == ":match_user_regex" => {
+        Value::Array(rules) if key.strip_prefix(':') == Some(keys::LDAP_RULES.name) => {
             let _ = writeln!(text, "{indent}{key}:");
             let rules = rules.iter().filter_map(Value::as_object).flatten();
             rules.for_each(|(expression, servers)| write_entry(text, "  ", &quoted(expression), servers));

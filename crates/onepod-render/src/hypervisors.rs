@@ -3,7 +3,7 @@
 use oned_conf::{Content, Document};
 use onepod_settings::Settings;
 use onepod_settings::overrides::{Operation, Override};
-use onepod_settings::vendor::File;
+use onepod_settings::vendor::{File, keys};
 
 use super::{Edit, Problem};
 
@@ -12,11 +12,8 @@ const SETTING: &str = "OPENNEBULA_HYPERVISOR_DRIVERS";
 /// The removal for a file, of which this is the text.
 pub(super) fn edit(file: &File, settings: &Settings, text: &str) -> Result<Option<Edit>, Problem> {
     let selected = settings.hypervisor_drivers();
-    let vector = match file.section {
-        _ if selected.is_empty() => return Ok(None),
-        "oned" => "VM_MAD",
-        "monitord" => "IM_MAD",
-        _ => return Ok(None),
+    let Some(vector) = vector(file.section).filter(|_| !selected.is_empty()) else {
+        return Ok(None);
     };
     let configured = configured(settings);
     let mut names = names(&Document::parse(text)?, vector);
@@ -43,6 +40,15 @@ pub(super) fn edit(file: &File, settings: &Settings, text: &str) -> Result<Optio
     }))
 }
 
+/// The name of the vectors that define drivers in a section's file.
+fn vector(section: &str) -> Option<&'static str> {
+    let mut keys = [keys::VM_DRIVER_NAME, keys::MONITOR_DRIVER_NAME].into_iter();
+    keys.find(|key| key.file.section == section)?
+        .path()
+        .first()
+        .copied()
+}
+
 /// The drivers that the user has values for.
 fn configured(settings: &Settings) -> Vec<&str> {
     let sections = ["oned", "monitord"].map(|name| settings.overrides().section(name));
@@ -52,7 +58,7 @@ fn configured(settings: &Settings) -> Vec<&str> {
             one.place
                 .path
                 .first()
-                .is_some_and(|name| name == "VM_MAD" || name == "IM_MAD")
+                .is_some_and(|name| ["oned", "monitord"].map(vector).contains(&Some(name)))
         })
         .filter_map(|one| Some(one.place.selection.as_ref()?.value.as_str()))
         .collect()

@@ -37,10 +37,14 @@ impl KnownKeys {
         Ok(Self { file, samples })
     }
 
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.samples.contains_key(name)
+    }
+
     /// A warning about a key that is not known.
     pub(super) fn warning(&self, one: &Override, release: &str) -> Option<String> {
         let (name, file) = (one.place.name(), self.file);
-        let is_known = self.samples.contains_key(&name)
+        let is_known = self.has(&name)
             || self.is_group(&name)
             || file.is_undocumented(&name)
             || file.open_map(&name).is_some();

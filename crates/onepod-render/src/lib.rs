@@ -27,6 +27,7 @@ mod attributes;
 mod conflicts;
 mod dropped;
 mod error;
+mod expected;
 mod external_auth;
 pub mod extra_files;
 mod hypervisors;
@@ -37,6 +38,7 @@ mod yaml;
 
 pub use conflicts::check_bootstrap;
 pub use error::{Problem, RenderError};
+pub use expected::check_keys;
 pub use yaml::YamlError;
 pub use yaml::read_any as read_yaml;
 
@@ -225,6 +227,12 @@ pub fn is_fixed(path: &Path, etc: &Path) -> bool {
 pub fn release(paths: &Paths) -> String {
     fs::read_to_string(paths.release())
         .map_or_else(|_| "(unknown release)".to_owned(), |text| text.trim().to_owned())
+}
+
+/// The line of a release, such as (7, 4) of 7.4.1.
+fn line(release: &str) -> Option<(u32, u32)> {
+    let mut numbers = release.split('.').map_while(|part| part.parse().ok());
+    numbers.next().zip(numbers.next())
 }
 
 #[cfg(test)]

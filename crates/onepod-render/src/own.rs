@@ -3,9 +3,10 @@
 
 use onepod_settings::overrides::Override;
 use onepod_settings::vendor::File;
+use onepod_settings::vendor::keys::{self, Key};
 use onepod_settings::{Database, Settings};
 
-use super::{Edit, Problem, YamlError, yaml};
+use super::{Edit, Problem, YamlError, line, yaml};
 
 /// Where `OneForm` keeps Terraform's files; [`onepod_os::paths::Paths::oneform`] as its file writes it.
 const ONEFORM_WORK_DIR: &str = "/var/lib/one/oneform/";
@@ -32,12 +33,12 @@ pub(super) fn edits(
     is_mounted: bool,
 ) -> Result<Vec<Edit>, Problem> {
     let any_address = settings.any_address().to_string();
-    let listening = |path: &[&str]| (!is_mounted).then(|| edit(LISTENING, path, &any_address));
+    let listening = |key: &Key| (!is_mounted).then(|| edit(LISTENING, key, &any_address));
     match file.section {
         // gRPC takes 0.0.0.0 for the addresses of IPv6 too (seen with 7.4.0).
         "oned" => Ok(oned(settings, release)
             .into_iter()
-            .chain(listening(&["LISTEN_ADDRESS"]))
+            .chain(listening(&keys::API_ADDRESS))
             .chain(onegate_endpoint(settings).filter(|_| !is_mounted))
             .collect()),
         // monitord logs to a file, as it does by default: on stderr its lines are lost, because oned gives its drivers none
@@ -45,33 +46,32 @@ pub(super) fn edits(
         "monitord" => {
             let address = edit(
                 "OPENNEBULA_MONITOR_ADDRESS",
-                &["NETWORK", "MONITOR_ADDRESS"],
+                &keys::MONITOR_ADDRESS,
                 settings.monitor_address(),
             );
             // It has :: by default, with which it does not start on a kernel without IPv6, and neither does oned.
             Ok([address]
                 .into_iter()
-                .chain(listening(&["NETWORK", "ADDRESS"]))
+                .chain(listening(&keys::MONITORD_ADDRESS))
                 .collect())
         }
-        "fireedge" => Ok(listening(&["host"]).into_iter().collect()),
-        "oneflow" => listen(text, &[&["host"]], &any_address, is_mounted),
-        // OneGate has the first since 7.4.
-        "onegate" => listen(text, &[&["server", "bind"], &["host"]], &any_address, is_mounted),
+        "fireedge" => Ok(listening(&keys::FIREEDGE_ADDRESS).into_iter().collect()),
+        "oneflow" => listen(text, &keys::ONEFLOW_ADDRESS, &any_address, is_mounted),
+        "onegate" => listen(text, &keys::ONEGATE_ADDRESS, &any_address, is_mounted),
         // The packages have a folder in /tmp, which is lost with the pod.
         "oneform" => Ok(vec![edit(
             "the folder of OneForm's provisions",
-            &["work_dir"],
+            &keys::ONEFORM_WORK_DIR,
             ONEFORM_WORK_DIR,
         )]),
         _ => Ok(Vec::new()),
     }
 }
 
-fn edit(setting: &str, path: &[&str], value: &str) -> Edit {
+fn edit(setting: &str, key: &Key, value: &str) -> Edit {
     Edit {
         setting: setting.to_owned(),
-        value: Override::new(path, value),
+        value: Override::new(&key.path(), value),
     }
 }
 
@@ -79,33 +79,33 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
     let mut edits = vec![
         // Into files, which the supervisor follows: with logs on stderr, the web interface does not show those of virtual
         // machines (OpenNebula 7.0.2 has file, syslog and std).
-        edit("the pod's log", &["LOG", "SYSTEM"], "file"),
-        edit("OPENNEBULA_HOSTNAME", &["HOSTNAME"], settings.hostname()),
+        edit("the pod's log", &keys::ONED_LOG, "file"),
+        edit("OPENNEBULA_HOSTNAME", &keys::HOSTNAME, settings.hostname()),
     ];
-    if is_at_least_7_4(release) {
+    if line(release) >= Some((7, 4)) {
         // The logs of virtual machines on the volume, where they survive the pod. FireEdge looks there since 7.4, if the value is
         // exactly this one (`routes/api/vm/functions.js`); FireEdge 7.2, and `onelog` of every release, only look in /var/log/one.
-        edits.push(edit("the pod's log", &["LOG", "USE_VMS_LOCATION"], "YES"));
+        edits.push(edit("the pod's log", &keys::VM_LOGS_ON_VOLUME, "YES"));
     }
     if let Some(driver) = settings.external_auth().default {
-        edits.push(edit("auth.default", &["DEFAULT_AUTH"], driver.name()));
+        edits.push(edit("auth.default", &keys::DEFAULT_AUTH, driver.name()));
     }
     let server = match settings.database() {
         Database::Sqlite => {
-            edits.push(edit("DB_BACKEND", &["DB", "BACKEND"], "sqlite"));
+            edits.push(edit("DB_BACKEND", &keys::DB_BACKEND, "sqlite"));
             return edits;
         }
         Database::MySql(server) => server,
     };
     let values = [
-        ("DB_BACKEND", "BACKEND", "mysql"),
-        ("DB_HOST", "SERVER", server.host_for_services()),
-        ("DB_PORT", "PORT", &server.port().to_string()),
-        ("DB_USER", "USER", server.user()),
-        ("DB_PASSWORD", "PASSWD", server.password().expose()),
-        ("DB_NAME", "DB_NAME", server.name()),
+        ("DB_BACKEND", keys::DB_BACKEND, "mysql"),
+        ("DB_HOST", keys::DB_SERVER, server.host_for_services()),
+        ("DB_PORT", keys::DB_PORT, &server.port().to_string()),
+        ("DB_USER", keys::DB_USER, server.user()),
+        ("DB_PASSWORD", keys::DB_PASSWORD, server.password().expose()),
+        ("DB_NAME", keys::DB_NAME, server.name()),
     ];
-    edits.extend(values.map(|(setting, key, value)| edit(setting, &["DB", key], value)));
+    edits.extend(values.map(|(setting, key, value)| edit(setting, &key, value)));
     edits
 }
 
@@ -113,33 +113,33 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
 fn onegate_endpoint(settings: &Settings) -> Option<Edit> {
     let endpoint = settings.advertised().onegate_endpoint()?;
     let is_enabled = !settings.disabled().contains("onegate");
-    is_enabled.then(|| edit("OPENNEBULA_ADVERTISED_ADDRESS", &["ONEGATE_ENDPOINT"], &endpoint))
+    is_enabled.then(|| {
+        edit(
+            "OPENNEBULA_ADVERTISED_ADDRESS",
+            &keys::ONEGATE_ENDPOINT,
+            &endpoint,
+        )
+    })
 }
 
-fn is_at_least_7_4(release: &str) -> bool {
-    let mut numbers = release.split('.').map_while(|part| part.parse::<u32>().ok());
-    (numbers.next(), numbers.next()) >= (Some(7), Some(4))
-}
-
-/// Makes a server of the cloud listen on all addresses; by default it listens inside the pod only. The first of the keys that the
+/// Makes a server of the cloud listen on all addresses; by default it listens inside the pod only. The first of the key's names that the
 /// file has counts.
-fn listen(text: &str, keys: &[&[&str]], any_address: &str, is_mounted: bool) -> Result<Vec<Edit>, Problem> {
+fn listen(text: &str, key: &Key, any_address: &str, is_mounted: bool) -> Result<Vec<Edit>, Problem> {
     let failed = |reason| Problem::Yaml {
         setting: LISTENING.to_owned(),
         reason,
     };
     let content = yaml::read(text).map_err(failed)?;
-    let mut edits = keys.iter().map(|path| edit(LISTENING, path, any_address));
+    let mut edits = key.names().map(|name| Edit {
+        setting: LISTENING.to_owned(),
+        value: Override::new(&name.split('/').collect::<Vec<_>>(), any_address),
+    });
     let found = edits.find_map(|edit| Some((yaml::find(&content, &edit.value.place.path)?, edit)));
-    let names = || {
-        keys.iter()
-            .map(|path| path.join("/"))
-            .collect::<Vec<_>>()
-            .join(", ")
-    };
     match found {
         Some((address, _)) if is_mounted && (address == "0.0.0.0" || address == "::") => Ok(Vec::new()),
         Some((_, edit)) => Ok(vec![edit]),
-        None => Err(failed(YamlError::NoAddress(names()))),
+        None => Err(failed(YamlError::NoAddress(
+            key.names().collect::<Vec<_>>().join(", "),
+        ))),
     }
 }

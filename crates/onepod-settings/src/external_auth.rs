@@ -25,6 +25,7 @@ use serde_json::{Map, Value, json};
 use super::extra_files::ExtraFile;
 use super::overrides::{AUTH_SECTION, HIDDEN, document};
 use super::vendor::is_secret;
+use super::vendor::keys;
 use super::{raw, switch, text};
 
 /// Path at which `FireEdge` receives the answers of SAML providers (`routes/api/auth/routes.js`, 7.2.0).
@@ -331,9 +332,9 @@ fn choice(given: &Map<String, Value>, names: &[&str]) -> Result<(&'static str, V
         (Some(_), Some(_)) => {
             Err("auth.ldap has both order and match_user_regex: remove one of them".to_owned())
         }
-        (None, None) => Ok(("order", json!(names))),
+        (None, None) => Ok((keys::LDAP_ORDER.name, json!(names))),
         (Some(order), None) => match order.as_array() {
-            Some(items) if items.iter().all(is_known) => Ok(("order", order.clone())),
+            Some(items) if items.iter().all(is_known) => Ok((keys::LDAP_ORDER.name, order.clone())),
             _ => Err("auth.ldap.order must be a list of servers of auth.ldap.servers".to_owned()),
         },
         // A list, because the first expression that matches counts, and Helm sorts maps.
@@ -343,7 +344,7 @@ fn choice(given: &Map<String, Value>, names: &[&str]) -> Result<(&'static str, V
                 rule.is_some_and(|rule| rule.values().all(is_known))
             };
             match rules.as_array() {
-                Some(items) if items.iter().all(is_rule) => Ok(("match_user_regex", rules.clone())),
+                Some(items) if items.iter().all(is_rule) => Ok((keys::LDAP_RULES.name, rules.clone())),
                 _ => Err(
                     "auth.ldap.match_user_regex must be a list of {EXPRESSION: SERVER} with servers of auth.ldap.servers"
                         .to_owned(),
@@ -474,8 +475,8 @@ fn saml_config(given: &Map<String, Value>, errors: &mut Errors) -> DriverConfig 
     }
     let mut common = Map::new();
     let id = errors.text("auth.saml", given, "sp_entity_id");
-    common.insert("sp_entity_id".to_owned(), id.into());
-    common.insert("acs_url".to_owned(), url.into());
+    common.insert(keys::SAML_ENTITY.name.to_owned(), id.into());
+    common.insert(keys::SAML_URL.name.to_owned(), url.into());
     let mut providers = errors.entries("auth.saml", given, "providers");
     for (name, provider) in &mut providers {
         let place = format!("auth.saml.providers.{name}");

@@ -4,22 +4,24 @@ use oned_conf::Document;
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 
+use crate::vendor::keys::{self, Key};
+
 /// Whether there is no `FEDERATION/SERVER_ID`, or one below 0.
 pub fn is_single(paths: &Paths) -> bool {
-    let id = attribute("SERVER_ID", paths).ok().flatten();
+    let id = attribute(&keys::SERVER_ID, paths).ok().flatten();
     id.and_then(|id| id.parse::<i64>().ok()).is_none_or(|id| id < 0)
 }
 
 /// Whether users and their passwords belong to the master of a federation.
 pub fn follows_master(paths: &Paths) -> Result<bool, FileError> {
-    let mode = attribute("MODE", paths)?;
+    let mode = attribute(&keys::FEDERATION_MODE, paths)?;
     Ok(mode.is_some_and(|mode| ["SLAVE", "CACHE"].contains(&mode.to_uppercase().as_str())))
 }
 
 /// `None` also for a file that is not valid, which oned reports.
-fn attribute(name: &str, paths: &Paths) -> Result<Option<String>, FileError> {
+fn attribute(key: &Key, paths: &Paths) -> Result<Option<String>, FileError> {
     let document = files::read(&paths.oned_conf())?.and_then(|text| Document::parse(text).ok());
-    Ok(document.and_then(|document| Some(document.get_in("FEDERATION", name)?.trim().to_owned())))
+    Ok(document.and_then(|document| Some(key.read(&document)?.trim().to_owned())))
 }
 
 #[cfg(test)]

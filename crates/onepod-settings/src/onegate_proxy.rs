@@ -5,6 +5,7 @@ use onepod_os::paths::Paths;
 
 use crate::advertised::ONEGATE_PROXY_PORT;
 use crate::extra_files::Place;
+use crate::vendor::keys::TPROXY;
 use crate::{ExtraFile, Settings};
 
 /// Below the remotes.
@@ -29,13 +30,14 @@ pub fn extra_files(settings: &Settings, paths: &Paths) -> Result<Vec<ExtraFile>,
         ExtraFile::of_onepod(CONFIGURATION, &shipped.unwrap_or_default())
     };
     let text = String::from_utf8_lossy(&file.content);
+    let key = format!(":{}:", TPROXY.name);
     if !text
         .trim_start_matches('\u{feff}')
         .lines()
-        .any(|line| line.starts_with(":tproxy:"))
+        .any(|line| line.starts_with(&key))
     {
         let proxy = format!(
-            "\n:tproxy:\n- :service_port: {ONEGATE_PROXY_PORT}\n  :remote_addr: \"{address}\"\n  :remote_port: {}\n",
+            "\n{key}\n- :service_port: {ONEGATE_PROXY_PORT}\n  :remote_addr: \"{address}\"\n  :remote_port: {}\n",
             advertised.onegate_port
         );
         file.content.extend(proxy.bytes());

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::table;
-use super::vendor::{DECIDED, FILES, File};
+use super::vendor::{FILES, File, decided};
 
 pub fn page() -> String {
     let mut text = HEAD.to_owned() + &table::reference() + CONFIG;
@@ -11,7 +11,7 @@ pub fn page() -> String {
         let _ = writeln!(text, "| `{section}` | `{path}` |");
     }
     text.push_str(DECIDED_HEAD);
-    for (section, key, reason) in DECIDED {
+    for (section, key, reason) in decided() {
         let _ = writeln!(text, "| `{section}` | `{key}` | {reason} |");
     }
     text

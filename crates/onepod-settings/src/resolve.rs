@@ -441,7 +441,7 @@ impl Resolver<'_> {
     fn restore(&mut self, overrides: &Overrides) -> Option<Restore> {
         let is_clone = self.value_or_default("ONEPOD_RESTORE_CLONE", values::yes_or_no);
         let is_volume_only = self.value_or_default("ONEPOD_RESTORE_VOLUME_ONLY", values::yes_or_no);
-        let mode = overrides.text("oned", "FEDERATION/MODE");
+        let mode = overrides.text("oned", crate::vendor::keys::FEDERATION_MODE.name);
         let is_federated = mode.is_some_and(|mode| !mode.trim().eq_ignore_ascii_case("STANDALONE"));
         if is_clone == Some(true) && is_federated {
             let problem =

@@ -5,7 +5,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::vendor::{DECIDED, FILES, File, Grammar};
+use super::vendor::{FILES, File, Grammar, decided};
 
 /// The schema, draft 2020-12.
 pub fn schema() -> Value {
@@ -40,7 +40,7 @@ fn auth() -> Value {
 
 fn section(file: &File) -> Value {
     let mut schema = names(file.grammar);
-    let decided = DECIDED.iter().filter(|(section, ..)| *section == file.section);
+    let decided = decided().filter(|(section, ..)| *section == file.section);
     for (_, key, reason) in decided {
         // No value equals the text, and validators show it; `not` would leave the reason out.
         let refused = json!({"const": format!("(cannot be set here: {reason})")});

@@ -1,8 +1,10 @@
 //! OpenNebula's configuration files, and what they do not say themselves.
 //!
 //! Which keys a file has and what type their values have is read from the files of the installed release
-//! (`onepod-render/src/known.rs`). Here are the keys that onepod decides, the keys that only OpenNebula's code names, and the
-//! names by which lists and secrets are recognized.
+//! (`onepod-render/src/known.rs`). [`keys`] lists those that onepod depends on. Here are the keys that only OpenNebula's code
+//! names, and the names by which lists and secrets are recognized.
+
+pub mod keys;
 
 /// One configuration file below `/etc/one`.
 #[derive(Debug, PartialEq, Eq)]
@@ -26,30 +28,39 @@ pub enum Grammar {
     Yaml,
 }
 
+const ONED: File = File {
+    // It holds the password of the database.
+    mode: 0o600,
+    required: true,
+    ..file("oned", "oned.conf", Grammar::Attributes)
+};
+const MONITORD: File = File {
+    required: true,
+    ..file("monitord", "monitord.conf", Grammar::Attributes)
+};
+const RANK: File = file("rank", "schedulers/rank.conf", Grammar::Attributes);
+const ONEFLOW: File = file("oneflow", "oneflow-server.conf", Grammar::Symbols);
+const ONEGATE: File = file("onegate", "onegate-server.conf", Grammar::Symbols);
+const ONEHEM: File = file("onehem", "onehem-server.conf", Grammar::Symbols);
+const ONEFORM: File = file("oneform", "oneform-server.conf", Grammar::Symbols);
+const ONEKS: File = file("oneks", "oneks-server.conf", Grammar::Symbols);
+const FIREEDGE: File = file("fireedge", "fireedge-server.conf", Grammar::Yaml);
+const SUNSTONE: File = file(
+    "sunstone",
+    "fireedge/sunstone/sunstone-server.conf",
+    Grammar::Yaml,
+);
+
 pub const FILES: &[File] = &[
-    File {
-        // It holds the password of the database.
-        mode: 0o600,
-        required: true,
-        ..file("oned", "oned.conf", Grammar::Attributes)
-    },
-    File {
-        required: true,
-        ..file("monitord", "monitord.conf", Grammar::Attributes)
-    },
-    file("rank", "schedulers/rank.conf", Grammar::Attributes),
-    file("oneflow", "oneflow-server.conf", Grammar::Symbols),
-    file("onegate", "onegate-server.conf", Grammar::Symbols),
-    file("onehem", "onehem-server.conf", Grammar::Symbols),
-    file("oneform", "oneform-server.conf", Grammar::Symbols),
-    file("oneks", "oneks-server.conf", Grammar::Symbols),
-    file("fireedge", "fireedge-server.conf", Grammar::Yaml),
-    file(
-        "sunstone",
-        "fireedge/sunstone/sunstone-server.conf",
-        Grammar::Yaml,
-    ),
+    ONED, MONITORD, RANK, ONEFLOW, ONEGATE, ONEHEM, ONEFORM, ONEKS, FIREEDGE, SUNSTONE,
 ];
+
+/// The configuration of the hosts' networks. It has no section, and is one of the remotes, which the image keeps beside `/etc/one`.
+const NETWORK: File = file(
+    "",
+    "../data/remotes/etc/vnm/OpenNebulaNetwork.conf",
+    Grammar::Symbols,
+);
 
 /// Files of login drivers, which are written as a whole: `onepod-settings/src/external_auth.rs`. Both may hold passwords or decide who may log in.
 pub const LDAP: File = File {
@@ -71,53 +82,13 @@ const fn file(section: &'static str, path: &'static str, grammar: Grammar) -> Fi
     }
 }
 
-const LOG_IS_FOLLOWED: &str = "the pod's log follows the file that it writes";
-const LISTENS_ON_ALL: &str = "it listens on all addresses of the pod, where the pod's Services reach it";
-const LISTENS_IN_POD: &str = "it listens inside the pod only, where FireEdge and oned reach it";
-const PORT_IS_PROBED: &str = "the pod's probes and its Services expect this port";
-
-/// Keys that onepod decides: section, key, and the reason or the setting to use.
-pub(crate) const DECIDED: &[(&str, &str, &str)] = &[
-    ("oned", "DB/BACKEND", "use DB_BACKEND"),
-    ("oned", "DB/SERVER", "use DB_HOST"),
-    ("oned", "DB/PORT", "use DB_PORT"),
-    ("oned", "DB/USER", "use DB_USER"),
-    ("oned", "DB/PASSWD", "use DB_PASSWORD or DB_PASSWORD_FILE"),
-    ("oned", "DB/DB_NAME", "use DB_NAME"),
-    ("oned", "HOSTNAME", "use OPENNEBULA_HOSTNAME"),
-    ("oned", "PORT", PORT_IS_PROBED),
-    ("oned", "GRPC_PORT", "the Service of the API expects this port"),
-    ("oned", "LOG/SYSTEM", LOG_IS_FOLLOWED),
-    (
-        "oned",
-        "HM_MAD/ARGUMENTS",
-        "onehem, OneFlow and FireEdge expect its events on ports 2101 and 2102",
-    ),
-    (
-        "monitord",
-        "NETWORK/MONITOR_ADDRESS",
-        "use OPENNEBULA_MONITOR_ADDRESS",
-    ),
-    ("monitord", "LOG/SYSTEM", LOG_IS_FOLLOWED),
-    ("rank", "LOG/SYSTEM", LOG_IS_FOLLOWED),
-    ("oneflow", "host", LISTENS_ON_ALL),
-    ("oneflow", "port", PORT_IS_PROBED),
-    ("oneflow", "log/system", LOG_IS_FOLLOWED),
-    // OneGate has the first two up to 7.2 and the others since 7.4.
-    ("onegate", "host", LISTENS_ON_ALL),
-    ("onegate", "port", PORT_IS_PROBED),
-    ("onegate", "server/bind", LISTENS_ON_ALL),
-    ("onegate", "server/port", PORT_IS_PROBED),
-    ("onegate", "log/system", LOG_IS_FOLLOWED),
-    ("oneform", "host", LISTENS_IN_POD),
-    ("oneform", "port", PORT_IS_PROBED),
-    ("oneform", "log/system", LOG_IS_FOLLOWED),
-    ("oneks", "server/bind", LISTENS_IN_POD),
-    ("oneks", "server/port", PORT_IS_PROBED),
-    ("oneks", "log/system", LOG_IS_FOLLOWED),
-    ("fireedge", "host", LISTENS_ON_ALL),
-    ("fireedge", "port", PORT_IS_PROBED),
-];
+/// Keys that onepod decides, by their names in all releases: section, name, and the reason or the setting to use.
+pub(crate) fn decided() -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
+    keys::ALL.iter().flat_map(|key| {
+        key.names()
+            .filter_map(|name| Some((key.file.section, name, key.decided?)))
+    })
+}
 
 /// Keys that OpenNebula reads although none of its files names them, with the source of each.
 const UNDOCUMENTED: &[(&str, &str)] = &[
@@ -150,9 +121,8 @@ impl File {
 
     /// Why a key cannot be set in `ONEPOD_CONFIG`, if onepod decides it.
     pub fn decided(&self, key: &str) -> Option<&'static str> {
-        let mut decided = DECIDED.iter();
-        let found = decided.find(|(section, name, _)| *section == self.section && *name == key);
-        found.map(|(_, _, reason)| *reason)
+        let found = decided().find(|(section, name, _)| *section == self.section && *name == key);
+        found.map(|(_, _, reason)| reason)
     }
 
     pub fn is_undocumented(&self, key: &str) -> bool {
@@ -173,7 +143,7 @@ pub fn is_repeated(attribute: &str) -> bool {
 }
 
 /// The attribute of oned.conf whose digits are octal (`src/nebula/Nebula.cc`, 7.4.0).
-pub(crate) const UMASK: &str = "DEFAULT_UMASK";
+pub(crate) const UMASK: &str = keys::DEFAULT_UMASK.name;
 
 pub(crate) fn is_umask(text: &str) -> bool {
     u32::from_str_radix(text, 8).is_ok_and(|mask| mask <= 0o777)

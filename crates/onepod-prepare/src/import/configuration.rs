@@ -12,7 +12,7 @@ use onepod_backup::BackupError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_render::read_yaml;
-use onepod_settings::vendor::{self, FILES, File, Grammar};
+use onepod_settings::vendor::{self, FILES, File, Grammar, keys};
 use onepod_settings::{Overrides, text};
 use serde_json::{Map, Value, json};
 
@@ -94,8 +94,8 @@ fn read_text(path: &Path) -> Result<Option<String>, BackupError> {
 /// Takes out the changes that the chart has values of its own for, and returns those.
 fn take_chart_values(file: &File, changes: &mut Values) -> String {
     let (name, value) = match file.section {
-        "sunstone" => ("max_upload_file_size", "uploads:\n  maxSize"),
-        "monitord" => ("NETWORK/PORT", "monitord:\n  port"),
+        "sunstone" => (keys::MAX_UPLOAD_SIZE.name, "uploads:\n  maxSize"),
+        "monitord" => (keys::MONITORD_PORT.name, "monitord:\n  port"),
         _ => return String::new(),
     };
     match changes.remove(name) {

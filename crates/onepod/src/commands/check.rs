@@ -78,9 +78,10 @@ fn services(paths: &Paths) -> Result<Config, String> {
     .map_err(|error| error.to_string())
 }
 
-/// Checks services.toml and whether the configuration files of this release can be edited.
+/// Checks services.toml and whether the configuration files of this release have the expected keys and can be edited.
 fn image(paths: &Paths) -> Result<String, String> {
     let config = services(paths)?;
+    render::check_keys(&render::release(paths), &paths.pristine_etc()).map_err(|error| error.to_string())?;
     let environment = [("OPENNEBULA_HOSTNAME".into(), "localhost".into())];
     let settings = settings::load(environment).map_err(|errors| errors.to_string())?;
     render::preview(&settings, paths).map_err(|error| error.to_string())?;

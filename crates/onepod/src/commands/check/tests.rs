@@ -205,17 +205,23 @@ fn refuses_values_that_cannot_work() {
 }
 
 #[test]
-fn the_image_needs_configuration_files_that_can_be_edited() {
-    let root = image();
+fn the_image_needs_the_keys_that_onepod_depends_on() {
+    let root = root(SERVICES);
+    let simulated = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/onesim/assets/etc");
+    fs::create_dir_all(root.1.pristine_etc()).unwrap();
+    for name in ["oned.conf", "monitord.conf", "onegate-server.conf"] {
+        fs::copy(format!("{simulated}/{name}"), root.1.pristine_etc().join(name)).unwrap();
+    }
     assert!(super::image(&root.1).unwrap().contains("oned"));
+    let oned = root.1.pristine_etc().join("oned.conf");
     fs::write(
-        root.1.pristine_etc().join("onegate-server.conf"),
-        ":address: 127.0.0.1\n",
+        &oned,
+        fs::read_to_string(&oned).unwrap().replace("SERVER_ID", "MEMBER"),
     )
     .unwrap();
     let error = super::image(&root.1).unwrap_err();
     assert!(
-        error.contains("must have one of the keys server/bind, host"),
+        error.contains("guards: FEDERATION/SERVER_ID in oned.conf."),
         "{error}"
     );
 }
