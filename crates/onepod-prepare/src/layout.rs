@@ -1,7 +1,7 @@
 //! Stage layout: directories, oned's stale lock file, and `/etc/one` as the image ships it.
 //!
 //! `/etc/one` is filled from the image at every start, so that an upgrade inherits no old configuration. Files on the volume
-//! stay as they are; the remotes have a stage of their own. In a pod the volume's root and other mount points belong to
+//! stay as they are; the stage remotes updates those of the packages. In a pod the volume's root and other mount points belong to
 //! root: neither their mode nor their times are changed.
 
 use std::collections::BTreeSet;

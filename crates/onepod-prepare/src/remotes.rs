@@ -4,6 +4,8 @@
 //! release's files replace them, and the user's are moved to `/var/lib/one/.onepod/replaced`. Files that no release has shipped
 //! stay. Files of `ONEPOD_FILES` take the place of the release's, as if they had been shipped. The manifest
 //! `/var/lib/one/.onepod/remotes.manifest` tells the user's changes from those of a release; it is written last.
+//!
+//! The packages' other files on the volume, such as those of `OneKS`, are updated in the same way: `part.rs` has the differences.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -18,11 +20,13 @@ use sha2::{Digest as _, Sha256};
 
 use self::apply::Directories;
 use self::manifest::Manifest;
+use self::part::Part;
 use self::plan::{Action, Entry, OldRelease, Plan, Tree};
 use self::scan::{Found, Source, Stamp};
 
 mod apply;
 mod manifest;
+mod part;
 mod plan;
 mod scan;
 
@@ -40,11 +44,38 @@ pub(crate) async fn update(
     board: &StatusBoard,
     stage: &Stage,
 ) -> Result<(), FileError> {
-    let manifest = paths.remotes_manifest();
     files::directory(&paths.remotes(), 0o755)?;
-    let text = files::read_text(&manifest)?;
+    let image = list_image(&Part::Remotes, paths).await?;
+    board.set_remotes(update_part(&Part::Remotes, image, extra, paths, stage).await?);
+    Ok(())
+}
+
+/// Updates the packages' other files on the volume. Other front-ends may share them, so only the active one calls this.
+pub(crate) async fn update_others(paths: &Paths, stage: &Stage) -> Result<(), FileError> {
+    for part in Part::others(paths)? {
+        let image = list_image(&part, paths).await?;
+        let has_files = image
+            .values()
+            .any(|found| *found != Found::Other(Entry::Directory));
+        if has_files || part.manifest(paths).exists() {
+            update_part(&part, image, &[], paths, stage).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn list_image(part: &Part, paths: &Paths) -> Result<BTreeMap<PathBuf, Found>, FileError> {
+    let root = paths.pristine_data().join(part.path());
+    let mut image = scan::scan(&root, Source::Image, |_| *part != Part::Home).await?;
+    image.retain(|path, found| part.includes(path, found));
+    Ok(image)
+}
+
+/// The text of a part's manifest, and what it says unless it is damaged.
+fn read_manifest(manifest: &Path, stage: &Stage) -> Result<(Option<String>, Option<Manifest>), FileError> {
+    let text = files::read_text(manifest)?;
     Manifest::check_version(text.as_deref().unwrap_or_default())
-        .map_err(|error| files::failed("read", &manifest)(std::io::Error::other(error)))?;
+        .map_err(|error| files::failed("read", manifest)(std::io::Error::other(error)))?;
     let old = text.as_deref().and_then(Manifest::parse);
     if text.is_some() && old.is_none() {
         stage.note(&format!(
@@ -52,28 +83,57 @@ pub(crate) async fn update(
             manifest.display()
         ));
     }
+    Ok((text, old))
+}
 
+async fn update_part(
+    part: &Part,
+    mut image: BTreeMap<PathBuf, Found>,
+    extra: &[ExtraFile],
+    paths: &Paths,
+    stage: &Stage,
+) -> Result<RemotesReport, FileError> {
+    let is_remotes = *part == Part::Remotes;
+    let manifest = part.manifest(paths);
+    let (text, old) = read_manifest(&manifest, stage)?;
     let directories = Directories {
-        image: paths.pristine_data().join("remotes"),
-        volume: paths.remotes(),
-        aside: unused(&paths.replaced().join(files::stamp())).join("remotes"),
+        part,
+        image: paths.pristine_data().join(part.path()),
+        volume: paths.data().join(part.path()),
+        aside: unused(&part.replaced(paths).join(files::stamp())).join(part.path()),
         extra: extra.iter().filter_map(remote).collect(),
     };
-    let mut image = scan::scan(&directories.image, Source::Image).await?;
     let mut new = read(&directories.image, &image, None, old.as_ref()).await?;
     // Without stamps: the same file has another time in each pod, and the manifest would change at each start.
     image.retain(|path, _| !directories.extra.contains_key(path));
     ship(&directories.extra, &mut new);
-    let volume = scan::scan(&directories.volume, Source::Volume).await?;
+    // Outside of the remotes, a directory that no release has shipped may hold a datastore.
+    let enters = |path: &Path| {
+        is_remotes
+            || new.contains_key(path)
+            || old
+                .as_ref()
+                .is_some_and(|old| old.shipped.tree.contains_key(path))
+    };
+    let volume = scan::scan(&directories.volume, Source::Volume, enters).await?;
     let mut found = read(&directories.volume, &volume, Some(&new), old.as_ref()).await?;
     let linked = ignore_links_of_oneform(&mut found, &new, paths.root());
 
-    let given: BTreeSet<&Path> = directories
+    let mut given: BTreeSet<&Path> = directories
         .extra
         .keys()
         .flat_map(|path| path.ancestors())
         .collect();
-    let plan = plan::plan(old.as_ref().map(|old| &old.shipped), &new, &found, &given);
+    if !is_remotes && old.is_none() {
+        // Earlier releases of onepod kept no manifest here. If files that differ counted as changed by the user, none would be updated.
+        let files = found
+            .iter()
+            .filter(|(_, entry)| matches!(entry, Entry::File { .. }));
+        given.extend(files.map(|(path, _)| path.as_path()));
+    }
+    let mut plan = plan::plan(part, old.as_ref().map(|old| &old.shipped), &new, &found, &given);
+    plan.differences
+        .retain(|(path, _)| is_remotes || new.contains_key(path));
     for (count, (action, path)) in plan.steps.iter().enumerate() {
         if count % STEPS_PER_TURN == 0 {
             tokio::task::yield_now().await;
@@ -90,6 +150,11 @@ pub(crate) async fn update(
     // A link of OneForm must not change the manifest: nothing is written to a volume that may be full.
     let recorded = |path: &PathBuf| Some((path.clone(), *old.as_ref()?.volume.get(path)?));
     stamps.extend(linked.iter().filter_map(recorded));
+    if !is_remotes {
+        // Stamps differ between nodes, and would change a shared manifest at each takeover.
+        stamps.clear();
+        image.clear();
+    }
     let release = files::read_text(&paths.release())?.map(|text| text.trim().to_owned());
     let next = Manifest {
         release: release.clone(),
@@ -106,12 +171,11 @@ pub(crate) async fn update(
     }
     let before = old.and_then(|old| old.release);
     report(&plan, &directories, before.as_deref(), stage);
-    board.set_remotes(RemotesReport {
+    Ok(RemotesReport {
         release,
         before,
         differences: differences(&plan, &directories),
-    });
-    Ok(())
+    })
 }
 
 fn remote(file: &ExtraFile) -> Option<(PathBuf, &ExtraFile)> {
@@ -236,12 +300,17 @@ fn stamps(found: &BTreeMap<PathBuf, Found>) -> BTreeMap<PathBuf, Stamp> {
 fn report(plan: &Plan, directories: &Directories, before: Option<&str>, stage: &Stage) {
     let count = |wanted| plan.steps.iter().filter(|(action, _)| *action == wanted).count();
     let (written, removed) = (count(Action::Write), count(Action::Remove));
+    // The stage has the name of the remotes, so only another part is named.
+    let place = match directories.part {
+        Part::Remotes => String::new(),
+        _ => format!("{}: ", directories.volume.display()),
+    };
     if written + removed > 0 {
         let before = before
             .map(|before| format!(" (before: {before})"))
             .unwrap_or_default();
         tracing::info!(
-            "remotes: {written} files of this release written, {removed} of the previous one removed{before}"
+            "remotes: {place}{written} files of this release written, {removed} of the previous one removed{before}"
         );
     }
     for kind in [
@@ -257,14 +326,14 @@ fn report(plan: &Plan, directories: &Directories, before: Option<&str>, stage: &
         match kind {
             _ if paths.is_empty() => {}
             RemoteKind::Conflict => stage.note(&format!(
-                "kept as you changed them, although this release changed them too: {names}; compare with {}",
+                "{place}kept as you changed them, although this release changed them too: {names}; compare with {}",
                 directories.image.display()
             )),
             RemoteKind::Replaced => stage.note(&format!(
-                "replaced by this release's: {names}; yours were moved to {}",
+                "{place}replaced by this release's: {names}; yours were moved to {}",
                 directories.aside.display()
             )),
-            _ => tracing::info!("remotes: {} by you and kept: {names}", kind.name()),
+            _ => tracing::info!("remotes: {place}{} by you and kept: {names}", kind.name()),
         }
     }
 }

@@ -80,7 +80,7 @@ impl<'a> Start<'a> {
         // What is done now does not delay the takeover.
         if yields && settings.has_own_volume() {
             self.layout().await?;
-            self.remotes().await?;
+            self.own_remotes().await?.done();
         }
         board.expect_others();
         let stage = board.stage("takeover");
@@ -94,6 +94,11 @@ impl<'a> Start<'a> {
             database = database::open(settings.clone(), paths, board, &stage, None, yields) => Some(database),
             never = restore::remember_installation(settings, paths), if settings.has_own_volume() => match never {},
         };
+        if self.has_remotes {
+            remotes::update_others(paths, &stage)
+                .await
+                .map_err(PrepareError::Remotes)?;
+        }
         stage.done();
         Ok(())
     }
@@ -146,14 +151,23 @@ impl<'a> Start<'a> {
         if self.has_remotes {
             return Ok(());
         }
+        let stage = self.own_remotes().await?;
+        remotes::update_others(self.paths, &stage)
+            .await
+            .map_err(PrepareError::Remotes)?;
+        stage.done();
+        Ok(())
+    }
+
+    /// Begins the stage remotes with what a standby with its own volume shares with no other front-end.
+    async fn own_remotes(&mut self) -> Result<Stage, PrepareError> {
         let stage = self.board.stage("remotes");
         let extra = onegate_proxy::extra_files(self.settings, self.paths).map_err(PrepareError::Remotes)?;
         remotes::update(&extra, self.paths, self.board, &stage)
             .await
             .map_err(PrepareError::Remotes)?;
         self.has_remotes = true;
-        stage.done();
-        Ok(())
+        Ok(stage)
     }
 
     /// The database with its locks: the one that an earlier stage has opened, or a new one.

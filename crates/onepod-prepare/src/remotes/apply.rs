@@ -12,12 +12,14 @@ use std::path::{Path, PathBuf};
 use onepod_os::files::{self, FileError, failed};
 use onepod_settings::ExtraFile;
 
-use super::plan::{Action, is_configuration};
+use super::part::Part;
+use super::plan::Action;
 
 pub(super) struct Directories<'a> {
-    /// The image's remotes.
+    pub(super) part: &'a Part,
+    /// The part in the image.
     pub(super) image: PathBuf,
-    /// The volume's remotes.
+    /// The part on the volume.
     pub(super) volume: PathBuf,
     /// For everything that this start moves aside; created when needed.
     pub(super) aside: PathBuf,
@@ -65,7 +67,7 @@ impl Directories<'_> {
                     return files::link(&target, &link);
                 }
                 // A configuration file that a crash has damaged would be taken for a change by the user.
-                let durable = if is_configuration(path) {
+                let durable = if self.part.is_configuration(path) {
                     files::Durable::Synced
                 } else {
                     files::Durable::Later

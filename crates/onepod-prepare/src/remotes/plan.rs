@@ -1,14 +1,16 @@
-//! Decides what makes the remotes those of this release without losing anything of the user's. Pure.
+//! Decides what makes a part of the volume that of this release without losing anything of the user's. Pure.
 //!
 //! Three trees are compared: the release that was here before (`old`, from its manifest), this release (`new`), and the
-//! volume (`found`). Below `etc` and `hooks`, which OpenNebula's packages treat as configuration, files that the user has
-//! changed stay; elsewhere they are moved aside. A plan can be interrupted after any step: the next plan has the same result.
+//! volume (`found`). Configuration files that the user has changed stay; other
+//! changed files are moved aside. A plan can be interrupted after any step: the next plan has the same result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 
 use onepod_status::RemoteKind;
+
+use super::part::Part;
 
 /// Entries by their paths relative to the tree's root. A directory comes before its contents.
 pub(super) type Tree = BTreeMap<PathBuf, Entry>;
@@ -75,13 +77,6 @@ pub(super) struct Plan {
     pub(super) conflicts: BTreeMap<PathBuf, String>,
 }
 
-/// Whether the user's changes to a path stay in place.
-pub(super) fn is_configuration(path: &Path) -> bool {
-    ["etc", "hooks"]
-        .iter()
-        .any(|root| path != Path::new(root) && path.starts_with(root))
-}
-
 /// How to treat everything below a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Below {
@@ -93,9 +88,16 @@ enum Below {
 }
 
 /// Plans the update. Without an old release, everything that differs counts as changed by the user. What is at the paths in `given`
-/// is always replaced: the user has given other files for them.
-pub(super) fn plan(old: Option<&OldRelease>, new: &Tree, found: &Tree, given: &BTreeSet<&Path>) -> Plan {
+/// is always replaced, even if it is configuration.
+pub(super) fn plan(
+    part: &Part,
+    old: Option<&OldRelease>,
+    new: &Tree,
+    found: &Tree,
+    given: &BTreeSet<&Path>,
+) -> Plan {
     let mut planner = Planner {
+        part,
         old,
         found,
         given,
@@ -128,6 +130,7 @@ pub(super) fn plan(old: Option<&OldRelease>, new: &Tree, found: &Tree, given: &B
 }
 
 struct Planner<'a> {
+    part: &'a Part,
     old: Option<&'a OldRelease>,
     found: &'a Tree,
     given: &'a BTreeSet<&'a Path>,
@@ -157,7 +160,7 @@ impl<'a> Planner<'a> {
                 self.step(Action::Remove, path);
                 Below::Removed
             }
-            (None, ..) if is_configuration(path) => self.keep(path, RemoteKind::Changed),
+            (None, ..) if self.part.is_configuration(path) => self.keep(path, RemoteKind::Changed),
             (None, ..) => {
                 self.move_aside(path);
                 Below::Removed
@@ -175,7 +178,7 @@ impl<'a> Planner<'a> {
 
     /// Handles a path that differs from this release's entry.
     fn replace(&mut self, path: &Path, new: &Entry, found: &Entry) -> Below {
-        let is_configuration = is_configuration(path) && !self.given.contains(path);
+        let is_configuration = self.part.is_configuration(path) && !self.given.contains(path);
         if self.is_unchanged(path, found) || (!is_configuration && self.has_release_content(path, new, found))
         {
             self.clear(path, new, found);

@@ -76,9 +76,13 @@ pub(super) enum Source {
     Volume,
 }
 
-/// Lists everything below `root` by relative path. Links are not followed, but for [`LINKABLE_DIRECTORIES`] of the volume.
+/// Lists `root` and the directories that `enters` accepts, by relative path. Links are not followed, but for [`LINKABLE_DIRECTORIES`] of the volume.
 /// Unfinished files there are removed.
-pub(super) async fn scan(root: &Path, source: Source) -> Result<BTreeMap<PathBuf, Found>, FileError> {
+pub(super) async fn scan(
+    root: &Path,
+    source: Source,
+    enters: impl Fn(&Path) -> bool,
+) -> Result<BTreeMap<PathBuf, Found>, FileError> {
     let mut tree = BTreeMap::new();
     let mut open = vec![PathBuf::new()];
     while let Some(directory) = open.pop() {
@@ -99,7 +103,7 @@ pub(super) async fn scan(root: &Path, source: Source) -> Result<BTreeMap<PathBuf
             let (relative, absolute) = (directory.join(&name), path.join(&name));
             let found = look(&absolute, source, &relative)?;
             if found == Found::Other(Entry::Directory) {
-                open.push(relative.clone());
+                open.extend(enters(&relative).then(|| relative.clone()));
             } else if source == Source::Volume && files::is_unfinished(&name) {
                 fs::remove_file(&absolute).map_err(failed("remove", &absolute))?;
                 continue;

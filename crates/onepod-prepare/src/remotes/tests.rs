@@ -95,6 +95,29 @@ impl Front {
         }
     }
 
+    /// Starts with an image that has these files outside of the remotes. Returns the notes.
+    fn start_with_others(&self, files: &[(&str, &str)]) -> String {
+        let (paths, board) = (&self.root.paths, StatusBoard::new());
+        fs::remove_dir_all(paths.pristine_data()).unwrap();
+        for (path, content) in files {
+            put(&paths.pristine_data().join(path), content);
+        }
+        let stage = board.stage("remotes");
+        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        runtime.block_on(async {
+            // As the stage layout does, which is all that earlier releases did.
+            files::copy::tree(&paths.pristine_data(), &paths.data(), &BTreeSet::new())
+                .await
+                .unwrap();
+            update_others(paths, &stage).await.unwrap();
+        });
+        scratch::notes(&board)
+    }
+
+    fn on_volume(&self, path: &str) -> Option<String> {
+        fs::read_to_string(self.root.paths.data().join(path)).ok()
+    }
+
     /// Starts, and is killed after some turns of the event loop. Returns whether the start was complete.
     fn start_and_kill(&self, turns: usize) -> bool {
         let board = StatusBoard::new();
@@ -425,4 +448,63 @@ fn the_next_start_finishes_a_killed_one() {
         turns += 1;
     }
     assert!(turns > 3, "it never yielded");
+}
+
+const SPEC: &str = "oneks/nodegroups/general/spec.erb";
+const FAMILY: &str = "oneks/nodegroups/general/nodegroup.conf";
+const KEY: &str = ".one/one_key";
+const STATE: &str = "oneform/drivers/.states/onprem.state";
+
+#[test]
+fn other_packaged_files_follow_the_release_unless_the_user_has_changed_them() {
+    let front = Front::new("7.4.0", &[]);
+    let (dropped, home, own) = ("oneks/old/spec.erb", "addon.conf", "oneks/mine/spec.erb");
+    front.start_with_others(&[SPEC, FAMILY, dropped, home].map(|path| (path, "old")));
+    for path in [FAMILY, own] {
+        put(&front.root.paths.data().join(path), "mine");
+    }
+    // The conflict is named until it is resolved.
+    for _ in 0..2 {
+        let notes = front.start_with_others(&[SPEC, FAMILY, home].map(|path| (path, "new")));
+        let found = [SPEC, home, FAMILY, own].map(|path| front.on_volume(path).unwrap());
+        assert_eq!(found, ["new", "new", "mine", "mine"]);
+        assert!(!front.root.paths.data().join("oneks/old").exists());
+        let conflict = "/oneks: kept as you changed them, although this release changed them too: nodegroups/general/nodegroup.conf;";
+        assert!(notes.contains(conflict), "{notes}");
+    }
+    // Earlier releases read this manifest after a rollback, and would remove what it lists beside their remotes.
+    assert!(!front.root.paths.remotes_manifest().exists());
+}
+
+#[test]
+fn other_packaged_files_without_a_manifest_are_replaced_and_kept_aside() {
+    let front = Front::new("7.4.1", &[]);
+    let paths = &front.root.paths;
+    for (path, content) in [
+        (SPEC, "old or mine"),
+        (FAMILY, "same"),
+        (STATE, "DISABLED"),
+        (KEY, "mine"),
+    ] {
+        put(&paths.data().join(path), content);
+    }
+    let release = [
+        (SPEC, "new"),
+        (FAMILY, "same"),
+        (STATE, "ENABLED"),
+        (KEY, "of a script"),
+    ];
+    let notes = front.start_with_others(&release);
+    let found = [SPEC, STATE, KEY].map(|path| front.on_volume(path).unwrap());
+    assert_eq!(found, ["new", "DISABLED", "mine"]);
+    let aside = paths
+        .replaced()
+        .join(&files::names(&paths.replaced()).unwrap()[0]);
+    assert_eq!(fs::read_to_string(aside.join(SPEC)).unwrap(), "old or mine");
+    assert!(!aside.join(FAMILY).exists());
+    assert!(
+        notes.contains("spec.erb") && notes.contains(aside.to_str().unwrap()),
+        "{notes}"
+    );
+    assert_eq!(front.start_with_others(&release), "");
 }

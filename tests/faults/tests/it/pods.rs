@@ -1,5 +1,6 @@
 //! Two pods with one database, or with one volume.
 
+use std::fs;
 use std::thread;
 use std::time::Duration;
 
@@ -78,6 +79,13 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     for pod in [&mut bed.pod, &mut second] {
         pod.set("ONEPOD_OWN_VOLUME", "yes");
     }
+    // The folder stands for one that the front-ends share, with a file of an earlier release.
+    second.add_volume("/var/lib/one/oneks")?;
+    let shared = second.path("-var-lib-one-oneks");
+    fs::write(shared.join("spec.erb"), "earlier")?;
+    fs::create_dir_all(bed.image.root().join("usr/share/onepod/data/oneks"))?;
+    bed.image
+        .write("usr/share/onepod/data/oneks/spec.erb", "packaged", 0o644)?;
     // The first lease must outlast a restart of the container.
     bed.pod.set("ONEPOD_LEASE_DURATION", "300");
     let mut first = bed.start_with_data()?;
@@ -99,12 +107,20 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     bed.pod.environment.remove("ONEPOD_LEASE_DURATION");
     let mut first = bed.start_again()?;
     ensure!(standby.get("/readyz?standbyok")?.status == 200, "it took over");
+    ensure!(
+        fs::read(shared.join("spec.erb"))? == b"earlier",
+        "the standby changed a shared file"
+    );
 
     first.signal(Signal::KILL)?;
     first.wait()?;
     standby.wait_started()?;
     bed.check_database()?;
     ensure!(standby.get("/readyz")?.status == 200, "it is not active");
+    ensure!(
+        fs::read(shared.join("spec.erb"))? == b"packaged" && shared.join(".onepod.replaced").is_dir(),
+        "the shared file was not updated and kept"
+    );
     Ok(())
 }
 

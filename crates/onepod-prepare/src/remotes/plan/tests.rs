@@ -69,7 +69,7 @@ impl Volume {
 
     /// Plans, and applies the first `steps` of the plan.
     fn update(&mut self, old: Option<&OldRelease>, new: &Tree, steps: usize) -> Plan {
-        let plan = plan(old, new, &self.tree, &BTreeSet::new());
+        let plan = plan(&Part::Remotes, old, new, &self.tree, &BTreeSet::new());
         for (action, path) in plan.steps.iter().take(steps) {
             self.apply(*action, path, new);
         }
@@ -289,7 +289,7 @@ proptest! {
         let mut volume = Volume::new(&here);
         let first = volume.update(old.as_ref(), &new, usize::MAX);
         let next = OldRelease { tree: new.clone(), conflicts: first.conflicts.clone() };
-        let second = plan(Some(&next), &new, &volume.tree, &BTreeSet::new());
+        let second = plan(&Part::Remotes, Some(&next), &new, &volume.tree, &BTreeSet::new());
         prop_assert_eq!(&second.steps, &[]);
         prop_assert_eq!(second.conflicts, first.conflicts);
     }
