@@ -138,8 +138,8 @@ oneflow:
 onegate:
   enabled: true
 
-# Provisions hosts and clusters at cloud providers with Terraform, since OpenNebula 7.2. It has no Service: the web interface proxies
-# its requests.
+# Shows and removes provisions of hosts at cloud providers, since OpenNebula 7.2. It refuses new ones, which cannot work from a pod:
+# see docs/oneform.md. It has no Service: the web interface proxies its requests.
 oneform:
   enabled: true
 

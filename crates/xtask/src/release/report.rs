@@ -17,13 +17,18 @@ packages/ image/packages: what a new dependency brings, and whether a part of it
 .timer image/services.toml: schedule
 .service charts/opennebula/values.yaml: whether a new service needs a port and a switch
 .service tests/onesim/src/package/contents.rs: the simulated package
-etc/one/ crates/onepod-settings/src/vendor.rs: renamed keys that onepod sets
+etc/one/ crates/onepod-settings/src/vendor/keys.rs: new keys that onepod must guard; the build fails for renamed ones
+oned.conf crates/onepod-cloud/src/hosts/sync.rs: where hosts keep the drivers, and what the vendor's sync does there
+oneform image/oneform.rb: whether provisions work without ssh to the front-end, and which requests create machines
+oneform docs/oneform.md: the release and the licence of Terraform
 database_schema.rb crates/onepod-prepare/src/migrate.rs: the upgrade of a dump, and the way back
 tmpfiles.d/ crates/onepod-prepare/src/layout.rs: directories that systemd-tmpfiles would make";
 /// The files whose content is compared. Left out: pages of the web interface, and columns of the command line.
-const TEXTS: [&str; 8] = [
+const TEXTS: [&str; 10] = [
     "packages",
     "etc/one",
+    "usr/lib/one/oneform/app/controllers/provision_controller.rb",
+    "usr/lib/one/oneform/drivers/onprem/ansible/site.yaml",
     "lib/systemd/system",
     "usr/lib/systemd/system",
     "usr/lib/tmpfiles.d",

@@ -19,6 +19,7 @@ mod findings;
 mod first_run;
 mod healthcheck;
 mod migrators;
+mod oneform;
 mod oneks;
 mod packages;
 mod ports;

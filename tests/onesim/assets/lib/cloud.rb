@@ -4,6 +4,7 @@
 # behalf of one, and the fixed duration of a stop. Uses only the standard library, so they start without RubyGems.
 
 require 'socket'
+require 'stringio'
 require 'yaml'
 
 # Most starts need none of these, and loading them would double the processor time of a start.
@@ -87,10 +88,11 @@ module Cloud
             exit(1)
         end
         say.call('I', 'Starting server')
-        serve(host, port, 2.0, log, say) do |_, _, headers|
-            user, password = basic(headers)
-            known = user && call(conf[:one_xmlrpc], 'one.user.info', "#{user}:#{password}", -1).first
-            known ? [200, 'application/json', '[]'] : [401, 'application/json', '{"message":"Not authorized"}']
+        application = Sinatra::Base.new(conf)
+        serve(host, port, 2.0, log, say) do |method, path, headers, body|
+            status, _, parts = application.call('REQUEST_METHOD' => method, 'PATH_INFO' => path, 'headers' => headers,
+                                                'rack.input' => StringIO.new(body.to_s))
+            [status, 'application/json', parts.join]
         end
     end
 
@@ -158,7 +160,7 @@ module Cloud
     end
 
     REASONS = { 200 => 'OK', 400 => 'Bad Request', 401 => 'Unauthorized', 403 => 'Forbidden',
-                404 => 'Not Found', 500 => 'Internal Server Error' }.freeze
+                404 => 'Not Found', 405 => 'Method Not Allowed', 500 => 'Internal Server Error' }.freeze
 
     def answer(client, say)
         began = Process.clock_gettime(Process::CLOCK_MONOTONIC)
@@ -170,11 +172,11 @@ module Cloud
             name, value = line.split(':', 2)
             headers[name.downcase] = value.to_s.strip
         end
-        client.read(headers['content-length'].to_i) if headers['content-length']
+        content = client.read(headers['content-length'].to_i) if headers['content-length']
         permitted = host_permitted?(headers)
         status, type, body =
             begin
-                permitted ? yield(method, path.split('?').first, headers) : [403, 'text/plain', 'Host not permitted']
+                permitted ? yield(method, path.split('?').first, headers, content) : [403, 'text/plain', 'Host not permitted']
             rescue StandardError => e
                 [500, 'text/plain', e.message]
             end
@@ -198,4 +200,19 @@ module Cloud
         value.to_s.unpack1('m').split(':', 2)
     end
 
+end
+
+module Sinatra
+    # The class through which the real OneForm and OneKS answer each request, with the interface of Rack.
+    class Base
+        def initialize(conf)
+            @conf = conf
+        end
+
+        def call(env)
+            user, password = Cloud.basic(env['headers'])
+            known = user && Cloud.call(@conf[:one_xmlrpc], 'one.user.info', "#{user}:#{password}", -1).first
+            known ? [200, {}, ['[]']] : [401, {}, ['{"message":"Not authorized"}']]
+        end
+    end
 end

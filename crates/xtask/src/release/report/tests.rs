@@ -46,7 +46,8 @@ fn reports_changed_files_without_comments() {
     let text = report("7.0.1", "7.0.1.1").unwrap();
     for part in [
         "- [ ] image/services.toml: command, user, order and environment (opennebula-x.service)\n",
-        "- [ ] crates/onepod-settings/src/vendor.rs: renamed keys that onepod sets (oned.conf)\n",
+        "- [ ] crates/onepod-settings/src/vendor/keys.rs: new keys that onepod must guard; the build fails for renamed ones (oned.conf)\n",
+        "- [ ] crates/onepod-cloud/src/hosts/sync.rs: ",
         "- [ ] image/packages: what a new dependency brings, and whether a part of it can be removed (opennebula)\n",
         " 5 files changed",
         "\n+GRPC_PORT = 2634\n",
