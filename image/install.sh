@@ -35,11 +35,13 @@ printf '%s\n' 'path-exclude=/usr/share/doc/*' 'path-include=/usr/share/doc/*/cop
   >/etc/dpkg/dpkg.cfg.d/opennebula-image
 # A build that crashes is discarded, so dpkg need not sync each file.
 echo force-unsafe-io >>/etc/dpkg/dpkg.cfg.d/opennebula-image
+stand_ins=()
+mark='# A stand-in of install.sh'
 # stand_in PATH CODE: creates a temporary program that exits with CODE, for the scripts of the packages.
 stand_in() {
   [[ ! -e $1 ]] || return 0
-  scaffold+=("$1")
-  printf '#!/bin/sh\nexit %s\n' "$2" >"$1"
+  stand_ins+=("$1")
+  printf '#!/bin/sh\n%s\nexit %s\n' "$mark" "$2" >"$1"
   chmod 0755 "$1"
 }
 stand_in /usr/sbin/policy-rc.d 101    # start no services
@@ -104,8 +106,14 @@ while read -r name _; do
 $(apt-cache madison "$name")"
   install+=("$name=$pin")
 done < <(listed opennebula)
-while read -r name _; do install+=("$name"); done < <(listed system)
+# The distribution's packages come first: of the alternatives in a dependency, apt takes one that is installed.
+mapfile -t system < <(listed system)
+apt-get install -qy --no-install-recommends "${system[@]%% *}"
 apt-get install -qy --no-install-recommends "${install[@]}"
+for path in "${stand_ins[@]}"; do
+  # A package may have replaced it with the real program.
+  if grep -qxF "$mark" "$path"; then rm "$path"; fi
+done
 
 for package in "${versioned[@]}"; do
   version=$(dpkg-query --show --showformat '${Version}' "$package")
@@ -125,6 +133,8 @@ echo "$ONE_VERSION" >/usr/share/onepod/release
 # The pod may run as any uid, so all users can read these copies. They contain no secrets.
 chown -R root:root /usr/share/onepod/etc /usr/share/onepod/data
 chmod -R u+rwX,go+rX,go-w /usr/share/onepod/etc /usr/share/onepod/data
+# A real systemd-tmpfiles has made these for oneadmin alone.
+rm -rf /run/one /run/lock/one
 # Without volumes, oneadmin and the group 0 can write here. An arbitrary uid has the group 0.
 install -d -o 9869 -g 0 -m 0775 /var/lib/one /var/log/one /run/lock/one /run/onepod /run/mysqld
 install -d -o 9869 -g 0 -m 0770 /etc/one /run/one
@@ -149,6 +159,7 @@ if command -v getcap >/dev/null; then
 fi
 # Remove files of the installation, and files that differ between builds.
 apt-get clean
+find /var/log -type f -delete
 find /usr/lib/python3* /usr/share/python3 -name __pycache__ -prune -exec rm -r {} +
-rm -rf "${scaffold[@]}" /var/lib/apt/lists/* /var/cache/* /var/log/*.log /var/log/apt /tmp/* /var/tmp/* \
+rm -rf "${scaffold[@]}" /var/lib/apt/lists/* /var/cache/* /var/log/apt /tmp/* /var/tmp/* \
   /etc/passwd- /etc/group- /etc/shadow- /etc/gshadow- /var/lib/dpkg/*-old /var/lib/dpkg/lock* /var/lib/apt/extended_states

@@ -8,6 +8,7 @@ use attributes::contract;
 use crate::findings::{Findings, text};
 use crate::unpacked::{GRPC_AND_ONEFORM, ONEKS, Unpacked, line};
 
+const LISTED: &str = include_str!("../../../../image/packages");
 const STATUS: &str = "var/lib/dpkg/status";
 /// Its section `.dep-v0` lists the crates that it consists of, for vulnerability scanners.
 const ONEPOD: &str = "usr/local/bin/onepod";
@@ -81,6 +82,39 @@ fn packages_are_of_this_release() -> Result<()> {
     {
         let found = fs::symlink_metadata(image.rootfs.join(&path)).is_ok();
         findings.add_unless(!found, "superfluous programs", path);
+    }
+    findings.expect_none()
+}
+
+/// Each program of an installed package is there, unless `image/packages` removes it.
+#[contract]
+fn no_program_is_lost() -> Result<()> {
+    let image = Unpacked::from_environment()?;
+    let removed = LISTED
+        .lines()
+        .filter_map(|line| line.strip_prefix("remove ")?.split(' ').next());
+    let removed: Vec<&str> = removed.collect();
+    let mut findings = Findings::default();
+    for list in fs::read_dir(image.rootfs.join("var/lib/dpkg/info"))? {
+        let list = list?.path();
+        if list.extension().is_none_or(|extension| extension != "list") {
+            continue;
+        }
+        for path in fs::read_to_string(list)?
+            .lines()
+            .filter_map(|path| path.strip_prefix('/'))
+        {
+            let is_program = path
+                .rsplit_once('/')
+                .is_some_and(|(folder, _)| PROGRAM_FOLDERS.contains(&folder));
+            if is_program && !removed.iter().any(|removed| removed.ends_with(path)) {
+                findings.add_unless(
+                    fs::symlink_metadata(image.rootfs.join(path)).is_ok(),
+                    "lost programs",
+                    path,
+                );
+            }
+        }
     }
     findings.expect_none()
 }

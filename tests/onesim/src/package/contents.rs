@@ -25,10 +25,12 @@ const PACKAGES: [(&str, &str, &str); 13] = [
     ("7.0", "opennebula-rubygems", "ruby, ruby-net-ldap"),
     // The vendor's libzmq3-dev brings the headers of the C library and the kernel through this small package, among others.
     ("7.0", "opennebula-libs", "ruby, opennebula-rubygems, comerr-dev"),
+    // logrotate brings cron. The last dependency is the one that cron has on Ubuntu, and not on Debian 12.
     (
         "7.0",
         "opennebula",
-        "opennebula-common, opennebula-tools, opennebula-libs, iputils-arping, libcap2-bin, sudo",
+        "opennebula-common, opennebula-tools, opennebula-libs, iputils-arping, libcap2-bin, sudo, logrotate, \
+         systemd | systemd-standalone-sysusers | systemd-sysusers",
     ),
     // No package depends on it.
     ("7.0", "opennebula-migration", "opennebula-common"),
@@ -44,7 +46,12 @@ const PACKAGES: [(&str, &str, &str); 13] = [
         "opennebula-common, ruby, rsync, sudo",
     ),
     ("7.2", "opennebula-form", RUBY),
-    ("7.4", "opennebula-ks", RUBY),
+    // A build must work with a real systemd-tmpfiles, as here, and without one, as in the earlier lines.
+    (
+        "7.4",
+        "opennebula-ks",
+        "opennebula-common, opennebula-libs, systemd-standalone-tmpfiles",
+    ),
 ];
 
 /// What the programs in Ruby depend on.
@@ -170,6 +177,19 @@ pub(super) fn packages(
             }
             "opennebula-form" => {
                 items.extend(actions("/usr/lib/one/oneform/drivers/dummy/ipam", IPAM_ACTIONS));
+                items.push(file(
+                    "/var/lib/one/oneform/drivers/.states/dummy.state",
+                    "DISABLED",
+                    0o644,
+                ));
+            }
+            "opennebula-ks" => {
+                let family = format!("# Simulated: the control plane of OneKS {release}.\n");
+                items.push(file(
+                    "/var/lib/one/oneks/controlplanes/general/controlplane.conf",
+                    family,
+                    0o644,
+                ));
             }
             _ => {}
         }
