@@ -1,6 +1,6 @@
 # Builds, scans, tests and signs the image of one release, and then sets its tags:
 #
-#   build → scan → candidate → e2e → sign → promote
+#   build → scan → candidate → contract → e2e → sign → promote
 #
 # GitHub skips every job after a failed or skipped one, so only `candidate` has a condition. Do not add an optional job to this chain.
 name: image-line
@@ -163,9 +163,38 @@ jobs:
             ${AMD64:+--digest "amd64=$AMD64"} ${ARM64:+--digest "arm64=$ARM64"})
           echo "digest=$digest" >> "$GITHUB_OUTPUT"
 
+  contract:
+    name: image contract on ${{ matrix.architecture }}
+    needs: candidate
+    strategy:
+      matrix:
+        architecture: ${{ fromJSON(inputs.architectures) }}
+    runs-on: ${{ matrix.architecture == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
+    timeout-minutes: 60
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Test the image contract
+        env:
+          DIGEST: ${{ needs.candidate.outputs.digest }}
+        run: >-
+          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME"
+          cargo xtask release contract --image "$IMAGE" --digest "$DIGEST" --release "$RELEASE"
+      - name: Upload logs
+        if: failure() || cancelled()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: logs-contract-${{ inputs.candidate }}-${{ matrix.architecture }}
+          path: .state/log
+          include-hidden-files: true
+          retention-days: 7
+
   e2e:
     name: scenarios on ${{ matrix.architecture }}
-    needs: candidate
+    needs: [candidate, contract]
     strategy:
       matrix:
         architecture: ${{ fromJSON(inputs.architectures) }}

@@ -7,7 +7,7 @@ mod name;
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use anyhow::{Context as _, Error, Result, bail};
@@ -72,6 +72,15 @@ impl Repository {
         Ok(Image { digest, config })
     }
 
+    /// Writes the files of an image to a tar archive.
+    pub(crate) fn export(&self, digest: &Digest, to: &Path) -> Result<()> {
+        self.crane("export")
+            .arg(self.by_digest(digest))
+            .arg(to)
+            .read()
+            .map(drop)
+    }
+
     /// Pushes an index of images under a tag.
     pub(crate) fn push_index(&self, images: &[Digest], tag: &str) -> Result<Digest> {
         let mut append = self.crane("index").arg("append");
@@ -134,9 +143,14 @@ impl Image {
         format!("{}/{}", text("os"), text("architecture"))
     }
 
+    /// User, command, ports and labels, in Docker's format.
+    pub(crate) fn configuration(&self) -> &Value {
+        &self.config["config"]
+    }
+
     /// The value of a label, empty if the image does not have it.
     pub(crate) fn label(&self, name: &str) -> &str {
-        self.config["config"]["Labels"][name].as_str().unwrap_or_default()
+        self.configuration()["Labels"][name].as_str().unwrap_or_default()
     }
 }
 

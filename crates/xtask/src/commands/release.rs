@@ -1,6 +1,7 @@
 //! `release`: from the vendor's releases to published images and charts. The logic is in `crate::release`.
 
 pub(crate) mod chart;
+mod contract;
 pub(crate) mod ignores;
 mod images;
 pub(crate) mod rehearse;
@@ -17,7 +18,7 @@ use crate::release::gate::prove;
 use crate::release::report::report;
 use crate::release::repository::{Repositories, Vendor};
 use crate::repo::Repo;
-use crate::versions::{Version, Versions};
+use crate::versions::{Architecture, Version, Versions};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Release {
@@ -42,6 +43,8 @@ pub(crate) enum Release {
     Ignores(ignores::Ignores),
     /// Proves that Trivy, configured by image/trivy.yaml, finds vulnerable libraries in the vendor's packages
     Gate,
+    /// Checks the image contract on an image in a registry; needs root
+    Contract(contract::Contract),
     /// Versions, checks, packages and publishes the chart
     #[command(subcommand)]
     Chart(chart::Chart),
@@ -77,10 +80,19 @@ impl Release {
             Self::Destination(destination) => progress::say(&destination.resolve()?.outputs()),
             Self::Ignores(ignores) => ignores.run(repo)?,
             Self::Gate => progress::say(&prove(repo, ignores::today())?.join("\n")),
+            Self::Contract(contract) => return contract.run(repo),
             Self::Chart(chart) => chart.run(repo)?,
             Self::Images(images) => images.run(repo)?,
             Self::Rehearse => return rehearse::run(repo),
         }
         Ok(ExitCode::SUCCESS)
+    }
+}
+
+fn this_machine() -> Architecture {
+    if std::env::consts::ARCH == "aarch64" {
+        Architecture::Arm64
+    } else {
+        Architecture::Amd64
     }
 }

@@ -89,6 +89,10 @@ pub(crate) fn in_copy<T: Copy>(test: T, body: impl FnOnce(&Unpacked, &Image) -> 
         for name in ["check.sh", "install.sh", "packages"] {
             image.replace(&format!("mnt/{name}"), &scripts.join(name))?;
         }
+        // The tests name their own repositories. Published base images have theirs in this folder.
+        for source in fs::read_dir(image.root().join("etc/apt/sources.list.d"))? {
+            fs::remove_file(source?.path())?;
+        }
         body(&unpacked, &image)
     })
 }

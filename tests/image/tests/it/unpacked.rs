@@ -25,12 +25,10 @@ impl Unpacked {
     /// The image that `TEST_IMAGE` names.
     pub(crate) fn from_environment() -> Result<Self> {
         let rootfs = support::image::from_environment()?;
-        let release = rootfs
-            .file_name()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .into_owned();
-        let config = rootfs.with_file_name(format!("{release}.json"));
+        // The release, and a suffix such as `-real` unless the packages are simulated.
+        let name = rootfs.file_name().unwrap_or_default().to_string_lossy();
+        let release = name.split('-').next().unwrap_or_default().to_owned();
+        let config = rootfs.with_file_name(format!("{name}.json"));
         let config = fs::read_to_string(&config).with_context(|| config.display().to_string())?;
         Ok(Self {
             config: serde_json::from_str(&config).context("the image's configuration")?,

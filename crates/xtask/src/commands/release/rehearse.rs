@@ -7,13 +7,14 @@ mod github;
 mod promotion;
 mod workflows;
 
-use std::env;
 use std::fs;
 use std::process::ExitCode;
 
 use anyhow::Result;
 
+use super::contract::Contract;
 use super::ignores::today;
+use super::this_machine;
 use crate::commands::{push, suite};
 use crate::images;
 use crate::lock::Lock;
@@ -59,6 +60,17 @@ fn rehearse(repo: &Repo, progress: &mut Progress) -> Result<()> {
     let release = Versions::read(&repo.versions())?.default_release()?.to_string();
     let image: Digest =
         images::pushed(&repo.of_release(&release), &format!("{name}:build"), progress)?.parse()?;
+    // The releases in versions.json may all be the first of their lines.
+    let maintenance: Version = format!("{}.1", release.parse::<Version>()?.line()).parse()?;
+    let to = format!("{name}:maintenance");
+    let contract = Contract {
+        digest: images::pushed(&repo.of_release(&maintenance.to_string()), &to, progress)?.parse()?,
+        image: name.clone(),
+        release: maintenance,
+    };
+    progress.test("contract of a maintenance release in the registry", || {
+        contract.check(repo)
+    });
     promotion::rehearse(repo, &registry, &image, progress)?;
     workflows::rehearse(repo, dir.path(), &registry, &format!("{name}@{image}"), progress)
 }
@@ -79,12 +91,4 @@ fn with_architectures(versions: &Versions, architecture: Architecture) -> Versio
 /// The last release of the line before its pre-releases.
 fn newer_than(release: Version) -> Result<Version> {
     format!("{}.79", release.line()).parse()
-}
-
-fn this_machine() -> Architecture {
-    if env::consts::ARCH == "aarch64" {
-        Architecture::Arm64
-    } else {
-        Architecture::Amd64
-    }
 }

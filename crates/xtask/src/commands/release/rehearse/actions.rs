@@ -94,7 +94,7 @@ impl Machine {
         self.dir.join("trivy")
     }
 
-    /// A file with a line for each of the `logins`, `signatures`, `scenarios` or `issues`.
+    /// A file with a line for each of the `logins`, `signatures`, `contracts`, `scenarios` or `issues`.
     pub(super) fn record(&self, name: &str) -> PathBuf {
         self.dir.join("records").join(name)
     }
@@ -295,6 +295,7 @@ impl Host for Machine {
         files::empty_folder(&self.dir.join("bin"))?;
         self.install_stand_in("cargo")?;
         self.install_stand_in("gh")?;
+        self.install_stand_in("sudo")?;
         // Hides those of this machine until an action installs them.
         for program in ["cosign", "docker", "trivy"] {
             self.install(program, &which("false").context("false is not installed")?)?;

@@ -54,7 +54,7 @@ pub(super) fn rehearse<'a>(
         ("the first push publishes images and the chart", Stage::first_push),
         ("an unchanged night publishes nothing", Stage::unchanged_night),
         (
-            "a night with a new package publishes, if the scenarios pass",
+            "a night with a new package publishes, if the contract and the scenarios pass",
             Stage::changed_night,
         ),
         (
@@ -151,17 +151,17 @@ impl<'a> Stage<'a> {
             .read()?;
         self.github.machine.layers.push(self.dir.join("update.tar"));
 
-        let (failing, before) = (
-            self.github.machine.record("failing-scenarios"),
-            self.release_tags()?,
-        );
-        files::write(&failing, "all")?;
-        self.github.schedule("image")?.expect_failures(&["line/e2e"])?;
-        ensure!(
-            self.release_tags()? == before,
-            "an image was published after its scenarios failed"
-        );
-        files::write(&failing, "")?;
+        let before = self.release_tags()?;
+        for (tests, job) in [("contracts", "line/contract"), ("scenarios", "line/e2e")] {
+            let failing = self.github.machine.record(&format!("failing-{tests}"));
+            files::write(&failing, "all")?;
+            self.github.schedule("image")?.expect_failures(&[job])?;
+            ensure!(
+                self.release_tags()? == before,
+                "an image was published after {job} failed"
+            );
+            files::write(&failing, "")?;
+        }
 
         self.expect_build(2, |github| github.schedule("image")?.expect_failures(&[]))?;
         self.publish_chart(Some(Architecture::Amd64))

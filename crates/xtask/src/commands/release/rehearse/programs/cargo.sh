@@ -1,7 +1,12 @@
 #!/usr/bin/env bash
-# Stands in for `cargo xtask e2e`, which needs Docker for kind, and records its arguments. Everything else is the real cargo.
+# Stands in for the tests of a candidate, and records their arguments: `cargo xtask e2e` needs Docker for kind, and the rehearsal
+# runs `cargo xtask release contract` only once. Everything else is the real cargo.
 set -euo pipefail
 
-[[ "${1:-} ${2:-}" == "xtask e2e" ]] || exec "$REHEARSAL_CARGO" "$@"
-echo "${*:2}" >>"$REHEARSAL_RECORDS/scenarios"
-[[ ! -s $REHEARSAL_RECORDS/failing-scenarios ]]
+case "$*" in
+"xtask e2e "*) record=scenarios ;;
+"xtask release contract "*) record=contracts ;;
+*) exec "$REHEARSAL_CARGO" "$@" ;;
+esac
+echo "${*:2}" >>"$REHEARSAL_RECORDS/$record"
+[[ ! -s $REHEARSAL_RECORDS/failing-$record ]]

@@ -61,14 +61,14 @@ impl Stage<'_> {
             );
         }
         let image = images.by_digest(&digest);
-        let scenarios = files::read(&machine.record("scenarios"))?;
-        let arguments = scenarios.lines().find(|line| line.contains(&image));
-        Command::check(
-            &arguments
-                .with_context(|| format!("{tag} was not tested"))?
-                .split(' ')
-                .collect::<Vec<&str>>(),
-        )?;
+        for tests in ["contracts", "scenarios"] {
+            let calls = files::read(&machine.record(tests))?;
+            let call = calls
+                .lines()
+                .find(|line| line.contains(&images.name) && line.contains(&digest.to_string()));
+            let call = call.with_context(|| format!("{tag} is not among the tested {tests}"))?;
+            Command::check(&call.split(' ').collect::<Vec<&str>>())?;
+        }
         let signatures = files::read(&machine.record("signatures"))?;
         let kinds = signatures
             .lines()
