@@ -202,11 +202,7 @@ fn uninstall(release: &mut Release) -> Result<()> {
     expect_no_leaks(release)?; // the logs are gone with the pods
     let cluster = release.cluster.clone();
     let kept = || -> Result<_> {
-        let secrets: Vec<_> = cluster
-            .secrets()?
-            .iter()
-            .map(kube::ResourceExt::name_any)
-            .collect();
+        let secrets: Vec<_> = lasting_secrets(&cluster)?.iter().map(Secret::name_any).collect();
         Ok((cluster.names::<PersistentVolumeClaim>()?, secrets))
     };
     let before = kept()?;
@@ -224,14 +220,21 @@ fn uninstall(release: &mut Release) -> Result<()> {
 }
 
 fn install_again(release: &mut Release) -> Result<()> {
-    let before = secret_data(&release.cluster.secrets()?);
+    let before = secret_data(&lasting_secrets(&release.cluster)?);
     release.install(&json!({}))?;
     ensure!(
-        secret_data(&release.cluster.secrets()?) == before,
+        secret_data(&lasting_secrets(&release.cluster)?) == before,
         "a Secret changed"
     );
     release.login()?;
     release.check_vm()
+}
+
+/// Without the Secret of the value `cloud`, which comes and goes with the release.
+fn lasting_secrets(cluster: &Cluster) -> Result<Vec<Secret>> {
+    let mut secrets = cluster.secrets()?;
+    secrets.retain(|secret| secret.name_any() != "opennebula-declared");
+    Ok(secrets)
 }
 
 /// The contents of Secrets, whose metadata may change.
