@@ -22,6 +22,7 @@ use sha2::{Digest as _, Sha256};
 
 pub mod create;
 pub mod decision;
+pub mod directory;
 mod dump;
 mod findings;
 pub mod installation;

@@ -137,13 +137,8 @@ pub(super) struct Summary {
 impl<'a> Restic<'a> {
     /// Prepares the calls. Nothing connects to the repository yet.
     pub fn new(backup: &Backup, paths: &Paths, tools: &'a Tools) -> Result<Self, BackupError> {
-        if let Some(directory) = backup.repository.directory()
-            && !directory.is_dir()
-        {
-            return Err(BackupError::new(format!(
-                "the directory {} does not exist: mount a volume there (ONEPOD_BACKUP_REPOSITORY)",
-                directory.display()
-            )));
+        if let Some(directory) = backup.repository.directory() {
+            super::directory::check_mounted(directory)?;
         }
         let mut restic = Self {
             tools,

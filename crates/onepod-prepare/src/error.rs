@@ -18,6 +18,9 @@ pub enum PrepareError {
     /// The backup could not be restored.
     #[error("restore: {0}")]
     Restore(BackupError),
+    /// A new cloud could never be backed up.
+    #[error("backup: {0}")]
+    Backup(BackupError),
     /// The release's drivers could not be brought to the volume.
     #[error("remotes: {0}")]
     Remotes(#[source] FileError),

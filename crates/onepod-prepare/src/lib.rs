@@ -16,6 +16,7 @@ use onepod_settings::{Restore, Settings};
 use onepod_status::StatusBoard;
 
 mod admit;
+mod backup_directory;
 pub mod credentials;
 pub mod database;
 pub mod drill;
@@ -81,6 +82,7 @@ pub async fn prepare(
     let stage = board.stage("database");
     let (mut database, ready) = Box::pin(start.decide(&stage)).await?;
     let with_lease = async {
+        start.check_backups(&database, &stage).await?;
         let (interrupted, proxy) = start.admit(&mut database, &ready.installation, stage).await?;
         // Before migrate, because the vendor's database tool reads oned.conf.
         start.render(&database)?;

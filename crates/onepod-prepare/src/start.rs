@@ -16,7 +16,7 @@ use crate::database::{self, Oneadmin, OpenDatabase};
 use crate::error::PrepareError;
 use crate::marker::Marker;
 use crate::restore::{self, Outcome, Ready};
-use crate::{credentials, layout, migrate, remotes, ssh};
+use crate::{backup_directory, credentials, layout, migrate, remotes, ssh};
 
 pub(crate) struct Start<'a> {
     settings: &'a Settings,
@@ -206,6 +206,22 @@ impl<'a> Start<'a> {
         Err(PrepareError::Restore(BackupError::new(
             "the database is no longer empty: the next start uses it",
         )))
+    }
+
+    /// Refuses to create a cloud whose backups cannot be written. An existing cloud gets a warning, because an outage would be worse.
+    pub(crate) async fn check_backups(
+        &self,
+        database: &OpenDatabase,
+        stage: &Stage,
+    ) -> Result<(), PrepareError> {
+        match backup_directory::check(self.settings).await {
+            Err(error) if database.oneadmin() == Oneadmin::Missing => {
+                return Err(PrepareError::Backup(error));
+            }
+            Err(error) => stage.note(&format!("no backup can be made: {error}")),
+            Ok(()) => {}
+        }
+        Ok(())
     }
 
     /// Ends the stage database: refuses one that this front-end cannot use, and starts the proxy. Also returns the marker of a migration

@@ -1,0 +1,26 @@
+//! Reports at the start that a backup repository in a directory cannot be written. Otherwise the first night would tell.
+
+use std::thread;
+use std::time::Duration;
+
+use onepod_backup::{BackupError, directory};
+use onepod_settings::Settings;
+use tokio::sync::oneshot;
+use tokio::time;
+
+/// A network file system may never answer, and the cloud must start without it.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Succeeds for other kinds of repository, and if the file system does not answer in time.
+pub(crate) async fn check(settings: &Settings) -> Result<(), BackupError> {
+    let Some(path) = settings.backup().and_then(|backup| backup.repository.directory()) else {
+        return Ok(());
+    };
+    let (path, (sender, answer)) = (path.to_owned(), oneshot::channel());
+    // Not a blocking task of tokio, for which the end of onepod would wait.
+    thread::spawn(move || sender.send(directory::check_writable(&path)));
+    match time::timeout(ANSWER_TIMEOUT, answer).await {
+        Ok(Ok(result)) => result,
+        _ => Ok(()),
+    }
+}
