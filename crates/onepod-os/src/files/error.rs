@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 
 use super::{mounts, parent};
 
+/// The bit of a mode that lets the group write.
+const GROUP_WRITE: u32 = 0o020;
+
 /// A file or directory that could not be read or changed.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {action} {}: {source}{advice}", path.display())]
@@ -49,7 +52,7 @@ fn advice(path: &Path, error: &io::Error) -> Option<String> {
             "The file system is full: enlarge the volume, or delete files on it".to_owned()
         }
         ErrorKind::ReadOnlyFilesystem => {
-            "The file system is read-only: mount a volume or an emptyDir there".to_owned()
+            "The file system is read-only: mount a volume there, or an emptyDir (Docker: --tmpfs)".to_owned()
         }
         _ => return None,
     })
@@ -75,9 +78,15 @@ fn ownership_advice(path: &Path) -> Option<String> {
         _ if mounts::is_writable(parent(directory)) => {
             format!("make onepod's user the owner: `chown -R {uid}:{gid} {shown}`")
         }
-        _ => {
+        _ if is_in_kubernetes() => {
             format!("set fsGroup: {gid} in the pod's securityContext, or make {uid}:{gid} the volume's owner")
         }
+        // runc gives a tmpfs the mode of the image's directory, and root as its owner and group.
+        _ if owner.gid() != gid && owner.mode() & GROUP_WRITE != 0 => format!(
+            "start the container with `--group-add {}` (Compose: group_add), or make {uid}:{gid} the owner",
+            owner.gid()
+        ),
+        _ => format!("on the host, run `chown -R {uid}:{gid}` for the directory that is mounted at {shown}"),
     };
     Some(format!(
         "{} belongs to {}:{} with mode {:04o}, and onepod runs as {uid}:{gid}: {advice}",
@@ -86,6 +95,11 @@ fn ownership_advice(path: &Path) -> Option<String> {
         owner.gid(),
         owner.mode() & 0o7777,
     ))
+}
+
+/// The kubelet sets this variable in every container.
+fn is_in_kubernetes() -> bool {
+    std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
 }
 
 #[cfg(test)]

@@ -141,20 +141,22 @@ fn refuses_a_volume_of_another_user() {
         chown(path, Some(owner), Some(owner))
             .expect("only root can give files away: `make test` skips this test");
     });
-    fs::set_permissions(&data, Permissions::from_mode(0o555)).unwrap();
-    let (code, text) = output(&mut run_as_oneadmin(&front).0);
-    assert_eq!(code, 1, "{text}");
-    let owner = fs::metadata(&data).unwrap().uid();
-    let data = data.display();
-    assert_contains(
-        &text,
-        &[
-            &format!("cannot write in {data}"),
-            &format!("{data} belongs to {owner}:"),
-            "mode 0555",
-            "fsGroup: ",
-        ],
-    );
+    let shown = data.display();
+    for (mode, is_in_kubernetes, advice) in [
+        (0o555, true, "fsGroup: "),
+        (0o555, false, "on the host, run `chown -R 9869:9869`"),
+        (0o775, false, "--group-add 0"),
+    ] {
+        fs::set_permissions(&data, Permissions::from_mode(mode)).unwrap();
+        let (mut command, _) = run_as_oneadmin(&front);
+        command.env_remove("KUBERNETES_SERVICE_HOST");
+        command.envs(is_in_kubernetes.then_some(("KUBERNETES_SERVICE_HOST", "127.0.0.1")));
+        let (code, text) = output(&mut command);
+        assert_eq!(code, 1, "{text}");
+        let owner = format!("{shown} belongs to 0:0 with mode {mode:04o}");
+        assert_contains(&text, &[&format!("cannot write in {shown}"), &owner, advice]);
+        assert_eq!(text.contains("fsGroup"), is_in_kubernetes, "{text}");
+    }
 }
 
 /// The root file system is read-only, and one of the volumes that a pod needs is missing.
