@@ -52,7 +52,8 @@ Exit codes:
 
 Examples:
   onepod run
-  docker run -e DB_BACKEND=sqlite -v one:/var/lib/one -p 2616:2616 localhost/opennebula")]
+  docker run --detach --name opennebula -v one:/var/lib/one -p 127.0.0.1:2616:2616 \\
+    --stop-timeout 300 -e ONEPOD_STOP_TIMEOUT=295 localhost/opennebula")]
     Run,
     /// Validate the settings and print the plan
     #[command(after_help = "\
@@ -129,7 +130,7 @@ Exit codes:
 
 Examples:
   onepod probe ready
-  docker run --health-cmd 'onepod probe ready' ...")]
+  docker exec opennebula onepod probe ready --wait")]
     Probe(probe::Args),
     /// Show services, timers, start stages, database and errors of the running pod
     Status(status::Args),
@@ -291,7 +292,8 @@ Exit codes:
 Examples:
   onepod drill
   onepod drill --rehearsal
-  docker run --rm -e ONEPOD_BACKUP_REPOSITORY=/backup -e ONEPOD_BACKUP_PASSWORD=... -v backup:/backup localhost/opennebula drill")]
+  docker run --rm -v backup:/backup -e ONEPOD_BACKUP_REPOSITORY=/backup \\
+    -e ONEPOD_BACKUP_PASSWORD=long-and-kept-elsewhere localhost/opennebula drill")]
     Drill(drill::Args),
     /// Check login and all services of a running OpenNebula (the helm test)
     #[command(after_help = "\

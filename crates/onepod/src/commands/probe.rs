@@ -4,12 +4,17 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::ValueEnum;
-use onepod_os::http;
+use onepod_os::http::{self, Answer, HttpError};
 use onepod_settings::table::LISTEN_ADDRESS;
+use tokio::time::{self, Instant};
 
 use super::{CommandResult, print};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// A container that was just started opens its health port within this time. After it, a wait assumes that no pod runs.
+const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Arguments of `onepod probe`.
 #[derive(Debug, clap::Args)]
@@ -17,6 +22,10 @@ pub(crate) struct Args {
     /// What to check
     #[arg(value_enum)]
     pub(crate) check: Check,
+    /// Wait up to SECONDS (default: 300) until the check passes
+    #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "300",
+          value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    pub(crate) wait: Option<u64>,
     /// Health address of the pod
     #[arg(
         long,
@@ -39,14 +48,36 @@ pub(crate) enum Check {
 }
 
 pub(crate) async fn run(args: Args) -> CommandResult {
-    let path = match args.check {
+    let limit = Duration::from_secs(args.wait.unwrap_or_default());
+    let answer = wait(args.check, args.listen, limit).await?;
+    print(&answer.body);
+    Ok(ExitCode::from(u8::from(answer.status != 200)))
+}
+
+/// Repeats a check until it passes or `limit` is over, and returns the last answer.
+pub(super) async fn wait(
+    check: Check,
+    listen: std::net::SocketAddr,
+    limit: Duration,
+) -> Result<Answer, HttpError> {
+    let path = match check {
         Check::Live => "/livez",
         Check::Ready => "/readyz",
         Check::Startup => "/startupz",
     };
-    let answer = http::get(&url(args.listen, path), REQUEST_TIMEOUT).await?;
-    print(&answer.body);
-    Ok(ExitCode::from(u8::from(answer.status != 200)))
+    let since = Instant::now();
+    loop {
+        let answer = http::get(&url(listen, path), REQUEST_TIMEOUT).await;
+        let limit = match &answer {
+            Ok(passed) if passed.status == 200 => return answer,
+            Err(HttpError::Connect { .. }) => limit.min(LISTEN_TIMEOUT),
+            _ => limit,
+        };
+        if since.elapsed() >= limit {
+            return answer;
+        }
+        time::sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// The URL of the health endpoint, as seen from inside the pod.

@@ -44,7 +44,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "2",
           value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub(crate) watch: Option<u64>,
-    /// Print only oneadmin's name and password, which no log and no page contains
+    /// Print only oneadmin's name and password, which no log and no page contains; waits for a first start
     #[arg(long, conflicts_with_all = ["json", "watch"])]
     pub(crate) credentials: bool,
     /// Health address of the pod, used if its control socket cannot be opened
@@ -63,7 +63,7 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
         return Ok(watch(&args, paths, Duration::from_secs(seconds)).await);
     }
     let text = if args.credentials {
-        credentials::shown(paths)?
+        credentials::after_first_start(paths, args.listen).await?
     } else {
         fetch(&args, paths).await?
     };

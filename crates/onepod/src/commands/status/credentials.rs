@@ -1,10 +1,27 @@
 //! `onepod status --credentials`: reads oneadmin's name and password from the volume. The status of the pod contains no secrets,
 //! so this also works while the pod is not running.
 
+use std::net::SocketAddr;
+use std::time::Duration;
+
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
 
-pub(super) fn shown(paths: &Paths) -> Result<String, String> {
+use crate::commands::probe::{self, Check};
+
+/// How long a first start may take to generate the password.
+const START_TIMEOUT: Duration = Duration::from_mins(2);
+
+/// The credentials. `docker run --detach` returns before they exist, so this waits for a pod that is starting.
+pub(super) async fn after_first_start(paths: &Paths, listen: SocketAddr) -> Result<String, String> {
+    if auth::candidates(&paths.one_auth()).is_ok_and(|logins| logins.is_empty()) {
+        // If the start does not complete, `shown` says that there is no password yet.
+        let _ = probe::wait(Check::Startup, listen, START_TIMEOUT).await;
+    }
+    shown(paths)
+}
+
+fn shown(paths: &Paths) -> Result<String, String> {
     let path = paths.one_auth();
     let logins = auth::candidates(&path)
         .map_err(|error| format!("{error}; run this as the pod's user, oneadmin (uid 9869)"))?;
