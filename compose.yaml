@@ -1,6 +1,6 @@
-# Runs the front-end and MariaDB on one machine with Docker or Podman. For Kubernetes, use the chart.
+# Runs the front-end and MariaDB on one machine with Docker; docs/compose.md has more. For Kubernetes, use the chart.
 #
-#   mkdir --mode=0700 secrets && openssl rand -hex 16 > secrets/database-password && chmod 0644 secrets/database-password
+#   mkdir -m 0700 secrets && openssl rand -hex 16 > secrets/database-password && chmod 0644 secrets/database-password
 #   docker compose up --build --detach --wait
 #   docker compose exec opennebula onepod status --credentials
 #
@@ -13,6 +13,8 @@ name: opennebula
 
 services:
   opennebula:
+    # The default is the name that Compose gives to the image that it builds.
+    image: ${OPENNEBULA_IMAGE:-opennebula-opennebula}
     build:
       context: .
       dockerfile: image/Dockerfile
@@ -25,6 +27,8 @@ services:
     platform: linux/amd64 # the only one that is tested
     hostname: opennebula
     restart: unless-stopped
+    # Compose stops MariaDB after the front-end, which needs its database to finish running operations.
+    depends_on: [mariadb]
     stop_grace_period: 5m # for running operations; an idle front-end stops in seconds
     environment:
       ONEPOD_STOP_TIMEOUT: "295"
@@ -41,7 +45,7 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    # runc 1.1.5 ignores the modes below and uses those of the image, in which the group 0 can write.
+    # runc can ignore the modes below and use those of the image, in which the group 0 can write.
     group_add: ["0"]
     # World-writable, because Podman cannot set the owner of a tmpfs, and the container has one user.
     tmpfs:
@@ -61,6 +65,7 @@ services:
   mariadb:
     image: docker.io/library/mariadb:11.8
     restart: unless-stopped
+    stop_grace_period: 1m
     command: ["--transaction-isolation=READ-COMMITTED", "--skip-name-resolve"]
     environment:
       MARIADB_RANDOM_ROOT_PASSWORD: "1"
