@@ -36,5 +36,7 @@ pub(crate) fn build(repo: &Repo, source: &Source, image: &str) -> Result<Cmd> {
         .args(["--network", "host"])
         .args(source.build_options(repo)?)
         .env("DOCKER_BUILDKIT", "1")
+        // An attestation has the time of the build, so the containerd image store would give an unchanged image a new digest.
+        .env("BUILDX_NO_DEFAULT_ATTESTATIONS", "1")
         .dir(&repo.root))
 }

@@ -91,11 +91,6 @@ fn one(
     target["args"]["ONE_VERSION"] = json!(release.to_string());
     target["platforms"] = json!([format!("linux/{architecture}")]);
     target["tags"] = json!([]);
-    target["annotations"] = json!([
-        "manifest:org.opencontainers.image.title=OpenNebula front-end",
-        format!("manifest:org.opencontainers.image.version={release}"),
-        format!("manifest:org.opencontainers.image.revision={}", commit.hash),
-    ]);
     target["output"] = json!([format!(
         "type=image,name={push},push=true,push-by-digest=true,name-canonical=true,rewrite-timestamp=true"
     )]);
@@ -120,14 +115,15 @@ fn target(entry: &Entry, image: &str, commit: &Commit) -> Value {
             "SOURCE_DATE_EPOCH": file_time(entry.version, commit).to_string(),
         },
         "labels": {"org.opencontainers.image.revision": commit.hash, SOURCE_LABEL: commit.source},
-        // Registries show annotations without the image.
+        // Registries show annotations without the image. Docker's classic image store has no index, and refuses annotations for one.
         "annotations": [
-            "index,manifest:org.opencontainers.image.title=OpenNebula front-end".to_owned(),
-            format!("index,manifest:org.opencontainers.image.version={release}"),
-            format!("index,manifest:org.opencontainers.image.revision={}", commit.hash),
+            "manifest:org.opencontainers.image.title=OpenNebula front-end".to_owned(),
+            format!("manifest:org.opencontainers.image.version={release}"),
+            format!("manifest:org.opencontainers.image.revision={}", commit.hash),
         ],
-        // Gives the files of the layers that time too.
-        "output": ["type=image,rewrite-timestamp=true"],
+        // Gives the files of the layers that time too. The containerd image store refuses to do that and unpack the image at once; it
+        // unpacks the image when a container needs it.
+        "output": ["type=image,rewrite-timestamp=true,unpack=false"],
     })
 }
 
