@@ -7,7 +7,7 @@ help:
 	@echo "make push         with REGISTRY=registry.example.org/me: builds the image, pushes it, and prints the helm install for it"
 	@echo "make check        formatting, lints, unit tests and charts"
 	@echo "make test         the same with the integration tests; installs its tools, and needs no root and no cluster"
-	@echo "make test-system  faults, image contract and the scenarios on a cluster; needs root, Go and micromamba"
+	@echo "make test-system  faults, image contract, Docker and the scenarios on a cluster; needs root, Go and micromamba"
 	@echo "make test-all     both, and all release lines, reproducibility, a rehearsed release and series of failovers"
 	@echo "make bench        compares onepod with other supervisors, and with ONE_REPOSITORY with plain oned; needs an idle machine"
 

@@ -122,6 +122,8 @@ jobs:
         run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask image contract
       - name: Compare the layers of two builds
         run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask image reproduce
+      - name: Run the Docker commands of the pages
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask docker
       - uses: ./.github/actions/save-cache
         if: ${{ !cancelled() && steps.cache.outputs.hit != 'true' }}
         with:

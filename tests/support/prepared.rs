@@ -5,6 +5,7 @@ fn main() {
     for (variable, cfg) in [
         ("TEST_IMAGE", "image"),
         ("TEST_CLUSTER", "cluster"),
+        ("TEST_DOCKER", "docker"),
         ("TEST_HELM3", "helm3"),
         ("TEST_LAST_RELEASE", "last_release"),
         ("TEST_OLDER_TAG", "older_image"),

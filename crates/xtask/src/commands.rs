@@ -7,6 +7,7 @@ mod ci;
 mod cluster;
 #[cfg(test)]
 mod command_lines;
+mod docker;
 mod down;
 mod e2e;
 mod failover;
@@ -89,6 +90,17 @@ pub(crate) enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         args: Vec<OsString>,
     },
+    /// Runs the Docker commands of the pages, on an engine that it starts in namespaces of its own
+    Docker {
+        #[command(flatten)]
+        packages: Packages,
+        /// Which kind of engine
+        #[arg(long, value_enum, default_value = "classic")]
+        engine: docker::Engine,
+        /// Part of the name of a test, or options of the test program such as `--list`
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        args: Vec<OsString>,
+    },
     /// Lets the active one of two front-ends fail while clients write, and checks what they were told
     Failover {
         #[command(flatten)]
@@ -131,6 +143,11 @@ impl Command {
             Self::Chart(chart) => chart.run(&repo),
             Self::Cluster { args } => cluster::run(&repo, &args),
             Self::Faults { packages, args } => faults::run(&packages.of(&repo)?, &args),
+            Self::Docker {
+                packages,
+                engine,
+                args,
+            } => docker::run(&packages.of(&repo)?, engine, &args),
             Self::Failover { packages, args } => failover::run(&packages.of(&repo)?, &args),
             Self::Release(release) => release.run(&repo),
             Self::E2e(e2e) => e2e.run(&repo),

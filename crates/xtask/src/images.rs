@@ -8,7 +8,7 @@ mod layers;
 mod packages;
 mod store;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
@@ -114,11 +114,24 @@ pub(crate) fn built_twice(repo: &Repo, progress: &mut Progress) -> Result<[Vec<L
     })
 }
 
+/// Writes the stand-in for MariaDB's image to an archive.
+pub(crate) fn export_mariadb(repo: &Repo, to: &Path) -> Result<()> {
+    let (_lock, store) = (lock(repo)?, Store::open(repo));
+    store.mariadb()?.write(&store, to)
+}
+
+/// Writes `localhost/compiler` to an archive: the base image with a C compiler.
+pub(crate) fn export_compiler(repo: &Repo, to: &Path) -> Result<()> {
+    let (_lock, store) = (lock(repo)?, Store::open(repo));
+    let stored = store.recipe("compiler", &store.base()?, &[])?;
+    store.archive(&stored, "localhost/compiler:latest", to)
+}
+
 fn lock(repo: &Repo) -> Result<Lock> {
     Lock::take_in_cache(repo, "images")
 }
 
-fn named_or_simulated(repo: &Repo) -> Origin {
+pub(crate) fn named_or_simulated(repo: &Repo) -> Origin {
     repo.repository
         .clone()
         .map_or(Origin::Simulated, Origin::Repository)

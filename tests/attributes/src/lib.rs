@@ -31,6 +31,14 @@ pub fn scenario(_: TokenStream, item: TokenStream) -> TokenStream {
     test(function, &quote!(cluster), reason, &quote!(scenario))
 }
 
+/// A test of `tests/docker`.
+#[proc_macro_attribute]
+pub fn docker(_: TokenStream, item: TokenStream) -> TokenStream {
+    let reason = "TEST_DOCKER is not set: `cargo xtask docker` prepares it";
+    let function = parse_macro_input!(item as ItemFn);
+    test(function, &quote!(docker), reason, &quote!(docker))
+}
+
 /// `cfg` is one of `tests/support/prepared.rs`.
 fn test(function: ItemFn, cfg: &Tokens, reason: &str, runner: &Tokens) -> TokenStream {
     let ItemFn {

@@ -5,9 +5,10 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
+use crate::commands::docker::{Engine, Prepared};
 use crate::commands::e2e::{OfflineCluster, Selection};
 use crate::commands::faults::Part;
-use crate::commands::{check, failover, faults, image, release};
+use crate::commands::{check, failover, faults, image, release, suite};
 use crate::devcluster::offline;
 use crate::machine::{apt, requirements};
 use crate::progress::Progress;
@@ -18,9 +19,9 @@ use crate::{images, progress};
 pub(crate) enum Scope {
     /// Lints, and the tests of the crates and charts; needs no root
     Quick,
-    /// Faults, image contract and scenarios, for the default release line
+    /// Faults, image contract, Docker and scenarios, for the default release line
     System,
-    /// Both with the optimized onepod, and all lines, reproducibility, a rehearsal of a release and series of failovers
+    /// Both with the optimized onepod, and all lines, a second Docker engine, reproducibility, a rehearsal of a release and series of failovers
     All,
 }
 
@@ -38,6 +39,9 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
         Scope::All => {
             let repo = &repo.optimized();
             system(repo, &mut progress)?;
+            suite::test_image(repo, Engine::Containerd.step(), &mut progress, |image| {
+                Prepared::new(repo, Engine::Containerd)?.test(&image.rootfs, &[])
+            });
             image::contract_of_other_lines(repo, &mut progress);
             image::reproduce(repo, &mut progress);
             release::rehearse::all(repo, &mut progress);
@@ -59,7 +63,7 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
         Err(error) => {
             progress::complain(&error);
             progress.not_tried(
-                "faults, contract and scenarios",
+                "faults, contract, Docker and scenarios",
                 "an image or the cluster could not be built",
             );
             return Ok(());
@@ -67,6 +71,9 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     };
     let faults = |part| faults::test(repo, &unpacked.rootfs, part, &[]);
     progress.test("faults", || faults(Part::Others));
+    progress.test(Engine::Classic.step(), || {
+        Prepared::new(repo, Engine::Classic)?.test(&unpacked.rootfs, &[])
+    });
     let images = images::build(repo, progress)?;
     // The start of the cluster mostly waits. The faults and the scenarios each keep two cores busy.
     let ((), cluster) = progress.both(

@@ -11,7 +11,6 @@ use anyhow::{Context as _, Result, ensure};
 use super::packages::{Origin, Source};
 use super::store::Store;
 use crate::apt_repository::Repository;
-use crate::digest::Inputs;
 use crate::files;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
@@ -30,10 +29,10 @@ pub(super) fn prepare(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
     let depends = mirror(&repository, &folder.join("repository"))?;
 
     let store = Store::open(repo);
-    let mut image = build(repo, &store, "hypervisor", &store.base()?, &[])?;
+    let mut image = store.recipe("hypervisor", &store.base()?, &[])?;
     if is_real {
         let argument = format!("--build-arg=DEPENDS={depends}");
-        image = build(repo, &store, "hypervisor-guest", &image, &[&argument])?;
+        image = store.recipe("hypervisor-guest", &image, &[&argument])?;
     }
     let cache = repo.cache.join(name);
     let (root, mark) = (cache.join("root"), cache.join("image"));
@@ -44,20 +43,6 @@ pub(super) fn prepare(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
     }
     symlink(root, folder.join("root")).with_context(|| folder.display().to_string())?;
     Ok(folder)
-}
-
-fn build(repo: &Repo, store: &Store, name: &str, base: &str, options: &[&str]) -> Result<String> {
-    let recipe = repo.root.join("cluster/images").join(name);
-    let inputs = Inputs::default().word(base).word(&options.concat());
-    let number = inputs.path(&recipe)?.number();
-    store.build(&format!("opennebula-{name}"), &number, |stored| {
-        store
-            .bud(stored)?
-            .args(["--build-arg", &format!("BASE_IMAGE={base}")])
-            .args(options)
-            .arg(&recipe)
-            .run(&store.log(name))
-    })
 }
 
 /// Copies the key, the signed index and the node's packages. Returns what they need from the distribution, as in `Depends`.

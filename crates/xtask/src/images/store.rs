@@ -49,11 +49,12 @@ impl Image {
         let folder = store.repo.state.join("images");
         fs::create_dir_all(&folder).context(".state/images")?;
         let tar = folder.join(format!("{}.tar", self.number));
-        let target = format!("docker-archive:{}:{}", tar.display(), self.name);
-        store
-            .buildah(["push", &self.stored, &target])
-            .run(&store.log(&format!("export-{}", self.number)))?;
+        self.write(store, &tar)?;
         Ok(tar)
+    }
+
+    pub(super) fn write(&self, store: &Store, to: &Path) -> Result<()> {
+        store.archive(&self.stored, &self.name, to)
     }
 
     /// Pushes it to a registry on this machine, `127.0.0.1:PORT/NAME:TAG`, and returns its digest there.
@@ -170,6 +171,27 @@ impl Store {
         files::write(&file, apt::network_settings()?)?;
         let secret = format!("id=apt,src={}", file.display());
         Ok(self.buildah(["bud", "--tag", stored, "--secret", &secret]))
+    }
+
+    /// Builds the image of a folder in `cluster/images` on another one, and returns its name in the store.
+    pub(super) fn recipe(&self, name: &str, base: &str, options: &[&str]) -> Result<String> {
+        let recipe = self.repo.root.join("cluster/images").join(name);
+        let inputs = Inputs::default().word(base).word(&options.concat());
+        let number = inputs.path(&recipe)?.number();
+        self.build(&format!("opennebula-{name}"), &number, |stored| {
+            self.bud(stored)?
+                .args(["--build-arg", &format!("BASE_IMAGE={base}")])
+                .args(options)
+                .arg(&recipe)
+                .run(&self.log(name))
+        })
+    }
+
+    /// Writes an image to an archive in Docker's format, under another name.
+    pub(super) fn archive(&self, stored: &str, name: &str, to: &Path) -> Result<()> {
+        let log = format!("export-{}", to.file_stem().unwrap_or_default().display());
+        self.buildah(["push", stored, &format!("docker-archive:{}:{name}", to.display())])
+            .run(&self.log(&log))
     }
 
     /// The base image, made from the machine's own distribution; its name in the store.
