@@ -66,6 +66,8 @@ services:
     image: docker.io/library/mariadb:11.8
     restart: unless-stopped
     stop_grace_period: 1m
+    # It repeats a first start that was interrupted, after which the image alone would create no user.
+    entrypoint: [bash, /usr/local/bin/start.sh]
     command: ["--transaction-isolation=READ-COMMITTED", "--skip-name-resolve"]
     environment:
       MARIADB_RANDOM_ROOT_PASSWORD: "1"
@@ -76,6 +78,7 @@ services:
     secrets: [database-password]
     volumes:
       - database:/var/lib/mysql
+      - ./charts/opennebula/charts/mariadb/files/start.sh:/usr/local/bin/start.sh:ro
     healthcheck:
       test: ["CMD", "healthcheck.sh", "--connect", "--innodb_initialized"]
       interval: 10s
