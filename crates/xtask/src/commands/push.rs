@@ -59,12 +59,14 @@ impl Push {
             Origin::Simulated => None,
         };
         // Before the build, which takes minutes, and again where the user reads.
-        notice.iter().for_each(|notice| progress::aside(notice));
+        if let Some(notice) = &notice {
+            progress::aside(notice);
+        }
         let command = self.publish(&repo, &origin)?;
-        progress::say(&format!("\nThe image is pushed. Install it with:\n\n{command}"));
-        notice
-            .iter()
-            .for_each(|notice| progress::say(&format!("\n{notice}")));
+        let notice = notice.map(|notice| format!("\n\n{notice}")).unwrap_or_default();
+        progress::say(&format!(
+            "\nThe image is pushed. Install it with:\n\n{command}{notice}"
+        ));
         Ok(ExitCode::SUCCESS)
     }
 
