@@ -85,6 +85,7 @@ ENV MALLOC_MMAP_THRESHOLD_=131072
 # FireEdge, oned (XML-RPC, and gRPC since 7.2), OneFlow, OneGate, monitord, sshd, health
 EXPOSE 2616 2633 2634 2474 5030 4124 4124/udp 2222 8080
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=10s --timeout=5s --start-period=120s --retries=3 CMD ["/usr/local/bin/onepod", "probe", "ready"]
+# "ready" alone is true as soon as the API answers, which is before Sunstone does.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=120s --retries=3 CMD ["/usr/local/bin/onepod", "probe", "ready", "startup"]
 ENTRYPOINT ["/usr/local/bin/onepod"]
 CMD ["run"]

@@ -130,7 +130,7 @@ Exit codes:
 
 Examples:
   onepod probe ready
-  docker exec opennebula onepod probe ready --wait")]
+  docker exec opennebula onepod probe startup --wait")]
     Probe(probe::Args),
     /// Show services, timers, start stages, database and errors of the running pod
     Status(status::Args),

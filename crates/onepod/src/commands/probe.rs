@@ -19,10 +19,10 @@ const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Arguments of `onepod probe`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// What to check
-    #[arg(value_enum)]
-    pub(crate) check: Check,
-    /// Wait up to SECONDS (default: 300) until the check passes
+    /// What to check; several checks must all pass
+    #[arg(value_enum, required = true)]
+    pub(crate) check: Vec<Check>,
+    /// Wait up to SECONDS (default: 300) until each check passes
     #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "300",
           value_parser = clap::value_parser!(u64).range(1..=86_400))]
     pub(crate) wait: Option<u64>,
@@ -49,9 +49,17 @@ pub(crate) enum Check {
 
 pub(crate) async fn run(args: Args) -> CommandResult {
     let limit = Duration::from_secs(args.wait.unwrap_or_default());
-    let answer = wait(args.check, args.listen, limit).await?;
-    print(&answer.body);
-    Ok(ExitCode::from(u8::from(answer.status != 200)))
+    let mut passed = String::new();
+    for check in args.check {
+        let answer = wait(check, args.listen, limit).await?;
+        if answer.status != 200 {
+            print(&answer.body);
+            return Ok(ExitCode::FAILURE);
+        }
+        passed = answer.body;
+    }
+    print(&passed);
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Repeats a check until it passes or `limit` is over, and returns the last answer.

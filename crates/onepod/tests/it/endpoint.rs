@@ -55,6 +55,8 @@ fn verbs_ask_the_running_pod() {
     pod.until_ok("/readyz");
     assert_eq!(ask(&pod, &["probe", "live"]), (0, "alive\n".to_owned()));
     assert_eq!(ask(&pod, &["probe", "ready"]), (0, "ready\n".to_owned()));
+    // The image's health check must not pass before all services have started.
+    assert_eq!(ask(&pod, &["probe", "ready", "startup"]).0, 1);
     let (code, text) = ask(&pod, &["probe", "startup"]);
     assert!(code == 1 && text.starts_with("slow: starting: "), "{code} {text}");
     fs::write(pod.path("go"), "").unwrap();

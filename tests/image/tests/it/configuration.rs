@@ -40,7 +40,7 @@ fn check(config: &Value, release: &str) -> Findings {
     }
     let health = healthcheck(config).join(" ");
     findings.add_unless(
-        health.contains("onepod probe ready"),
+        health.contains("onepod probe ready startup"),
         "Healthcheck",
         format!("\"{health}\""),
     );
@@ -79,7 +79,7 @@ fn is_secret(name: &str) -> bool {
 fn each_deviation_is_named() {
     let published = json!({
         "User": "9869:9869", "ExposedPorts": {"2633/tcp": {}}, "StopSignal": "SIGTERM",
-        "Healthcheck": {"Test": ["CMD", "/usr/local/bin/onepod", "probe", "ready"]},
+        "Healthcheck": {"Test": ["CMD", "/usr/local/bin/onepod", "probe", "ready", "startup"]},
         "Entrypoint": ["/usr/local/bin/onepod"], "Cmd": ["run"], "WorkingDir": "/var/lib/one",
         "Env": ["PATH=/bin", "HOME=/var/lib/one", "LANG=C.UTF-8", "DB_PASSWORD_FILE=/x"],
         "Labels": {
