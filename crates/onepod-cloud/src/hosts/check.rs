@@ -10,6 +10,7 @@ use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::Settings;
 use onepod_settings::advertised::ONEGATE_PROXY_ADDRESS;
+use onepod_settings::vendor::keys;
 use serde::Serialize;
 use tokio::net::UdpSocket;
 
@@ -98,11 +99,11 @@ impl FrontEnd {
             Document::parse(text.unwrap_or_default()).map_err(|error| format!("{}: {error}", path.display()))
         });
         let (oned, monitord, advertised) = (oned?, monitord?, settings.advertised());
-        let monitor_port = monitord
-            .get_in("NETWORK", "PORT")
+        let monitor_port = keys::MONITORD_PORT
+            .read(&monitord)
             .and_then(|port| port.parse().ok())
             .unwrap_or(4124);
-        let onegate = match oned.get("ONEGATE_ENDPOINT") {
+        let onegate = match keys::ONEGATE_ENDPOINT.read(&oned) {
             // Only guests have this address. The proxy itself connects to the front-end.
             Some(url) if url.contains(ONEGATE_PROXY_ADDRESS) => advertised.onegate_url(),
             url => url.map(Into::into),
