@@ -46,6 +46,8 @@ FROM ${BASE_IMAGE}
 ARG ONE_VERSION
 ARG ONE_REPOSITORY
 ARG ONE_REPOSITORY_FINGERPRINT
+# A digest of the repository's index. When it changes, the packages are not taken from the build cache.
+ARG ONE_REPOSITORY_DIGEST
 # The latest time stamp of files, in seconds since 1970.
 ARG SOURCE_DATE_EPOCH=1751328000
 # The optional secret "apt" is an apt.conf, for networks with a proxy; "ca" is the certificate authority of a private mirror;

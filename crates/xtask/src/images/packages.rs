@@ -158,7 +158,9 @@ impl Source {
 
     /// The options of `docker build` or `buildah bud` that select these packages and their release.
     pub(crate) fn build_options(&self, repo: &Repo) -> Result<Vec<String>> {
-        build_options(repo, &self.repository())
+        let mut options = build_options(repo, &self.repository())?;
+        options.push(format!("--build-arg=ONE_REPOSITORY_DIGEST={}", self.number));
+        Ok(options)
     }
 }
 
@@ -171,6 +173,28 @@ pub(super) fn build_options(repo: &Repo, repository: &Repository) -> Result<Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_changed_index_empties_the_build_cache() {
+        let dir = tempfile::tempdir().unwrap();
+        let index = dir.path().join("dists/stable/InRelease");
+        files::write(&index, "").unwrap();
+        let address = crate::serve::serve(dir.path()).unwrap();
+        let origin = Origin::Repository(Repository {
+            address: format!("http://{address}"),
+            key: vendor_key(),
+        });
+        let repo = Repo::find().unwrap();
+        let options = |text| {
+            files::write(&index, text).unwrap();
+            Source::prepare(&repo, &origin)
+                .unwrap()
+                .build_options(&repo)
+                .unwrap()
+        };
+        assert_eq!(options("first"), options("first"));
+        assert_ne!(options("first"), options("second"));
+    }
 
     #[test]
     fn finds_the_repository_of_a_distribution() {
