@@ -13,8 +13,6 @@ name: opennebula
 
 services:
   opennebula:
-    # The default is the name that Compose gives to the image that it builds.
-    image: ${OPENNEBULA_IMAGE:-opennebula-opennebula}
     build:
       context: .
       dockerfile: image/Dockerfile

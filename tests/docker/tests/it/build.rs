@@ -40,7 +40,6 @@ fn push_local_packages(engine: &Engine) -> Result<()> {
         "docker pull registry.example.org/me/opennebula@{digest}"
     ))?;
 
-    // No address of the packages is set, so a build would not give this image.
     let up = pages::COMPOSE_UP.text()?;
     engine.sh(up.lines().next().unwrap_or_default())?;
     engine.sh(&pages::COMPOSE_PUSHED.text()?.replace("X.Y.Z", &engine.release))?;

@@ -8,6 +8,7 @@ use crate::engine::{Engine, log_in};
 use crate::{docker, download, pages};
 
 const FRONT_END: &str = "opennebula-opennebula-1";
+const DATABASE: &str = "opennebula-mariadb-1";
 
 #[docker]
 fn stop_during_an_import_back_up_and_restore(engine: &Engine) -> Result<()> {
@@ -22,11 +23,16 @@ fn stop_during_an_import_back_up_and_restore(engine: &Engine) -> Result<()> {
         ))
     };
     ensure!(
-        ended(FRONT_END)? < ended("opennebula-mariadb-1")?,
+        ended(FRONT_END)? < ended(DATABASE)?,
         "MariaDB has stopped before the front-end"
     );
 
     engine.run(pages::COMPOSE_BACK_UP)?;
+    download::check_ready(&session, image)?;
+
+    // The remedy for an interrupted first start must not harm a server in use.
+    engine.run(pages::COMPOSE_FIRST_START)?;
+    engine.wait_for_log(DATABASE, "not initialized again")?;
     download::check_ready(&session, image)?;
 
     engine.sh("docker compose down --volumes --timeout 0")?;

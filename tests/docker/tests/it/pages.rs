@@ -42,8 +42,9 @@ commands! {
     COMPOSE_HEADER = "compose.yaml" "mkdir";
     COMPOSE_OF_README = "README.md" "mkdir";
     COMPOSE_UP = "docs/compose.md" "mkdir";
-    COMPOSE_PUSHED = "docs/compose.md" "echo OPENNEBULA_IMAGE";
+    COMPOSE_PUSHED = "docs/compose.md" "docker tag";
     COMPOSE_STOP = "docs/compose.md" "docker compose stop";
+    COMPOSE_FIRST_START = "docs/databases.md" "docker compose exec mariadb";
     COMPOSE_BACK_UP = "docs/compose.md" "docker volume create";
     COMPOSE_RESTORE = "docs/compose.md" "ONEPOD_RESTORE_SNAPSHOT=latest docker";
     COMPOSE_OVERWRITE = "docs/compose.md" "ONEPOD_RESTORE_SNAPSHOT=latest ONEPOD_RESTORE_OVERWRITE";
