@@ -26,6 +26,8 @@ fn volume_of_another_user_is_refused(bed: &mut TestBed) -> Result<()> {
     let chown_all = |owner: &str| process::run(Command::new("chown").args(["-R", owner]).arg(&volume));
     chown_all("1000:1000")?;
     fs::set_permissions(&volume, Permissions::from_mode(0o755))?;
+    // The kubelet sets it in every container. Without it, the advice is that for Docker.
+    bed.pod.set("KUBERNETES_SERVICE_HOST", "127.0.0.1");
     bed.expect_refusal(1, &["/var/lib/one", "1000", "fsGroup"])?;
     chown_all("9869:9869")?;
     chown(&volume, Some(0), Some(ONEADMIN))?;
