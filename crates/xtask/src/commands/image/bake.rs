@@ -121,9 +121,8 @@ fn target(entry: &Entry, image: &str, commit: &Commit) -> Value {
             format!("manifest:org.opencontainers.image.version={release}"),
             format!("manifest:org.opencontainers.image.revision={}", commit.hash),
         ],
-        // Gives the files of the layers that time too. The containerd image store refuses to do that and unpack the image at once; it
-        // unpacks the image when a container needs it.
-        "output": ["type=image,rewrite-timestamp=true,unpack=false"],
+        // The containerd image store refuses rewrite-timestamp, so only the builds of the workflows have it.
+        "output": ["type=image"],
     })
 }
 
@@ -151,6 +150,7 @@ mod tests {
             times[0], times[1],
             "browsers would keep files of the other release"
         );
+        assert_eq!(target["output"], json!(["type=image"]));
         let annotations = target["annotations"].to_string();
         assert!(annotations.contains("image.version=7.2.0") && annotations.contains("image.revision=abc"));
         assert!(
