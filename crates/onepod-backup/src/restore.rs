@@ -196,7 +196,7 @@ async fn absent_images(settings: &Settings, paths: &Paths) -> Result<Option<Stri
             image.name,
             image.source
         );
-        absent.push(format!("{} ({})", image.id, image.name));
+        absent.push(format!("{} (id {})", image.name, image.id));
     }
     Ok((!absent.is_empty()).then(|| {
         format!(

@@ -16,11 +16,16 @@ pub(crate) async fn check(settings: &Settings) -> Result<(), BackupError> {
     let Some(path) = settings.backup().and_then(|backup| backup.repository.directory()) else {
         return Ok(());
     };
+    let name = path.display();
     let (path, (sender, answer)) = (path.to_owned(), oneshot::channel());
     // Not a blocking task of tokio, for which the end of onepod would wait.
     thread::spawn(move || sender.send(directory::check_writable(&path)));
-    match time::timeout(ANSWER_TIMEOUT, answer).await {
-        Ok(Ok(result)) => result,
-        _ => Ok(()),
-    }
+    let Ok(Ok(result)) = time::timeout(ANSWER_TIMEOUT, answer).await else {
+        tracing::warn!(
+            "backup: {name} has not answered for {} s, so it may not be writable (ONEPOD_BACKUP_REPOSITORY)",
+            ANSWER_TIMEOUT.as_secs()
+        );
+        return Ok(());
+    };
+    result
 }

@@ -15,7 +15,7 @@ use crate::pages::Commands;
 
 /// An address of the engine's own network, which its containers reach.
 const SERVER: &str = "198.18.0.1";
-/// Drivers read the beginning of a file to find its format, before they download it.
+/// Before oned accepts an image, its driver reads 1024 lines of the file to find the format. The file therefore consists of line feeds.
 const HALF: usize = 1 << 20;
 
 /// Imports an image, runs `stop` during the download, and lets the download end when the front-end waits for it. Returns the image's id.
@@ -81,9 +81,9 @@ fn answer(mut client: TcpStream, gate: &RwLock<()>) -> std::io::Result<()> {
         "HTTP/1.1 200 OK\r\nContent-Length: {size}\r\nConnection: close\r\n\r\n"
     )?;
     if request.first().is_some_and(|line| line.starts_with("GET ")) {
-        client.write_all(&vec![1; HALF])?;
+        client.write_all(&vec![b'\n'; HALF])?;
         drop(gate.read());
-        client.write_all(&vec![1; HALF])?;
+        client.write_all(&vec![b'\n'; HALF])?;
     }
     Ok(())
 }

@@ -142,7 +142,7 @@ impl WebServer {
                     "HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {size}\r\n\r\n"
                 );
                 if head.iter().any(|line| line.starts_with("GET")) {
-                    // oned reads the first 64 KiB before it accepts an image.
+                    // oned reads up to 7 MiB before it accepts an image.
                     let _ = client.write_all(&vec![1; if mode == Self::WORKS { size } else { size / 2 }]);
                     stalled.extend((mode == Self::STALLS).then_some(client));
                 }

@@ -163,7 +163,7 @@ fn mounted_datastores_and_a_lost_volume_are_restored(bed: &mut TestBed) -> Resul
     expect_files()?;
     let said = notes(&front_end)?;
     ensure!(
-        said.contains(&format!("the files of 1 image are absent: {absent} (lost)")),
+        said.contains(&format!("the files of 1 image are absent: lost (id {absent})")),
         "{said}"
     );
     let newer = bed.call(

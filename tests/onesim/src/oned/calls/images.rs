@@ -1,5 +1,5 @@
-//! New images. No file is kept, but a URL is really read: its size during the call, and its content afterwards, while the image is
-//! locked. A download ends with oned, and its image stays locked.
+//! New images. No file is kept, but a URL is really read: its beginning and size during the call, and its content afterwards, while the
+//! image is locked. A download ends with oned, and its image stays locked.
 
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
@@ -26,6 +26,7 @@ pub(super) fn allocate(context: &Context<'_>) -> Outcome {
     context.check_name(IMAGE, &name)?;
     let is_url = path.starts_with("http://");
     if is_url {
+        read_beginning(&path);
         curl(&["--head", &path])
             .map_err(|error| Failure::new(code::INTERNAL, format!("Cannot parse image SIZE: {error}")))?;
     }
@@ -89,6 +90,14 @@ pub(crate) fn finish_downloads(oned: &Oned) -> Result<(), DbError> {
         oned.store.update(IMAGE, &image)?;
     }
     Ok(())
+}
+
+/// Waits for as much of a file as `get_type` of the real `downloader.sh` reads: 1024 lines, or the 7 MiB that `file` looks at.
+#[expect(clippy::disallowed_methods, reason = "the simulator has no reaper")]
+fn read_beginning(url: &str) {
+    let script = r#"curl --fail --silent "$0" | head -n 1024 | head -c 7M >/dev/null"#;
+    // The request for the size reports a failure.
+    let _ = Command::new("sh").args(["-c", script, url]).status();
 }
 
 /// The error has the URL, as those of the real drivers do.
