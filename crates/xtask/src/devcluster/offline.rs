@@ -1,4 +1,4 @@
-//! The Kubernetes of one node that `cluster/cluster` runs, with the settings of this checkout.
+//! The Kubernetes that `cluster/cluster` runs, with the settings of this checkout.
 
 use std::ffi::OsStr;
 use std::fs;
