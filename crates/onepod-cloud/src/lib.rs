@@ -9,6 +9,8 @@
 pub mod datastores;
 pub mod declared;
 pub mod exporter;
+mod flows;
+pub mod hooks;
 pub mod hosts;
 pub mod leader;
 pub mod operations;

@@ -8,6 +8,8 @@ use onepod_database::objects;
 use onepod_settings::MySql;
 use onepod_status::{ObjectKind, OperationView};
 
+use crate::flows;
+
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// States of virtual machines in which drivers work: those of `enum VmState`, ACTIVE and CLONING.
@@ -133,6 +135,8 @@ async fn of_images(client: &Client) -> Result<Vec<OperationView>, Error> {
 pub struct Details {
     /// The host of a virtual machine; while it moves, the new one.
     pub host: Option<String>,
+    /// The ids of the user and the group of a service.
+    pub(crate) owner: Option<String>,
     /// The last time in the history of a virtual machine, or when an image was created. Not all operations leave a time.
     pub(crate) last_time: Option<Timestamp>,
     /// An image was complete before the operation.
@@ -154,6 +158,7 @@ pub async fn details(client: &Client, operation: &OperationView) -> Result<Optio
             let visit = |vm: &Object| compare(of_vm(vm), details_of_vm(vm));
             client.object(&vms, operation.id, visit).await?;
         }
+        ObjectKind::Service => return flows::details(client, operation.id).await,
         ObjectKind::Image => {
             let visit = |image: &Object| compare(of_image(image), details_of_image(image));
             client.object(&IMAGES, operation.id, visit).await?;

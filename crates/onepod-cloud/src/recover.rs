@@ -17,7 +17,7 @@ use onepod_status::{InterruptedView, OperationView, ServiceState, ServiceView, S
 use tokio::sync::watch;
 use tokio::time::sleep_until;
 
-use crate::operations;
+use crate::{flows, operations};
 
 pub mod advice;
 
@@ -112,7 +112,8 @@ async fn look(
 ) -> Result<InterruptedView, one_xmlrpc::Error> {
     let candidates = match before {
         Some(before) => before.operations.clone(),
-        None => operations::all(client).await?,
+        // The services first, because OneFlow is about to continue them.
+        None => [flows::deploying(client).await?, operations::all(client).await?].concat(),
     };
     let mut found = Vec::new();
     for operation in candidates {

@@ -1,4 +1,5 @@
-//! Waits for the operations of OpenNebula's drivers while the pod stops, because the next oned would not continue them.
+//! Waits for the operations of OpenNebula's drivers, for hooks and for OneFlow while the pod stops, because the next start would not
+//! continue them as they were.
 //!
 //! The pod is not ready by then, so clients start no new ones. The zone stays enabled: a kill must not leave it disabled.
 
@@ -10,11 +11,12 @@ use one_xmlrpc::Endpoint;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, auth, federation};
-use onepod_status::OperationView;
+use onepod_status::{OperationView, ServiceView};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::operations;
 use crate::recover::Interrupted;
+use crate::{flows, hooks, operations};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -26,29 +28,46 @@ pub struct Settle {
     paths: Paths,
     database: Database,
     interrupted: Interrupted,
+    services: watch::Receiver<Vec<ServiceView>>,
     /// What the log has named last; several services wait at the same time.
-    logged: Mutex<Vec<OperationView>>,
+    logged: Mutex<Vec<String>>,
 }
 
 impl Settle {
-    pub fn new(oned: Endpoint, paths: Paths, database: Database, interrupted: Interrupted) -> Self {
+    pub fn new(
+        oned: Endpoint,
+        paths: Paths,
+        database: Database,
+        interrupted: Interrupted,
+        services: watch::Receiver<Vec<ServiceView>>,
+    ) -> Self {
         Self {
             oned,
             paths,
             database,
             interrupted,
+            services,
             logged: Mutex::default(),
         }
     }
 
     /// Returns at once if no driver works, with whether oned has confirmed that. The caller limits the time.
     pub async fn wait(&self) -> bool {
-        let mut last_seen = None;
+        let (mut last_seen, mut was_busy) = (None, false);
         loop {
-            if let Some(running) = self.running().await {
-                self.log(&running);
-                if running.is_empty() {
-                    return true;
+            if let Some(operations) = self.running().await {
+                let hooks = self
+                    .hooks()
+                    .await
+                    .into_iter()
+                    .map(|program| format!("the hook {program}"));
+                let running: Vec<String> = operations.iter().map(ToString::to_string).chain(hooks).collect();
+                // The end of one starts the next, such as a hook or the machines of a role, a moment later.
+                if !std::mem::replace(&mut was_busy, !running.is_empty()) || was_busy {
+                    self.log(&running);
+                    if running.is_empty() {
+                        return true;
+                    }
                 }
                 last_seen = Some(Instant::now());
             } else if last_seen.is_none_or(|time: Instant| time.elapsed() > MAX_SILENCE)
@@ -58,6 +77,25 @@ impl Settle {
             }
             sleep(POLL_INTERVAL).await;
         }
+    }
+
+    fn pid_of(&self, service: &str) -> Option<u32> {
+        self.services.borrow().iter().find(|one| one.name == service)?.pid
+    }
+
+    /// Also records them, as long as the hook manager runs.
+    async fn hooks(&self) -> Vec<String> {
+        let running = match self.pid_of("onehem") {
+            Some(manager) => hooks::running(manager).await,
+            None => None,
+        };
+        if let Some(Err(error)) = running
+            .as_ref()
+            .map(|running| hooks::record(running, &self.paths))
+        {
+            tracing::debug!("stop: cannot record the running hooks: {error}");
+        }
+        running.unwrap_or_default()
     }
 
     /// The operations that the drivers of this oned work on; `None` if it does not answer.
@@ -74,6 +112,9 @@ impl Settle {
             Database::Sqlite => operations::all(&client).await,
         };
         let mut running = running.ok()?;
+        if self.pid_of("oneflow").is_some() {
+            running.extend(flows::advancing(&client).await.ok()?);
+        }
         // Those of an earlier oned never end, unless somebody has retried one: it then has the same state as before.
         if is_single && !running.is_empty() && !is_transferring().await {
             match &*self.interrupted.borrow() {
@@ -85,17 +126,16 @@ impl Settle {
         Some(running)
     }
 
-    fn log(&self, running: &[OperationView]) {
+    fn log(&self, running: &[String]) {
         let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
         if *logged == running {
             return;
         }
         running.clone_into(&mut logged);
-        let names: Vec<String> = running.iter().map(ToString::to_string).collect();
-        if names.is_empty() {
+        if running.is_empty() {
             tracing::info!("stop: all operations have finished");
         } else {
-            tracing::info!("stop: waiting for {}", format::list(&names));
+            tracing::info!("stop: waiting for {}", format::list(running));
         }
     }
 }

@@ -71,6 +71,8 @@ paths! {
     dumps = "var/lib/one/backups/db"
     /// OpenNebula's drivers and probes, those of the packages and those of the user.
     remotes = "var/lib/one/remotes"
+    /// The hooks that ran when the pod stopped. The folder is one that several front-ends share.
+    running_hooks = "var/lib/one/vms/.running-hooks"
     /// The datastores of the front-end.
     datastores = "var/lib/one/datastores"
     /// The deployment files and logs of virtual machines.

@@ -103,7 +103,7 @@ pub struct Status {
     /// The OpenNebula release in the image.
     pub release: Option<String>,
     pub phase: Phase,
-    /// All essential services are ready.
+    /// All essential services are ready, and Kubernetes sends clients to the pod, as far as that is known.
     pub ready: bool,
     pub reasons: Vec<String>,
     pub started_at: Timestamp,
@@ -122,6 +122,9 @@ pub struct Status {
     /// `None` until it was read.
     #[serde(default)]
     pub lease: Option<LeaseView>,
+    /// The node of all front-ends, if there are several and they have the same.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub only_node: Option<String>,
     #[serde(default)]
     pub remotes: Option<RemotesReport>,
     /// The user's own files of `ONEPOD_FILES`.
@@ -157,6 +160,16 @@ pub struct Status {
     pub plan: Vec<PlanView>,
     #[serde(default)]
     pub timeline: Vec<Bar>,
+}
+
+impl Status {
+    /// The warning for [`Status::only_node`].
+    pub fn node_warning(&self) -> Option<String> {
+        let node = self.only_node.as_ref()?;
+        Some(format!(
+            "all front-ends are on node {node}, and would be lost together. If another node is available, delete the standby's pod"
+        ))
+    }
 }
 
 impl Status {
@@ -284,10 +297,11 @@ impl TimerView {
 }
 
 words! {
-    /// What OpenNebula's drivers work on.
+    /// What OpenNebula's drivers and OneFlow work on.
     ObjectKind {
         Vm "VM"
         Image "image"
+        Service "service"
     }
 }
 

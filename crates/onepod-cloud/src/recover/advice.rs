@@ -24,9 +24,13 @@ pub fn of(operation: &OperationView, details: &Details) -> Vec<Advice> {
     let choices = match operation.object {
         ObjectKind::Vm => vm(&operation.state),
         ObjectKind::Image => image(&operation.state, details.is_complete),
+        ObjectKind::Service => service(&operation.state),
     };
+    let owner = details.owner.as_deref().unwrap_or_default();
     let advice = |(command, effect): &(&str, &str)| Advice {
-        command: command.replace("ID", &operation.id.to_string()),
+        command: command
+            .replace("ID", &operation.id.to_string())
+            .replace("OWNER", owner),
         effect: effect.replace("HOST", host),
     };
     choices.iter().map(advice).collect()
@@ -116,6 +120,16 @@ fn image(state: &str, is_complete: bool) -> Choices {
                 "if a disk was being saved to it: deletes it. Then save the disk again",
             ),
         ],
+    }
+}
+
+fn service(state: &str) -> Choices {
+    match state {
+        "PENDING" => &[("oneflow recover ID", "creates its virtual machines")],
+        _ => &[(
+            "oneflow chown ID OWNER",
+            "when it runs: gives its owner the virtual machines that OneFlow has created as serveradmin",
+        )],
     }
 }
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use hyper::Method;
 use jiff::Timestamp;
-use onepod_cloud::operations;
 use onepod_cloud::recover::advice::{self, Advice};
+use onepod_cloud::{hooks, operations};
 use onepod_os::format;
 use onepod_os::http;
 use onepod_os::paths::Paths;
@@ -16,9 +16,9 @@ use onepod_status::{InterruptedView, OperationView, Phase};
 use serde::Serialize;
 
 use super::quiesce::Api;
-use super::table::{Table, cell};
+use super::table::{Table, cell, sanitize};
 use super::terminal::View;
-use super::{CommandResult, Failure, body, print};
+use super::{CommandResult, Failure, body, print, print_error};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -59,11 +59,26 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
             }
         }
     }
-    print(&if args.json {
-        serde_json::to_string(&found)? + "\n"
-    } else {
-        describe(&found, since, Timestamp::now(), View::of_stdout())
-    });
+    let hooks = hooks::cut_off(paths)?;
+    if args.json {
+        print(&(serde_json::to_string(&found)? + "\n"));
+    } else if hooks.is_empty() || !found.is_empty() {
+        print(&describe(&found, since, Timestamp::now(), View::of_stdout()));
+    }
+    if !hooks.is_empty() {
+        let text = format!(
+            "The last stop of a front-end has cut off {}: {}. OpenNebula neither repeats nor lists such a run, so check what it has left \
+             undone.",
+            format::count(hooks.len(), "hook", "hooks"),
+            sanitize(&format::list(&hooks))
+        );
+        // The JSON stays a list of operations.
+        if args.json {
+            print_error(&text);
+        } else {
+            print(&(text + "\n"));
+        }
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -100,7 +115,7 @@ fn describe(found: &[Interrupted], since: Timestamp, now: Timestamp, view: View)
         }
     }
     format!(
-        "{} interrupted before the last start of OpenNebula, {ago} ago. OpenNebula does not continue them, and this command changes nothing.\n\n{}",
+        "{} interrupted before the last start of OpenNebula, {ago} ago. OpenNebula does not continue them as they were, and this command changes nothing.\n\n{}",
         format::count(found.len(), "operation was", "operations were"),
         table.render(view)
     )

@@ -85,6 +85,7 @@ impl Context {
                 paths.clone(),
                 settings.database().clone(),
                 interrupted.clone(),
+                handle.services(),
             ),
             settings: settings.clone(),
             paths: paths.clone(),

@@ -1,7 +1,8 @@
 #!/usr/bin/ruby --disable-gems
 # frozen_string_literal: true
 
-# A simulated hook execution manager: it keeps connections to oned's publisher and reply sockets, and runs no hooks.
+# A simulated hook execution manager: it keeps connections to oned's publisher and reply sockets, and follows no events.
+# SIGUSR1 stands for one: it starts each script in remotes/hooks as a child, as the real one starts a hook.
 
 require(ENV['ONESIM_CLOUD'] || '/usr/lib/onesim/cloud.rb')
 
@@ -11,6 +12,7 @@ say = ->(text) { log.puts "#{Time.now.strftime('%a %b %e %H:%M:%S %Y')} [I]: #{t
 
 stopping = Queue.new
 %w[TERM INT].each {|name| Signal.trap(name) { stopping << name } }
+Signal.trap('USR1') { Dir['/var/lib/one/remotes/hooks/*.sh'].each {|hook| Process.detach(spawn(hook, 'secret')) } }
 
 say.call('Starting Hook Execution Manager')
 [conf[:subscriber_endpoint], conf[:replier_endpoint]].each do |endpoint|

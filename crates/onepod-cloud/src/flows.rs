@@ -1,0 +1,176 @@
+//! The services of OneFlow that still have virtual machines to create.
+//!
+//! OneFlow continues a deployment after its own restart, but then creates the remaining machines as `serveradmin`, outside of the owner's
+//! quota and sight (`LifeCycleManager.catch_up`, 7.4.0).
+
+use jiff::{SignedDuration, Timestamp};
+use one_xmlrpc::{Client, Error, Object, Pool};
+use onepod_status::{ObjectKind, OperationView};
+use serde::Deserialize;
+
+use crate::operations::Details;
+
+/// A service that has not changed for this long waits for something that may never come, such as a host.
+const PROGRESS_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
+
+/// The states of `Service::STATE` in which OneFlow creates machines, or will.
+const CREATING_STATES: [(u32, &str); 4] = [
+    (0, "PENDING"),
+    (1, "DEPLOYING"),
+    (8, SCALING),
+    (11, "DEPLOYING_NETS"),
+];
+
+/// OneFlow continues this one as the owner.
+const SCALING: &str = "SCALING";
+
+const SERVICES: Pool = Pool {
+    method: "one.documentpool.info",
+    // The type of document.
+    state: Some(100),
+    has_pages: true,
+    element: "DOCUMENT",
+    wanted: &["ID", "UID", "GID", "UNAME", "TEMPLATE/BODY"],
+};
+
+const VM_OWNERS: Pool = Pool {
+    method: "one.vmpool.info",
+    state: Some(-1),
+    has_pages: true,
+    element: "VM",
+    wanted: &["ID", "UNAME"],
+};
+
+const SERVERADMIN: Option<&str> = Some("serveradmin");
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Body {
+    state: Option<u32>,
+    start_time: i64,
+    roles: Vec<Role>,
+    log: Vec<Entry>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Role {
+    cardinality: usize,
+    nodes: Vec<Node>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Node {
+    deploy_id: i32,
+}
+
+#[derive(Debug, Deserialize)]
+struct Entry {
+    timestamp: i64,
+}
+
+impl Body {
+    fn of(service: &Object) -> Self {
+        let body = service.get(4).and_then(|body| serde_json::from_str(body).ok());
+        body.unwrap_or_default()
+    }
+
+    /// The name of its state, while machines are missing.
+    fn creating(&self) -> Option<&'static str> {
+        let (_, name) = CREATING_STATES
+            .iter()
+            .find(|(state, _)| Some(*state) == self.state)?;
+        let lacks_machines = |role: &Role| role.nodes.len() < role.cardinality;
+        self.roles.iter().any(lacks_machines).then_some(*name)
+    }
+
+    fn advances(&self, now: Timestamp) -> bool {
+        let last_change = self.log.last().map_or(self.start_time, |entry| entry.timestamp);
+        now.as_second().saturating_sub(last_change) < PROGRESS_TIMEOUT.as_secs()
+    }
+}
+
+/// The services for which a stop waits.
+pub(crate) async fn advancing(client: &Client) -> Result<Vec<OperationView>, Error> {
+    creating(client, |body, _| body.advances(Timestamp::now())).await
+}
+
+/// The services that the start of OneFlow does not continue as their owner.
+pub(crate) async fn deploying(client: &Client) -> Result<Vec<OperationView>, Error> {
+    creating(client, |_, state| state != SCALING).await
+}
+
+async fn creating(
+    client: &Client,
+    is_wanted: impl Fn(&Body, &str) -> bool,
+) -> Result<Vec<OperationView>, Error> {
+    let mut found = Vec::new();
+    let visit = |service: &Object| {
+        let body = Body::of(service);
+        let state = body.creating().filter(|state| is_wanted(&body, state));
+        found.extend(
+            state.map(|state| OperationView::new(ObjectKind::Service, service.parse(0).unwrap_or(-1), state)),
+        );
+    };
+    client.objects(&SERVICES, visit).await?;
+    Ok(found)
+}
+
+/// `None` when the service has all of its machines, and none of them is `serveradmin`'s.
+pub(crate) async fn details(client: &Client, id: i32) -> Result<Option<Details>, Error> {
+    let mut found = None;
+    let visit = |service: &Object| {
+        let owner = service
+            .get(1)
+            .zip(service.get(2))
+            .filter(|_| service.get(3) != SERVERADMIN);
+        found = owner.map(|(user, group)| (Body::of(service), format!("{user} {group}")));
+    };
+    client.object(&SERVICES, id, visit).await?;
+    let Some((body, owner)) = found else {
+        return Ok(None);
+    };
+    let mut is_open = body.creating().is_some();
+    for node in body.roles.iter().flat_map(|role| &role.nodes) {
+        if !is_open {
+            client
+                .object(&VM_OWNERS, node.deploy_id, |vm| {
+                    is_open = vm.get(1) == SERVERADMIN;
+                })
+                .await?;
+        }
+    }
+    Ok(is_open.then(|| Details {
+        owner: Some(owner),
+        last_time: Timestamp::from_second(body.start_time).ok(),
+        ..Details::default()
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_stop_waits_only_for_a_service_that_lacks_machines_and_advances() {
+        let now = Timestamp::from_second(1000).unwrap();
+        for (state, cardinality, last_change, waits) in [
+            (1, 2, 990, true),
+            (1, 1, 990, false),
+            (7, 2, 990, false),
+            (1, 2, 600, false),
+        ] {
+            let roles = json!([{"cardinality": cardinality, "nodes": [{"deploy_id": 4}]}]);
+            let body =
+                json!({"state": state, "start_time": 1, "roles": roles, "log": [{"timestamp": last_change}]});
+            let parsed: Body = serde_json::from_value(body.clone()).unwrap();
+            assert_eq!(
+                parsed.creating().is_some() && parsed.advances(now),
+                waits,
+                "{body}"
+            );
+        }
+    }
+}
