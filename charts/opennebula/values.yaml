@@ -748,8 +748,8 @@ podSecurityContext: {}
 # @schema object
 securityContext: {}
 
-# Number of front-ends: one is active, and the others are standbys. More than one require TLS to the database and ReadWriteMany
-# storage: see docs/high-availability.md. 0 stops OpenNebula.
+# Number of front-ends: one is active, and the others are standbys. More than one require ReadWriteMany storage:
+# see docs/high-availability.md. 0 stops OpenNebula.
 # @schema {"minimum": 0, "maximum": 5}
 replicas: 1
 

@@ -51,9 +51,6 @@ persistence.{{ $name }} is set, but with persistence.shared.enabled each front-e
 {{ $replicas }}, but persistence.accessModes is {{ join ", " $modes }}: only one node could mount the volume, and no other front-end could take over with the images on it. If a StorageClass has volumes for several nodes, set persistence.accessModes={ReadWriteMany} for everything, or persistence.shared.enabled=true for datastores alone.
 {{- end -}}
 {{- end -}}
-{{- if eq (include "opennebula.database" . | fromYaml).tls "disabled" }}
-{{ $replicas }}, but the connection to the database is not encrypted: the proxy that encrypts it also keeps an old front-end from writing. Set {{ ternary (ternary "mariadb.tls.existingSecret, because no certificate is created with mariadb.auth.existingSecret" "mariadb.tls.enabled=true" (dig "tls" "enabled" false .Values.mariadb)) (ternary "mariadbOperator.tls.mode=verify" "externalDatabase.tls.mode=verify" .Values.mariadbOperator.enabled) .Values.mariadb.enabled }}.
-{{- end -}}
 {{- if include "opennebula.hasOwnFiles" . -}}
 {{- range $name := list "oneKey" "fireedgeKey" "serveradminSecret" "sshPrivateKey" -}}
 {{- if and (not (get $.Values.opennebula.existingSecretKeys $name)) (not (and (eq $name "sshPrivateKey") $.Values.ssh.existingSecret)) }}

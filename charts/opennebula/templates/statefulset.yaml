@@ -41,9 +41,9 @@ spec:
         # Changed settings restart the pod, which only reads them when it starts.
         checksum/config: {{ printf "%s\n%s%s" (include "opennebula.environment" .) $overrides (include "opennebula.files.contents" .) | sha256sum }}
         {{- $annotations := include "opennebula.tpl" (dict "root" . "value" .Values.podAnnotations) | fromYaml }}
-        {{- with omit (merge $annotations (.Values.commonAnnotations | default dict)) "checksum/config" }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- /* Without a default container, every `kubectl exec` says which one it has chosen. */}}
+        {{- $default := dict "kubectl.kubernetes.io/default-container" "opennebula" }}
+        {{- omit (merge $annotations (.Values.commonAnnotations | default dict) $default) "checksum/config" | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "opennebula.serviceAccountName" . | quote }}
       automountServiceAccountToken: false

@@ -17,6 +17,7 @@ mod bootstrap_mark;
 pub mod charset;
 pub mod clone;
 pub mod contents;
+pub mod counters;
 pub mod dump;
 pub mod encoded_twice;
 pub mod encryption;

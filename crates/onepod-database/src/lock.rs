@@ -1,8 +1,8 @@
 //! One front-end at a time: a lease in the database, and a file lock on the volume.
 //!
 //! Two oned on one database corrupt it, and `OpenNebula` has no lock of its own against that. Both locks fail closed: a
-//! front-end that cannot take or keep them does not write. Out of scope: choosing who should have the database. Whoever
-//! holds it keeps it.
+//! front-end that cannot take or keep them does not write. Whoever holds the lease keeps it, unless it cannot serve and a standby can
+//! (`handover`).
 //!
 //! # The lease
 //!
@@ -18,7 +18,7 @@
 //! ```
 //!
 //! While the lease is suspended, `proxy` holds oned. It continues with the next renewal, and is killed if the lease is lost. `machine` has
-//! the decisions.
+//! the decisions. A read-only server accepts no renewal and no claim either, so oned may read while a new connection finds the row unchanged.
 //!
 //! Why two front-ends cannot write at the same time:
 //!
@@ -49,11 +49,14 @@ use tokio::sync::watch;
 
 pub mod acquire;
 pub mod drift;
+mod handover;
 mod holder;
 mod lease;
 mod machine;
 mod named;
+mod others;
 pub mod renew;
+mod report;
 mod row;
 mod sessions;
 mod token;

@@ -21,8 +21,7 @@
 use std::io::{self, ErrorKind};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicI32;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use onepod_os::files::{self, FileError, failed};
@@ -32,16 +31,18 @@ use onepod_status::StatusBoard;
 use rustix::process::{Pid, getpgid};
 use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
 use tokio::runtime::Handle;
-use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
 
-use super::lock::{LeaseState, Proof};
+use super::lock::Proof;
 use super::wire::relay::Relay;
 use super::{server, thread};
 
 mod fail_stop;
 mod hold;
+mod insert;
+mod link;
+mod pool;
 mod socket;
 mod statement;
 
@@ -57,7 +58,6 @@ const QUIET_TIME: Duration = Duration::from_millis(250);
 #[derive(Debug)]
 pub struct Supervision {
     pub proof: Proof,
-    pub lease: watch::Receiver<LeaseState>,
     pub board: StatusBoard,
     pub reaper: Reaper,
 }
@@ -187,30 +187,14 @@ impl Acceptor {
 
 struct Oned {
     fail_stop: Arc<FailStop>,
-    lease: watch::Receiver<LeaseState>,
     hold: Hold,
 }
 
 impl Oned {
     fn new(supervision: Supervision, relay: &Arc<Relay>) -> Self {
-        let Supervision {
-            proof,
-            mut lease,
-            board,
-            reaper,
-        } = supervision;
-        lease.mark_changed();
         Self {
-            lease,
-            hold: Hold::new(reaper.clone()),
-            fail_stop: Arc::new(FailStop {
-                relay: Arc::clone(relay),
-                proof,
-                board,
-                reaper,
-                obstacle: Mutex::default(),
-                killed: AtomicI32::default(),
-            }),
+            hold: Hold::new(supervision.reaper.clone()),
+            fail_stop: Arc::new(FailStop::new(Arc::clone(relay), supervision)),
         }
     }
 
@@ -227,8 +211,13 @@ impl Oned {
 
     /// Waits for one change.
     async fn follow_lease(&mut self) -> Option<()> {
-        self.lease.changed().await.ok()?;
-        self.hold.set(*self.lease.borrow_and_update() != LeaseState::Held);
+        let (proof, is_held) = (&self.fail_stop.proof, self.hold.is_on());
+        if is_held {
+            proof.readable().await.then_some(())?;
+        } else {
+            proof.unreadable().await;
+        }
+        self.hold.set(!is_held);
         Some(())
     }
 }

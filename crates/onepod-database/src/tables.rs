@@ -9,6 +9,9 @@ pub(crate) const LEASE: &str = "onepod_lease";
 /// Has one row: the token of a lease, and the digests of its holder as JSON.
 pub(crate) const SETTINGS: &str = "onepod_settings";
 
+/// Messages between a holder of the lease that cannot serve and its standbys.
+pub(crate) const HANDOVER: &str = "onepod_handover";
+
 /// Dumps do not contain it, and loading one leaves it alone: it is about this database, and not about its copies.
 pub const INSTALLATION: &str = "onepod_installation";
 
@@ -20,7 +23,16 @@ pub(crate) const RESTORED: &str = "onepod_restored";
 
 /// Whether this release has made the table. It is not part of OpenNebula's schema.
 pub(crate) fn is_own_table(name: &str) -> bool {
-    [BOOTSTRAP, LEASE, SETTINGS, INSTALLATION, MIGRATION, RESTORED].contains(&name)
+    [
+        BOOTSTRAP,
+        LEASE,
+        SETTINGS,
+        HANDOVER,
+        INSTALLATION,
+        MIGRATION,
+        RESTORED,
+    ]
+    .contains(&name)
 }
 
 /// Whether onepod of any release has made the table. It describes the database that it is in, and not a copy of it.

@@ -23,6 +23,9 @@ use tokio::time::{sleep, timeout};
 
 use super::{ProbePath, STANDBY_OK, Sources};
 
+/// The beginning of the kubelet's `User-Agent`.
+const KUBELET: &[u8] = b": kube-probe/";
+
 /// Open connections without a request yet, or with a probe request; each takes about 1 KiB.
 const MAX_PROBE_CONNECTIONS: usize = 4096;
 
@@ -108,6 +111,9 @@ impl Connections {
         let line = request.split(|byte| *byte == b' ').nth(1).unwrap_or_default();
         let query = line.split(|byte| *byte == b'?').nth(1);
         let accepts_standby = query == Some(STANDBY_OK.as_bytes());
+        if path == ProbePath::Ready && request.windows(KUBELET.len()).any(|window| window == KUBELET) {
+            self.sources.board.record_kubelet_probe();
+        }
         let (status, body) = path.answer(&self.sources, accepts_standby);
         let answer = format!(
             "HTTP/1.1 {status}\r\ncontent-type: text/plain; charset=utf-8\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{body}",

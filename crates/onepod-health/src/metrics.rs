@@ -87,7 +87,7 @@ impl Scrape {
         )?;
         out.gauge(
             "onepod_ready",
-            "1 while all essential services are ready.",
+            "1 while all essential services are ready, unless Kubernetes is known to send no clients.",
             [(vec![], u64::from(status.ready))],
         )?;
         out.gauge(

@@ -107,6 +107,7 @@ impl Page<'_> {
                     main {
                         (alert("reasons", "Not ready because", &status.reasons))
                         (alert("quiesced", "Changes are refused", status.quiesced.as_ref().map(|view| view.message.clone()).as_slice()))
+                        (alert("node", "One node", status.node_warning().as_slice()))
                         (alert("datastores", "Unusable datastores", &datastores))
                         (alert("declared", "Not as declared", &declared))
                         (section("services", "Services and tasks", &self.services()))

@@ -70,7 +70,7 @@ pub async fn prepare(
     board: &StatusBoard,
     tools: &Tools,
 ) -> Result<Prepared, PrepareError> {
-    let settings = &database::with_proxy(settings, paths);
+    let settings = &database::with_proxy(settings, paths)?;
     let mut start = Start::new(settings, paths, board, tools);
     Box::pin(start.check_clone()).await?;
     // Nothing on a volume that others have changes before this front-end is the active one.

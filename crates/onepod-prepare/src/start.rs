@@ -4,6 +4,7 @@
 
 use onepod_backup::installation::Installation;
 use onepod_backup::{BackupError, memory};
+use onepod_database::counters;
 use onepod_database::lock::volume::{self, VolumeLock};
 use onepod_database::proxy::{Proxy, Supervision};
 use onepod_os::paths::Paths;
@@ -255,10 +256,8 @@ impl<'a> Start<'a> {
             .await
             .map_err(PrepareError::Restore)?;
         board.set_installation(installation.view());
-        let lease = database.guard.proof().zip(database.guard.lease_state());
-        let supervision = lease.map(|(proof, lease)| Supervision {
+        let supervision = database.guard.proof().map(|proof| Supervision {
             proof,
-            lease,
             board: board.clone(),
             reaper: tools.reaper.clone(),
         });
@@ -289,6 +288,13 @@ impl<'a> Start<'a> {
         // Only a migration that has begun must end with the lease. If that is lost for good, it says so.
         database.guard.is_held_again().await;
         migrate::migrate(database, interrupted, self.paths, self.board, self.tools, &stage).await?;
+        // The task that repeats this every minute tries again after an error.
+        for repair in counters::repair(&database.settings, self.paths)
+            .await
+            .unwrap_or_default()
+        {
+            stage.note(&repair);
+        }
         stage.done();
         Ok(())
     }

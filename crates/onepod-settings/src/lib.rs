@@ -134,10 +134,6 @@ impl Database {
         }
     }
 
-    fn is_encrypted(&self) -> bool {
-        matches!(self, Self::MySql(server) if server.tls().is_some())
-    }
-
     /// The name that a user gives to allow that the database is replaced.
     pub fn name(&self) -> &str {
         match self {

@@ -420,13 +420,12 @@ impl Resolver<'_> {
 
     fn has_standby(&mut self, database: Option<&Database>) -> Option<bool> {
         let has_standby = self.value_or_default("ONEPOD_STANDBY", values::yes_or_no);
-        if has_standby == Some(true) && database.is_some_and(|database| !database.is_encrypted()) {
-            let problem = "only connections to a server with DB_TLS can be kept from an old active front-end"
-                .to_owned();
+        if has_standby == Some(true) && matches!(database, Some(Database::Sqlite)) {
+            let problem = "several front-ends need a database server for their lease".to_owned();
             self.refuse(
                 "ONEPOD_STANDBY",
                 problem,
-                "Set DB_TLS, or only run one front-end.",
+                "Set DB_HOST, or only run one front-end.",
             );
         }
         has_standby

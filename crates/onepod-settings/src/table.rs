@@ -201,7 +201,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEPOD_STANDBY",
         default: "no",
-        description: "yes: several front-ends have this database. One is active, and the others wait to take over. It needs DB_TLS.",
+        description: "yes: several front-ends have this database. One is active, and the others wait to take over. It needs a database server.",
         form: Form::Plain,
     },
     Setting {

@@ -1,6 +1,7 @@
 //! What the pod is doing, in one place: the stages and the supervisor write here, the health endpoint reads.
 //!
-//! It is a display: no decision about data depends on it. The types of `/status` are in `view.rs`, the reasons of an unready pod in `reasons.rs`.
+//! It is a display: no decision about data depends on it. The lease reads it only to give way, which is always safe.
+//! The types of `/status` are in `view.rs`, the reasons of an unready pod in `reasons.rs`.
 
 #![expect(
     missing_docs,
@@ -18,6 +19,7 @@ mod errors;
 pub mod growth;
 pub mod probes;
 mod reasons;
+pub mod routing;
 mod stage;
 mod timeline;
 pub mod view;
@@ -31,6 +33,7 @@ pub use crate::view::{
 };
 
 use probes::ProbeStats;
+use routing::{Route, Routing};
 pub use stage::Stage;
 use stage::StageRecord;
 use timeline::Timeline;
@@ -58,6 +61,7 @@ struct Shared {
     failure: Option<String>,
     timeline: Timeline,
     probes: Vec<ProbeStats>,
+    routing: Routing,
 }
 
 impl Default for Shared {
@@ -72,6 +76,7 @@ impl Default for Shared {
             failure: None,
             timeline: Timeline::default(),
             probes: Vec::new(),
+            routing: Routing::default(),
         }
     }
 }
@@ -165,8 +170,20 @@ impl StatusBoard {
     /// Everything that is recorded here. The health endpoint adds what it knows itself.
     pub fn status(&self) -> Status {
         let shared = self.lock();
-        let reasons = shared.reasons();
+        let (mut reasons, now) = (shared.reasons(), Instant::now());
+        if reasons.is_empty() {
+            reasons.extend(shared.routing.obstacle(now));
+        }
+        let is_lost = matches!(
+            shared.routing.own_route(false, now),
+            Some(Route::NodeLost | Route::Deleted)
+        );
         Status {
+            role: shared
+                .status
+                .role
+                .map(|role| if is_lost { Role::Unavailable } else { role }),
+            only_node: shared.routing.only_node(now),
             ready: reasons.is_empty(),
             reasons,
             stages: shared.stages(),
@@ -179,6 +196,10 @@ impl StatusBoard {
     #[must_use]
     pub fn stages(&self) -> Vec<StageView> {
         self.lock().stages()
+    }
+
+    pub fn phase(&self) -> Phase {
+        self.lock().status.phase
     }
 
     pub fn set_phase(&self, phase: Phase) {

@@ -42,6 +42,10 @@ pub struct Stage {
 }
 
 impl Stage {
+    pub fn board(&self) -> &StatusBoard {
+        &self.board
+    }
+
     /// Records and logs what the stage waits for, once for each cause.
     pub fn waiting(&self, cause: &str) {
         self.update(|stage| {

@@ -7,6 +7,7 @@ mod commands;
 mod kubernetes;
 mod pod;
 mod reconcile;
+mod routing;
 
 pub use onepod_backup as backup;
 pub use onepod_cloud::leader;

@@ -80,6 +80,14 @@ impl Fault {
         )
     }
 
+    /// Whether the database only goes away and returns, which a plain oned survives.
+    pub(crate) fn is_of_database(self) -> bool {
+        matches!(
+            self,
+            Self::SessionsKilled | Self::DatabaseKilled | Self::DatabaseReadOnly
+        ) || self.outlasts_the_lease()
+    }
+
     pub(crate) fn title(self) -> &'static str {
         match self {
             Self::Killed => "PID 1 killed",

@@ -259,6 +259,11 @@ fn measure(args: &Args, all: &mut impl System, session: &str) -> Result<Report> 
         answers(1)?;
         all.happen(fault, &|| answers(1)).context(fault.title())?;
         let start = all.start_time()?.filter(|start| Some(*start) != former_start);
+        ensure!(
+            start.is_none() || !fault.is_of_database(),
+            "{}: oned was restarted",
+            fault.title()
+        );
         report.add(fault, history.longest_gap(since), start, &all.writers()?);
         if let Some(download) = download {
             report.stranded.push(download.is_stranded(api()?, session));

@@ -92,14 +92,14 @@ fn run(sizes: &Sizes) -> Result<String, String> {
 fn fill(store: &Store, config: &Config, sizes: &Sizes) -> Result<(), DbError> {
     let oneadmin = store.get(USER, 0)?.unwrap_or_default();
     let owner = Owner::oneadmin(oneadmin.text_at("NAME"));
-    let first = |kind: Kind| store.last_id(kind.table).map(|last| last + 1);
+    let first = |kind: Kind| store.last_id(kind.table) + 1;
 
     let mut images = Images {
-        next: first(IMAGE)?,
+        next: first(IMAGE),
         now: clock::now(),
         new: Vec::new(),
     };
-    let ids = (first(DATASTORE)?..).zip(0..sizes.datastores);
+    let ids = (first(DATASTORE)..).zip(0..sizes.datastores);
     let datastores = ids.map(|(oid, number)| datastore(oid, number, &owner, config, &mut images));
     add(store, DATASTORE, "DATASTORES", &datastores.collect::<Vec<_>>())?;
     let of_type = |number: &str| {
@@ -108,11 +108,11 @@ fn fill(store: &Store, config: &Config, sizes: &Sizes) -> Result<(), DbError> {
         Ok::<Vec<Element>, DbError>(found.collect())
     };
 
-    let ids = (first(HOST)?..).zip(0..sizes.hosts);
+    let ids = (first(HOST)..).zip(0..sizes.hosts);
     let (hosts, unused) = ids
         .map(|(oid, number)| host(oid, number))
         .partition(|host: &Host| [MONITORED, ERROR].contains(&host.state));
-    let ids = (first(NETWORK)?..).zip(0..sizes.networks);
+    let ids = (first(NETWORK)..).zip(0..sizes.networks);
     let mut cloud = Cloud {
         owner,
         images,
@@ -121,7 +121,7 @@ fn fill(store: &Store, config: &Config, sizes: &Sizes) -> Result<(), DbError> {
         backup_datastores: of_type("3")?,
         networks: ids.map(|(oid, number)| Network::new(oid, number)).collect(),
     };
-    let start = first(VM)?;
+    let start = first(VM);
     let numbers: Vec<i64> = (0..sizes.vms).collect();
     for batch in numbers.chunks(BATCH) {
         let vms = batch

@@ -54,18 +54,16 @@ impl Store {
         Ok(rows.iter().flatten().filter_map(|oid| oid.parse().ok()).collect())
     }
 
-    /// The last id of a pool, which the real daemon keeps in `pool_control`; -1 before the first.
-    pub(crate) fn last_id(&self, table: &str) -> Result<i64, DbError> {
+    /// The last id of a pool, which the real daemon keeps in `pool_control`; -1 before the first. The real daemon also takes a failure
+    /// for that (7.4.0, `_get_lastOID`).
+    pub(crate) fn last_id(&self, table: &str) -> i64 {
         let sql = "SELECT last_oid FROM pool_control WHERE tablename = ?";
-        Ok(self
-            .db
-            .value(sql, &[table])?
-            .and_then(|oid| oid.parse().ok())
-            .unwrap_or(-1))
+        let last = self.db.value(sql, &[table]).ok().flatten();
+        last.and_then(|oid| oid.parse().ok()).unwrap_or(-1)
     }
 
     pub(crate) fn next_id(&self, kind: Kind) -> Result<i64, DbError> {
-        let next = self.last_id(kind.table)? + 1;
+        let next = self.last_id(kind.table) + 1;
         self.set_last_id(kind.table, next)?;
         Ok(next)
     }
@@ -77,9 +75,12 @@ impl Store {
         )
     }
 
-    /// Writes a new object.
+    /// Writes a new object. After a failure its id is used again, but never 0 (7.4.0, `PoolSQL::allocate`).
     pub(crate) fn insert(&self, kind: Kind, body: &Element) -> Result<(), DbError> {
         self.insert_all(kind, std::slice::from_ref(body))
+            .inspect_err(|_| {
+                let _ = self.set_last_id(kind.table, (body.number_at("ID").unwrap_or(0) - 1).max(0));
+            })
     }
 
     /// Writes new objects; user and group are those of the bodies.

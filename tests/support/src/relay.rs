@@ -1,6 +1,8 @@
 //! TCP relays, which put faults between a client and a real server.
 
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{fs, io, thread};
 
@@ -15,6 +17,48 @@ pub fn join(client: TcpStream, server: TcpStream) -> Result<()> {
         thread::spawn(move || io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both)));
     }
     Ok(())
+}
+
+/// An address whose new connections can be dropped, as by a firewall, while the established ones live.
+#[derive(Debug)]
+pub struct Gate {
+    /// Where clients connect.
+    pub address: SocketAddr,
+    is_closed: Arc<AtomicBool>,
+}
+
+impl Gate {
+    /// It is open at first, and ends with the test's process.
+    pub fn to(server: SocketAddr) -> Result<Self> {
+        let listener = TcpListener::bind((server.ip(), 0))?;
+        let gate = Self {
+            address: listener.local_addr()?,
+            is_closed: Arc::default(),
+        };
+        let is_closed = Arc::clone(&gate.is_closed);
+        thread::spawn(move || -> Result<()> {
+            let mut unanswered = Vec::new();
+            loop {
+                let (client, _) = listener.accept()?;
+                if is_closed.load(Ordering::Relaxed) {
+                    unanswered.push(client);
+                } else {
+                    join(client, TcpStream::connect(server)?)?;
+                }
+            }
+        });
+        Ok(gate)
+    }
+
+    /// New connections get no answer from now on.
+    pub fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+    }
+
+    /// New connections pass again.
+    pub fn open(&self) {
+        self.is_closed.store(false, Ordering::Relaxed);
+    }
 }
 
 /// An address that passes one connection on to `server`, refuses the next, and so on. The test needs a network namespace of its own,

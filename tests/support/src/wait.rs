@@ -44,7 +44,21 @@ impl std::error::Error for GiveUp {}
 /// waited for and the last reason.
 pub fn until<T>(what: &str, timeout: Duration, attempt: impl FnMut() -> Result<T>) -> Result<T> {
     let backs_off = BACKS_OFF.load(Ordering::Relaxed);
-    repeat(|waited| interval(waited, backs_off), what, timeout, attempt)
+    repeat(
+        |waited| interval(waited, backs_off),
+        what,
+        scaled(timeout),
+        attempt,
+    )
+}
+
+/// The same for a time that the docs promise, which no factor stretches.
+pub fn within<T>(what: &str, promised: Duration, attempt: impl FnMut() -> Result<T>) -> Result<T> {
+    repeat(|waited| interval(waited, true), what, promised, attempt)
+}
+
+fn scaled(timeout: Duration) -> Duration {
+    timeout.saturating_mul(*TIMEOUT_FACTOR.get_or_init(|| 1))
 }
 
 fn interval(waited: Duration, backs_off: bool) -> Duration {
@@ -59,7 +73,7 @@ pub fn until_every<T>(
     timeout: Duration,
     attempt: impl FnMut() -> Result<T>,
 ) -> Result<T> {
-    repeat(|_| interval, what, timeout, attempt)
+    repeat(|_| interval, what, scaled(timeout), attempt)
 }
 
 fn repeat<T>(
@@ -68,7 +82,6 @@ fn repeat<T>(
     timeout: Duration,
     mut attempt: impl FnMut() -> Result<T>,
 ) -> Result<T> {
-    let timeout = timeout.saturating_mul(*TIMEOUT_FACTOR.get_or_init(|| 1));
     let start = Instant::now();
     loop {
         match attempt() {

@@ -1,33 +1,25 @@
 //! Takes the lease: waits for its holder, claims the row, and waits until no other client is writing to the database.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use mysql_async::Conn;
-use onepod_os::format;
 use onepod_settings::MySql;
 use onepod_status::Stage;
 use tokio::time::{self, Instant};
 
 use super::drift::SettingsDrift;
+use super::handover::Offering;
 use super::holder::Holder;
 use super::lease::Lease;
 use super::machine::{Candidate, Tenure, Timing, Verdict};
 use super::named::{self, NamedLock};
-use super::renew::{HeldLease, RenewError};
+use super::others::{Former, Recognition, Suspects, wait_for_other_clients};
+use super::renew::HeldLease;
 use super::row::Row;
-use super::sessions::{self, IDLE_TIMEOUT, Session};
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
 
 /// The time between two looks at a lease that another front-end holds. It delays a planned change of the active front-end.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-
-/// The time between two looks at the sessions of others, which usually end within milliseconds.
-const SESSIONS_INTERVAL: Duration = Duration::from_millis(50);
-
-/// After an expired lease whose holder had no proxy, none of its sessions may come back for this long. It is more than the interval of
-/// renewals, so that a holder that still runs has tried to renew.
-const QUIET_PERIOD: Duration = Duration::from_secs(5);
 
 /// One front-end's wait for the lease, which may take several connections.
 #[derive(Debug)]
@@ -38,6 +30,8 @@ pub struct LeaseRequest {
     former: Option<(Row, Verdict)>,
     /// `None` for a single front-end.
     drift: Option<SettingsDrift>,
+    /// `None` until one of several front-ends has seen another holder.
+    offering: Option<Offering>,
 }
 
 impl LeaseRequest {
@@ -49,6 +43,7 @@ impl LeaseRequest {
             lease: Lease::new(server, claimant, timing),
             candidate: Candidate::new(timing),
             former: None,
+            offering: None,
         }
     }
 
@@ -70,7 +65,19 @@ impl LeaseRequest {
         };
         if let Some((former, verdict)) = &self.former {
             let recognition = Recognition::of(former, *verdict, held.lock, server);
-            wait_for_other_clients(connection, &mut held, former, recognition, server, stage).await?;
+            let suspects = if former.generation == 0 {
+                Suspects::All
+            } else if self.candidate.follows_live_holder(Instant::now()) {
+                Suspects::Writes
+            } else {
+                Suspects::Pools
+            };
+            let former = Former {
+                row: former,
+                recognition,
+                suspects,
+            };
+            wait_for_other_clients(connection, &mut held, &former, server, stage).await?;
         }
         if let Some(drift) = &self.drift {
             let publish = time::timeout(REQUEST_TIMEOUT, drift.publish(connection, &self.lease.token.0));
@@ -100,6 +107,12 @@ impl LeaseRequest {
         let verdict = self.candidate.observe(&row, &self.lease.claimant, Instant::now());
         if verdict == Verdict::Wait {
             self.report_holder(&row, connection, server, stage).await;
+            if self.drift.is_some() {
+                let offering = self
+                    .offering
+                    .get_or_insert_with(|| Offering::new(stage.board().clone()));
+                offering.exchange(connection, &self.lease, server, &row).await?;
+            }
             let until_end = Some(row.valid_for).filter(|time| !time.is_zero());
             return Ok(Err(RETRY_INTERVAL.min(until_end.unwrap_or(RETRY_INTERVAL))));
         }
@@ -130,6 +143,7 @@ impl LeaseRequest {
             lease: self.lease.clone(),
             lock_name: name,
             lock,
+            has_standby: self.drift.is_some(),
             tenure: Tenure::new(self.lease.timing, claimed_at),
         }))
     }
@@ -153,93 +167,6 @@ impl LeaseRequest {
                  with the same DB_HOST and DB_NAME",
                 mysql::describe(server)
             ));
-        }
-    }
-}
-
-/// How the sessions of the former holder are found.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Recognition {
-    Mark,
-    /// The server has no named locks: all that use the database at the first look. Later ones of the holder cannot write.
-    Database,
-    /// The holder had no proxy, or is of an earlier release. None of its sessions may come back for this long.
-    Address(Duration),
-}
-
-impl Recognition {
-    fn of(former: &Row, verdict: Verdict, lock: NamedLock, server: &MySql) -> Self {
-        // An earlier release has the same settings, and a proxy if they ask for encryption.
-        let had_proxy = former.token.duration().is_none() && server.tls().is_some();
-        if former.token.is_proxied() && lock == NamedLock::Unsupported {
-            Self::Database
-        } else if former.token.is_proxied() || former.token.is_empty() {
-            Self::Mark
-        } else if verdict == Verdict::Expired && !had_proxy {
-            Self::Address(QUIET_PERIOD)
-        } else {
-            Self::Address(Duration::ZERO)
-        }
-    }
-}
-
-/// Ends the sessions of the former holder, and waits until no other client may be writing. It renews the lease meanwhile.
-async fn wait_for_other_clients(
-    connection: &mut Conn,
-    held: &mut HeldLease,
-    former: &Row,
-    recognition: Recognition,
-    server: &MySql,
-    stage: &Stage,
-) -> Result<(), MySqlError> {
-    let (mut quiet_until, mut killed, mut is_first_look) = (Instant::now(), BTreeSet::new(), true);
-    loop {
-        let is_of_former = |session: &Session| {
-            let is_recognized = match recognition {
-                Recognition::Mark => false,
-                Recognition::Database => is_first_look && session.has_database,
-                Recognition::Address(_) => session.address == former.holder.address,
-            };
-            is_recognized || session.is_marked || killed.contains(&session.id)
-        };
-        let all = sessions::others(connection, server, held.lock != NamedLock::Unsupported).await?;
-        let (of_former, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_of_former);
-        let mut is_disturbed = std::mem::take(&mut is_first_look);
-        for session in &of_former {
-            // A statement that is still on its way must not reach the tables any more.
-            if killed.insert(session.id) {
-                is_disturbed = true;
-                sessions::kill(connection, session.id).await?;
-            }
-        }
-        if is_disturbed && let Recognition::Address(period) = recognition {
-            quiet_until = Instant::now() + period;
-        }
-        let mut active: Vec<&Session> = others.iter().filter(|session| session.is_active()).collect();
-        // A database that has never had a lease may be that of a machine with the packages, whatever its sessions look like.
-        if former.generation > 0 && !sessions::may_be_a_writer(&active) {
-            active.clear();
-        }
-        active.extend(of_former.iter().filter(|session| session.exists()));
-        match active.first() {
-            Some(first) => stage.waiting(&format!(
-                "{} of other clients in {}, the first is {first}. Two front-ends on one database corrupt it: this one \
-                 continues when these sessions have ended or been idle for {} s; give backups and other clients a database \
-                 user of their own",
-                format::count(active.len(), "active session", "active sessions"),
-                mysql::describe(server),
-                IDLE_TIMEOUT.as_secs()
-            )),
-            None if Instant::now() >= quiet_until => return Ok(()),
-            None => {}
-        }
-        time::sleep(SESSIONS_INTERVAL).await;
-        if Instant::now() >= held.tenure.next_renewal() {
-            held.renew(connection).await.map_err(|error| match error {
-                RenewError::Blocked(error) | RenewError::Failed(error) => error,
-                RenewError::Taken(holder) => MySqlError::Other(format!("{holder} has claimed the lease")),
-                RenewError::Gone => MySqlError::Other("the row of the lease was removed".to_owned()),
-            })?;
         }
     }
 }

@@ -37,6 +37,11 @@ impl Holder {
                 .unwrap_or_default(),
         }
     }
+
+    /// `None` outside of Kubernetes, and for a single front-end.
+    pub(super) fn pod_uid(&self) -> Option<&str> {
+        self.place.strip_prefix("pod:")
+    }
 }
 
 impl fmt::Display for Holder {

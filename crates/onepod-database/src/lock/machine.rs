@@ -10,6 +10,8 @@
 //!                                  another holder; row gone  ▼     a connection      │
 //!                                  after a reconnection     lost ◄───────────────────┘ another holder; row gone
 //! ```
+//!
+//! A holder also goes from held to lost by its own decision, when it cannot serve and a standby can (`handover`).
 
 use std::time::Duration;
 
@@ -17,6 +19,8 @@ use tokio::time::Instant;
 
 use super::holder::Holder;
 use super::row::Row;
+
+pub(super) mod handover;
 
 /// How long a candidate must have watched an unchanged row on a working server. After a stall that hit everybody, the holder renews in
 /// that time.
@@ -80,6 +84,10 @@ impl Tenure {
         self.renewed_at + self.timing.deadline
     }
 
+    pub(super) fn renewed_at(&self) -> Instant {
+        self.renewed_at
+    }
+
     pub(super) fn next_renewal(&self) -> Instant {
         self.renewed_at + self.timing.interval
     }
@@ -124,6 +132,8 @@ pub(super) struct Candidate {
     timing: Timing,
     seen: Option<Seen>,
     knows_holder: bool,
+    /// When this front-end has last seen the holder renew its lease.
+    renewal_seen: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -142,6 +152,7 @@ impl Candidate {
             timing,
             seen: None,
             knows_holder: false,
+            renewal_seen: None,
         }
     }
 
@@ -150,6 +161,12 @@ impl Candidate {
         if let Some(seen) = &mut self.seen {
             seen.watched = Duration::ZERO;
         }
+    }
+
+    /// Whether the holder has just been at work, so that the clients which use the database now have used it beside the holder.
+    pub(super) fn follows_live_holder(&self, now: Instant) -> bool {
+        self.renewal_seen
+            .is_some_and(|seen| now < seen + self.timing.duration * 3)
     }
 
     /// Whether to create a missing row. A restore replaces the database, and its holder claims the new one within a second.
@@ -169,6 +186,13 @@ impl Candidate {
             }
             _ => (now, Duration::ZERO),
         };
+        if self
+            .seen
+            .as_ref()
+            .is_some_and(|seen| seen.row.renewals < row.renewals)
+        {
+            self.renewal_seen = Some(now);
+        }
         self.seen = Some(Seen {
             row: row.clone(),
             since,

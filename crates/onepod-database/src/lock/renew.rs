@@ -3,16 +3,19 @@
 use std::time::Duration;
 
 use mysql_async::{Conn, Error};
+use onepod_os::wakeups::until;
 use onepod_settings::MySql;
-use onepod_status::{DatabaseLock, StatusBoard};
-use tokio::sync::{mpsc, oneshot, watch};
+use onepod_status::StatusBoard;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{self, Instant};
 
+use super::handover::Holding;
 use super::holder::Holder;
 use super::lease::Lease;
 use super::machine::Tenure;
 use super::named::{self, NamedLock};
+use super::report::Report;
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT, code};
 use crate::proof::Proof;
 use crate::thread;
@@ -35,7 +38,7 @@ pub enum LeaseState {
     /// The lease is suspended, for this reason: its last renewal is so long ago that another front-end may soon claim it. Nothing may
     /// write until it is renewed.
     Fenced(String),
-    /// The lease is lost for good, for this reason.
+    /// The lease is lost for good, or was given up, for this reason.
     Taken(String),
 }
 
@@ -44,6 +47,8 @@ pub enum LeaseState {
 pub(super) enum RenewError {
     /// See [`BLOCKING_ERRORS`].
     Blocked(MySqlError),
+    /// The server accepts no writes, and its row still names this front-end.
+    ReadOnly(MySqlError),
     Failed(MySqlError),
     /// This other front-end has claimed it.
     Taken(Holder),
@@ -63,6 +68,7 @@ pub struct HeldLease {
     pub(super) lease: Lease,
     pub(super) lock_name: String,
     pub(super) lock: NamedLock,
+    pub(super) has_standby: bool,
     pub(super) tenure: Tenure,
 }
 
@@ -94,6 +100,15 @@ impl HeldLease {
                 } else {
                     Err(RenewError::Blocked(Error::Server(error).into()))
                 };
+            }
+            Err(Error::Server(error)) if code::READ_ONLY.contains(&error.code) => {
+                let (row, error) = (self.lease.read(connection).await?, Error::Server(error).into());
+                let is_ours = row.is_some_and(|row| row.token == self.lease.token);
+                return Err(if is_ours {
+                    RenewError::ReadOnly(error)
+                } else {
+                    RenewError::Failed(error)
+                });
             }
             Err(error) => return Err(error.into()),
         }
@@ -148,7 +163,10 @@ async fn in_time(work: impl Future<Output = Result<(), RenewError>>) -> Result<(
 /// Renews the lease in the background until it is dropped.
 #[derive(Debug)]
 pub struct LeaseKeeper {
-    task: JoinHandle<()>,
+    /// It ends with the connection, if it has given way.
+    task: JoinHandle<Option<Conn>>,
+    /// Since when an obstacle keeps clients away from this front-end.
+    unserved_since: watch::Receiver<Option<Instant>>,
     proof: Proof,
     state: watch::Receiver<LeaseState>,
     lease: Lease,
@@ -165,25 +183,23 @@ impl Drop for LeaseKeeper {
 impl LeaseKeeper {
     /// Starts to renew the lease on the connection that has claimed it, which is one of [`mysql::connect_for_lease`].
     pub fn start(connection: Conn, held: HeldLease, server: MySql, board: StatusBoard) -> Self {
-        let (sender, state) = watch::channel(LeaseState::Held);
-        let lease = held.lease.clone();
-        let deadline = watch::Sender::new(held.tenure.deadline());
-        let (proof, wanted) = Proof::new(deadline.subscribe());
+        let (lease, report) = (
+            held.lease.clone(),
+            Report::new(&held.tenure, mysql::describe(&server), board.clone()),
+        );
+        let (state, proof) = (report.state.subscribe(), Proof::new(report.permit.subscribe()));
+        let (unserved, unserved_since) = watch::channel(None);
         let renewer = Renewer {
-            wanted,
-            report: Report {
-                state: sender,
-                deadline,
-                cause: None,
-                limit: lease.timing.deadline,
-                database: mysql::describe(&server),
-                board: board.clone(),
-            },
+            holding: held.has_standby.then(|| Holding::new(board.clone())),
+            proof: proof.clone(),
+            unserved,
+            report,
             held,
             server: server.clone(),
         };
         Self {
             task: thread::runtime().spawn(renewer.run(connection)),
+            unserved_since,
             proof,
             state,
             lease,
@@ -203,55 +219,57 @@ impl LeaseKeeper {
     /// See [`super::Guard::release`].
     pub(super) async fn release(mut self) {
         self.task.abort();
-        let _ = (&mut self.task).await;
-        let server = self.server.clone().with_reloaded_password();
+        let kept = (&mut self.task).await.ok().flatten();
+        let unserved = self.unserved_since.borrow().map(|since| since.elapsed());
+        let downtime = self.board.downtime().max(unserved.unwrap_or_default());
+        let release = async |connection: &mut Conn| {
+            mysql::within(REQUEST_TIMEOUT, self.lease.release(connection, downtime)).await
+        };
+        // A front-end that has given way may get no new connection.
+        if let Some(mut connection) = kept
+            && release(&mut connection).await.is_ok()
+        {
+            return;
+        }
         // If this fails, the next front-end waits until the lease has expired.
-        let _ = mysql::with_connection(&server, async |connection| {
-            mysql::within(
-                REQUEST_TIMEOUT,
-                self.lease.release(connection, self.board.downtime()),
-            )
-            .await
-        })
-        .await;
+        let _ = mysql::with_connection(&self.server.clone().with_reloaded_password(), release).await;
     }
 }
 
 struct Renewer {
-    /// Those who wait for the next renewal.
-    wanted: mpsc::UnboundedReceiver<oneshot::Sender<()>>,
+    proof: Proof,
     held: HeldLease,
+    /// `None` for a single front-end.
+    holding: Option<Holding>,
+    unserved: watch::Sender<Option<Instant>>,
     server: MySql,
     report: Report,
 }
 
 impl Renewer {
-    /// Renews the lease until it is lost.
-    async fn run(mut self, connection: Conn) {
-        let (mut connection, mut account) = (Some(connection), self.server.clone());
-        let (mut waiting, mut failures) = (Vec::new(), 0);
+    /// Renews the lease until it is lost. After it has given way it returns the connection, which the server closes before the lease
+    /// expires.
+    async fn run(mut self, connection: Conn) -> Option<Conn> {
+        let (mut connection, mut account, mut failures) = (Some(connection), self.server.clone(), 0);
         let reason = loop {
-            while let Ok(next) = self.wanted.try_recv() {
-                waiting.push(next);
-            }
-            let renewal = async {
-                let connection = match &mut connection {
-                    Some(connection) => connection,
-                    none => none.insert(self.held.reconnect(&account).await?),
-                };
-                self.held.renew(connection).await
-            };
-            let error = match self.report.during(renewal).await {
-                Ok(()) => {
+            let (sent_at, mut is_read_only) = (Instant::now(), false);
+            let error = match self.renew(&mut connection, &account).await {
+                Ok(None) => {
                     failures = 0;
-                    self.report.renewed(self.held.tenure.deadline());
-                    for asked in waiting.drain(..) {
-                        let _ = asked.send(());
-                    }
-                    waiting.extend(self.wait_for_next().await);
+                    self.wait_for_next().await;
                     continue;
                 }
+                Ok(Some(reason)) => {
+                    tracing::error!("database: {reason}");
+                    self.report.lost(reason);
+                    return connection;
+                }
                 Err(RenewError::Blocked(error)) => error,
+                Err(RenewError::ReadOnly(error)) => {
+                    self.report.confirmed(sent_at);
+                    is_read_only = true;
+                    error
+                }
                 Err(RenewError::Failed(error)) => {
                     connection = None;
                     error
@@ -285,92 +303,50 @@ impl Renewer {
                 mysql::reconnect_delay(failures)
             };
             self.report.during(time::sleep(delay)).await;
+            // A new connection may lead to a new primary. Until now, the named lock has kept standbys away from a writable server.
+            if let Some(former) = connection.take_if(|_| is_read_only) {
+                let _ = self
+                    .report
+                    .during(time::timeout(REQUEST_TIMEOUT, former.disconnect()))
+                    .await;
+            }
             failures = failures.saturating_add(1);
         };
         self.report.lost(reason);
+        None
     }
 
-    /// Returns who has asked for the renewal.
-    async fn wait_for_next(&mut self) -> Option<oneshot::Sender<()>> {
+    /// Renews the lease once, and then looks at the standbys' offers. Returns the reason to give way.
+    async fn renew(
+        &mut self,
+        connection: &mut Option<Conn>,
+        account: &MySql,
+    ) -> Result<Option<String>, RenewError> {
+        let connection = match connection {
+            Some(connection) => connection,
+            none => none.insert(self.report.during(self.held.reconnect(account)).await?),
+        };
+        self.report.during(self.held.renew(connection)).await?;
+        self.report.renewed(&self.held.tenure);
+        let Some(holding) = &mut self.holding else {
+            return Ok(None);
+        };
+        let exchange = holding.exchange(connection, &self.held.lease, account, &self.proof.workload);
+        let reason = self
+            .report
+            .during(mysql::within(REQUEST_TIMEOUT, exchange))
+            .await?;
+        self.unserved.send_replace(holding.unserved_since());
+        Ok(reason)
+    }
+
+    async fn wait_for_next(&mut self) {
         tokio::select! {
             // A service that has become unready may have lost the database: an early renewal finds the reason.
-            () = self.report.board.readiness_lost() => None,
-            () = time::sleep_until(self.held.tenure.next_renewal()) => None,
-            Some(first) = self.wanted.recv() => Some(first),
+            () = self.report.board.readiness_lost() => {}
+            () = time::sleep_until(self.held.tenure.next_renewal()) => {}
+            () = until(self.holding.as_ref().map(|holding| holding.next_exchange)) => {}
+            () = self.proof.wanted.notified() => {}
         }
-    }
-}
-
-/// Tells the proxy, the supervisor and the operator about the lease.
-struct Report {
-    state: watch::Sender<LeaseState>,
-    deadline: watch::Sender<Instant>,
-    /// Why the last renewal has failed.
-    cause: Option<String>,
-    /// The time from a renewal to its deadline.
-    limit: Duration,
-    database: String,
-    board: StatusBoard,
-}
-
-impl Report {
-    /// Waits for `work`, and suspends the lease if its deadline comes first.
-    async fn during<T>(&mut self, work: impl Future<Output = T>) -> T {
-        let deadline = *self.deadline.borrow();
-        let mut work = std::pin::pin!(work);
-        if Instant::now() < deadline
-            && let Ok(result) = time::timeout_at(deadline, &mut work).await
-        {
-            return result;
-        }
-        if *self.state.borrow() == LeaseState::Held {
-            let cause = self
-                .cause
-                .as_deref()
-                .unwrap_or("the server or this process has stalled");
-            let text = format!(
-                "the lease of {} could not be renewed for {} s ({cause})",
-                self.database,
-                self.limit.as_secs()
-            );
-            self.state.send_replace(LeaseState::Fenced(text.clone()));
-            if self.cause.is_none() {
-                self.board.lose_database(&text);
-                self.cause = Some(text);
-            }
-        }
-        work.await
-    }
-
-    fn renewed(&mut self, deadline: Instant) {
-        // The answer may have taken too long.
-        if Instant::now() >= deadline {
-            return;
-        }
-        self.deadline.send_replace(deadline);
-        self.state
-            .send_if_modified(|state| std::mem::replace(state, LeaseState::Held) != LeaseState::Held);
-        if self.cause.take().is_some() {
-            tracing::info!("database: the lease of {} is renewed again", self.database);
-            self.board.set_database_lock(DatabaseLock::Held);
-        }
-    }
-
-    fn failed(&mut self, cause: String) {
-        if self.cause.as_ref() == Some(&cause) {
-            return;
-        }
-        let text = format!("cannot renew the lease of {}: {cause}", self.database);
-        tracing::warn!("database: {text}; trying again");
-        if self.cause.replace(cause).is_none() {
-            self.board.error("database", &text);
-        }
-        self.board.lose_database(&text);
-    }
-
-    fn lost(self, reason: String) {
-        self.deadline.send_replace(Instant::now());
-        self.board.error("database", &reason);
-        self.state.send_replace(LeaseState::Taken(reason));
     }
 }

@@ -13,8 +13,11 @@ use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 /// database every 15 s or more often (`MANAGER_TIMER`).
 pub(super) const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// As many active sessions are taken for an oned, which opens 40 with its monitord by default. Monitoring has one or two.
-const POOL: usize = 4;
+/// As many active sessions of oned's own user are taken for an oned, which opens 40 with its monitord by default. Monitoring has one or two.
+const OWN_POOL: usize = 4;
+
+/// The same for another user at one address. Dashboards and reports keep pools of up to ten.
+const OTHER_POOL: usize = 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Session {
@@ -51,6 +54,10 @@ impl Session {
             }
     }
 
+    pub(super) fn writes(&self) -> bool {
+        self.activity == Activity::Writes
+    }
+
     /// Whether it may still write, whatever its client does.
     pub(super) fn exists(&self) -> bool {
         self.activity != Activity::Killed || self.seconds < IDLE_TIMEOUT.as_secs()
@@ -63,9 +70,14 @@ impl fmt::Display for Session {
     }
 }
 
-/// Whether these active sessions are more than somebody who looks.
-pub(super) fn may_be_a_writer(active: &[&Session]) -> bool {
-    active.len() >= POOL || active.iter().any(|session| session.activity == Activity::Writes)
+/// Whether these active sessions look like the pool of an oned. `user` is that of this front-end.
+pub(super) fn look_like_oned(active: &[&Session], user: &str) -> bool {
+    let count =
+        |is_wanted: &dyn Fn(&Session) -> bool| active.iter().filter(|session| is_wanted(session)).count();
+    let is_in_pool = |one: &&Session| {
+        count(&|other| (&other.user, &other.address) == (&one.user, &one.address)) >= OTHER_POOL
+    };
+    count(&|session| session.user == user) >= OWN_POOL || active.iter().any(is_in_pool)
 }
 
 /// Sessions of other connections that use this database, and those of the same user that use none. A user without the privilege

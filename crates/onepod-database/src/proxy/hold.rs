@@ -1,5 +1,5 @@
 //! Stops oned and monitord while the lease is suspended, so that they start nothing on a hypervisor. Drivers are processes of their own,
-//! and finish what they do.
+//! and finish what they do. On a read-only server that still has this front-end's lease, oned continues, so that clients can read.
 
 use std::collections::HashSet;
 
@@ -29,6 +29,10 @@ impl Hold {
         if self.processes.insert((group, pid)) && self.is_on {
             self.reaper.signal_member(group, pid, Signal::STOP);
         }
+    }
+
+    pub(super) fn is_on(&self) -> bool {
+        self.is_on
     }
 
     pub(super) fn set(&mut self, is_on: bool) {

@@ -22,7 +22,7 @@ const VALUE_ERRORS: [u16; 11] = [
     3988, // MySQL: a collation cannot be converted
 ];
 
-/// States of the server that end by themselves, or by an administrator. A write waits for that without a limit.
+/// States of the server that end by themselves, or by an administrator. A write or a lookup waits for that without a limit.
 const PASSING_ERRORS: [u16; 19] = [
     3,    // a file cannot be written
     1021, // the disk is full
@@ -45,12 +45,22 @@ const PASSING_ERRORS: [u16; 19] = [
     4031, // MySQL: the session was idle for too long
 ];
 
+/// Missing privileges on a database, a table and a column. They have the SQLSTATE of a wrong statement.
+const ACCESS_ERRORS: [u16; 3] = [1044, 1142, 1143];
+
 /// How often a statement is sent, unless it waits without a limit.
 const MAX_ATTEMPTS: u32 = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
+    /// A list, whose failure oned reports to its client, or a question to the server itself.
     Read,
+    /// A read whose failure oned takes for a missing row, and then writes. In 7.4.0 it resets the counter of ids (`PoolSQL::allocate`,
+    /// `AclManager`), drops ids from a list (`PoolSQL::exist`), skips the quota, capacity or lease of an object that seems to be gone
+    /// (`PoolSQL::get`), forgets the VLANs in use (`BitMap`), and bootstraps a database in use (`SystemDB::check_db_version`).
+    Lookup,
+    /// A lookup by a name that any client can choose. After its failure oned accepts a name that is taken.
+    Search,
     /// Changes the session, and is repeated on a new connection.
     Setting,
     /// Ties later statements to this connection. oned sends none (7.4.0).
@@ -69,12 +79,35 @@ impl Kind {
         };
         let word = text.split(|byte| !byte.is_ascii_alphabetic()).next();
         match word.unwrap_or_default().to_ascii_uppercase().as_slice() {
-            b"SELECT" | b"SHOW" => Self::Read,
+            b"SELECT" => Self::of_select(&String::from_utf8_lossy(text)),
+            b"SHOW" => Self::Read,
             b"SET" | b"USE" => Self::Setting,
             b"BEGIN" | b"START" | b"LOCK" => Self::Transaction,
             b"CREATE" | b"ALTER" | b"DROP" => Self::Schema,
             _ => Self::Write,
         }
+    }
+
+    /// Only the words before the first and after the last quote count, because texts are those of users.
+    fn of_select(text: &str) -> Self {
+        let head = text.split('\'').next().unwrap_or_default();
+        let tail = text.rsplit('\'').next().unwrap_or_default();
+        let Some((columns, from)) = head.split_once(" FROM ") else {
+            return Self::Read;
+        };
+        let is_of_server = from.split(' ').next().is_some_and(|table| table.contains('.'));
+        let is_list = columns.contains("body") && (from.contains(" JOIN ") || tail.contains(" ORDER BY "));
+        if is_of_server || is_list {
+            Self::Read
+        } else if from.contains(" name = ") {
+            Self::Search
+        } else {
+            Self::Lookup
+        }
+    }
+
+    pub(super) fn writes(self) -> bool {
+        matches!(self, Self::Transaction | Self::Schema | Self::Write)
     }
 }
 
@@ -91,6 +124,8 @@ pub(super) enum Verdict {
     Report,
     /// The statement is sent again, on a new connection.
     Repeat,
+    /// The row that an `INSERT` has found may be that of an earlier attempt, or another one. Its values decide.
+    ReadBack,
     Kill,
 }
 
@@ -118,16 +153,17 @@ impl Attempts {
             Failure::Error(error) => Some(error),
             Failure::NoAnswer => None,
         };
-        let is_passing = error.is_none_or(|error| PASSING_ERRORS.contains(&error.code));
+        let is_passing = error.is_none_or(is_passing);
         match (self.kind, error) {
-            (Kind::Write | Kind::Schema, _) if is_passing => Verdict::Repeat,
-            // The row may be that of an earlier attempt, or another one.
+            (Kind::Write | Kind::Schema | Kind::Lookup | Kind::Search, _) if is_passing => Verdict::Repeat,
             (Kind::Write, Some(error)) if error.code == code::DUPLICATE_ENTRY && self.failed > 1 => {
-                Verdict::Kill
+                Verdict::ReadBack
             }
-            (Kind::Write, Some(error)) if is_about_values(error) => Verdict::Report,
-            (Kind::Write, _) => self.repeat_or(Verdict::Kill),
-            // Users choose the filters of reads, and a failed read loses nothing.
+            (Kind::Write | Kind::Lookup, Some(error)) if is_about_values(error) => Verdict::Report,
+            (Kind::Lookup, Some(error)) if is_about_statement(error) => Verdict::Report,
+            (Kind::Write | Kind::Lookup, _) => self.repeat_or(Verdict::Kill),
+            // Users choose the filters of lists and the names of searches, so neither may end oned.
+            (Kind::Search, Some(error)) if !is_about_values(error) => self.repeat_or(Verdict::Report),
             _ if is_passing => self.repeat_or(Verdict::Report),
             _ => Verdict::Report,
         }
@@ -141,6 +177,15 @@ impl Attempts {
             last
         }
     }
+}
+
+pub(super) fn is_passing(error: &ServerError) -> bool {
+    PASSING_ERRORS.contains(&error.code)
+}
+
+/// oned recognizes an empty database by a missing table, and oneadmin can send any query (`one.system.sqlquery`).
+fn is_about_statement(error: &ServerError) -> bool {
+    error.state.starts_with("42") && !ACCESS_ERRORS.contains(&error.code)
 }
 
 fn is_about_values(error: &ServerError) -> bool {
@@ -194,21 +239,60 @@ mod tests {
     }
 
     #[test]
-    fn no_read_restarts_oned_or_waits_for_ever() {
-        for code in 0..=u16::MAX / 8 {
-            assert_eq!(
-                outcome("SELECT 1", &[(code, "HY000")]),
-                Some(Verdict::Report),
-                "{code}"
-            );
+    fn no_list_restarts_oned_or_waits_for_ever() {
+        for list in [
+            "SELECT 1",
+            "SELECT default_character_set_name FROM information_schema.SCHEMATA WHERE schema_name = 'one'",
+            "SELECT short_body FROM vm_pool WHERE JSON_CONTAINS(body_json, 'x') ORDER BY oid DESC",
+            "SELECT vm_monitoring.body FROM vm_monitoring INNER JOIN vm_pool WHERE vmid = oid",
+        ] {
+            for code in 0..=u16::MAX / 8 {
+                assert_eq!(
+                    outcome(list, &[(code, "HY000")]),
+                    Some(Verdict::Report),
+                    "{list} {code}"
+                );
+            }
         }
     }
 
     #[test]
-    fn a_duplicate_after_a_lost_answer_is_an_unknown_outcome() {
+    fn oned_takes_no_failure_of_the_server_for_a_missing_row() {
+        for lookup in [
+            "SELECT last_oid FROM pool_control WHERE tablename='vm_pool'",
+            "SELECT body FROM user_quotas WHERE user_oid = 2",
+            "SELECT oid FROM cluster_pool WHERE 1 order by 1 ASC",
+            "SELECT map FROM network_vlan_bitmap WHERE id = 0",
+            "SELECT version FROM db_versioning WHERE oid=(SELECT MAX(oid) FROM db_versioning)",
+        ] {
+            for (error, verdict) in [
+                ((1969, "70100"), None),
+                ((0, ""), None),
+                ((1142, "42000"), Some(Verdict::Kill)),
+                ((1194, "HY000"), Some(Verdict::Kill)),
+                ((1146, "42S02"), Some(Verdict::Report)),
+                ((1305, "42000"), Some(Verdict::Report)),
+            ] {
+                assert_eq!(outcome(lookup, &[error]), verdict, "{lookup} {error:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_search_waits_for_the_server_and_no_name_restarts_oned() {
+        let search = "SELECT body FROM user_pool WHERE BINARY name = 'x ORDER BY y' AND uid = 2";
+        for code in 0..=u16::MAX / 8 {
+            let waits = code == 0 || PASSING_ERRORS.contains(&code);
+            let verdict = (!waits).then_some(Verdict::Report);
+            assert_eq!(outcome(search, &[(code, "HY000")]), verdict, "{code}");
+        }
+    }
+
+    #[test]
+    fn a_duplicate_after_a_lost_answer_is_read_back() {
         assert_eq!(
             outcome("INSERT", &[(0, ""), (1062, "23000")]),
-            Some(Verdict::Kill)
+            Some(Verdict::ReadBack)
         );
     }
 

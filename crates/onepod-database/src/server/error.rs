@@ -24,6 +24,8 @@ pub(crate) mod code {
     pub(crate) const NO_SUCH_TABLE: u16 = 1146;
     pub(crate) const PACKET_TOO_LARGE: u16 = 1153;
     pub(crate) const LOCK_WAIT_TIMEOUT: u16 = 1205;
+    /// The server, its transactions or its storage engine are read-only.
+    pub(crate) const READ_ONLY: [u16; 3] = [1290, 1792, 1836];
     /// `MySQL` 8 rejects a login with it when a rule decides instead of the password.
     pub(crate) const ACCESS_DENIED_BY_PLUGIN: u16 = 1698;
     pub(crate) const STATEMENT_TIMEOUT: u16 = 1969;

@@ -1,9 +1,17 @@
-//! Whether statements pass the proxy, for a stop that must not cut one off.
+//! Whether statements pass the proxy, for a stop that must not cut one off, and for a holder of the lease that may have to give way.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::time::Instant;
+
+/// What oned itself does in the proxy.
+#[derive(Debug, Default)]
+pub(crate) struct Workload {
+    pub(crate) statements: Activity,
+    /// Of sessions for a new connection to the server.
+    pub(crate) waits: Activity,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Activity(Mutex<State>);
@@ -27,6 +35,15 @@ impl Activity {
     pub(crate) fn is_quiet_for(&self, time: Duration) -> bool {
         let state = self.lock();
         state.in_flight == 0 && state.last_answer.is_none_or(|last| last.elapsed() >= time)
+    }
+
+    pub(crate) fn is_busy(&self) -> bool {
+        self.lock().in_flight > 0
+    }
+
+    /// Whether it is quiet for this time, and has not always been.
+    pub(crate) fn has_fallen_silent(&self, time: Duration) -> bool {
+        self.is_quiet_for(time) && self.lock().last_answer.is_some()
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

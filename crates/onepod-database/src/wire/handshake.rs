@@ -82,6 +82,12 @@ pub(crate) struct Login {
 }
 
 impl Login {
+    /// Whether the sessions of both begin with the same database, character set and protocol.
+    pub(crate) fn starts_like(&self, other: &Self) -> bool {
+        (self.capabilities, self.options, &self.database)
+            == (other.capabilities, other.options, &other.database)
+    }
+
     pub(crate) fn parse(payload: &[u8]) -> io::Result<Self> {
         let mut rest = Fields(payload);
         let (capabilities, options) = (u32::from_le_bytes(rest.take()?), rest.take()?);

@@ -175,21 +175,29 @@ mod tests {
     use tokio::sync::watch;
 
     use super::*;
+    use crate::proof::Permit;
 
     #[tokio::test(start_paused = true)]
     async fn commands_need_the_lease() {
         for has_lease in [true, false] {
             let ((mut program, client), (server, mut database)) = (duplex(64), duplex(64));
-            let (proof, mut asked) = Proof::new(watch::channel(time::Instant::now() + REQUEST_TIMEOUT).1);
+            let (now, end) = (time::Instant::now(), time::Instant::now() + REQUEST_TIMEOUT);
+            let (permit, receiver) = watch::channel(Permit {
+                renewed_at: now,
+                write_until: end,
+                read_until: end,
+            });
+            let proof = Proof::new(receiver);
+            let wanted = std::sync::Arc::clone(&proof.wanted);
             let copying =
                 tokio::spawn(async move { copy(client, server, Some(&proof), &Activity::default()).await });
             write(&mut program, 0, b"\x03DELETE").await.unwrap();
-            let renewed = asked.recv().await.unwrap();
+            wanted.notified().await;
             if has_lease {
-                renewed.send(()).unwrap();
+                permit.send_modify(|permit| permit.renewed_at = end);
                 assert_eq!(read(&mut database).await.unwrap().payload, b"\x03DELETE");
             } else {
-                drop((renewed, asked));
+                drop(permit);
                 copying.await.unwrap().unwrap();
                 let mut received = Vec::new();
                 database.read_to_end(&mut received).await.unwrap();

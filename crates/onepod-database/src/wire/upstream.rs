@@ -318,6 +318,11 @@ impl Session {
         Ok(values)
     }
 
+    /// Ends the session in order, which spares the server a warning.
+    pub(crate) async fn quit(mut self) {
+        let _ = write(&mut self.stream, 0, &[packet::QUIT]).await;
+    }
+
     /// Between requests, a server only sends the reason for which it closes the connection.
     pub(crate) fn has_ended(&mut self) -> bool {
         let mut context = Context::from_waker(Waker::noop());

@@ -9,10 +9,10 @@ use onepod_settings::{Database, Settings};
 
 use crate::admit::DatabaseError;
 
-/// The settings of a pod that runs oned. Without encryption it has no proxy if oned cannot be pointed to one.
-pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Settings {
+/// The settings of a pod that runs oned. Without encryption, a single front-end has no proxy if oned cannot be pointed to one.
+pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Result<Settings, DatabaseError> {
     if !matches!(settings.database(), Database::MySql(server) if !server.is_proxied()) {
-        return settings.clone();
+        return Ok(settings.clone());
     }
     let directory = paths.run_mysqld();
     let obstacle = if onepod_render::is_fixed(&paths.etc_one().join("oned.conf"), &paths.etc_one()) {
@@ -25,13 +25,19 @@ pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Settings {
     } else if UnixStream::connect(paths.database_socket()).is_ok() {
         format!("another program listens on {}", paths.database_socket().display())
     } else {
-        return settings.clone().with_proxy();
+        return Ok(settings.clone().with_proxy());
     };
+    if settings.has_standby() {
+        return Err(DatabaseError::new(format!(
+            "{obstacle}, so oned would connect without onepod's proxy, which keeps a former active front-end from writing. Remove \
+             that obstacle, or run only one front-end (ONEPOD_STANDBY)"
+        )));
+    }
     tracing::warn!(
         "database: {obstacle}, so oned connects without onepod's proxy: it can acknowledge writes that have failed, and is killed when \
          the lease cannot be renewed"
     );
-    settings.clone()
+    Ok(settings.clone())
 }
 
 /// Starts the proxy for services and shells, if they use one.

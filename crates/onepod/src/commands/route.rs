@@ -2,7 +2,8 @@
 //! the chart runs it, so that oned and its hooks have no access to the Kubernetes API.
 //!
 //! The pod that becomes active also takes the label from the others: a dead node cannot do it. Who is active was decided before, in the
-//! database; without the Kubernetes API only the label waits.
+//! database; without the Kubernetes API only the label waits. The sidecar also tells process 1 whether the Services lead to each pod
+//! (`observe`), so that an active front-end which Kubernetes has lost gives way.
 
 use std::convert::Infallible;
 use std::process::ExitCode;
@@ -14,11 +15,15 @@ use kube::api::{Api, Patch, PatchParams};
 use onepod_os::http;
 use onepod_os::process::signals::StopRequests;
 use onepod_settings::table::LISTEN_ADDRESS;
-use serde_json::json;
+use onepod_status::Role;
+use serde_json::{Value, json};
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::{CommandResult, print, print_error, probe};
 use crate::kubernetes;
+
+mod observe;
 
 /// The label. The chart's Services select [`ACTIVE`].
 pub(crate) const LABEL: &str = "opennebula-role";
@@ -54,16 +59,17 @@ pub(crate) async fn run(args: Args) -> CommandResult {
     let config = kubernetes::configuration().await?;
     let namespace = config.default_namespace.clone();
     let pods = Api::namespaced(kubernetes::client(config)?, &namespace);
+    let label_error = watch::Sender::new(None);
     tokio::select! {
-        never = follow(&args, &pods) => match never {},
+        never = follow(&args, &pods, &label_error) => match never {},
+        never = observe::report(&args, &pods, label_error.subscribe()) => match never {},
         () = stop.next() => Ok(ExitCode::SUCCESS),
     }
 }
 
 /// Keeps the label as the front-end's state.
-async fn follow(args: &Args, pods: &Api<Pod>) -> Infallible {
-    let (mut applied, mut reported) = (None, String::new());
-    let mut unchanged = 0;
+async fn follow(args: &Args, pods: &Api<Pod>, reported: &watch::Sender<Option<String>>) -> Infallible {
+    let (mut applied, mut uid, mut unchanged) = (None, None, 0);
     loop {
         let role = role(args).await;
         unchanged = if role.is_some() && role == applied {
@@ -73,7 +79,7 @@ async fn follow(args: &Args, pods: &Api<Pod>) -> Infallible {
         };
         if unchanged == ANSWERS_PER_RESYNC {
             unchanged = 0;
-            if has_other_label(pods, &args.pod, applied).await {
+            if has_other_label(pods, &args.pod, &mut uid, applied).await {
                 // The role may have changed during that request.
                 applied = None;
                 continue;
@@ -81,18 +87,21 @@ async fn follow(args: &Args, pods: &Api<Pod>) -> Infallible {
         }
         if let Some(role) = role
             && applied != Some(role)
+            && (role != ACTIVE || !has_lost_lease(args).await)
         {
             match apply(args, pods, role).await {
                 Ok(()) => {
                     print(&format!("this front-end is {role}\n"));
                     applied = Some(role);
-                    reported.clear();
+                    reported.send_replace(None);
                 }
-                Err(error) if error != reported => {
-                    print_error(&format!("{error}; trying again"));
-                    reported = error;
+                Err(error) => {
+                    // The next attempt ends the error, even if the role has changed back.
+                    applied = None;
+                    if reported.send_replace(Some(error.clone())).as_ref() != Some(&error) {
+                        print_error(&format!("{error}; trying again"));
+                    }
                 }
-                Err(_) => {}
             }
         }
         sleep(INTERVAL).await;
@@ -111,10 +120,23 @@ async fn role(args: &Args) -> Option<&'static str> {
     }
 }
 
-/// False if the Kubernetes API does not tell.
-async fn has_other_label(pods: &Api<Pod>, name: &str, role: Option<&str>) -> bool {
-    let pod = timeout(REQUEST_TIMEOUT, pods.get_metadata(name)).await;
-    matches!(pod, Ok(Ok(pod)) if pod.labels().get(LABEL).map(String::as_str) != role)
+/// A front-end that was cut off can still seem ready when its network returns, and would take the label from its successor. False if the
+/// status does not tell.
+async fn has_lost_lease(args: &Args) -> bool {
+    let answer = http::get(&probe::url(args.listen, "/status"), REQUEST_TIMEOUT).await;
+    let status = answer
+        .ok()
+        .and_then(|answer| serde_json::from_str::<Value>(&answer.body).ok());
+    status.is_some_and(|status| status.get("role") == Some(&json!(Role::Unavailable)))
+}
+
+/// False if the Kubernetes API does not tell, and if the pod with this name is no longer the one with the first `uid`.
+async fn has_other_label(pods: &Api<Pod>, name: &str, uid: &mut Option<String>, role: Option<&str>) -> bool {
+    let Ok(Ok(pod)) = timeout(REQUEST_TIMEOUT, pods.get_metadata(name)).await else {
+        return false;
+    };
+    let found = pod.uid().unwrap_or_default();
+    *uid.get_or_insert_with(|| found.clone()) == found && pod.labels().get(LABEL).map(String::as_str) != role
 }
 
 async fn apply(args: &Args, pods: &Api<Pod>, role: &str) -> Result<(), String> {
@@ -161,7 +183,21 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let listen = listener.local_addr().unwrap();
         let answer = Arc::clone(&state);
-        let health = Router::new().fallback(move || async move { *answer.lock().unwrap() });
+        // While the lease is lost, each look at the status is counted.
+        let looks = Arc::new(Mutex::new(None::<u32>));
+        let counted = Arc::clone(&looks);
+        let status = move || async move {
+            let is_lost = counted
+                .lock()
+                .unwrap()
+                .as_mut()
+                .map(|count| *count += 1)
+                .is_some();
+            axum::Json(json!({"role": if is_lost { Role::Unavailable } else { Role::Active }}))
+        };
+        let health = Router::new()
+            .route("/status", axum::routing::get(status))
+            .fallback(move || async move { *answer.lock().unwrap() });
         tokio::spawn(async { axum::serve(listener, health).await });
         let server = ApiServer::start().await;
         server.put_pod("one-0");
@@ -191,10 +227,19 @@ mod tests {
             set(&pods, "one-0", ACTIVE).await.unwrap();
             set(&pods, "one-1", STANDBY).await.unwrap();
             wait_for([Some(STANDBY), Some(ACTIVE)]).await;
+            // The other one has taken over while this one was cut off.
+            *looks.lock().unwrap() = Some(0);
+            set(&pods, "one-0", ACTIVE).await.unwrap();
+            set(&pods, "one-1", STANDBY).await.unwrap();
+            while *looks.lock().unwrap() < Some(2) {
+                sleep(Duration::from_millis(10)).await;
+            }
+            wait_for([Some(ACTIVE), Some(STANDBY)]).await;
         };
+        let label_error = watch::Sender::new(None);
         let both = async {
             tokio::select! {
-                never = follow(&args, &pods) => match never {},
+                never = follow(&args, &pods, &label_error) => match never {},
                 () = following => {}
             }
         };

@@ -23,7 +23,9 @@ pub(super) async fn follow(
             match now {
                 LeaseState::Held => handle.set_fenced(false),
                 LeaseState::Fenced(reason) if prepared.proxy.is_some() => {
-                    tracing::warn!("database: {reason}: oned is held until the lease is renewed");
+                    tracing::warn!(
+                        "database: {reason}: oned is held until the lease is renewed, unless the server is only read-only"
+                    );
                     // It could not handle a stop signal.
                     let _ = readiness.wait_for(|now| *now == PodReadiness::Stopping).await;
                     handle.set_fenced(true);

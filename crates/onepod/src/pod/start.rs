@@ -23,6 +23,7 @@ use onepod_supervisor::{SupervisorContext, handle};
 use tokio::sync::watch;
 
 use super::Pod;
+use crate::routing;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StartError {
@@ -87,6 +88,16 @@ impl Pod {
             "starting onepod {}, health endpoint on {listen}",
             env!("CARGO_PKG_VERSION")
         );
+        if settings.has_standby() {
+            if let Some(uid) = settings.pod_uid() {
+                board.set_pod_uid(uid);
+            }
+            if let Err(error) = routing::receive(listen.port(), board.clone()) {
+                tracing::warn!(
+                    "cannot listen for the sidecar route ({error}), so a lost node may cause no takeover"
+                );
+            }
+        }
         let identity = Identity::find(&paths).map_err(StartError::Identity)?;
         let mut inherited = Inherited::of(env::vars_os());
         if let Some(file) = trust::write(settings, &paths).map_err(StartError::Trust)? {

@@ -7,8 +7,8 @@ use onepod_backup::create::Origin;
 use onepod_backup::memory;
 use onepod_cloud::exporter::Exporter;
 use onepod_cloud::{datastores, hosts, leader, purge, raft, recover, uploads};
-use onepod_database::growth;
 use onepod_database::proxy::Traffic;
+use onepod_database::{counters, growth};
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
 use onepod_settings::federation;
@@ -43,6 +43,7 @@ const TASKS: &[Task] = &[
     Background(|cx| Box::pin(async move { leader::watch(&cx.paths, &cx.oned, &cx.handle).await })),
     Background(|cx| Box::pin(cx.declared_cloud().run())),
     Background(|cx| Box::pin(async move { growth::watch(&cx.settings, &cx.paths, &cx.board).await })),
+    Background(|cx| Box::pin(async move { counters::watch(&cx.settings, &cx.paths, &cx.board).await })),
     Background(|cx| Box::pin(report_missing_drivers(cx))),
     Builtin("backup", |cx, trigger| Box::pin(back_up(cx, trigger))),
     Builtin("backup-check", |cx, _| Box::pin(async move { cx.backups().check().await })),

@@ -179,23 +179,17 @@ fn what_would_lose_images_keys_or_writes_is_refused() {
     render(&with_shared(json!({})));
     let external =
         json!({"mariadb": {"enabled": false}, "externalDatabase": {"host": "db", "existingSecret": "db"}});
+    // The proxy also works without encryption.
+    render(&with_shared(external));
+    render(&with_shared(json!({"mariadb": {"tls": {"enabled": false}}})));
     let keys = json!({"opennebula": {"existingSecret": "mine", "existingSecretKeys": {"oneKey": "", "sshPrivateKey": ""}}});
     for (values, words) in [
-        (external, &["externalDatabase.tls.mode=verify"][..]),
-        (
-            json!({"mariadb": {"tls": {"enabled": false}}}),
-            &["mariadb.tls.enabled=true"],
-        ),
-        (
-            json!({"mariadb": {"auth": {"existingSecret": "mine"}}}),
-            &["Set mariadb.tls.existingSecret"],
-        ),
         (
             keys,
             &[
                 "existingSecretKeys.oneKey is empty",
                 "existingSecretKeys.sshPrivateKey is empty",
-            ],
+            ][..],
         ),
         (
             json!({"extraEnv": [{"name": "DB_BACKEND", "value": "sqlite"}]}),

@@ -8,17 +8,35 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use rustix::process::Signal;
 use support::container::{Container, Stdout};
+use support::pod::Pod;
 use support::random::word;
 use support::testbed::TestBed;
-use support::wait::{pause, until};
+use support::wait::{pause, until, within};
 
 use crate::pods::add_second;
 use crate::{backup, fault};
 
-/// How long a change of the roles may take: an unchanged lease expires after 16 s.
+/// For a start, whose time nothing promises.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-fn wait_standby(container: &mut Container) -> Result<()> {
+/// docs/failover.md: the lease's 7 s, and the standby's look at it.
+pub(crate) const AFTER_A_LOSS: Duration = Duration::from_secs(10);
+
+/// docs/lease.md, for a row that somebody has changed.
+const AFTER_A_CHANGE: Duration = Duration::from_secs(20);
+
+/// Expects that this pod has the lease within the promised time.
+pub(crate) fn expect_holder(bed: &TestBed, pod: &Pod, promised: Duration) -> Result<()> {
+    within("the takeover", promised, || {
+        let holder = bed
+            .database
+            .query("SELECT pod FROM opennebula.onepod_lease WHERE token <> ''")?;
+        ensure!(holder.trim() == pod.hostname, "{holder} has the lease");
+        Ok(())
+    })
+}
+
+pub(crate) fn wait_standby(container: &mut Container) -> Result<()> {
     until("the standby", TIMEOUT, || {
         container.expect_running()?;
         let answer = container.get("/readyz?standbyok")?.success()?;
@@ -61,7 +79,7 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
 
     let oned = first.service("oned")?;
     bed.database.query("DELETE FROM opennebula.onepod_lease")?;
-    until("a new row", TIMEOUT, || {
+    within("a new row", AFTER_A_CHANGE, || {
         let token = bed
             .database
             .query("SELECT token FROM opennebula.onepod_lease WHERE token <> ''")?;
@@ -76,6 +94,7 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
             "UPDATE opennebula.onepod_lease SET generation = 18446744073709551615, beat = 18446744073709551615, token = 'nö', \
              pod = '<b>', place = 'x', address = 'y', since = 'z', valid_until = '2999-12-31'",
         )?;
+    expect_holder(bed, &second, AFTER_A_CHANGE)?;
     let code = first.wait()?;
     ensure!(code == 1, "exit code {code}");
     bed.pod.expect_message(&["has claimed", "this one stops"])?;
@@ -139,6 +158,7 @@ fn a_standby_does_not_repeat_a_restore(bed: &mut TestBed) -> Result<()> {
     bed.create_data()?;
 
     first.signal(Signal::KILL)?;
+    expect_holder(bed, &second, AFTER_A_LOSS)?;
     first.wait()?;
     standby.wait_started()?;
     bed.check_database()?;
@@ -157,16 +177,14 @@ fn a_ready_standby_can_take_over(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
     let mut first = bed.start_with_data()?;
     let oned = first.service("oned")?;
-    let wait_unready = |standby: &Container, reason: &str| {
-        until("a standby that is not ready", TIMEOUT, || {
-            let answer = standby.get("/readyz?standbyok")?;
-            ensure!(
-                answer.status == 503 && answer.body.contains(reason),
-                "{}",
-                answer.body
-            );
-            Ok(())
-        })
+    let expect_unready = |standby: &Container, reason: &str| {
+        let answer = standby.get("/readyz?standbyok")?;
+        ensure!(
+            answer.status == 503 && answer.body.contains(reason),
+            "{}",
+            answer.body
+        );
+        Ok(())
     };
     second.add_volume("/site")?;
     fs::write(
@@ -175,12 +193,17 @@ fn a_ready_standby_can_take_over(bed: &mut TestBed) -> Result<()> {
     )?;
     second.set("ONEPOD_CONFIG", "/site/config.yaml");
     let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-    wait_unready(&standby, "max_connections")?;
+    until("a standby that is not ready", TIMEOUT, || {
+        expect_unready(&standby, "max_connections")
+    })?;
     bed.database.query("SET GLOBAL max_connections = 300")?;
     wait_standby(&mut standby)?;
 
     bed.database.freeze()?;
-    wait_unready(&standby, "no answer")?;
+    // docs/high-availability.md: 5 s without an answer, after its next look at the lease.
+    within("a standby that is not ready", Duration::from_secs(7), || {
+        expect_unready(&standby, "no answer")
+    })?;
     // Until the lease has expired.
     pause(Duration::from_secs(3));
     bed.database.thaw()?;

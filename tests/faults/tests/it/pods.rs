@@ -60,7 +60,6 @@ fn take_over(bed: &TestBed, mut first: Container, second: &mut Pod) -> Result<Co
 
 /// Makes the pod one of two front-ends, and returns the other one, which has a volume of its own.
 pub(crate) fn add_second(bed: &mut TestBed) -> Result<Pod> {
-    bed.encrypt_database()?;
     bed.pod.set("ONEPOD_STANDBY", "yes");
     let mut second = bed.pod.sibling("second")?;
     for (pod, uid) in [(&mut bed.pod, 1), (&mut second, 2)] {
@@ -75,6 +74,7 @@ pub(crate) fn add_second(bed: &mut TestBed) -> Result<Pod> {
 /// With `ONEPOD_STANDBY`, the second pod is a standby: good for Kubernetes, not for clients. It takes over when the first is killed.
 #[fault]
 fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
+    bed.encrypt_database()?;
     let mut second = add_second(bed)?;
     for pod in [&mut bed.pod, &mut second] {
         pod.set("ONEPOD_OWN_VOLUME", "yes");

@@ -6,7 +6,7 @@ use std::{fs, thread};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use support::container::Container;
-use support::opennebula::{Value, call_at};
+use support::opennebula::{Value, allocate_vm, call_at};
 use support::process;
 use support::testbed::TestBed;
 use support::wait::{pause, until};
@@ -35,7 +35,7 @@ fn write_until(bed: &mut TestBed, value: &str, end: impl FnOnce(&mut TestBed) ->
     Ok(())
 }
 
-fn wait_for_statements(front_end: &Container) -> Result<()> {
+pub(crate) fn wait_for_statements(front_end: &Container) -> Result<()> {
     until("waiting statements", TIMEOUT, || {
         ensure!(front_end.output().contains("statements wait"), "not in the log");
         Ok(())
@@ -114,6 +114,46 @@ fn a_strict_server_loses_no_write(bed: &mut TestBed) -> Result<()> {
         writer.join().map_err(|_| anyhow!("the writer panicked"))?
     })?;
     ensure!(is_stored(bed, "after-a-backup")?, "an acknowledged write is lost");
+    front_end.expect_not_restarted(&oned)
+}
+
+/// The server accepts no new connection of oned's user, and has ended one of its sessions.
+#[fault]
+fn oned_continues_on_its_other_connections(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    let oned = front_end.service("oned")?;
+    let first = bed
+        .database
+        .query("SELECT MIN(id) FROM information_schema.processlist WHERE db = 'opennebula'")?;
+    bed.database.query(&format!(
+        "ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 1; KILL {first}"
+    ))?;
+    // oned uses its 25 sessions in turn.
+    for number in 0..30 {
+        update(&bed.session(), &format!("write-{number}"))?;
+    }
+    ensure!(is_stored(bed, "write-29")?, "an acknowledged write is lost");
+    front_end.expect_not_restarted(&oned)
+}
+
+#[fault]
+fn clients_read_while_the_server_is_read_only(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_LEASE_DURATION", "7");
+    let mut front_end = bed.start_with_data()?;
+    let oned = front_end.service("oned")?;
+    bed.database
+        .query("SET GLOBAL read_only = ON; KILL USER oneadmin")?;
+    // It keeps the lock of its object while it waits, so it must not change the user who reads.
+    let session = bed.session();
+    let writer = thread::spawn(move || allocate_vm(&session, "NAME = delayed"));
+    front_end.wait_output("could not be renewed for 4 s")?;
+    for _ in 0..30 {
+        bed.call("one.user.info", &[Value::Int(0)])?;
+    }
+    ensure!(!writer.is_finished(), "a write has ended on a read-only server");
+    bed.database.query("SET GLOBAL read_only = OFF")?;
+    let vm = writer.join().map_err(|_| anyhow!("the writer panicked"))??;
+    bed.call("one.vm.info", &[Value::Int(vm)])?;
     front_end.expect_not_restarted(&oned)
 }
 

@@ -79,22 +79,22 @@ pub(crate) fn pools(
     log: &Log,
 ) -> Result<(), String> {
     let failed = |_: DbError| "Error Initializing OpenNebula pools".to_owned();
-    let is_new = |table: &str| store.last_id(table).map(|last| last == -1).map_err(failed);
+    let is_new = |table: &str| store.last_id(table) == -1;
     let fill = |kind: Kind, bodies: &[Element]| {
         for body in bodies {
             insert(store, kind, body)?;
         }
         store.set_last_id(kind.table, LAST_RESERVED)
     };
-    if is_new("acl")? {
+    if is_new("acl") {
         (0..3)
             .try_for_each(|rule| acl_rule(store, rule))
             .map_err(failed)?;
     }
-    if is_new(CLUSTER.table)? {
+    if is_new(CLUSTER.table) {
         fill(CLUSTER, &[objects::default_cluster(&[])]).map_err(failed)?;
     }
-    if is_new(GROUP.table)? {
+    if is_new(GROUP.table) {
         let groups = [
             objects::group(0, "oneadmin", &[0, 1]),
             objects::group(1, "users", &[]),
@@ -108,10 +108,10 @@ pub(crate) fn pools(
         None => users(store, place, release, log)?,
     };
     let owner = Owner::oneadmin(&oneadmin);
-    if is_new(DATASTORE.table)? {
+    if is_new(DATASTORE.table) {
         datastores(store, config, &owner).map_err(failed)?;
     }
-    if is_new(ZONE.table)? {
+    if is_new(ZONE.table) {
         fill(ZONE, &[objects::zone()]).map_err(failed)?;
     }
     for (kind, names) in [
@@ -119,7 +119,7 @@ pub(crate) fn pools(
         (SECURITY_GROUP, &["default"]),
         (MARKET, &["OpenNebula Public", "Linux Containers"]),
     ] {
-        if is_new(kind.table)? {
+        if is_new(kind.table) {
             let bodies = (0..)
                 .zip(names)
                 .map(|(oid, name)| objects::plain(kind, oid, &owner, name));

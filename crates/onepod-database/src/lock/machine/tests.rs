@@ -1,8 +1,12 @@
+use onepod_status::routing::Route;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::super::token::Token;
+use super::handover::{Health, Incumbent, MESSAGE_LIFETIME, Obstacle, Step, Successor};
 use super::*;
+
+mod giving_way;
 
 const STEP: Duration = Duration::from_millis(250);
 const SHORT: Duration = Duration::from_secs(7);
@@ -115,7 +119,26 @@ struct FrontEnd {
     timing: Timing,
     token: Token,
     in_flight: Option<InFlight>,
+    condition: Condition,
+    sides: (Incumbent, Successor),
+    /// Its row of `onepod_handover`: the lease, the obstacle, and when it was written.
+    message: Option<(Token, Obstacle, Instant)>,
 }
+
+/// How well a front-end could serve.
+#[derive(Debug, Clone, Copy)]
+struct Condition {
+    /// A standby runs no oned, so only `NoConnection` concerns it.
+    health: Health,
+    route: Route,
+    reaches_kubernetes: bool,
+}
+
+const WELL: Condition = Condition {
+    health: Health::Ready,
+    route: Route::Routed,
+    reaches_kubernetes: true,
+};
 
 /// One row without a named lock, as in a cluster, and front-ends that behave like `acquire` and `renew`.
 struct World {
@@ -132,6 +155,9 @@ impl World {
             timing: Timing::new(seconds(*duration)),
             token: Token::new(true, seconds(*duration)),
             in_flight: None,
+            condition: WELL,
+            sides: Default::default(),
+            message: None,
         };
         Self {
             now: Instant::now(),
@@ -173,7 +199,14 @@ impl World {
             (Some(in_flight), _) => in_flight,
             (None, _) if is_paused => return,
             (None, Role::Candidate(_)) => (Request::Read, now, None),
-            (None, Role::Holder(tenure, _)) if now >= tenure.next_renewal() => (Request::Renew, now, None),
+            (None, Role::Holder(tenure, _))
+                if now
+                    >= tenure
+                        .next_renewal()
+                        .min(tenure.renewed_at() + handover::EXCHANGE_INTERVAL) =>
+            {
+                (Request::Renew, now, None)
+            }
             (None, _) => return,
         };
         let next = match (trouble, answer) {
@@ -193,9 +226,63 @@ impl World {
                 let answer = self.execute(index, &request);
                 Some((request, sent_at, Some(answer)))
             }
-            (None, Some(answer)) => self.front_ends[index].receive(&request, sent_at, answer, now),
+            (None, Some(answer)) => {
+                let next = self.front_ends[index].receive(&request, sent_at, answer, now);
+                self.exchange(index);
+                next
+            }
         };
         self.front_ends[index].in_flight = next;
+    }
+
+    /// The messages that follow an answer, as in `lock::handover`.
+    fn exchange(&mut self, index: usize) {
+        let (now, lease) = (self.now, self.row.token.clone());
+        let holder = self
+            .front_ends
+            .iter()
+            .position(|front_end| front_end.token == lease);
+        let messages: Vec<Obstacle> = (self.front_ends.iter().enumerate())
+            .filter(|(other, _)| (Some(*other) == holder) != (Some(index) == holder))
+            .filter_map(|(_, other)| other.message.clone())
+            .filter(|(about, _, written)| *about == lease && now <= *written + MESSAGE_LIFETIME)
+            .map(|(_, obstacle, _)| obstacle)
+            .collect();
+        let holders_route = holder.map(|holder| self.front_ends[holder].condition.route);
+        let front_end = &mut self.front_ends[index];
+        let Condition {
+            health,
+            route,
+            reaches_kubernetes,
+        } = front_end.condition;
+        let known = |route: Option<Route>| route.filter(|_| reaches_kubernetes);
+        let written = match front_end.role {
+            Role::Holder(..) => match front_end
+                .sides
+                .0
+                .observe(health, known(Some(route)), &messages, now)
+            {
+                Step::Stay => None,
+                Step::Ask(obstacle) => Some(obstacle),
+                // In the worst case it cannot release the lease.
+                Step::GiveWay(_) => {
+                    front_end.role = Role::Dead;
+                    None
+                }
+            },
+            Role::Candidate(_) => (front_end.sides.1)
+                .observe(
+                    messages.first().copied(),
+                    known(Some(route)),
+                    known(holders_route),
+                    now,
+                )
+                .filter(|_| health != Health::NoConnection),
+            Role::Dead => None,
+        };
+        if let Some(obstacle) = written {
+            front_end.message = Some((lease, obstacle, now));
+        }
     }
 
     fn execute(&mut self, index: usize, request: &Request) -> (Row, bool) {

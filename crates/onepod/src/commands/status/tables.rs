@@ -243,7 +243,9 @@ fn database(status: &Status, view: View) -> String {
 fn lease(status: &Status, now: Timestamp, view: View) -> String {
     status.lease.as_ref().map_or_else(String::new, |lease| {
         let text = indented(&sanitize(&lease.describe(now)), Colour::Plain, view);
-        format!("{}\n{text}", paint("LEASE", Colour::Head, view))
+        let warning = status.node_warning();
+        let warning = warning.map_or_else(String::new, |text| indented(&sanitize(&text), Colour::Warn, view));
+        format!("{}\n{text}{warning}", paint("LEASE", Colour::Head, view))
     })
 }
 

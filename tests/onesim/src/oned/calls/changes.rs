@@ -237,7 +237,7 @@ fn rules(context: &Context<'_>) -> Outcome {
 
 /// The table refuses a rule that exists.
 fn add_rule(context: &Context<'_>) -> Outcome {
-    let oid = context.store().last_id("acl")? + 1;
+    let oid = context.store().last_id("acl") + 1;
     let mut row = vec![("oid", oid.to_string()), ("zone", "0".to_owned())];
     for (at, column) in [(1, "userset"), (2, "resource"), (3, "rights")] {
         let bits = i64::from_str_radix(context.text(at)?, 16)

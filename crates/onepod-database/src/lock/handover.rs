@@ -1,0 +1,303 @@
+//! The messages by which a holder that cannot serve finds a standby that can. `machine::handover` decides.
+//!
+//! A front-end writes its row in `onepod_handover` only while something is wrong. A row names the lease that it is about, and
+//! counts for some seconds, so one that is left behind, or comes back with a dump, means nothing.
+
+use std::time::Duration;
+
+use mysql_async::prelude::Queryable as _;
+use mysql_async::{Conn, Error};
+use onepod_os::format;
+use onepod_os::process::family;
+use onepod_settings::MySql;
+use onepod_status::{Phase, ServiceState, StatusBoard};
+use tokio::task::JoinHandle;
+use tokio::time::{self, Instant};
+
+use super::lease::Lease;
+use super::machine::handover::{
+    EXCHANGE_INTERVAL, Health, Incumbent, MESSAGE_LIFETIME, Obstacle, Step, Successor,
+};
+use super::row::Row;
+use super::token::Token;
+use crate::mysql::{self, MySqlError, code};
+use crate::tables::HANDOVER;
+use crate::wire::activity::Workload;
+
+/// How long a new connection may take for a standby, and for the holder. With the same limit, a slow server could pass for one of them.
+const STANDBY_CONNECT_LIMIT: Duration = Duration::from_secs(1);
+const HOLDER_CONNECT_LIMIT: Duration = Duration::from_secs(2);
+
+/// An idle oned queries its database every 15 s or more often (`MANAGER_TIMER`), and an overloaded one all the time.
+const HUNG_SILENCE: Duration = Duration::from_secs(20);
+
+/// The holder's part.
+#[derive(Debug)]
+pub(super) struct Holding {
+    incumbent: Incumbent,
+    board: StatusBoard,
+    pub(super) next_exchange: Instant,
+    /// The trial of a new connection that is under way, with its beginning.
+    trial: Option<(JoinHandle<bool>, Instant)>,
+    has_trial_failed: bool,
+}
+
+impl Holding {
+    pub(super) fn new(board: StatusBoard) -> Self {
+        Self {
+            incumbent: Incumbent::default(),
+            board,
+            next_exchange: Instant::now(),
+            trial: None,
+            has_trial_failed: false,
+        }
+    }
+
+    pub(super) fn unserved_since(&self) -> Option<Instant> {
+        self.incumbent.unserved_since
+    }
+
+    /// Call it after each renewal. Returns the reason to give way.
+    pub(super) async fn exchange(
+        &mut self,
+        connection: &mut Conn,
+        lease: &Lease,
+        server: &MySql,
+        workload: &Workload,
+    ) -> Result<Option<String>, MySqlError> {
+        // A renewal that was due a moment earlier serves for both.
+        if Instant::now() + EXCHANGE_INTERVAL / 4 < self.next_exchange {
+            return Ok(None);
+        }
+        self.next_exchange = Instant::now() + EXCHANGE_INTERVAL;
+        let (health, mailbox) = (
+            self.health(server, workload).await,
+            Mailbox::new(server, lease, &lease.token),
+        );
+        let messages = mailbox.read(connection).await?;
+        // Not before the first start is over: an earlier release would take a database with only this table for that of another program.
+        if messages.is_none() && health == Health::Ready {
+            mailbox.create(connection).await?;
+        }
+        let messages = messages.unwrap_or_default();
+        let offers: Vec<Obstacle> = messages.iter().map(|message| message.obstacle).collect();
+        let route = self.board.route_as_active();
+        match self.incumbent.observe(health, route, &offers, Instant::now()) {
+            Step::Stay => Ok(None),
+            Step::Ask(obstacle) => mailbox.write(connection, obstacle).await.map(|()| None),
+            Step::GiveWay(obstacle) => {
+                let offer = messages.iter().find(|message| message.obstacle == obstacle);
+                let standby = offer.map(|offer| offer.pod.as_str()).unwrap_or_default();
+                Ok(Some(format!(
+                    "this front-end gives way to pod {standby}, because {}",
+                    words(obstacle).1
+                )))
+            }
+        }
+    }
+
+    async fn health(&mut self, server: &MySql, workload: &Workload) -> Health {
+        let is_ready = self.board.reasons().is_empty();
+        if self.board.phase() == Phase::Stopping {
+            Health::Stopping
+        } else if is_ready && !workload.waits.is_busy() {
+            (self.trial, self.has_trial_failed) = (None, false);
+            Health::Ready
+        } else if self.cannot_connect(server).await {
+            Health::NoConnection
+        } else if workload.statements.has_fallen_silent(HUNG_SILENCE) && self.has_unready_service() {
+            Health::Hung
+        } else {
+            Health::Busy
+        }
+    }
+
+    /// Tries new connections in the background, one after the other, so that no renewal waits for them.
+    async fn cannot_connect(&mut self, server: &MySql) -> bool {
+        if let Some((trial, _)) = self.trial.take_if(|(trial, _)| trial.is_finished()) {
+            self.has_trial_failed = !trial.await.unwrap_or(true);
+        }
+        let (_, began) = self
+            .trial
+            .get_or_insert_with(|| (try_to_connect(server), Instant::now()));
+        self.has_trial_failed || began.elapsed() >= HOLDER_CONNECT_LIMIT
+    }
+
+    /// One that waits for storage does not count, because the standby may have the same volume.
+    fn has_unready_service(&self) -> bool {
+        self.board.services().iter().any(|service| {
+            let waits_for_storage = || service.pid.is_some_and(family::waits_for_storage);
+            service.essential && service.state == ServiceState::Unready && !waits_for_storage()
+        })
+    }
+}
+
+/// The standby's part.
+#[derive(Debug)]
+pub(super) struct Offering {
+    successor: Successor,
+    board: StatusBoard,
+    offered: Option<Obstacle>,
+    next_offer: Instant,
+}
+
+impl Offering {
+    pub(super) fn new(board: StatusBoard) -> Self {
+        Self {
+            successor: Successor::default(),
+            board,
+            offered: None,
+            next_offer: Instant::now(),
+        }
+    }
+
+    /// Call it after each look at the `row` of another holder.
+    pub(super) async fn exchange(
+        &mut self,
+        connection: &mut Conn,
+        lease: &Lease,
+        server: &MySql,
+        row: &Row,
+    ) -> Result<(), MySqlError> {
+        let mailbox = Mailbox::new(server, lease, &row.token);
+        let messages = mailbox.read(connection).await?.unwrap_or_default();
+        let holder = row
+            .holder
+            .pod_uid()
+            .and_then(|uid| self.board.route_of_active(uid));
+        let (asked, own) = (
+            messages.first().map(|message| message.obstacle),
+            self.board.route_as_standby(),
+        );
+        let Some(obstacle) = self.successor.observe(asked, own, holder, Instant::now()) else {
+            self.offered = None;
+            return Ok(());
+        };
+        // A holder that starts is unrouted too, so that is not worth a line.
+        if self.offered.replace(obstacle) != Some(obstacle) && obstacle != Obstacle::Unrouted {
+            tracing::info!(
+                "standby: {} does not serve, because {}",
+                row.holder,
+                words(obstacle).1
+            );
+        }
+        if Instant::now() < self.next_offer {
+            return Ok(());
+        }
+        self.next_offer = Instant::now() + EXCHANGE_INTERVAL;
+        if let Ok(Ok(true)) = time::timeout(STANDBY_CONNECT_LIMIT, try_to_connect(server)).await {
+            mailbox.write(connection, obstacle).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Whether a new connection works, with either password. It is a task, because a server blocks a host whose logins break off.
+fn try_to_connect(server: &MySql) -> JoinHandle<bool> {
+    let server = server.clone();
+    let log_in = async |account: &MySql| mysql::with_connection(account, async |_| Ok(())).await;
+    tokio::spawn(async move {
+        match log_in(&server).await {
+            Err(MySqlError::LoginRejected) => log_in(&mysql::other_password(&server, &server).await)
+                .await
+                .is_ok(),
+            result => result.is_ok(),
+        }
+    })
+}
+
+/// The word of an obstacle in the table, and its explanation.
+fn words(obstacle: Obstacle) -> (&'static str, &'static str) {
+    match obstacle {
+        Obstacle::PodDeleted => ("pod-deleted", "its pod was deleted while it kept running"),
+        Obstacle::NodeLost => ("node-lost", "Kubernetes has lost its node"),
+        Obstacle::NoConnection => ("no-connection", "it cannot open new connections to the database"),
+        Obstacle::Hung => ("hung", "its oned neither answers nor uses the database"),
+        Obstacle::Unrouted => ("unrouted", "Kubernetes sends it no clients"),
+    }
+}
+
+/// From the holder it asks for a standby that is free of the obstacle, and from a standby it is the offer.
+struct Message {
+    pod: String,
+    obstacle: Obstacle,
+}
+
+/// The messages about one lease. Only a broken connection is an error, because the lease works without them.
+struct Mailbox<'a> {
+    /// The table with its database, quoted.
+    table: String,
+    pod: &'a str,
+    /// Whether this front-end is the holder.
+    holds: bool,
+    /// The holder's token as a literal, because a person can have written anything into the row.
+    lease: String,
+}
+
+impl<'a> Mailbox<'a> {
+    fn new(server: &MySql, own: &'a Lease, holder: &Token) -> Self {
+        Self {
+            table: format!("`{}`.{HANDOVER}", server.name()),
+            pod: &own.claimant.pod,
+            holds: own.token == *holder,
+            lease: format!("x'{}'", format::hexadecimal(holder.0.as_bytes())),
+        }
+    }
+
+    /// The recent messages of the other side; `None` if the table is missing. Words of later releases are left out.
+    async fn read(&self, connection: &mut Conn) -> Result<Option<Vec<Message>>, MySqlError> {
+        let Self {
+            table, holds, lease, ..
+        } = self;
+        let select = format!(
+            "SELECT pod, obstacle FROM {table} WHERE holds <> {holds} AND lease = {lease} AND written BETWEEN UTC_TIMESTAMP(6) - \
+             INTERVAL {} SECOND AND UTC_TIMESTAMP(6) ORDER BY pod",
+            MESSAGE_LIFETIME.as_secs()
+        );
+        let message = |row: mysql_async::Row| {
+            let (pod, word): (String, String) = mysql_async::from_row_opt(row).ok()?;
+            let obstacle = Obstacle::ALL
+                .into_iter()
+                .find(|obstacle| words(*obstacle).0 == word)?;
+            Some(Message { pod, obstacle })
+        };
+        match connection.query(select).await {
+            Ok(rows) => Ok(Some(rows.into_iter().filter_map(message).collect())),
+            Err(Error::Server(error)) => Ok((error.code != code::NO_SUCH_TABLE).then(Vec::new)),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn write(&self, connection: &mut Conn, obstacle: Obstacle) -> Result<(), MySqlError> {
+        let Self {
+            table,
+            pod,
+            holds,
+            lease,
+        } = self;
+        let word = words(obstacle).0;
+        let replace =
+            format!("REPLACE INTO {table} VALUES ('{pod}', {holds}, {lease}, '{word}', UTC_TIMESTAMP(6))");
+        match connection.query_drop(replace).await {
+            Err(Error::Server(error)) if error.code == code::NO_SUCH_TABLE => self.create(connection).await,
+            result => unless_refused(result),
+        }
+    }
+
+    /// The key has the role too, because a deleted pod that still runs has the name of its replacement.
+    async fn create(&self, connection: &mut Conn) -> Result<(), MySqlError> {
+        let create = format!(
+            "CREATE TABLE IF NOT EXISTS {} (pod VARCHAR(64) NOT NULL, holds BOOLEAN NOT NULL, lease VARBINARY(128) NOT NULL, \
+             obstacle VARCHAR(32) NOT NULL, written DATETIME(6) NOT NULL, PRIMARY KEY (pod, holds)) ENGINE=InnoDB",
+            self.table
+        );
+        unless_refused(connection.query_drop(create).await)
+    }
+}
+
+fn unless_refused(result: Result<(), Error>) -> Result<(), MySqlError> {
+    match result {
+        Err(Error::Server(_)) => Ok(()),
+        result => Ok(result?),
+    }
+}

@@ -1,0 +1,113 @@
+//! oned allocates an object while the database fails, and goes on allocating afterwards.
+
+use std::io::{Read as _, Write as _};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use std::{io, thread};
+
+use anyhow::{Result, anyhow, ensure};
+use support::opennebula::allocate_vm;
+use support::testbed::TestBed;
+use support::wait::until;
+
+use crate::fault;
+use crate::stalls::wait_for_statements;
+
+fn allocate(session: &str) -> Result<i64> {
+    allocate_vm(session, "NAME = next\nDESCRIPTION = \"it's (1), ü\"")
+}
+
+/// oned would take the timeouts of its read for a missing counter, and begin at 0 again.
+#[fault]
+fn a_locked_counter_is_not_reset(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    let (oned, session, database) = (front_end.service("oned")?, bed.session(), &bed.database);
+    let before = allocate(&session)?;
+    database.query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 0.5; KILL USER oneadmin")?;
+    let next = thread::scope(|scope| {
+        scope
+            .spawn(|| database.query("LOCK TABLES opennebula.pool_control WRITE; SELECT SLEEP(8) AS locked"));
+        until("the lock", Duration::from_secs(5), || {
+            ensure!(database.query("SHOW PROCESSLIST")?.contains("AS locked"));
+            Ok(())
+        })?;
+        let allocation = scope.spawn(|| allocate(&session));
+        wait_for_statements(&front_end)?;
+        allocation.join().map_err(|_| anyhow!("the client panicked"))?
+    })?;
+    ensure!(next == before + 1, "VM {next} follows VM {before}");
+    front_end.expect_not_restarted(&oned)
+}
+
+#[fault]
+fn a_counter_below_its_pool_is_repaired(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let last = allocate(&bed.session())?;
+    bed.database
+        .query("UPDATE opennebula.pool_control SET last_oid = 0 WHERE tablename = 'vm_pool'")?;
+    front_end.stop()?;
+
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    ensure!(allocate(&bed.session())? == last + 1);
+    front_end.wait_output("the counter of ids for vm_pool was 0")
+}
+
+/// The server commits an `INSERT`, and its answer is lost, as when it restarts.
+#[fault]
+fn an_insert_whose_answer_is_lost_succeeds_once(bed: &mut TestBed) -> Result<()> {
+    let listener = TcpListener::bind("127.0.0.1:0")?;
+    bed.pod.set("DB_PORT", &listener.local_addr()?.port().to_string());
+    let is_armed = Arc::new(AtomicBool::new(false));
+    let of_relay = Arc::clone(&is_armed);
+    thread::spawn(move || {
+        listener
+            .incoming()
+            .try_for_each(|client| lose_one_answer(client?, &of_relay))
+    });
+    let front_end = bed.start_with_data()?;
+    let (oned, before) = (front_end.service("oned")?, allocate(&bed.session())?);
+
+    is_armed.store(true, Ordering::Relaxed);
+    let ids = [allocate(&bed.session())?, allocate(&bed.session())?];
+
+    ensure!(!is_armed.load(Ordering::Relaxed), "no answer was lost");
+    ensure!(ids == [before + 1, before + 2], "{ids:?} follow {before}");
+    front_end.expect_not_restarted(&oned)
+}
+
+/// Relays a connection. While it is armed, the answer to the next new virtual machine closes the connection instead.
+fn lose_one_answer(mut client: TcpStream, is_armed: &Arc<AtomicBool>) -> io::Result<()> {
+    const INSERT: &[u8] = b"INSERT INTO vm_pool";
+    let mut server = TcpStream::connect("127.0.0.1:3306")?;
+    let (mut from_server, mut to_client) = (server.try_clone()?, client.try_clone()?);
+    let (is_armed, is_lost) = (Arc::clone(is_armed), Arc::new(AtomicBool::new(false)));
+    let loses = Arc::clone(&is_lost);
+    server.set_nodelay(true).and(client.set_nodelay(true))?;
+    thread::spawn(move || {
+        let mut buffer = vec![0; 1 << 16];
+        while let size @ 1.. = client.read(&mut buffer)? {
+            let is_insert = buffer[..size]
+                .windows(INSERT.len())
+                .any(|window| window == INSERT);
+            loses.fetch_or(
+                is_insert && is_armed.swap(false, Ordering::Relaxed),
+                Ordering::Relaxed,
+            );
+            server.write_all(&buffer[..size])?;
+        }
+        server.shutdown(Shutdown::Both)
+    });
+    thread::spawn(move || {
+        let mut buffer = vec![0; 1 << 16];
+        while let size @ 1.. = from_server.read(&mut buffer)?
+            && !is_lost.load(Ordering::Relaxed)
+        {
+            to_client.write_all(&buffer[..size])?;
+        }
+        to_client.shutdown(Shutdown::Both)
+    });
+    Ok(())
+}

@@ -1,0 +1,114 @@
+//! Hooks and services of OneFlow that are under way while the pod stops.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
+use std::time::{Duration, UNIX_EPOCH};
+
+use anyhow::{Result, ensure};
+use rustix::process::Signal;
+use serde_json::json;
+use support::container::Container;
+use support::image;
+use support::opennebula::Value;
+use support::testbed::TestBed;
+use support::wait::until;
+
+use crate::fault;
+use crate::writes::update;
+
+const HOOK: &str = "/var/lib/one/remotes/hooks/slow.sh";
+const SCRIPT: &str =
+    "#!/bin/sh\ncd /var/lib/one; touch begun; until [ -e continue ]; do sleep 0.1; done; touch ended\n";
+
+/// Starts a front-end, and returns when it runs a hook that ends with the file `continue`.
+fn start_with_hook(bed: &mut TestBed) -> Result<Container> {
+    let front_end = bed.start_with_data()?;
+    let script = bed.pod.volume().join("remotes/hooks/slow.sh");
+    fs::create_dir_all(bed.pod.volume().join("remotes/hooks"))?;
+    fs::write(&script, SCRIPT)?;
+    fs::set_permissions(script, Permissions::from_mode(0o755))?;
+    let is_simulated = image::is_simulated(bed.image.root());
+    if is_simulated {
+        front_end.signal_service(&front_end.service("onehem")?, Signal::USR1)?;
+    } else {
+        let hook = "NAME = slow\nTYPE = api\nCALL = one.user.update\nCOMMAND = slow.sh\nARGUMENTS = secret";
+        bed.call("one.hook.allocate", &[Value::Text(hook)])?;
+    }
+    until("the hook", Duration::from_secs(20), || {
+        // The hook manager loads a new hook a moment later.
+        update(&bed.session(), "hook")?;
+        Ok(fs::metadata(bed.pod.volume().join("begun"))?)
+    })?;
+    Ok(front_end)
+}
+
+fn recover(front_end: &Container) -> Result<String> {
+    until("the list", Duration::from_secs(10), || {
+        front_end.exec(&[], &["onepod", "recover"])?.success()
+    })
+}
+
+#[fault]
+fn a_stop_waits_for_a_hook(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    let mut front_end = start_with_hook(bed)?;
+    front_end.signal(Signal::TERM)?;
+    front_end.wait_output(&format!("stop: waiting for the hook {HOOK}"))?;
+    fs::write(bed.pod.volume().join("continue"), "")?;
+    ensure!(front_end.wait()? == 0 && bed.pod.volume().join("ended").exists());
+    let listed = recover(&bed.start_again()?)?;
+    ensure!(listed.contains("Nothing to recover"), "{listed}");
+    Ok(())
+}
+
+#[fault]
+fn a_hook_that_outlasts_the_stop_is_named(bed: &mut TestBed) -> Result<()> {
+    // The services below the hook manager keep 35 s for their own stops.
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "42");
+    start_with_hook(bed)?.stop()?;
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    let listed = recover(&front_end)?;
+    ensure!(
+        listed.contains("has cut off") && listed.contains(HOOK) && !listed.contains("secret"),
+        "{listed}"
+    );
+    Ok(())
+}
+
+/// Writes a service of oneadmin that OneFlow is deploying, and whose role still lacks this many machines.
+fn write_service(bed: &TestBed, missing: u32) -> Result<()> {
+    let role = json!({"name": "web", "type": "vm", "state": 0, "cardinality": missing, "nodes": []});
+    let body = json!({"name": "shop", "state": 1, "start_time": UNIX_EPOCH.elapsed()?.as_secs() - 9, "roles": [role]});
+    let xml = format!(
+        "<DOCUMENT><ID>7</ID><UID>0</UID><GID>0</GID><UNAME>oneadmin</UNAME><GNAME>oneadmin</GNAME><NAME>shop</NAME><TYPE>100</TYPE>\
+         <TEMPLATE><BODY><![CDATA[{body}]]></BODY></TEMPLATE></DOCUMENT>"
+    );
+    let columns = "oid, name, body, type, uid, gid, owner_u, group_u, other_u";
+    let replace = format!(
+        "REPLACE INTO opennebula.document_pool ({columns}) VALUES (7, 'shop', '{xml}', 100, 0, 0, 1, 0, 0)"
+    );
+    bed.database.query(&replace).map(drop)
+}
+
+/// The next start names one that was interrupted.
+#[fault]
+fn a_stop_waits_for_a_service(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    let mut front_end = bed.start_with_data()?;
+    write_service(bed, 2)?;
+    front_end.signal(Signal::TERM)?;
+    front_end.wait_output("stop: waiting for service 7 (DEPLOYING)")?;
+    ensure!(front_end.service("oneflow")?.pid.is_some(), "OneFlow has stopped");
+    write_service(bed, 0)?;
+    ensure!(front_end.wait()? == 0);
+
+    write_service(bed, 2)?;
+    // It would continue the service, which has no template.
+    bed.pod.set("ONEPOD_DISABLE", "oneflow");
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    let listed = recover(&front_end)?;
+    ensure!(listed.contains("oneflow chown 7 0 0"), "{listed}");
+    Ok(())
+}
