@@ -71,17 +71,18 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     };
     let faults = |part| faults::test(repo, &unpacked.rootfs, part, &[]);
     progress.test("faults", || faults(Part::Others));
-    progress.test(Engine::Classic.step(), || {
-        Prepared::new(repo, Engine::Classic)?.test(&unpacked.rootfs, &[])
-    });
+    // It needs the lock of the images, which `images` keeps.
+    let docker = Prepared::new(repo, Engine::Classic);
     let images = images::build(repo, progress)?;
-    // The start of the cluster mostly waits. The faults and the scenarios each keep two cores busy.
-    let ((), cluster) = progress.both(
+    // Docker's tests run one at a time, and the start of the cluster mostly waits. The faults and the scenarios each keep two cores busy.
+    let (_, cluster) = progress.both(
+        |progress| progress.test(Engine::Classic.step(), || docker?.test(&unpacked.rootfs, &[])),
         |progress| {
+            let cluster = OfflineCluster::start(repo, &images, progress);
             progress.test("faults of backups", || faults(Part::Backups));
             progress.test(&image::contract_step(repo), || image::check(repo, &unpacked));
+            cluster
         },
-        |progress| OfflineCluster::start(repo, &images, progress),
     );
     cluster.test(&Selection::default(), progress);
     Ok(())
