@@ -15,11 +15,12 @@
 //! | `TEST_INGRESS` | `ADDRESS:PORT` of the ingress controller; by default port 30080 of the first node |
 //! | `TEST_CLUSTER_LACKS` | what the cluster is known not to have, see `needs.rs`; by default the cluster is asked |
 //! | `TEST_HYPERVISORS` | the folder that `cargo xtask e2e --prepare-hypervisors` prints; needs root and the cluster of `cluster/` |
+//! | `TEST_WORKERS` | the state folder of the cluster of `cluster/`, to which scenarios add worker nodes; needs root |
 //! | `TEST_REAL_PACKAGES` | set if the image and that folder have real OpenNebula, for the tutorial |
 //! | `TEST_LAST_RELEASE` | the last published chart, for the upgrade from it |
 //! | `TEST_LAST_TAG` | the `image.tag` that it is installed with; by default its own |
 //! | `TEST_OLDER_TAG` | the tag of an image with an older line of OpenNebula, for upgrades that migrate |
-//! | `TEST_LONG` | set for long scenarios that repeat others with Helm 3 |
+//! | `TEST_LONG` | set for long scenarios, which repeat others with Helm 3 or as series |
 //! | `TEST_CACHE` | a folder for pyone, which comes from `PyPI` |
 //! | `TEST_PICTURES` | a folder for pictures of the browser |
 //! | `TEST_KEEP_FILES` | leaves the namespace of a scenario that failed |
@@ -47,6 +48,7 @@ mod install;
 mod maintenance;
 mod migration;
 mod needs;
+mod nodes;
 mod operations;
 mod pod;
 mod pyone;

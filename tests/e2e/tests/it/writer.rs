@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -22,6 +22,13 @@ pub(crate) struct Writes {
     pauses: Vec<f64>,
 }
 
+impl Writes {
+    /// In seconds.
+    pub(crate) fn longest_pause(&self) -> f64 {
+        self.pauses.iter().copied().fold(0.0, f64::max)
+    }
+}
+
 impl fmt::Display for Writes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
@@ -38,6 +45,7 @@ impl fmt::Display for Writes {
 /// Writes to oneadmin's template again and again, through the Service.
 pub(crate) struct Writer {
     stop: Arc<AtomicBool>,
+    count: Arc<AtomicU32>,
     thread: JoinHandle<Result<Writes>>,
 }
 
@@ -51,7 +59,8 @@ impl Writer {
             call_at(api, &session, "one.user.update", &template)
         })?;
         let stop = Arc::new(AtomicBool::new(false));
-        let stopped = Arc::clone(&stop);
+        let count = Arc::new(AtomicU32::new(0));
+        let (stopped, counted) = (Arc::clone(&stop), Arc::clone(&count));
         let thread = thread::spawn(move || {
             let (mut accepted, mut pauses, mut failed) = (Vec::new(), Vec::new(), 0);
             let mut last = Instant::now();
@@ -60,6 +69,7 @@ impl Writer {
                 failed += u32::from(answer == Some(false));
                 if answer == Some(true) {
                     accepted.push(number);
+                    counted.fetch_add(1, Ordering::Relaxed);
                     pauses.push(last.elapsed().as_secs_f64());
                     last = Instant::now();
                     if stopped.load(Ordering::Relaxed) {
@@ -78,7 +88,16 @@ impl Writer {
             ensure!(accepted.is_empty(), "accepted and lost: {accepted:?}");
             Ok(Writes { failed, pauses })
         });
-        Ok(Self { stop, thread })
+        Ok(Self { stop, count, thread })
+    }
+
+    /// Waits until so many more writes are accepted.
+    pub(crate) fn wait_for(&self, writes: u32) -> Result<()> {
+        let wanted = self.count.load(Ordering::Relaxed) + writes;
+        until("accepted writes", Duration::from_mins(2), || {
+            ensure!(self.count.load(Ordering::Relaxed) >= wanted, "too few");
+            Ok(())
+        })
     }
 
     /// Stops after one more write, and returns what clients have noticed.

@@ -49,6 +49,7 @@ impl<'a> OfflineCluster<'a> {
             programs: offline::programs(repo).ok(),
             missing_features: Some(""),
             hypervisors,
+            workers: Some(cluster.state.clone()),
             has_guest: images.origin != Origin::Simulated,
             has_older_image,
         });

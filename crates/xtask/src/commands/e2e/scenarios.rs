@@ -28,6 +28,8 @@ pub(super) struct Target {
     pub(super) missing_features: Option<&'static str>,
     /// The folder of the test hosts, which attach only to the offline cluster.
     pub(super) hypervisors: Option<PathBuf>,
+    /// The state folder of the offline cluster, to which a scenario can add nodes.
+    pub(super) workers: Option<PathBuf>,
     /// Whether the test hosts have real packages, and a guest to boot.
     pub(super) has_guest: bool,
     /// Whether the nodes have the image that mocks an older release.
@@ -127,6 +129,12 @@ fn test(
             "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial)",
         ),
         (
+            "TEST_WORKERS",
+            target.workers.as_deref().map(AsRef::as_ref),
+            "worker nodes, which only the offline cluster has",
+            "test(/^nodes::/)",
+        ),
+        (
             "TEST_REAL_PACKAGES",
             target.has_guest.then_some(OsStr::new("1")),
             "real packages on test hosts: set ONE_REPOSITORY",
@@ -142,7 +150,7 @@ fn test(
             "TEST_LONG",
             (repo.profile == Profile::Published || !selection.args.is_empty()).then_some(OsStr::new("1")),
             "time: `make test-all` runs it, and so does its name",
-            "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation)",
+            "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation) | test(=nodes::series_of_failures)",
         ),
         (
             "TEST_LAST_RELEASE",
