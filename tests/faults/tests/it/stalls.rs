@@ -117,16 +117,17 @@ fn a_strict_server_loses_no_write(bed: &mut TestBed) -> Result<()> {
     front_end.expect_not_restarted(&oned)
 }
 
-/// The server accepts no new connection of oned's user, and has ended one of its sessions.
+/// The server accepts no new connection of oned's user, and has ended two of its sessions.
 #[fault]
 fn oned_continues_on_its_other_connections(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
     let oned = front_end.service("oned")?;
-    let first = bed
-        .database
-        .query("SELECT MIN(id) FROM information_schema.processlist WHERE db = 'opennebula'")?;
+    // oned sends no statement on its first connection.
+    let kills = bed.database.query(
+        "SELECT CONCAT('KILL ', id, ';') FROM information_schema.processlist WHERE db = 'opennebula' ORDER BY id LIMIT 2",
+    )?;
     bed.database.query(&format!(
-        "ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 1; KILL {first}"
+        "ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 1; {kills}"
     ))?;
     // oned uses its 25 sessions in turn.
     for number in 0..30 {
