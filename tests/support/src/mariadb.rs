@@ -184,6 +184,15 @@ impl Database {
         self.query(&statements).map(drop)
     }
 
+    /// Stops the server in order, as its service manager would.
+    pub fn shut_down(&mut self) -> Result<()> {
+        self.server
+            .take()
+            .context("it does not run")?
+            .terminate()
+            .map(drop)
+    }
+
     /// Kills the server, as a power failure would.
     pub fn kill(&mut self) {
         self.server = None;

@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 use std::{io, thread};
 
@@ -75,6 +75,58 @@ fn an_insert_whose_answer_is_lost_succeeds_once(bed: &mut TestBed) -> Result<()>
 
     ensure!(!is_armed.load(Ordering::Relaxed), "no answer was lost");
     ensure!(ids == [before + 1, before + 2], "{ids:?} follow {before}");
+    front_end.expect_not_restarted(&oned)
+}
+
+/// The server is shut down or killed 30 times while clients allocate. Each call succeeds, and creates exactly one virtual machine.
+#[fault]
+fn restarts_under_allocations(bed: &mut TestBed) -> Result<()> {
+    const CLIENTS: usize = 4;
+    let front_end = bed.start_with_data()?;
+    let (oned, session) = (front_end.service("oned")?, bed.session());
+    // A commit takes as long as on a disk, so that the end of the server falls between a commit and its answer.
+    let slow_commits = [
+        "--log-bin=binlog",
+        "--binlog-commit-wait-count=100",
+        "--binlog-commit-wait-usec=10000",
+    ];
+    bed.database.options.extend(slow_commits.map(str::to_owned));
+    let (allocated, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
+    let client = || {
+        while !is_over.load(Ordering::Relaxed) {
+            allocate(&session).inspect_err(|_| is_over.store(true, Ordering::Relaxed))?;
+            allocated.fetch_add(1, Ordering::Relaxed);
+        }
+        Ok(())
+    };
+    let mut restart = |number: u32| {
+        let before = allocated.load(Ordering::Relaxed);
+        until("allocations", Duration::from_secs(10), || {
+            ensure!(allocated.load(Ordering::Relaxed) > before + CLIENTS || is_over.load(Ordering::Relaxed));
+            Ok(())
+        })?;
+        if number.is_multiple_of(2) {
+            bed.database.shut_down()?;
+        }
+        bed.database.kill();
+        bed.database.start()
+    };
+    thread::scope(|scope| {
+        let clients = [(); CLIENTS].map(|()| scope.spawn(client));
+        let restarted = (0..30).try_for_each(&mut restart);
+        is_over.store(true, Ordering::Relaxed);
+        let mut ended = clients
+            .into_iter()
+            .map(|client| client.join().map_err(|_| anyhow!("a client panicked"))?);
+        restarted.and(ended.try_for_each(|result: Result<()>| result))
+    })?;
+    let stored = bed
+        .database
+        .query("SELECT COUNT(*) FROM opennebula.vm_pool WHERE name = 'next'")?;
+    ensure!(
+        stored.trim() == allocated.into_inner().to_string(),
+        "{stored} are stored"
+    );
     front_end.expect_not_restarted(&oned)
 }
 
