@@ -276,8 +276,7 @@ impl Renewer {
                 }
                 Err(RenewError::Taken(holder)) => {
                     break format!(
-                        "{holder} has claimed {} while this front-end could not renew its lease; two front-ends on one database \
-                         corrupt it, so this one stops",
+                        "{holder} has claimed {} while this front-end could not renew its lease, so this one stops",
                         self.report.database
                     );
                 }

@@ -5,8 +5,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use k8s_openapi::api::core::v1::{PersistentVolume, Pod};
-use kube::api::PostParams;
+use k8s_openapi::api::core::v1::{Node, PersistentVolume, Pod};
+use kube::api::{ListParams, PostParams};
 use kube::{Api, ResourceExt as _};
 use serde_json::json;
 use support::wait::pause;
@@ -49,14 +49,21 @@ fn three_nodes(release: &mut Release) -> Result<()> {
     Ok(())
 }
 
-/// It runs alone, and so it also checks the times. `TEST_RUNS` is the number of runs of each failure.
+/// It runs alone, and so it also checks the times. `TEST_RUNS` is the number of runs of each failure, and `TEST_FAILURES` selects some
+/// by the names of their variants, such as `Drain,Partition`.
 #[scenario]
 fn series_of_failures(release: &mut Release) -> Result<()> {
     let runs = std::env::var("TEST_RUNS").map_or(Ok(5), |runs| runs.parse())?;
     let nodes = install(release)?;
     release.step("a changed label is repaired", repair_label)?;
     let mut missed = Vec::new();
-    for failure in (0..runs).flat_map(|_: u32| Failure::ALL) {
+    let selected = std::env::var("TEST_FAILURES").ok();
+    let is_selected = |failure: &Failure| {
+        selected
+            .as_ref()
+            .is_none_or(|names| names.contains(&format!("{failure:?}")))
+    };
+    for failure in (0..runs).flat_map(|_: u32| Failure::ALL).filter(is_selected) {
         release.step(failure.title(), |release| {
             let Outage {
                 pause,
@@ -191,6 +198,18 @@ fn measure(release: &Release, nodes: &Nodes, failure: Failure) -> Result<Outage>
 
 /// Waits for a ready front-end on each worker. If both are on one, the status must say so, and the page's command moves the standby.
 fn spread(release: &Release) -> Result<()> {
+    // A node keeps the taint of a lost one for some seconds after its return, and can still lose its pod by that.
+    until(
+        "nodes without taints of Kubernetes",
+        Duration::from_mins(2),
+        || {
+            let nodes: Api<Node> = Api::all(release.cluster.client());
+            let nodes = release.cluster.wait(nodes.list(&ListParams::default()))?.items;
+            let mut taints = nodes.into_iter().filter_map(|node| node.spec?.taints).flatten();
+            ensure!(taints.all(|taint| taint.key == "worker"), "a node is tainted");
+            Ok(())
+        },
+    )?;
     let nodes = || {
         until("two ready front-ends", Duration::from_mins(3), || {
             let pods = ["opennebula-0", "opennebula-1"].map(|name| release.cluster.get::<Pod>(name));
