@@ -1,7 +1,7 @@
 //! Waits for the operations of OpenNebula's drivers, for hooks and for OneFlow while the pod stops, because the next start would not
 //! continue them as they were.
 //!
-//! The pod is not ready by then, so clients start no new ones. The zone stays enabled: a kill must not leave it disabled.
+//! The pod is no longer ready, so after some seconds clients start no new ones. The zone stays enabled: a kill must not leave it disabled.
 
 use std::fs;
 use std::sync::{Mutex, PoisonError};

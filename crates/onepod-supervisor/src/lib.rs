@@ -260,7 +260,7 @@ impl Supervisor {
             Action::TimeOut(index) => self.runners.get_mut(index)?.time_out(),
             Action::Kill(index) => self.runners.get(index)?.kill("did not stop in time", &reaper),
             Action::Fence(index) => {
-                let reason = "the lease of the database cannot be renewed";
+                let reason = "this front-end no longer has the lease of the database";
                 self.runners.get(index)?.kill(reason, &reaper);
             }
             Action::GiveUp(index) => {

@@ -32,6 +32,8 @@ pub struct LeaseRequest {
     drift: Option<SettingsDrift>,
     /// `None` until one of several front-ends has seen another holder.
     offering: Option<Offering>,
+    /// The connection that had the named lock at the last attempt.
+    lock_holder: Option<u64>,
 }
 
 impl LeaseRequest {
@@ -44,6 +46,7 @@ impl LeaseRequest {
             candidate: Candidate::new(timing),
             former: None,
             offering: None,
+            lock_holder: None,
         }
     }
 
@@ -119,6 +122,10 @@ impl LeaseRequest {
         let name = named::name(server);
         let lock = named::take(connection, &name).await?;
         if let NamedLock::HeldBy(id) = lock {
+            // At first it may be another front-end, which is about to claim the lease.
+            if self.lock_holder.replace(id) != Some(id) {
+                return Ok(Err(RETRY_INTERVAL));
+            }
             // The holder lives but cannot renew its lease, for example because a dump locks the tables.
             stage.waiting(&format!(
                 "connection {id} holds the lock of {}, although the lease of {} has expired. That front-end still runs but cannot write: \

@@ -37,6 +37,9 @@ impl Hold {
 
     pub(super) fn set(&mut self, is_on: bool) {
         self.is_on = is_on;
+        if !self.processes.is_empty() {
+            tracing::warn!("database: oned {}", if is_on { "is held" } else { "continues" });
+        }
         let signal = if is_on { Signal::STOP } else { Signal::CONT };
         for (group, pid) in &self.processes {
             self.reaper.signal_member(*group, *pid, signal);

@@ -100,7 +100,11 @@ impl LeaseView {
         let Some(takeover) = &self.takeover else {
             return start;
         };
-        let former = &takeover.former;
+        let former = if takeover.former == self.pod {
+            "an earlier pod of that name"
+        } else {
+            &takeover.former
+        };
         let reason = match takeover.reason {
             TakeoverReason::New => "the database had none".to_owned(),
             TakeoverReason::Restart => "its pod or container was restarted".to_owned(),

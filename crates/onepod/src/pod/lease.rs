@@ -23,9 +23,7 @@ pub(super) async fn follow(
             match now {
                 LeaseState::Held => handle.set_fenced(false),
                 LeaseState::Fenced(reason) if prepared.proxy.is_some() => {
-                    tracing::warn!(
-                        "database: {reason}: oned is held until the lease is renewed, unless the server is only read-only"
-                    );
+                    tracing::warn!("database: {reason}: writes wait until the lease is renewed");
                     // It could not handle a stop signal.
                     let _ = readiness.wait_for(|now| *now == PodReadiness::Stopping).await;
                     handle.set_fenced(true);
