@@ -9,11 +9,12 @@ use rustix::process::Signal;
 use serde_json::json;
 use support::container::Container;
 use support::image;
-use support::opennebula::Value;
+use support::opennebula::{Value, call};
 use support::testbed::TestBed;
 use support::wait::until;
 
 use crate::fault;
+use crate::quiesce::set_state;
 use crate::writes::update;
 
 const HOOK: &str = "/var/lib/one/remotes/hooks/slow.sh";
@@ -111,4 +112,60 @@ fn a_stop_waits_for_a_service(bed: &mut TestBed) -> Result<()> {
     let listed = recover(&front_end)?;
     ensure!(listed.contains("oneflow chown 7 0 0"), "{listed}");
     Ok(())
+}
+
+/// OneFlow itself deploys two roles in turn. The machine of the first has no host, so the stop waits until it is cut short.
+#[fault]
+fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
+    const RUNNING: u32 = 3;
+    if !bed.has_real_packages_for("a deployment by OneFlow") {
+        return Ok(());
+    }
+    bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    bed.call(
+        "one.template.allocate",
+        &[Value::Text("NAME = small\nCPU = 1\nMEMORY = 64")],
+    )?;
+    let role = |name: &str, parents: &[&str]| json!({"name": name, "type": "vm", "template_id": 0, "cardinality": 1, "parents": parents});
+    let service =
+        json!({"name": "shop", "deployment": "straight", "roles": [role("db", &[]), role("web", &["db"])]});
+    let shell = |front_end: &Container, script: &str| front_end.exec(&[], &["sh", "-c", script])?.success();
+    let created = shell(
+        &front_end,
+        &format!(
+            "echo '{service}' >/tmp/shop && oneflow-template create /tmp/shop && oneflow-template instantiate shop"
+        ),
+    )?;
+    let (id, session) = (
+        created.split_whitespace().last().unwrap_or_default(),
+        bed.session(),
+    );
+    let chown = format!("oneflow chown {id} 0 0");
+    let wait_for_vm = |id| {
+        until("the machine", Duration::from_secs(20), || {
+            call(&session, "one.vm.info", &[Value::Int(id)])
+        })
+    };
+    wait_for_vm(0)?;
+    front_end.signal(Signal::TERM)?;
+    front_end.wait_output(&format!("stop: waiting for service {id} (DEPLOYING)"))?;
+    front_end.signal(Signal::TERM)?;
+    front_end.wait()?;
+
+    set_state(bed, RUNNING)?;
+    let mut front_end = bed.start()?;
+    front_end.wait_started()?;
+    ensure!(
+        wait_for_vm(1)?.contains("<UNAME>serveradmin</UNAME>"),
+        "OneFlow keeps the owner now"
+    );
+    let listed = recover(&front_end)?;
+    ensure!(listed.contains(&chown), "{listed}");
+    until("the owner's machines", Duration::from_secs(10), || {
+        shell(&front_end, &chown)?;
+        ensure!(recover(&front_end)?.contains("Nothing to recover"));
+        Ok(())
+    })
 }
