@@ -34,21 +34,21 @@ pub struct Settle {
 }
 
 impl Settle {
-    pub fn new(
-        oned: Endpoint,
-        paths: Paths,
-        database: Database,
-        interrupted: Interrupted,
-        services: watch::Receiver<Vec<ServiceView>>,
-    ) -> Self {
+    pub fn new(oned: Endpoint, paths: Paths, database: Database, interrupted: Interrupted) -> Self {
         Self {
             oned,
             paths,
             database,
             interrupted,
-            services,
+            services: watch::channel(Vec::new()).1,
             logged: Mutex::default(),
         }
+    }
+
+    /// Also waits for the work of the hook manager and of OneFlow, whose processes `services` names.
+    #[must_use]
+    pub fn with_services(self, services: watch::Receiver<Vec<ServiceView>>) -> Self {
+        Self { services, ..self }
     }
 
     /// Returns at once if no driver works, with whether oned has confirmed that. The caller limits the time.

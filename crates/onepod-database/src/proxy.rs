@@ -31,10 +31,11 @@ use onepod_status::StatusBoard;
 use rustix::process::{Pid, getpgid};
 use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
 
-use super::lock::Proof;
+use super::lock::{LeaseState, Proof};
 use super::wire::relay::Relay;
 use super::{server, thread};
 
@@ -58,6 +59,8 @@ const QUIET_TIME: Duration = Duration::from_millis(250);
 #[derive(Debug)]
 pub struct Supervision {
     pub proof: Proof,
+    /// Part of the released interface. The proxy follows the lease through `proof`.
+    pub lease: watch::Receiver<LeaseState>,
     pub board: StatusBoard,
     pub reaper: Reaper,
 }

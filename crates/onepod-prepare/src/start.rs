@@ -256,8 +256,10 @@ impl<'a> Start<'a> {
             .await
             .map_err(PrepareError::Restore)?;
         board.set_installation(installation.view());
-        let supervision = database.guard.proof().map(|proof| Supervision {
+        let lease = database.guard.proof().zip(database.guard.lease_state());
+        let supervision = lease.map(|(proof, lease)| Supervision {
             proof,
+            lease,
             board: board.clone(),
             reaper: tools.reaper.clone(),
         });

@@ -81,7 +81,12 @@ impl From<io::Error> for End {
 }
 
 impl FailStop {
-    pub(super) fn new(relay: Arc<Relay>, Supervision { proof, board, reaper }: Supervision) -> Self {
+    pub(super) fn new(
+        relay: Arc<Relay>,
+        Supervision {
+            proof, board, reaper, ..
+        }: Supervision,
+    ) -> Self {
         Self {
             relay,
             proof,

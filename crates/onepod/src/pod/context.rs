@@ -85,8 +85,8 @@ impl Context {
                 paths.clone(),
                 settings.database().clone(),
                 interrupted.clone(),
-                handle.services(),
-            ),
+            )
+            .with_services(handle.services()),
             settings: settings.clone(),
             paths: paths.clone(),
             board: board.clone(),
