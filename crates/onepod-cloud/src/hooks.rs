@@ -1,10 +1,10 @@
-//! The hooks that run while the pod stops. OpenNebula records a hook only when it has ended, so a file on the volume names the others.
+//! The hooks that run while the pod stops. OpenNebula records a hook only when it has ended, so a file on the volume names the hooks that a stop cuts off.
 
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_os::process::family;
 
-/// The programs of the hooks that the hook manager with this pid runs. `None` if it has ended.
+/// The programs of the hooks that the hook manager with this pid runs. `None` if the hook manager has ended.
 pub(crate) async fn running(manager: u32) -> Option<Vec<String>> {
     let children = tokio::task::spawn_blocking(move || family::children(manager))
         .await
@@ -17,7 +17,7 @@ pub(crate) async fn running(manager: u32) -> Option<Vec<String>> {
     )
 }
 
-/// Without the interpreter, and without the arguments, which can have passwords.
+/// The path of a hook's program, without the interpreter, and without the arguments, which can have passwords.
 fn program(arguments: &[String]) -> &str {
     let words = || arguments.iter().flat_map(|argument| argument.split_whitespace());
     let is_script =
@@ -29,7 +29,7 @@ fn program(arguments: &[String]) -> &str {
         .unwrap_or_default()
 }
 
-/// Records the hooks that run now. Those of the last call are the ones that the stop has cut off.
+/// Records the hooks that run now. The stop cuts off the hooks of the last record.
 pub(crate) fn record(programs: &[String], paths: &Paths) -> Result<(), FileError> {
     if programs.is_empty() {
         return files::remove(&paths.running_hooks());

@@ -1,8 +1,8 @@
 //! The counters in `pool_control`, from which oned takes the id of each new object.
 //!
-//! When oned cannot read a counter, it sets it to 0 (`PoolSQL::allocate`, 7.0.2 to 7.4.0). Every later allocation in that pool then
-//! collides with an object, and fails with an empty message. The proxy prevents that, but not for sqlite, and not in a database that oned
-//! has used without it.
+//! When oned cannot read a counter, oned sets the counter to 0 (`PoolSQL::allocate`, 7.0.2 to 7.4.0). Every later allocation in that pool then
+//! collides with an object, and fails with an empty message. The proxy prevents the reset, but not for sqlite, and not in a database that oned
+//! has used without the proxy.
 
 use onepod_os::paths::Paths;
 use onepod_os::wakeups::{self, BEAT};

@@ -1,8 +1,8 @@
 //! One front-end at a time: a lease in the database, and a file lock on the volume.
 //!
 //! Two oned on one database corrupt it, and `OpenNebula` has no lock of its own against that. Both locks fail closed: a
-//! front-end that cannot take or keep them does not write. Whoever holds the lease keeps it, unless it cannot serve and a standby can
-//! (`handover`).
+//! front-end that cannot take or keep them does not write. The holder gives the lease up only when the holder cannot serve clients and a
+//! standby can (`handover`).
 //!
 //! # The lease
 //!

@@ -1,6 +1,6 @@
 //! Carries the reports of the sidecar `onepod route` to process 1, which has no access to the Kubernetes API.
 //!
-//! They are datagrams on an abstract Unix socket: the containers of a pod share those, and nothing outside of the pod can reach one.
+//! The reports are datagrams on an abstract Unix socket, which the containers of a pod share and nothing outside of the pod can reach.
 
 use std::io;
 use std::os::linux::net::SocketAddrExt as _;
@@ -26,7 +26,7 @@ pub(crate) fn send(report: &Report, health_port: u16) -> io::Result<()> {
         .map(drop)
 }
 
-/// Records the reports until the process ends. It has a thread of its own, because the lease needs them while a volume stalls.
+/// Records the reports until the process ends. The receiver has a thread of its own, because the lease needs the reports while a volume stalls.
 pub(crate) fn receive(health_port: u16, board: StatusBoard) -> io::Result<()> {
     let socket = UnixDatagram::bind_addr(&address(health_port)?)?;
     let record = move || {

@@ -24,7 +24,7 @@ use crate::mysql::{self, MySqlError, code};
 use crate::tables::HANDOVER;
 use crate::wire::activity::Workload;
 
-/// How long a new connection may take for a standby, and for the holder. With the same limit, a slow server could pass for one of them.
+/// How long a new connection may take for a standby, and for the holder. With one limit for both, a slow server could make the standby look better off.
 const STANDBY_CONNECT_LIMIT: Duration = Duration::from_secs(1);
 const HOLDER_CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
@@ -57,7 +57,7 @@ impl Holding {
         self.incumbent.unserved_since
     }
 
-    /// Call it after each renewal. Returns the reason to give way.
+    /// The holder calls this after each renewal. Returns the reason to give way.
     pub(super) async fn exchange(
         &mut self,
         connection: &mut Conn,
@@ -65,7 +65,7 @@ impl Holding {
         server: &MySql,
         workload: &Workload,
     ) -> Result<Option<String>, MySqlError> {
-        // A renewal that was due a moment earlier serves for both.
+        // A renewal that was due a moment earlier also counts as the time for the exchange.
         if Instant::now() + EXCHANGE_INTERVAL / 4 < self.next_exchange {
             return Ok(None);
         }
@@ -123,7 +123,7 @@ impl Holding {
         self.has_trial_failed || began.elapsed() >= HOLDER_CONNECT_LIMIT
     }
 
-    /// One that waits for storage does not count, because the standby may have the same volume.
+    /// A service that waits for storage does not count, because the standby may have the same volume.
     fn has_unready_service(&self) -> bool {
         self.board.services().iter().any(|service| {
             let waits_for_storage = || service.pid.is_some_and(family::waits_for_storage);
@@ -151,7 +151,7 @@ impl Offering {
         }
     }
 
-    /// Call it after each look at the `row` of another holder.
+    /// The standby calls this after each look at the `row` of another holder.
     pub(super) async fn exchange(
         &mut self,
         connection: &mut Conn,
@@ -173,7 +173,7 @@ impl Offering {
             self.offered = None;
             return Ok(());
         };
-        // A holder that starts is unrouted too, so that is not worth a line.
+        // A holder that starts is unrouted too, so this obstacle is not logged.
         if self.offered.replace(obstacle) != Some(obstacle) && obstacle != Obstacle::Unrouted {
             tracing::info!(
                 "standby: {} does not serve, because {}",
@@ -192,7 +192,7 @@ impl Offering {
     }
 }
 
-/// Whether a new connection works, with either password. It is a task, because a server blocks a host whose logins break off.
+/// Whether a new connection works, with either password. The login runs as a task of its own, because a server blocks a host whose logins break off.
 fn try_to_connect(server: &MySql) -> JoinHandle<bool> {
     let server = server.clone();
     let log_in = async |account: &MySql| mysql::with_connection(account, async |_| Ok(())).await;
@@ -217,13 +217,13 @@ fn words(obstacle: Obstacle) -> (&'static str, &'static str) {
     }
 }
 
-/// From the holder it asks for a standby that is free of the obstacle, and from a standby it is the offer.
+/// The holder's message asks for a standby that is free of the obstacle. A standby's message is the offer.
 struct Message {
     pod: String,
     obstacle: Obstacle,
 }
 
-/// The messages about one lease. Only a broken connection is an error, because the lease works without them.
+/// The messages about one lease. Only a broken connection is an error, because the lease works without the messages.
 struct Mailbox<'a> {
     /// The table with its database, quoted.
     table: String,

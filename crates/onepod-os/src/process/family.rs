@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 
 use super::stat::Stat;
 
-/// Whether one of its threads is in uninterruptible sleep (state D in `proc_pid_stat(5)`), as on NFS during a failover.
+/// Whether a thread of the process is in uninterruptible sleep (state D in `proc_pid_stat(5)`), as on NFS during a failover.
 #[must_use]
 pub fn waits_for_storage(pid: u32) -> bool {
     entries(Path::new(&format!("/proc/{pid}/task"))).any(|(_, stat)| stat.state == 'D')
 }
 
-/// The arguments of each process that it has started and that still runs. `None` if it has ended itself.
+/// The arguments of each process that the process `pid` has started and that still runs. `None` if the process `pid` has ended.
 #[must_use]
 pub fn children(pid: u32) -> Option<Vec<Vec<String>>> {
     Stat::read(Path::new(&format!("/proc/{pid}"))).filter(|stat| stat.state != 'Z')?;

@@ -1,7 +1,7 @@
 //! When a holder that cannot serve gives way to a standby. Pure.
 //!
 //! ```text
-//! holder    has an obstacle ──► asks ─────────────────────► same offer for a grace period ─── ──► gives way
+//! holder    has an obstacle ──► asks ─────────────────────► same offer for a grace period ─────► gives way
 //! standby                        │ or sees in Kubernetes      ▲
 //!                                └─► that the holder is lost ─┴─ offers, again and again, while it is free of that obstacle
 //! ```
@@ -17,8 +17,8 @@ use tokio::time::Instant;
 /// How often each side looks at the other's messages.
 pub(in crate::lock) const EXCHANGE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long a message counts. It is less than the grace period of each obstacle in the pod itself, so an offer from before common trouble is not
-/// enough.
+/// How long a message counts. The grace periods of `NoConnection` and `Hung` are longer, so an offer from before trouble that hits both
+/// front-ends cannot move the lease.
 pub(in crate::lock) const MESSAGE_LIFETIME: Duration = Duration::from_secs(3);
 
 /// After an outage of the Kubernetes API, all nodes can be lost, and they return one by one: a kubelet reports every 10 s. A standby must
@@ -56,7 +56,7 @@ impl Obstacle {
         })
     }
 
-    /// The verdict of Kubernetes that it stands for.
+    /// The verdict of Kubernetes that this obstacle stands for.
     fn route(self) -> Option<Route> {
         match self {
             Self::PodDeleted => Some(Route::Deleted),
@@ -83,13 +83,13 @@ impl Obstacle {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::lock) enum Health {
     Ready,
-    /// It is not ready for a reason that another front-end would have too, such as a start, a slow database or overload.
+    /// The holder is not ready for a reason that another front-end would have too, such as a start, a slow database or overload.
     Busy,
-    /// It needs a new connection to the database, and gets none.
+    /// The holder needs a new connection to the database, and gets none.
     NoConnection,
     /// oned neither answers nor uses the database.
     Hung,
-    /// It will release the lease anyway, after its running operations.
+    /// The holder will release the lease anyway, after its running operations.
     Stopping,
 }
 
@@ -104,7 +104,7 @@ pub(in crate::lock) enum Step {
 /// The holder's side.
 #[derive(Debug, Default)]
 pub(in crate::lock) struct Incumbent {
-    /// The obstacle that has an offer, since when, and when that was seen last.
+    /// The obstacle that has an offer, since when, and when the offer was seen last.
     offered: Option<(Obstacle, Instant, Instant)>,
     /// Since when an obstacle keeps clients away.
     pub(in crate::lock) unserved_since: Option<Instant>,
@@ -112,7 +112,7 @@ pub(in crate::lock) struct Incumbent {
 
 impl Incumbent {
     /// `offers` are the obstacles that standbys are free of now. `route` is `None` if this pod cannot ask Kubernetes; only then does a
-    /// standby's word about it count.
+    /// standby's view of this pod count.
     pub(in crate::lock) fn observe(
         &mut self,
         health: Health,
