@@ -99,9 +99,9 @@ secretsJob:
   # `helm template --no-hooks | kubectl apply`. The pods then wait for their Secrets, and the Job remains; because a Job is
   # immutable, a changed one gets another name.
   hook: true
-  # Timeout in seconds, including the image pull.
+  # Timeout in seconds of this Job and of the preflight, including the image pull. It must be less than helm's --timeout.
   # @schema {"minimum": 60}
-  activeDeadlineSeconds: 600
+  activeDeadlineSeconds: 480
   # Also applies to the pre-upgrade Jobs, the test pod, and the front-end's init containers and sidecar. During a restore, this Job's
   # memory limit defaults to 1Gi.
   # @schema resources
@@ -120,7 +120,10 @@ jobs:
   podAnnotations: {}
   # @schema stringMap
   podLabels: {}
-  # Your own ServiceAccount, which must exist before the installation. Only the Secrets Job mounts its token.
+  # Create Roles with which the preflight tries new pods, and the pod of `helm test` has itself uninstalled. Set it to false if you may not
+  # grant these permissions: see docs/security.md.
+  rbac: true
+  # Your own ServiceAccount, which must exist before the installation. The Secrets Job, the preflight and the test mount its token.
   # @schema dnsName
   serviceAccountName: ""
   # @schema tplObjects
@@ -534,8 +537,8 @@ restore:
   startEmpty: false
 
 upgrade:
-  # Before each installation and upgrade, validate values, files and Secrets with the new image. On failure, nothing is changed.
-  # Requires Helm hooks (secretsJob.hook).
+  # Before each installation, upgrade and rollback, validate values, files and Secrets with the new image, and try the new pods beside the
+  # running ones. On failure, nothing is changed. Requires Helm hooks (secretsJob.hook).
   preflight: true
   # Before each `helm upgrade`, migrate a copy of the database with the new image and values, and start oned on it. If that fails, nothing
   # is changed. The copy comes from the last backup, or else from the running database. A large one requires a longer --timeout.

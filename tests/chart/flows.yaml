@@ -31,10 +31,12 @@
     - {from: [FrontEnd], to: [Website], tcp: [80]} # images by http
     - {from: [FrontEnd], to: [Website6], tcp: [443]} # marketplaces, S3
     - {from: [FrontEnd], to: [ApiServer], tcp: [6443]} # not needed, but in the range of consoles: list your hypervisors' networks to close it
-    - {from: [SecretsJob], to: [ApiServer], tcp: [443, 6443, 8443, 16443]} # creates the Secrets; the API's Service, and the usual ports behind it
-    - {from: [SecretsJob], to: [NameServer], tcp: [53], udp: [53]} # the API may be given by name
+    - {from: [SecretsJob, Preflight, Verify], to: [ApiServer], tcp: [443, 6443, 8443, 16443]} # they have Roles; the API's Service, and the usual ports behind it
+    - {from: [SecretsJob, Preflight], to: [NameServer], tcp: [53], udp: [53]} # the API may be given by name
     - {from: [Verify], to: [FrontEnd], tcp: [2634]} # it may use every port for clients
     - {from: [Verify], to: [NameServer], tcp: [53], udp: [53]} # DNS names of the Services
+    - {from: [Preflight], to: [Database, Trial], tcp: [3306]} # logs in to the running server, and to that of a trial pod
+    - {from: [Preflight], to: [FrontEnd], tcp: [8080]} # asks how much memory it uses
     - {from: [Quiesce], to: [FrontEnd], tcp: [2633]} # asks for the release, and quiesces
     - {from: [Quiesce], to: [Database], tcp: [3306]} # reads the schema if the API does not answer
     - {from: [FrontEnd], to: [OwnService], tcp: [2633]} # after a migration, finds out whether its Service leads to it
@@ -45,7 +47,7 @@
     - {from: [Neighbour], to: [FrontEnd], tcp: [2102, 4822, 13013, 10780]} # only used inside the pod
     - {from: [Hypervisor], to: [FrontEnd], udp: [2222]} # ssh is TCP
     - {from: [Database], to: [FrontEnd], tcp: [2633]} # the database opens no connections
-    - {from: [FrontEnd, Quiesce], to: [OtherDatabase], tcp: [3306]} # a database of another release
+    - {from: [FrontEnd, Quiesce, Preflight], to: [OtherDatabase], tcp: [3306]} # a database of another release
     - {from: [FrontEnd], to: [Neighbour], tcp: [5432]} # the release's database is the only one
     - {from: [FrontEnd], to: [ApiServer], tcp: [2379]} # etcd is not in the range of consoles
     - {from: [FrontEnd], to: [Website], tcp: [25]} # no rule for mail
@@ -67,10 +69,12 @@
     - {from: [SecretsJob], to: [Website, Metadata], tcp: [80]} # only the Kubernetes API
     - {from: [Neighbour], to: [SecretsJob, Verify, Preflight, Quiesce], tcp: [8080]} # no server runs there
     - {from: [Verify], to: [FrontEnd], tcp: [8080, 2222]} # only the ports for clients
-    - {from: [Verify], to: [ApiServer], tcp: [6443]} # only the ports for clients
-    - {from: [Verify], to: [Website], tcp: [443]} # only the ports for clients
+    - {from: [Verify, Preflight], to: [Website], tcp: [80]} # only the Kubernetes API
     - {from: [Verify], to: [OtherFrontEnd], tcp: [2633]} # only the front-end of the same release
-    - {from: [Preflight], to: [NameServer], udp: [53]} # it connects to nothing
+    - {from: [Preflight], to: [FrontEnd], tcp: [2633]} # only its metrics
+    - {from: [Preflight], to: [OtherDatabase, OtherFrontEnd], tcp: [3306, 8080]} # only those of the same release
+    - {from: [Neighbour], to: [Trial], tcp: [3306]} # the server of a trial pod has no other clients
+    - {from: [Preflight], to: [Trial], tcp: [8080]} # only its server
     - {from: [FrontEnd], to: [OtherFrontEnd], tcp: [2633]} # only its own API
     - {from: [FrontEnd], to: [OwnService], tcp: [2616]} # only its own API
 
@@ -93,6 +97,7 @@
     - {from: [Hypervisor], to: [FrontEnd], tcp: [2222]} # copies of images
     - {from: [Hypervisor], to: [FrontEnd], tcp: [5030]} # VMs that reach OneGate through their hypervisor
     - {from: [Prometheus], to: [FrontEnd], tcp: [8080]} # listed for metrics
+    - {from: [Preflight], to: [FrontEnd], tcp: [8080]} # the preflight is always allowed to read them
     - {from: [OwnNode], to: [FrontEnd], tcp: [8080]} # kubelet's probes
     - {from: [FrontEnd], to: [Hypervisor], tcp: [22]} # drivers
     - {from: [FrontEnd], to: [Hypervisor], tcp: [5900]} # consoles: VNC
@@ -145,20 +150,20 @@
     mariadb: {enabled: false}
     externalDatabase: {host: "198.51.100.33", port: 3307, existingSecret: database}
   passes:
-    - {from: [FrontEnd, Quiesce], to: [ExternalDatabase], tcp: [3307]} # the database
+    - {from: [FrontEnd, Quiesce, Preflight], to: [ExternalDatabase], tcp: [3307]} # the database
   refused:
-    - {from: [FrontEnd, Quiesce], to: [ExternalDatabase], tcp: [3306]} # another port
-    - {from: [FrontEnd, Quiesce], to: [OtherWebsite, OtherDatabase, Directory], tcp: [3307]} # another address
+    - {from: [FrontEnd, Quiesce, Preflight], to: [ExternalDatabase], tcp: [3306]} # another port
+    - {from: [FrontEnd, Quiesce, Preflight], to: [OtherWebsite, OtherDatabase, Directory], tcp: [3307]} # another address
 
 - title: An external database by IPv6 address
   values:
     mariadb: {enabled: false}
     externalDatabase: {host: "2001:db8:2::33", port: 3307, existingSecret: database}
   passes:
-    - {from: [FrontEnd, Quiesce], to: [ExternalDatabase6], tcp: [3307]} # the database
+    - {from: [FrontEnd, Quiesce, Preflight], to: [ExternalDatabase6], tcp: [3307]} # the database
   refused:
-    - {from: [FrontEnd, Quiesce], to: [ExternalDatabase6], tcp: [3306]} # another port
-    - {from: [FrontEnd, Quiesce], to: [OtherWebsite, OtherDatabase, Directory], tcp: [3307]} # another address
+    - {from: [FrontEnd, Quiesce, Preflight], to: [ExternalDatabase6], tcp: [3306]} # another port
+    - {from: [FrontEnd, Quiesce, Preflight], to: [OtherWebsite, OtherDatabase, Directory], tcp: [3307]} # another address
 
 - title: A proxy
   values:
@@ -208,10 +213,10 @@
     mariadb: {enabled: false}
     externalDatabase: {host: "mysql.example.org", port: 3307, existingSecret: database}
   passes:
-    - {from: [FrontEnd, Quiesce], to: [ExternalDatabase, ExternalDatabase6], tcp: [3307]} # the database
-    - {from: [FrontEnd, Quiesce], to: [Directory], tcp: [3307]} # a policy cannot contain names: this port is open to every address
+    - {from: [FrontEnd, Quiesce, Preflight], to: [ExternalDatabase, ExternalDatabase6], tcp: [3307]} # the database
+    - {from: [FrontEnd, Quiesce, Preflight], to: [Directory], tcp: [3307]} # a policy cannot contain names: this port is open to every address
   refused:
-    - {from: [FrontEnd, Quiesce], to: [ExternalDatabase], tcp: [3306]} # another port
+    - {from: [FrontEnd, Quiesce, Preflight], to: [ExternalDatabase], tcp: [3306]} # another port
 
 - title: A database of mariadb-operator
   values:
@@ -219,11 +224,11 @@
     mariadb: {enabled: false}
     mariadbOperator: {enabled: true}
   passes:
-    - {from: [FrontEnd, Quiesce], to: [OperatorDatabase], tcp: [3306]} # the database
+    - {from: [FrontEnd, Quiesce, Preflight], to: [OperatorDatabase], tcp: [3306]} # the database
     - {from: [SecretsJob], to: [ApiServer], tcp: [6443]} # creates the database's Secret too
   refused:
-    - {from: [FrontEnd, Quiesce], to: [OtherDatabase], tcp: [3306]} # a database of another release
-    - {from: [FrontEnd, Quiesce], to: [OperatorDatabase], tcp: [4567]} # only used between Galera servers
+    - {from: [FrontEnd, Quiesce, Preflight], to: [OtherDatabase], tcp: [3306]} # a database of another release
+    - {from: [FrontEnd, Quiesce, Preflight], to: [OperatorDatabase], tcp: [4567]} # only used between Galera servers
 
 - title: Metrics of the database
   values:
@@ -233,7 +238,7 @@
   refused:
     - {from: [Prometheus], to: [Database], tcp: [9104]} # another namespace must be listed in `mariadb.metrics.from`
     - {from: [Neighbour], to: [Database], tcp: [3306]} # metrics only
-    - {from: [Quiesce], to: [Database], tcp: [9104]} # it only reads the schema
+    - {from: [Quiesce, Preflight], to: [Database], tcp: [9104]} # they only read the schema
 
 - title: Metrics of the database for listed peers
   values:
@@ -380,9 +385,10 @@
     global: {openshift: {enabled: true}}
   passes:
     # the name servers of OpenShift listen on 5353, behind their Service's 53
-    - {from: [FrontEnd, SecretsJob, Verify], to: [NameServer], tcp: [5353, 53], udp: [5353, 53]}
+    - {from: [FrontEnd, SecretsJob, Verify, Preflight], to: [NameServer], tcp: [5353, 53], udp: [5353, 53]}
   refused:
     - {from: [FrontEnd, SecretsJob, Verify], to: [NameServer], udp: [5354]} # DNS only
+    - {from: [Preflight], to: [NameServer], udp: [54]} # only the ports of name servers
     - {from: [Database], to: [NameServer], udp: [5353]} # the database resolves no names
 
 - title: Without policies

@@ -305,18 +305,6 @@ groups:
             If the database were lost now, the backup might be of no use. For the reason: "kubectl -n {{ $labels.namespace }} exec
             {{ $labels.pod }} -c opennebula -- onepod status".
 
-      # Drills run once a week.
-      - alert: OpenNebulaBackupNotDrilled
-        expr: |-
-          time() - max by (namespace, pod) (onepod_backup_last_drill_timestamp_seconds{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"}) > 15 * 86400
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: No backup of {{ $labels.namespace }}/{{ $labels.pod }} was restored on trial for two weeks
-          description: >-
-            The last drill was {{ $value | humanizeDuration }} ago. For the CronJob: "kubectl -n {{ $labels.namespace }} get cronjobs,jobs,pods".
-
       # After a lost connection the lease is renewed within seconds.
       - alert: OpenNebulaDatabaseUnprotected
         expr: |-
@@ -355,6 +343,24 @@ groups:
           description: >-
             {{ $value }} changes that OpenNebula has confirmed are missing in it, and never come. For the servers: "kubectl -n {{ $labels.namespace }} exec
             {{ $labels.pod }} -c opennebula -- onezone show 0".
+
+  # Needs backup.drill.schedule.
+  - name: opennebula-drills
+    rules:
+      # Drills run once a week. Until the first one has a result, the time counts from when the backups were set up.
+      - alert: OpenNebulaBackupNotDrilled
+        expr: |-
+          time() - (
+            max by (namespace, pod) (onepod_backup_last_drill_timestamp_seconds{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"})
+            or max by (namespace, pod) (onepod_backup_configured_timestamp_seconds{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"})
+          ) > 15 * 86400
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: No backup of {{ $labels.namespace }}/{{ $labels.pod }} was restored on trial for two weeks
+          description: >-
+            No drill has given a result for {{ $value | humanizeDuration }}. For the CronJob: "kubectl -n {{ $labels.namespace }} get cronjobs,jobs,pods".
 
   # Only with several front-ends.
   - name: opennebula-standby
@@ -443,9 +449,34 @@ groups:
           description: >-
             {{ $value | humanizePercentage }} of its space or files is left. OpenNebula fails when the volume is full. Increase its size now (persistence.size, mariadb.persistence.size), or remove images and old dumps.
 
+      # Without these metrics of other programs, the alerts about volumes and lost nodes would stay silent for ever.
+      - alert: OpenNebulaClusterMetricsMissing
+        expr: |-
+          absent(kubelet_volume_stats_capacity_bytes{namespace="NAMESPACE", persistentvolumeclaim=~"CLAIMS"})
+          or absent(kube_pod_info{namespace="NAMESPACE", pod=~"(FULLNAME|DATABASE)-[0-9]+"})
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: Prometheus has no metrics of the kubelet or of kube-state-metrics for OpenNebula in NAMESPACE
+          description: >-
+            The alerts about full volumes need the kubelet's metrics, and the alert about lost nodes needs kube-state-metrics. For the
+            volumes' classes: "kubectl -n NAMESPACE get pvc".
+
   # Needs mariadb.metrics.enabled.
   - name: opennebula-mariadb
     rules:
+      # Also where the server's pod does not start, and its exporter with it.
+      - alert: OpenNebulaDatabaseMetricsMissing
+        expr: absent(mysql_up{namespace="NAMESPACE", pod=~"DATABASE-[0-9]+"})
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Prometheus has no metrics of the database server in NAMESPACE
+          description: >-
+            The alerts about the database cannot fire. Check "kubectl -n NAMESPACE get pods,podmonitors".
+
       # A restart takes less than a minute, crash recovery some minutes.
       - alert: OpenNebulaDatabaseDown
         expr: max by (namespace, pod) (mysql_up{namespace="NAMESPACE", pod=~"DATABASE-[0-9]+"}) == 0

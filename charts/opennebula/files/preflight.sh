@@ -1,12 +1,13 @@
 #!/bin/sh
-# The Job before installations and upgrades: runs `onepod check` with the variables and files of the new front-end. It is in the chart, and
-# uses nothing else of onepod, so that it works with earlier images too.
+# The Job before installations, upgrades and rollbacks: runs `onepod check` and `onepod preflight` with the variables and files of
+# the new front-end. It is in the chart, so that it works with earlier images too.
 #
 # The arguments name the Secrets, ConfigMaps and keys that must exist. The Nth of them is mounted at $PREFLIGHT/references/N.
 set -eu
 
 refuse() {
-  printf '%s\n' "$1" "The preflight has stopped the release before it changed anything. Correct the values or Secrets, and try again." >&2
+  printf '%s\n' "$1" "The preflight has stopped the release before it changed anything. Correct the values or Secrets, and try again." \
+    "After a refused rollback, Helm needs one more command: see docs/rollback.md." >&2
   exit 64
 }
 
@@ -42,6 +43,7 @@ for variable in $(env | sed -nE 's/^([A-Z_]+_FILE|ONEPOD_CONFIG|ONEPOD_EXTRA_CAS
     *) if [ -e "$path" ] || is_there "${path%/*}"; then continue; fi ;;
   esac
   unset "$variable"
+  case $variable in DB_*) PREFLIGHT_OPTIONS=--without-database ;; esac
   case $variable in
     DB_PASSWORD_FILE | ONEPOD_BACKUP_PASSWORD_FILE | ONEPOD_BACKUP_*ACCESS_KEY*) export "${variable%_FILE}=stand-in-of-the-preflight" ;;
     DB_TLS_CERT_FILE | DB_TLS_KEY_FILE) unset DB_TLS_CERT_FILE DB_TLS_KEY_FILE ;;
@@ -67,6 +69,9 @@ if [ -f /run/config/cloud/cloud.yaml ]; then
   for key in ${PREFLIGHT_CLOUD_KEYS:-}; do
     mkdir -p "$ONEPOD_CLOUD_SECRETS/${key%/*}"
     [ ! -f "/run/secrets/cloud/$key" ] || ln -s "/run/secrets/cloud/$key" "$ONEPOD_CLOUD_SECRETS/$key"
+    # The running front-end lacks it too, as after a restore, so the upgrade makes nothing worse.
+    ! grep -qsE "\"key\":\"?${key#*/}\"?,\"name\":\"?${key%/*}\"?}" "$PREFLIGHT/declared/cloud.yaml" ||
+      PREFLIGHT_CLOUD_LATER_KEYS="${PREFLIGHT_CLOUD_LATER_KEYS:-} $key"
   done
   for key in ${PREFLIGHT_CLOUD_LATER_KEYS:-}; do
     [ ! -e "$ONEPOD_CLOUD_SECRETS/$key" ] || continue
@@ -77,3 +82,8 @@ fi
 
 plan=$(/usr/local/bin/onepod check 2>&1) || refuse "$plan"
 printf '%s\n' "$plan" | sed -n '/^Warnings:/,$s/^  /Warning: /p'
+
+if [ -f "$PREFLIGHT/release/release.json" ] && is_there "$PREFLIGHT/installed" && /usr/local/bin/onepod preflight --help >/dev/null 2>&1; then
+  /usr/local/bin/onepod preflight "$PREFLIGHT/release/release.json" --installed "$PREFLIGHT/installed" ${PREFLIGHT_OPTIONS:+"$PREFLIGHT_OPTIONS"} 2>&1 ||
+    refuse "If the preflight is wrong about this, skip it with upgrade.preflight=false."
+fi

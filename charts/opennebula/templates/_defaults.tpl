@@ -22,8 +22,16 @@ values.yaml, under "cleared": lists, maps and optional keys of a Secret, which n
 {{- if and (kindIs "invalid" $value) (not (kindIs "invalid" $default)) -}}
 {{- $empty := ternary dict (ternary list "" (kindIs "slice" $default)) (kindIs "map" $default) -}}
 {{- $_ := set $.values $name (ternary $empty (deepCopy $default) (has $path $.cleared)) -}}
-{{- else if and (kindIs "map" $default) (kindIs "map" $value) (not (has $path $.cleared)) -}}
-{{- include "opennebula.fill" (dict "values" $value "defaults" $default "cleared" $.cleared "path" (printf "%s." $path)) -}}
+{{- else if and (kindIs "map" $default) (kindIs "map" $value) -}}
+{{- include (ternary "opennebula.dropNulls" "opennebula.fill" (has $path $.cleared)) (dict "values" $value "defaults" $default "cleared" $.cleared "path" (printf "%s." $path)) -}}
 {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Removes the nulls that Helm has left in a map with defaults, as it does with --reuse-values. Call with a dict: values, defaults. */}}
+{{- define "opennebula.dropNulls" -}}
+{{- range $name, $value := and .defaults .values -}}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $.values $name }}{{ end -}}
+{{- if kindIs "map" $value }}{{ include "opennebula.dropNulls" (dict "values" $value "defaults" (get $.defaults $name | default dict)) }}{{ end -}}
 {{- end -}}
 {{- end -}}

@@ -83,9 +83,22 @@ annotations:
 {{- end }}
 {{- end -}}
 
-{{/* Renders templates in a value (text or YAML). Call with a dict: root, value. */}}
+{{/*
+Renders the templates in a value, which is a text, a map or a list. Each text of a map or list is rendered by itself, so that its result stays
+a text whatever it contains. Only a template that indents its result is rendered in its place in the YAML. Call with a dict: root, value.
+*/}}
 {{- define "opennebula.tpl" -}}
-{{- tpl (ternary .value (toYaml .value) (kindIs "string" .value)) .root -}}
+{{- $yaml := ternary .value (toYaml .value) (kindIs "string" .value) -}}
+{{- if and (contains "{{" $yaml) (not (kindIs "string" .value)) -}}
+{{- $json := "" -}}
+{{- range regexFindAll `"(\\.|[^"\\])*"|[^"]+` (toJson .value) -1 -}}
+{{- $isTemplate := and (contains "{{" .) (hasPrefix `"` .) (not (contains "indent " .)) -}}
+{{- $json = print $json (and $isTemplate (tpl (mustFromJson .) $.root | replace "{{" "{{`{{`}}" | toJson) | default .) -}}
+{{- end -}}
+{{- $yaml = tpl (mustFromJson $json | toYaml) .root -}}
+{{- with (printf "value:%s" (nindent 2 $yaml) | fromYaml).Error }}{{ fail (printf "\n  The templates in %s do not give valid YAML: %s\n" (toJson $.value) .) }}{{ end -}}
+{{- else if contains "{{" $yaml }}{{ $yaml = tpl $yaml .root }}{{ end -}}
+{{- $yaml -}}
 {{- end -}}
 
 {{/* The image that this chart was released with, X.Y.Z-rN@sha256:…, where image.tag and image.digest do not name another and

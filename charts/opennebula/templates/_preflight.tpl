@@ -78,6 +78,8 @@ release's ConfigMaps and Secrets by KIND/NAME), later (names that may not exist 
 {{- end -}}
 {{- end -}}
 {{- $own := dict "work" (dict "emptyDir" dict) "installed" (dict "configMap" (dict "name" (include "opennebula.fullname" .root) "optional" true)) -}}
+{{- $_ := set $own "declared" (dict "secret" (dict "secretName" (print (include "opennebula.fullname" .root) "-declared") "optional" true)) -}}
+{{- if .root.Values.jobs.rbac }}{{ $_ := set $own "release" (dict "configMap" (dict "name" .name)) }}{{ end -}}
 {{- $arguments := list -}}
 {{- range $index, $one := .required -}}
 {{- $source := dict "name" .source "optional" true -}}
@@ -95,6 +97,8 @@ release's ConfigMaps and Secrets by KIND/NAME), later (names that may not exist 
 {{- if .root.Values.mariadb.enabled -}}
 {{- with .root.Values.mariadb.auth.existingSecret }}{{ $env = append $env (dict "name" "PREFLIGHT_MARIADB_SOURCE" "value" .) }}{{ end -}}
 {{- end -}}
+{{- /* The operator changes users and Services together with the release. */ -}}
+{{- if .root.Values.mariadbOperator.enabled }}{{ $env = append $env (dict "name" "PREFLIGHT_OPTIONS" "value" "--without-database") }}{{ end -}}
 {{- $later := list -}}
 {{- $references := include "opennebula.cloud.references" .root | splitList " " | compact -}}
 {{- range $references }}{{ if or (not $.root.Chart.IsRoot) (hasKey $.later (dir .)) }}{{ $later = append $later . }}{{ end }}{{ end -}}
@@ -104,6 +108,10 @@ release's ConfigMaps and Secrets by KIND/NAME), later (names that may not exist 
 {{- range $frontEnd.env -}}
 {{- if and (kindIs "map" .) (not (hasKey (.valueFrom | default dict) "resourceFieldRef")) }}{{ $env = append $env . }}{{ end -}}
 {{- end -}}
+{{- if .root.Values.jobs.rbac }}
+serviceAccountName: {{ .name | quote }}
+automountServiceAccountToken: true
+{{- end }}
 containers:
   - name: preflight
     command: {{ list "/bin/sh" "-c" (.root.Files.Get "files/preflight.sh") "preflight" | toJson }}

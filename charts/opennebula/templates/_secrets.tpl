@@ -51,6 +51,16 @@ What the Job makes, as YAML: Secret: {key: kind}. Empty when every Secret comes 
 {{- with $made }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
+{{/* The objects whose existence shows that a generated Secret has been in use, as SECRET=RESOURCE/NAME with blanks between them. */}}
+{{- define "opennebula.secrets.dependents" -}}
+{{- $database := include "opennebula.mariadb.name" . -}}
+{{- range $secret, $_ := include "opennebula.made" . | fromYaml }} {{ $secret }}=pods/{{ include "opennebula.fullname" $ }}-0
+{{- $isOwn := eq $secret (include "opennebula.secretName" $) -}}
+{{- if and $isOwn (not $.Values.persistence.existingClaim) }} {{ $secret }}=persistentvolumeclaims/{{ include "opennebula.claimName" $ }}{{ end -}}
+{{- if and $.Values.mariadb.enabled (or $isOwn (eq $secret $database)) }} {{ $secret }}=persistentvolumeclaims/{{ $database }}-data{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Not empty if the Job has keys to make, or a request to restore to check before the front-end is touched. */}}
 {{- define "opennebula.hasSecretsJob" -}}
 {{- if or (include "opennebula.made" .) (and .Values.restore.snapshot .Values.secretsJob.hook) }}yes{{ end -}}
@@ -120,89 +130,5 @@ hides in its log (sounds_secret in vendor.rs), and more. Call with a dict: name,
 {{- $named := regexMatch "(?i)PASSW|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|PRIVATE|API_?KEY|ACCESS_?KEY|(^|_|/)(KEY|PWD|PASS)$" .name -}}
 {{- $elsewhere := or (regexMatch "(?i)_(FILE|PATH|DIR|NAME|ATTR)$" .name) (regexMatch "^(/.*|[0-9]+|true|false|yes|no|)$" .value) -}}
 {{- if or (and $named (not $elsewhere)) (regexMatch "://[^/@ ]*:[^/@ ]+@|-----BEGIN [A-Z ]*PRIVATE KEY" .value) }}yes{{ end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Specification of the Secrets Job. Call with a dict: root, arguments. */}}
-{{- define "opennebula.secretsJobSpec" -}}
-{{- with .root -}}
-backoffLimit: 3
-{{- if .Values.restore.snapshot }}
-# A request that is refused would be refused again.
-podFailurePolicy:
-  rules:
-    - action: FailJob
-      onExitCodes: {operator: In, values: [65]}
-{{- end }}
-# Also where its image cannot be pulled or its pod is refused: a hook that never ends would stay for ever.
-activeDeadlineSeconds: {{ int .Values.secretsJob.activeDeadlineSeconds }}
-{{- if .Values.secretsJob.hook }}
-# A day, for those who look for it afterwards. A plain Job stays: one that is gone would be out of sync.
-ttlSecondsAfterFinished: 86400
-{{- end }}
-{{- $pod := dict "root" . "component" "secrets" "spec" (include "opennebula.secrets.podSpec" $) }}
-{{- if .Values.restore.snapshot }}{{ $pod = merge $pod (include "opennebula.repository.identity" . | fromYaml) }}{{ end }}
-template:
-  {{- include "opennebula.jobPod" $pod | nindent 2 }}
-{{- end -}}
-{{- end -}}
-
-{{- define "opennebula.secrets.podSpec" -}}
-{{- with .root -}}
-serviceAccountName: {{ include "opennebula.secretsAccount" . | quote }}
-# The one pod that changes something in Kubernetes.
-automountServiceAccountToken: true
-containers:
-  - name: secrets
-    {{- if not (include "opennebula.made" .) }}
-    # It only checks the request to restore. An image that cannot do that rejects the arguments (64).
-    command: [/bin/sh, -c, '/usr/local/bin/onepod "$@" || test $? = 64', onepod]
-    {{- end }}
-    args:
-      {{- toYaml $.arguments | nindent 6 }}
-    {{- $resources := deepCopy .Values.secretsJob.resources }}
-    {{- /* restic needs more than the chart's own limit. */}}
-    {{- if and .Values.restore.snapshot (eq (dig "limits" "memory" "" $resources | toString) "128Mi") }}{{ $_ := set $resources.limits "memory" "1Gi" }}{{ end }}
-    resources:
-      {{- toYaml $resources | nindent 6 }}
-    {{- if .Values.restore.snapshot }}
-    {{- $access := include "opennebula.repository.access" . | fromYaml }}
-    {{- with $access.envFrom }}
-    envFrom:
-      {{- toYaml . | nindent 6 }}
-    {{- end }}
-    {{- $request := include "opennebula.restore.env" . | fromYamlArray }}
-    {{- /* With another name the front-end keeps its database, which then needs its keys. */}}
-    {{- if ne .Values.restore.overwrite (include "opennebula.database" . | fromYaml).name }}
-    {{- $request = without $request (dict "name" "ONEPOD_RESTORE_OVERWRITE" "value" .Values.restore.overwrite) }}
-    {{- end }}
-    # Missing keys come from the backup, because generated ones could not read its database.
-    env:
-      {{- concat $access.env $request | toYaml | nindent 6 }}
-    volumeMounts:
-      {{- toYaml $access.volumeMounts | nindent 6 }}
-      - name: run
-        mountPath: /run/onepod
-      - name: tmp
-        mountPath: /tmp
-{{- if .Values.backup.volume }}
-# Most volumes can only be mounted on one node at a time.
-affinity:
-  podAffinity:
-    preferredDuringSchedulingIgnoredDuringExecution:
-      - weight: 100
-        podAffinityTerm:
-          topologyKey: kubernetes.io/hostname
-          labelSelector:
-            matchLabels:
-              {{- include "opennebula.selectorLabels" . | nindent 14 }}
-{{- end }}
-volumes:
-  {{- toYaml $access.volumes | nindent 2 }}
-  - name: run
-    emptyDir: {}
-  - name: tmp
-    emptyDir: {}
-    {{- end }}
 {{- end -}}
 {{- end -}}

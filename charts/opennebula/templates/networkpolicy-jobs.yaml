@@ -33,15 +33,14 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: {{ include "opennebula.name" . | quote }}
-      app.kubernetes.io/instance: {{ .Release.Name | quote }}
+      {{- include "opennebula.componentLabels" (dict "root" . "component" "verify") | nindent 6 }}
       opennebula-job: quiesce
   policyTypes: [Ingress, Egress]
   egress:
     {{- include "opennebula.egress.database" . | nindent 4 }}
 ---
 {{- end }}
-# `helm test` connects only to the front-end's Services.
+# `helm test` connects only to the front-end's Services, and to the Kubernetes API to get an owner.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -53,6 +52,9 @@ spec:
   policyTypes: [Ingress, Egress]
   egress:
     {{- include "opennebula.egress.dns" . | nindent 4 }}
+    {{- if .Values.jobs.rbac }}
+    {{- include "opennebula.egress.kubernetes" . | nindent 4 }}
+    {{- end }}
     - to:
         - podSelector:
             matchLabels:

@@ -60,7 +60,9 @@ spec:
           protocol: TCP
         {{- end }}
       from:
-        {{- toYaml (.metrics | default (list (dict "podSelector" dict))) | nindent 8 }}
+        {{- /* The preflight asks how much memory the front-end uses. */}}
+        {{- $preflight := dict "matchLabels" (include "opennebula.componentLabels" (dict "root" $ "component" "preflight") | fromYaml) }}
+        {{- append (.metrics | default list) (dict "podSelector" (ternary dict $preflight (empty .metrics))) | toYaml | nindent 8 }}
     {{- with .extraIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -14,6 +14,7 @@
 {{- /* Omit groups without a target; their alerts may still be listed in "disabled". */ -}}
 {{- $absent := list -}}
 {{- if not $claims }}{{ $absent = append $absent "opennebula-volumes" }}{{ end -}}
+{{- if not $.Values.backup.drill.schedule }}{{ $absent = append $absent "opennebula-drills" }}{{ end -}}
 {{- if not (include "opennebula.hasStandby" $) }}{{ $absent = append $absent "opennebula-standby" }}{{ end -}}
 {{- if not $.Values.metrics.opennebula.enabled }}{{ $absent = append $absent "opennebula-cloud" }}{{ end -}}
 {{- if not (and $.Values.mariadb.enabled (dig "metrics" "enabled" false $.Values.mariadb)) }}{{ $absent = append $absent "opennebula-mariadb" }}{{ end -}}

@@ -11,6 +11,7 @@ metadata:
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: {{ add .Values.upgrade.quiesce.timeout 120 }}
+  ttlSecondsAfterFinished: 86400
   template:
     {{- include "opennebula.jobPod" (dict "root" . "component" "verify" "labels" (dict "opennebula-job" "quiesce") "spec" (include "opennebula.quiesce.podSpec" .)) | nindent 4 }}
 {{- end }}

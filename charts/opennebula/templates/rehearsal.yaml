@@ -39,6 +39,7 @@ metadata:
   {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-rehearsal" (include "opennebula.fullname" .)) "component" "drill" "annotations" $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0
+  ttlSecondsAfterFinished: 86400
   template:
     {{- include "opennebula.drill.pod" (dict "root" . "arguments" (ternary (list "drill" "--rehearsal") (list "drill" "--rehearsal" "--from=/import") (ne (include "opennebula.backup.enabled" .) "")) "config" $config "rehearsal" true) | nindent 4 }}
 {{- end }}

@@ -8,7 +8,7 @@
 {{- /* The Service of the API has both of its ports. */}}
 {{- $backend := dict "name" (ternary (printf "%s-api" (include "opennebula.fullname" $)) $fullname (eq $name "grpc")) "port" (get $ports $name) }}
 ---
-apiVersion: {{ $route.apiVersion | default (ternary "gateway.networking.k8s.io/v1" "gateway.networking.k8s.io/v1alpha2" (ne $kind "TCPRoute")) }}
+apiVersion: {{ $route.apiVersion | default (ternary "gateway.networking.k8s.io/v1" "gateway.networking.k8s.io/v1alpha2" (ne $kind "TCPRoute")) | quote }}
 kind: {{ $kind }}
 metadata:
   {{- include "opennebula.metadata" (dict "root" $ "name" $fullname "component" $name "labels" $route.labels "annotations" $route.annotations) | nindent 2 }}

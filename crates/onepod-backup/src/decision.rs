@@ -8,7 +8,7 @@ use onepod_settings::{Restore, Selection};
 
 use super::installation::Installation;
 use super::list::Entry;
-use super::requests::{Requests, Standing};
+use super::requests::{Requests, Standing, spent_token};
 use super::select::{self, Reader};
 
 /// What the database has.
@@ -80,6 +80,13 @@ impl Facts<'_> {
     fn without_backups(&self, request: &Restore) -> Option<Decision> {
         let name = self.database;
         match self.requests().standing(request) {
+            Standing::Done if self.requests().is_token_spent(request) => Some(Decision::Keep(
+                Standing::Failed,
+                Some(format!(
+                    "stays as it is, and nothing was restored: {}",
+                    spent_token(request)
+                )),
+            )),
             Standing::Done => Some(Decision::Keep(Standing::Done, None)),
             Standing::Failed => Some(failed("an earlier start could not restore this backup")),
             _ if request.is_volume_only || request.overwrite.as_deref() == Some(name) => None,
@@ -130,8 +137,8 @@ pub fn failed(reason: &str) -> Decision {
 /// What an empty database gets.
 fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> Decision {
     let reader = facts.reader;
-    let own = backups.unwrap_or_default().iter();
-    let own: Vec<&Entry> = own.filter(|entry| reader.recognizes(entry)).collect();
+    let all = backups.unwrap_or_default();
+    let own: Vec<&Entry> = all.iter().filter(|entry| reader.recognizes(entry, all)).collect();
     let mut requests = facts.requests();
     // The tags tell what was in the values before both volumes were lost.
     for backup in own.iter().filter(|backup| !backup.is_clone) {
@@ -181,9 +188,12 @@ fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> D
         .cloud
         .is_some_and(|cloud| !own.is_empty() && own.iter().all(|entry| entry.cloud != cloud));
     let overwrite = has_other_keys.then(|| format!(" and restore.overwrite={}", facts.database));
+    // `latest` replaces keys only by those of a backup that names this installation.
+    let nameless = own.last().filter(|last| has_other_keys && last.name.is_none());
+    let snapshot = nameless.map_or("latest", |last| &last.id);
     Decision::Wait(format!(
         "is empty, although {evidence}. If the database was not lost, check DB_HOST and DB_NAME. To restore a backup, set \
-         ONEPOD_RESTORE_SNAPSHOT=latest (Helm: restore.snapshot=latest{}). To start with an empty cloud, set ONEPOD_START_EMPTY{}",
+         ONEPOD_RESTORE_SNAPSHOT={snapshot} (Helm: restore.snapshot={snapshot}{}). To start with an empty cloud, set ONEPOD_START_EMPTY{}",
         overwrite.unwrap_or_default(),
         match facts.start_empty {
             None => "=yes (Helm: restore.startEmpty=true)",

@@ -1,12 +1,13 @@
-//! Random journeys of installations that share a repository: nothing that somebody may need is removed, a request counts once, and no
-//! loss is hidden.
+//! Random journeys of installations that share a repository: nothing that somebody may need is removed, a request counts once and is
+//! never ignored in silence, the declared cloud deletes nothing that was restored, and no loss is hidden.
 //!
 //! The world executes what the pure functions decide. It knows by itself who wrote each backup and what each user has asked for.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
+use onepod_planner::{Declaration, Options, State};
 use onepod_settings::Restore;
 use onepod_settings::backup::Period;
 use proptest::prelude::*;
@@ -15,6 +16,7 @@ use proptest::test_runner::{Config, RngSeed};
 use super::decision::{self, Content, Decision, Facts, Plan};
 use super::installation::Installation;
 use super::list::{self, Entry};
+use super::replacement::with_deletions;
 use super::requests::Standing;
 use super::restic::Snapshot;
 use super::retention::{self, PROTECTED, RECENT};
@@ -32,6 +34,34 @@ struct Values {
     is_clone: bool,
     is_volume_only: bool,
     start_empty: Option<String>,
+    /// The key `cloud`, as YAML.
+    cloud: &'static str,
+}
+
+/// What a database or its backup has of the declared cloud. A new cloud has the template.
+#[derive(Debug, Clone, Default)]
+struct Objects {
+    is_deleted: bool,
+    record: String,
+}
+
+impl Objects {
+    /// The pass of the declared cloud that follows a start.
+    fn apply(&mut self, values: &Values) {
+        let mut state = State::default();
+        if !self.is_deleted {
+            state.add(
+                &"<VMTEMPLATE><ID>0</ID><UID>0</UID><NAME>small</NAME></VMTEMPLATE>"
+                    .parse()
+                    .unwrap(),
+            );
+        }
+        state.deleted = self.record.split_whitespace().map(str::to_owned).collect();
+        let declaration = Declaration::parse(values.cloud, &|_, _| unreachable!()).unwrap_or_default();
+        let plan = onepod_planner::plan(&declaration, &state, Options::default()).unwrap();
+        self.record = Vec::from_iter(plan.deleted).join(" ");
+        self.is_deleted |= plan.changes.iter().any(|change| change.hold.is_none());
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -48,6 +78,9 @@ enum Step {
         is_clone: bool,
         is_volume_only: bool,
     },
+    /// Selects another backup, and leaves the token.
+    ChangeSnapshot(usize),
+    DeclareAbsent,
     RemoveValue(u8),
     StartEmpty,
     Rollback(usize),
@@ -71,11 +104,25 @@ struct Site {
     life: usize,
     /// The backups that this life has written.
     written: BTreeSet<String>,
+    objects: Objects,
+}
+
+impl Site {
+    /// A start that keeps the database must say so if it is the first one with this token and this selection.
+    fn check_answer(&self, values: &Values, note: Option<&str>) {
+        let is_same = |other: &&Values| (&other.token, &other.snapshot) == (&values.token, &values.snapshot);
+        let is_new = values.token.is_some()
+            && values.snapshot.is_some()
+            && self.history.iter().filter(is_same).count() == 1;
+        assert!(!is_new || note.is_some(), "{values:?} is ignored in silence");
+    }
 }
 
 struct World {
     now: Timestamp,
     backups: Vec<Entry>,
+    /// By the id of their backup.
+    objects: BTreeMap<String, Objects>,
     sites: [Site; SITES],
     ids: u32,
 }
@@ -119,6 +166,11 @@ impl World {
                 };
                 is_intended = true;
             }
+            Step::ChangeSnapshot(index) => {
+                values.snapshot = self.backups.get(index).map(|entry| entry.id.clone());
+                is_intended = true;
+            }
+            Step::DeclareAbsent => values.cloud = "cloud: {templates: {small: {ensure: absent}}}",
             Step::RemoveValue(0) => values.token = None,
             Step::RemoveValue(1) => values.is_clone = false,
             Step::RemoveValue(2) => values.is_volume_only = false,
@@ -174,10 +226,14 @@ impl World {
         };
         let before = known.clone().unwrap_or_default();
         let (mut next, standing) = match decision::decide(&facts, listing) {
-            Decision::Keep(standing, _) => (before, standing),
+            Decision::Keep(standing, note) => {
+                own.check_answer(values, note.as_deref());
+                (before, standing)
+            }
             Decision::Restore(_) if values.is_volume_only => (before, Standing::Done),
             Decision::Restore(plan) => {
                 self.check_restore(site, values, &plan, is_intended);
+                self.restore_objects(site, values, &plan.backup.id);
                 (
                     before.successor(id, Some(&plan.backup), plan.is_clone, self.now),
                     Standing::Done,
@@ -199,6 +255,7 @@ impl World {
                     !is_old(values.start_empty.clone()),
                     "a value that was left in has emptied the cloud"
                 );
+                own.objects = Objects::default();
                 (decision::of_empty_cloud(&facts, id), Standing::Done)
             }
             Decision::Wait(reason) | Decision::Fail(reason) => {
@@ -213,6 +270,18 @@ impl World {
         next.name = Some(name.clone());
         let own = &mut self.sites[site];
         (own.database, own.volume, own.is_running) = (Some(next.clone()), Some(next), true);
+        own.objects.apply(values);
+    }
+
+    fn restore_objects(&mut self, site: usize, values: &Values, backup: &str) {
+        let (saved, objects) = (&self.objects[backup], &mut self.sites[site].objects);
+        objects.is_deleted = saved.is_deleted;
+        objects.record = with_deletions(&saved.record, values.cloud);
+        objects.apply(values);
+        assert_eq!(
+            objects.is_deleted, saved.is_deleted,
+            "what was restored is deleted again"
+        );
     }
 
     fn check_restore(&self, site: usize, values: &Values, plan: &Plan, is_intended: bool) {
@@ -262,6 +331,7 @@ impl World {
         tags.extend(crate::installation::tags_of(&installation));
         tags.extend(is_manual.then(|| list::MANUAL_TAG.to_owned()));
         own.written.insert(id.clone());
+        self.objects.insert(id.clone(), own.objects.clone());
         self.backups.push(
             Snapshot {
                 id,
@@ -309,6 +379,8 @@ fn step() -> impl Strategy<Value = Step> {
         4 => request.prop_map(|(backup, has_token, overwrite, is_clone, is_volume_only)| {
             Step::Request { backup, has_token, overwrite, is_clone, is_volume_only }
         }),
+        2 => (0..8_usize).prop_map(Step::ChangeSnapshot),
+        1 => Just(Step::DeclareAbsent),
         3 => (0..5_u8).prop_map(Step::RemoveValue),
         1 => Just(Step::StartEmpty),
         2 => (0..12_usize).prop_map(Step::Rollback),
@@ -326,7 +398,7 @@ proptest! {
     #[test]
     fn no_journey_costs_data(steps in prop::collection::vec((prop_oneof![4 => Just(0), 1 => 1..SITES], step()), 1..60)) {
         let now = "2026-01-01T00:00:00Z".parse().unwrap();
-        let mut world = World { now, backups: Vec::new(), sites: Default::default(), ids: 0 };
+        let mut world = World { now, backups: Vec::new(), objects: BTreeMap::new(), sites: Default::default(), ids: 0 };
         world.step(0, &Step::Restart { is_repository_down: false });
         for (site, step) in &steps {
             world.step(*site, step);

@@ -165,10 +165,13 @@ async fn without_record(record: Option<&Record>, settings: &Settings, paths: &Pa
     }
     // The token can have been removed together with this upgrade.
     let had_token = done.is_some_and(|done| !done.is_by_hand() && done.token.parse::<Selection>().is_err());
-    if let Some(request) = settings
-        .restore()
-        .filter(|request| had_token && request.token == request.selected)
-    {
+    // That release did not record which backup a token has served for.
+    let is_done = |request: &&Restore| {
+        had_token && request.token == request.selected
+            || found.requests.has(request, Standing::Done)
+            || done.is_some_and(|done| done.token == request.token)
+    };
+    if let Some(request) = settings.restore().filter(is_done) {
         found.requests.settle(request, Standing::Done);
     }
     Some(found)

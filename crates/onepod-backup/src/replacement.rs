@@ -1,10 +1,10 @@
 //! Keeps the records while a restore or an import replaces the database, so that no front-end uses half of one.
 
 use jiff::Timestamp;
-use onepod_database::{migration, restored};
+use onepod_database::{migration, restored, zone};
 use onepod_os::files;
 use onepod_os::paths::Paths;
-use onepod_settings::Settings;
+use onepod_settings::{Settings, text};
 
 use super::installation::{self, Installation};
 use super::list::Entry;
@@ -74,6 +74,7 @@ impl<'a> Replacement<'a> {
         // They belong to the database that was here before.
         migration::end(settings).await.map_err(BackupError::new)?;
         files::remove(&paths.migration_marker())?;
+        mark_zone(is_clone, settings, paths).await?;
         let next = self
             .installation
             .successor(installation::new_id(), backup, is_clone, Timestamp::now());
@@ -91,4 +92,26 @@ impl<'a> Replacement<'a> {
         self.record.save(paths)?;
         Ok(next)
     }
+}
+
+/// Records in the new database whether it is a clone's, and that each `ensure: absent` of the values is carried out. Its own record is
+/// older, so the front-end would delete again what was just restored.
+async fn mark_zone(is_clone: bool, settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
+    let [file, _] = settings.cloud_files();
+    let declaration = files::read(&file)?.and_then(|bytes| text::decode(&bytes));
+    let record = |record: &str| with_deletions(record, declaration.as_deref().unwrap_or_default());
+    zone::update(zone::DELETED, record, settings, paths)
+        .await
+        .map_err(BackupError::new)?;
+    let clone = if is_clone { "yes" } else { "" };
+    zone::update(zone::CLONE, |_| clone.to_owned(), settings, paths)
+        .await
+        .map_err(BackupError::new)
+}
+
+/// A record of deletions in which those of the `declaration` are carried out too.
+pub(crate) fn with_deletions(record: &str, declaration: &str) -> String {
+    let mut all = onepod_planner::deletions(declaration);
+    all.extend(record.split_whitespace().map(str::to_owned));
+    Vec::from_iter(all).join(" ")
 }

@@ -29,12 +29,32 @@ pub enum Standing {
 
 impl Requests {
     pub fn standing(&self, request: &Restore) -> Standing {
-        let has = |standing: &Standing| {
-            self.0
-                .contains(&digest(&text(request, &request.token, *standing)))
-        };
         let settled = [Standing::Done, Standing::Failed, Standing::Seen];
-        settled.into_iter().find(has).unwrap_or(Standing::New)
+        settled
+            .into_iter()
+            .find(|standing| self.has(request, *standing))
+            .unwrap_or(Standing::New)
+    }
+
+    /// Whether an earlier start has come to this result.
+    pub fn has(&self, request: &Restore, standing: Standing) -> bool {
+        self.0.contains(&digest(&text(request, &request.token, standing)))
+    }
+
+    /// Why a request restores nothing although no start has dealt with it: its token has served for another backup.
+    pub fn objection(&self, request: &Restore) -> Option<String> {
+        (self.is_token_spent(request) && !self.has(request, Standing::Failed)).then(|| spent_token(request))
+    }
+
+    pub(crate) fn is_token_spent(&self, request: &Restore) -> bool {
+        let has = |text: String| self.0.contains(&digest(&text));
+        // Earlier releases recorded token and selection apart.
+        let is_same_backup = if has(pair(&request.token, "")) {
+            has(pair(&request.token, &request.selected))
+        } else {
+            has(request.selected.clone())
+        };
+        self.has(request, Standing::Done) && !is_same_backup
     }
 
     pub(crate) fn settle(&mut self, request: &Restore, standing: Standing) {
@@ -44,6 +64,10 @@ impl Requests {
                 // It must not become a restore of the database when `volume_only` is removed.
                 self.add_token(token);
             }
+        }
+        if standing == Standing::Done && request.token != request.selected {
+            self.0
+                .extend(["", &request.selected].map(|selected| digest(&pair(&request.token, selected))));
         }
     }
 
@@ -83,6 +107,19 @@ fn text(request: &Restore, token: &str, standing: Standing) -> String {
         Standing::Failed => format!("failed\n{token}\n{}", request.selected),
         Standing::Seen | Standing::New => format!("seen\n{token}\n{}", request.selected),
     }
+}
+
+/// Says that a token has served for a selection; with an empty one, that the token's selections are recorded.
+fn pair(token: &str, selected: &str) -> String {
+    format!("pair\n{token}\n{selected}")
+}
+
+pub(crate) fn spent_token(request: &Restore) -> String {
+    format!(
+        "the token {:?} has served for another backup than {}. To restore that one, set ONEPOD_RESTORE_TOKEN (Helm: restore.token) to a \
+         new word",
+        request.token, request.selected
+    )
 }
 
 fn digest(text: &str) -> String {

@@ -17,10 +17,16 @@ pub struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Whether the backup is of this cloud, or of one that was in its place.
-    pub(crate) fn recognizes(&self, backup: &Entry) -> bool {
+    /// Whether the backup is of this cloud, or may be of one that was in its place. The first release named no place in its backups, so
+    /// a cloud counts as another one only if one of `all` names another place.
+    pub(crate) fn recognizes(&self, backup: &Entry, all: &[Entry]) -> bool {
         let can_tell_by_name = self.name.is_some() || self.cloud.is_none();
-        self.cloud == Some(&backup.cloud) || (can_tell_by_name && self.name == backup.name.as_deref())
+        let is_nameless = || {
+            all.iter()
+                .all(|other| other.cloud != backup.cloud || other.name.is_none())
+        };
+        self.cloud == Some(&backup.cloud)
+            || (can_tell_by_name && (self.name == backup.name.as_deref() || is_nameless()))
     }
 }
 
@@ -268,6 +274,19 @@ mod tests {
         // The first one was not gone.
         entries.push(entry("survivor", 4, "one", "a"));
         assert!(latest(&entries).starts_with("several installations"));
+    }
+
+    #[test]
+    fn a_backup_that_names_no_place_may_be_of_this_one() {
+        let mut entries = [entry("nameless", 1, "old", "a"), entry("upgraded", 2, "old", "b")];
+        let reader = Reader {
+            cloud: Some("new"),
+            name: Some("here/one"),
+            installation: None,
+        };
+        assert!(reader.recognizes(&entries[0], &entries));
+        entries[1].name = Some("there/one".to_owned());
+        assert!(!reader.recognizes(&entries[0], &entries));
     }
 
     #[test]

@@ -77,6 +77,9 @@ pub(super) async fn other_password(first: &MySql, rejected: &MySql) -> MySql {
 /// The resolver waits 5 s for a lost packet, so the last answer is used before that.
 async fn addresses(server: &MySql) -> Result<Vec<IpAddr>, MySqlError> {
     static KNOWN: Mutex<BTreeMap<String, Vec<IpAddr>>> = Mutex::new(BTreeMap::new());
+    if let Some(address) = server.address() {
+        return Ok(vec![address]);
+    }
     let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     let last = known().get(server.host()).cloned();
     let (host, port) = (server.host().to_owned(), server.port());

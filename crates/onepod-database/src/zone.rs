@@ -11,6 +11,12 @@ mod mark;
 
 pub use mark::{MARK, Until};
 
+/// The attribute with the record of each `ensure: absent` that was carried out. In the database, it reaches a standby and a backup.
+pub const DELETED: &str = "ONEPOD_DELETED";
+
+/// The attribute by which a client of the API can tell a clone.
+pub const CLONE: &str = "ONEPOD_CLONE";
+
 const ENABLED: &str = "<STATE>0</STATE>";
 const DISABLED: &str = "<STATE>1</STATE>";
 
@@ -25,11 +31,39 @@ pub async fn disable(
     let Some(body) = body.and_then(|body| disabled(&body, attribute, value)) else {
         return Ok(false);
     };
+    store(&body, "TRUE", settings, paths).await?;
+    Ok(true)
+}
+
+/// Changes an attribute of all zones. `change` gets its value, and an empty text stands for none.
+pub async fn update(
+    attribute: &str,
+    change: impl Fn(&str) -> String,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), String> {
+    if !query::tables(settings, paths)
+        .await?
+        .iter()
+        .any(|table| table == "zone_pool")
+    {
+        return Ok(());
+    }
+    for (id, body) in query::pairs("SELECT CAST(oid AS CHAR), body FROM zone_pool", settings, paths).await? {
+        let (rest, old) = take(&body, attribute);
+        let new = change(old);
+        if let Some(body) = put(&rest, attribute, &new).filter(|_| new != old) {
+            store(&body, &format!("oid = {id}"), settings, paths).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn store(body: &str, condition: &str, settings: &Settings, paths: &Paths) -> Result<(), String> {
     // The one form of a literal that needs no escapes, which differ between the servers.
     let body = format::hexadecimal(body.as_bytes());
-    let update = format!("UPDATE zone_pool SET body = CAST(X'{body}' AS CHAR)");
-    query::execute(&[&update], settings, paths).await?;
-    Ok(true)
+    let update = format!("UPDATE zone_pool SET body = CAST(X'{body}' AS CHAR) WHERE {condition}");
+    query::execute(&[&update], settings, paths).await
 }
 
 pub async fn is_disabled(settings: &Settings, paths: &Paths) -> Result<bool, String> {
@@ -44,18 +78,30 @@ async fn only_zone(settings: &Settings, paths: &Paths) -> Result<Option<String>,
 
 /// `None` for a document of another form. A zone that is disabled without the attribute does not get it.
 fn disabled(body: &str, attribute: &str, value: &str) -> Option<String> {
-    let (start, end) = (format!("<{attribute}>"), format!("</{attribute}>"));
-    let (before, old, after) = match body.split_once(&start) {
-        Some((before, rest)) => rest.split_once(&end).map(|(old, after)| (before, old, after))?,
-        None => (body, "", ""),
-    };
-    if body.contains(DISABLED) && ["", "<![CDATA[]]>"].contains(&old) {
+    let (rest, old) = take(body, attribute);
+    if body.contains(DISABLED) && old.is_empty() {
         return Some(body.to_owned());
     }
-    let body = format!("{before}{after}").replacen(ENABLED, DISABLED, 1);
+    put(&rest.replacen(ENABLED, DISABLED, 1), attribute, value).filter(|body| body.contains(DISABLED))
+}
+
+/// The document without an attribute, and the attribute's value.
+fn take<'a>(body: &'a str, attribute: &str) -> (String, &'a str) {
+    let found = body.split_once(&format!("<{attribute}>"));
+    match found.and_then(|(before, rest)| Some((before, rest.split_once(&format!("</{attribute}>"))?))) {
+        Some((before, (value, after))) => (
+            format!("{before}{after}"),
+            value.trim_start_matches("<![CDATA[").trim_end_matches("]]>"),
+        ),
+        None => (body.to_owned(), ""),
+    }
+}
+
+fn put(body: &str, attribute: &str, value: &str) -> Option<String> {
     let (head, template) = body.split_once("<TEMPLATE>")?;
-    head.contains(DISABLED)
-        .then(|| format!("{head}<TEMPLATE>{start}<![CDATA[{value}]]>{end}{template}"))
+    Some(format!(
+        "{head}<TEMPLATE><{attribute}><![CDATA[{value}]]></{attribute}>{template}"
+    ))
 }
 
 #[cfg(test)]

@@ -29,6 +29,7 @@ pub(super) fn render(sources: &Sources) -> Result<String, fmt::Error> {
         start_seconds: sources.board.start_seconds(),
         records: sources.log.totals(),
         own: usage::of_this_process(),
+        container_bytes: usage::of_container(),
     }));
     let mut text = String::new();
     encode(&mut text, &registry)?;
@@ -42,6 +43,7 @@ struct Scrape {
     start_seconds: Vec<(String, f64)>,
     records: Vec<(String, u64)>,
     own: Usage,
+    container_bytes: Option<u64>,
 }
 
 type Labels<'a> = Vec<(&'static str, &'a str)>;
@@ -381,6 +383,11 @@ impl Scrape {
                 "Time of the last successful check of the repository, or since when there are backups, in seconds since 1970.",
                 backup.last_check.or(Some(backup.configured)),
             ),
+            (
+                "onepod_backup_configured_timestamp_seconds",
+                "Since when the front-end has this repository, in seconds since 1970.",
+                Some(backup.configured),
+            ),
         ] {
             let time = time.map(|time| (vec![], seconds_since_1970(time.as_second())));
             out.gauge(name, help, time)?;
@@ -429,6 +436,11 @@ impl Scrape {
             "process_resident_memory_bytes",
             "Resident memory of onepod itself.",
             [(vec![], self.own.memory_kib * 1024)],
+        )?;
+        out.gauge(
+            "onepod_container_memory_bytes",
+            "Memory of the whole container that the kernel cannot free.",
+            self.container_bytes.map(|bytes| (vec![], bytes)),
         )?;
         out.counter(
             "process_cpu_seconds",

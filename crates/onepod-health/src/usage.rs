@@ -104,6 +104,19 @@ pub(crate) fn of_this_process() -> Usage {
     usage
 }
 
+/// The anonymous memory of the container in bytes, from its cgroup of version 2 or 1. Unlike a sum of processes, it counts each page once.
+pub(crate) fn of_container() -> Option<u64> {
+    let fields = [
+        ("/sys/fs/cgroup/memory.stat", "anon "),
+        ("/sys/fs/cgroup/memory/memory.stat", "total_rss "),
+    ];
+    fields.into_iter().find_map(|(file, field)| {
+        let text = fs::read_to_string(file).ok()?;
+        text.lines()
+            .find_map(|line| line.strip_prefix(field)?.parse().ok())
+    })
+}
+
 fn add(usage: &mut Usage, stat: &Stat) {
     usage.memory_kib += stat.pages * page_kib();
     usage.cpu_seconds += seconds(stat.own_ticks + stat.waited_ticks);

@@ -79,6 +79,11 @@ impl Declaration {
         }
     }
 
+    /// What can be read of a document, whatever its mistakes.
+    pub(crate) fn outline(yaml: &str) -> Self {
+        read::document(yaml, &|_, _| Ok("unknown".to_owned())).0
+    }
+
     /// The number of objects.
     pub fn count(&self) -> usize {
         self.objects.len()

@@ -23,5 +23,7 @@ mod tests;
 pub use declaration::{Declaration, Invalid, Problem};
 pub use export::{Export, export};
 pub use kind::Kind;
-pub use plan::{Action, Argument, Call, Change, Difference, Hold, Needs, Options, Plan, needs, plan};
+pub use plan::{
+    Action, Argument, Call, Change, Difference, Hold, Needs, Options, Plan, deletions, needs, plan,
+};
 pub use state::State;

@@ -15,6 +15,7 @@ mod ranges;
 mod states;
 mod update;
 
+pub use delete::deletions;
 use draft::Draft;
 
 /// It has no `Debug`, because calls contain secrets.

@@ -22,6 +22,7 @@ pub mod database;
 pub mod drill;
 mod error;
 pub mod import;
+pub mod inspection;
 pub mod layout;
 mod marker;
 mod migrate;

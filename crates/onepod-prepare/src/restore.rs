@@ -96,16 +96,7 @@ pub(crate) async fn run(
     let name = database::describe(settings, paths);
     let recall = async || recall(request, settings, paths).await;
     let memory = database.retry(stage, BackupError::is_of_server, recall).await?;
-    let is_left_over = |request| {
-        let own = memory.installation.as_ref();
-        own.is_some_and(|own| own.requests.standing(request) != Standing::New)
-    };
-    if let Some(record) = &memory.unfinished
-        && request
-            .is_none_or(|request| request.is_volume_only || record.is_by_hand() && is_left_over(request))
-    {
-        return Err(BackupError::new(record.interruption(settings, paths)));
-    }
+    refuse_interrupted(&memory, request, settings, paths)?;
     let is_unfinished = memory.unfinished.is_some_and(|record| record.database == name);
     let content = if is_unfinished {
         Content::Unfinished
@@ -181,14 +172,42 @@ pub(crate) async fn run(
             );
         }
     }
-    if let Some(note) = note {
-        stage.note(&format!("{name} {note}"));
+    // A value that was left in must not raise an alert at every start.
+    let is_repeated = content == Content::Cloud
+        && request.is_some_and(|request| installation.requests.has(request, standing));
+    match note {
+        Some(note) if is_repeated => tracing::warn!("restore: {name} {note}"),
+        Some(note) => stage.note(&format!("{name} {note}")),
+        None => {}
     }
     decision::settle(&mut installation, &facts, standing);
     Ok(Outcome::Ready(Box::new(Ready {
         installation,
         restored: None,
     })))
+}
+
+/// Fails if a restore or import was interrupted, and `request` does not repeat it.
+fn refuse_interrupted(
+    memory: &memory::Memory,
+    request: Option<&Restore>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), BackupError> {
+    let is_left_over = |request| {
+        let own = memory.installation.as_ref();
+        own.is_some_and(|own| own.requests.standing(request) != Standing::New)
+    };
+    match &memory.unfinished {
+        Some(record)
+            if request.is_none_or(|request| {
+                request.is_volume_only || record.is_by_hand() && is_left_over(request)
+            }) =>
+        {
+            Err(BackupError::new(record.interruption(settings, paths)))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// What the database and the volume remember, unless they are another installation's than the clone's.

@@ -33,7 +33,17 @@ impl KnownKeys {
     pub(super) fn of_entries(file: &'static File, text: &str) -> Result<Self, Problem> {
         let all = Self::read(file, text)?.samples.into_iter();
         let last = |name: String| name.rsplit('/').next().map(str::to_owned).unwrap_or(name);
-        let samples = all.map(|(name, values)| (last(name), values)).collect();
+        // An example does not show what form an address must have: an issuer of SAML can be any URI.
+        let as_text = |value: Value| {
+            if value.as_str().is_some_and(|text| text.contains("://")) {
+                "text".into()
+            } else {
+                value
+            }
+        };
+        let samples = all
+            .map(|(name, values)| (last(name), values.into_iter().map(as_text).collect()))
+            .collect();
         Ok(Self { file, samples })
     }
 
@@ -170,7 +180,10 @@ impl<'a> Kind<'a> {
             }
             (Self::Url(scheme), Value::String(text)) => {
                 let (given_scheme, rest) = text.split_once("://")?;
-                let is_same = given_scheme == *scheme || (*scheme == "http" && given_scheme == "https");
+                let is_same = given_scheme == *scheme
+                    || [given_scheme, scheme]
+                        .iter()
+                        .all(|one| ["http", "https"].contains(one));
                 (is_same && !rest.is_empty() && !rest.contains(char::is_whitespace)).then(|| given.clone())
             }
             (Self::List, Value::Array(items)) => {

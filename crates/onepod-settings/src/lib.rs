@@ -155,6 +155,7 @@ pub struct MySql {
     tls: Option<Box<Tls>>,
     /// Services use the proxy even without encryption.
     has_proxy: bool,
+    address: Option<IpAddr>,
 }
 
 /// One setting as `onepod check` shows it; the value of a secret is replaced.
@@ -439,6 +440,19 @@ impl MySql {
 
     pub fn host(&self) -> &str {
         &self.host
+    }
+
+    /// The same server at this address, whatever its host name leads to. Its certificate must still have that name.
+    #[must_use]
+    pub fn with_address(self, address: IpAddr) -> Self {
+        Self {
+            address: Some(address),
+            ..self
+        }
+    }
+
+    pub fn address(&self) -> Option<IpAddr> {
+        self.address
     }
 
     pub fn port(&self) -> u16 {

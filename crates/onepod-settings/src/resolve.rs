@@ -330,6 +330,7 @@ impl Resolver<'_> {
             name: name?,
             tls: tls.map(Box::new),
             has_proxy: false,
+            address: None,
         }))
     }
 

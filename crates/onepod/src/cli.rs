@@ -10,8 +10,8 @@ use onepod_settings::schema::schema;
 
 use crate::commands::{
     CommandResult, EXIT_USAGE, backup, check, cloud, discover, drill, dump, host, import, layout, logs,
-    print, print_error, probe, proxy, quiesce, recover, render, restart, restore, route, run, secrets,
-    ssh_key, status, verify,
+    preflight, print, print_error, probe, proxy, quiesce, recover, render, restart, restore, route, run,
+    secrets, ssh_key, status, verify,
 };
 
 /// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
@@ -308,6 +308,19 @@ Examples:
   onepod verify --api http://opennebula:2633/RPC2 --fireedge http://opennebula:2616
   helm test opennebula")]
     Verify(verify::Args),
+    /// Try the pods of a new release beside the running ones (the chart's Job)
+    #[command(after_help = "\
+Reads the same settings as `onepod run`. Requires a service account that may create and delete pods, and read StatefulSets, claims
+and events.
+
+Exit codes:
+   0  no ready pod would be replaced by one that cannot start; what could not be tried is printed as a warning
+   1  a new pod could not start; the reason is on standard error
+  64  the file or a setting is not valid
+
+Examples:
+  onepod preflight release.json --installed /run/preflight/installed")]
+    Preflight(preflight::Args),
     /// Create missing Secrets and keys (the chart's Job)
     #[command(after_help = "\
 Requires a service account that may read and write Secrets. With ONEPOD_RESTORE_SNAPSHOT it checks that request first. Existing
@@ -317,7 +330,7 @@ Exit codes:
    0  all keys exist
    1  a key could not be created
   64  contradictory arguments
-  65  the backup cannot be restored
+  65  the backup cannot be restored, or a Secret is gone that a pod or a volume has used
 
 Examples:
   onepod secrets --key opennebula/password=password --key opennebula/one_key=hex64")]
@@ -357,8 +370,16 @@ Examples:
 }
 
 /// The commands that people need not run.
-const FOR_THE_CHART: [&str; 8] = [
-    "run", "layout", "probe", "drill", "verify", "secrets", "discover", "route",
+const FOR_THE_CHART: [&str; 9] = [
+    "run",
+    "layout",
+    "probe",
+    "drill",
+    "verify",
+    "preflight",
+    "secrets",
+    "discover",
+    "route",
 ];
 
 /// The command line. Its help has the commands in two groups, for which clap has no headings.
@@ -430,6 +451,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Host { command } => block_on(host::run(command, &paths)),
         Command::Cloud { command } => block_on(cloud::run(command, &paths)),
         Command::SshKey(args) => ssh_key::run(&args, &paths),
+        Command::Preflight(args) => block_on(preflight::run(&args, &paths)),
         Command::Secrets(args) => block_on(secrets::run(args, &paths)),
         Command::Discover(args) => block_on(discover::run(args)),
         Command::Route(args) => block_on(route::run(args)),

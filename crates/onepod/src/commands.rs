@@ -17,6 +17,7 @@ pub(crate) mod host;
 pub(crate) mod import;
 pub(crate) mod layout;
 pub(crate) mod logs;
+pub(crate) mod preflight;
 pub(crate) mod probe;
 pub(crate) mod proxy;
 pub(crate) mod quiesce;

@@ -1,5 +1,5 @@
-//! The Kubernetes API client that the verbs `secrets` and `discover` share: credentials, time limits, and what a refusal means.
-//! The requests themselves are in the verbs.
+//! The Kubernetes API client that the commands share: credentials, time limits, and what a refusal means. The requests themselves are in
+//! the commands.
 
 use std::error::Error;
 use std::fmt;
@@ -14,6 +14,7 @@ use kube::core::Status;
 
 #[cfg(test)]
 pub(crate) mod api_server;
+pub(crate) mod namespace;
 
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -21,12 +22,16 @@ pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_RESPONSE_SIZE: usize = 4 << 20;
 
 /// Why a request got no usable response.
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum RequestError {
     /// The API server refuses it: HTTP status and message.
+    #[error("{1} (HTTP {0})")]
     Status(u16, String),
     /// There is no complete response.
+    #[error("{0}")]
     Connection(String),
     /// The response is not from a Kubernetes API server.
+    #[error("{0}")]
     Response(String),
 }
 

@@ -145,10 +145,12 @@ fn schemas(repo: &Repo, charts: &[Chart]) -> Result<Vec<Value>> {
 fn generated(charts: &[Chart], schemas: &[Value]) -> Result<Vec<Generated>> {
     let mut files = Vec::new();
     for (chart, schema) in charts.iter().zip(schemas) {
+        let mut with_nulls = schema.clone();
+        schema::allow_null(&mut with_nulls, &chart.values.defaults);
         let readme = readme::readme(&chart.file("README.md")?, chart, schema)
             .with_context(|| format!("{}/README.md", chart.shown))?;
         for (name, text) in [
-            ("values.schema.json", json(schema) + "\n"),
+            ("values.schema.json", json(&with_nulls) + "\n"),
             (
                 "files/defaults.json",
                 json(&defaults::defaults(&chart.values)) + "\n",

@@ -485,7 +485,7 @@ tests:
             exp_annotations:
               summary: No backup of NAMESPACE/FULLNAME-0 was restored on trial for two weeks
               description: >-
-                The last drill was 15d 0h 20m 0s ago. For the CronJob: "kubectl -n NAMESPACE get cronjobs,jobs,pods".
+                No drill has given a result for 15d 0h 20m 0s. For the CronJob: "kubectl -n NAMESPACE get cronjobs,jobs,pods".
       - {alertname: OpenNebulaBackupDrillFailed, eval_time: 10m}
       - alertname: OpenNebulaBackupDrillFailed
         eval_time: 12m
@@ -496,6 +496,41 @@ tests:
               description: >-
                 If the database were lost now, the backup might be of no use. For the reason: "kubectl -n NAMESPACE exec FULLNAME-0 -c
                 opennebula -- onepod status".
+
+  - name: metrics that have never existed
+    interval: 1m
+    input_series:
+      - series: onepod_backup_configured_timestamp_seconds{namespace="NAMESPACE", pod="FULLNAME-0"}
+        values: -1296000x40
+      - series: kube_pod_info{namespace="NAMESPACE", pod="FULLNAME-0", node="a"}
+        values: 1x40
+    alert_rule_test:
+      - alertname: OpenNebulaBackupNotDrilled
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0}
+            exp_annotations:
+              summary: No backup of NAMESPACE/FULLNAME-0 was restored on trial for two weeks
+              description: >-
+                No drill has given a result for 15d 0h 20m 0s. For the CronJob: "kubectl -n NAMESPACE get cronjobs,jobs,pods".
+      - {alertname: OpenNebulaDatabaseMetricsMissing, eval_time: 10m}
+      - alertname: OpenNebulaDatabaseMetricsMissing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE}
+            exp_annotations:
+              summary: Prometheus has no metrics of the database server in NAMESPACE
+              description: The alerts about the database cannot fire. Check "kubectl -n NAMESPACE get pods,podmonitors".
+      - {alertname: OpenNebulaClusterMetricsMissing, eval_time: 20m}
+      - alertname: OpenNebulaClusterMetricsMissing
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE}
+            exp_annotations:
+              summary: Prometheus has no metrics of the kubelet or of kube-state-metrics for OpenNebula in NAMESPACE
+              description: >-
+                The alerts about full volumes need the kubelet's metrics, and the alert about lost nodes needs kube-state-metrics. For the
+                volumes' classes: "kubectl -n NAMESPACE get pvc".
 
   - name: a nightly run that failed is told until the next night
     interval: 5m

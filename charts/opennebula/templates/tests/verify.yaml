@@ -1,7 +1,7 @@
 {{- include "opennebula.defaults" . -}}
 {{- $pod := include "opennebula.jobPod" (dict "root" . "component" "verify" "spec" (include "opennebula.verify.podSpec" .)) | fromYaml -}}
 {{- $annotations := merge (dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation") ($pod.metadata.annotations | default dict) -}}
-# `helm test`: logs in through the Services like a user. The pod remains, for `helm test --logs`.
+# `helm test`: logs in through the Services like a user. The pod remains for `helm test --logs`, until the release is uninstalled.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -12,6 +12,10 @@ spec:
 {{- define "opennebula.verify.podSpec" -}}
 {{- $fullname := include "opennebula.fullname" . -}}
 {{- $cloud := and (include "opennebula.cloud.isDeclared" .) (include "opennebula.cloud.access" . | fromYaml) -}}
+{{- if .Values.jobs.rbac }}
+serviceAccountName: {{ $fullname }}-verify
+automountServiceAccountToken: true
+{{- end }}
 containers:
   - name: verify
     args:
@@ -29,6 +33,11 @@ containers:
     env:
       - name: ONEADMIN_PASSWORD_FILE
         value: /run/secrets/opennebula/oneadmin-password
+      {{- if .Values.jobs.rbac }}
+      # Not an argument, which earlier images would reject.
+      - name: VERIFY_OWNER
+        value: {{ $fullname | quote }}
+      {{- end }}
     volumeMounts:
       - name: secrets
         mountPath: /run/secrets/opennebula

@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use one_xmlrpc::{Client, Error, Zone};
+use onepod_database::zone::DELETED;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_planner::{Action, Argument, Call, Change, Declaration, Hold, Options, Plan};
 use tokio::time::{Instant, sleep};
 
-use super::read::{self, API_TIMEOUT, DELETED};
+use super::read::{self, API_TIMEOUT};
 use super::{DeclaredError, probe};
 
 /// New images whose servers are asked at the same time.

@@ -6,14 +6,12 @@ use std::time::Duration;
 
 use one_xmlrpc::Argument::{self, Bool, Int};
 use one_xmlrpc::{Client, Element, Error, Zone};
+use onepod_database::zone::DELETED;
 use onepod_os::paths::Paths;
 use onepod_planner::{Declaration, Export, Kind, Needs, Options, Plan, State};
 use onepod_settings::federation;
 
 use super::{DeclaredError, Source};
-
-/// The attribute of the zone with [`Plan::deleted`]. In the database, it reaches a standby and is restored with the objects.
-pub(super) const DELETED: &str = "ONEPOD_DELETED";
 
 /// For a call. The pool of 20,000 virtual machines takes the longest.
 pub(super) const API_TIMEOUT: Duration = Duration::from_mins(2);

@@ -1,13 +1,35 @@
 //! `ensure: absent`. Nothing that is in use is deleted, also where oned would do it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use onepod_os::format::hexadecimal;
+use sha2::{Digest as _, Sha256};
 
 use super::Argument::Int;
 use super::{Action, Draft, Hold, states};
 use crate::attributes::{Item, get};
-use crate::declaration::parent;
+use crate::declaration::{Declared, parent};
 use crate::state::{Object, REFERENCES};
-use crate::{Kind, State};
+use crate::{Declaration, Kind, State, ranges};
+
+/// Stands for the object at `path`, or for its range from the address `what`, in the record of deletions.
+pub(super) fn digest(path: &str, declared: &Declared, what: &str) -> String {
+    let owner = declared.owner.as_deref().unwrap_or_default();
+    hexadecimal(&Sha256::digest(format!("{path}/{owner}/{what}"))[..6])
+}
+
+/// The record of deletions in which every `ensure: absent` of a file is carried out. The file's Secrets need not exist.
+pub fn deletions(yaml: &str) -> BTreeSet<String> {
+    let mut digests = BTreeSet::new();
+    for ((kind, name), declared) in &Declaration::outline(yaml).objects {
+        let ranges = declared.ranges.iter().filter(|range| range.is_absent);
+        let absent = ranges
+            .map(|range| ranges::label(&range.keys))
+            .chain(declared.is_absent.then_some(""));
+        digests.extend(absent.map(|what| digest(&kind.path(name), declared, what)));
+    }
+    digests
+}
 
 /// `changing` has the paths of the objects that this plan changes, which may end their use of this one.
 pub(super) fn plan(

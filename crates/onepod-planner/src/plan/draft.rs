@@ -2,10 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onepod_os::format::hexadecimal;
-use sha2::{Digest as _, Sha256};
-
-use super::{Action, Argument, Call, Change, Difference, Hold, Options, update};
+use super::{Action, Argument, Call, Change, Difference, Hold, Options, delete, update};
 use crate::attributes::{self, Attributes, Item};
 use crate::declaration::{Declared, Problem};
 use crate::secrets::{HIDDEN, looks_secret};
@@ -207,8 +204,7 @@ impl<'a> Draft<'a> {
 
     /// Stands for the object, or for its range from the address `what`, in the record of deletions.
     pub(super) fn digest(&self, what: &str) -> String {
-        let owner = self.declared.owner.as_deref().unwrap_or_default();
-        hexadecimal(&Sha256::digest(format!("{}/{owner}/{what}", self.change.path))[..6])
+        delete::digest(&self.change.path, self.declared, what)
     }
 
     /// Keeps the record of an `ensure: absent`. A value that was left in must not destroy what somebody has created under the same
@@ -220,7 +216,7 @@ impl<'a> Draft<'a> {
             self.deleted.insert(digest);
         }
         if exists && was_deleted && !self.options.deletes_again {
-            let reason = "it was created after \"ensure: absent\" was carried out: remove that entry, or delete it with `onepod cloud apply`";
+            let reason = "it was created or restored after \"ensure: absent\" was carried out: remove that entry, or delete it with `onepod cloud apply`";
             self.hold(Hold::Manual(reason.to_owned()));
         }
     }

@@ -1,7 +1,7 @@
 //! `onepod secrets`: creates missing Secrets and keys. The chart's Job runs it before install and upgrade.
 //!
 //! An existing key may be the only copy of a password. It changes only where the backup of another cloud is to replace this one, and then
-//! its value stays under another name. Nothing is deleted, and no value is printed.
+//! its value stays under another name. A Secret that is gone is not generated again. Nothing is deleted, and no value is printed.
 
 use std::env;
 use std::process::ExitCode;
@@ -9,19 +9,21 @@ use std::process::ExitCode;
 use onepod_backup::secrets::{KeptSecret, KeptSecrets};
 use onepod_os::paths::Paths;
 
+use self::in_use::Dependents;
 use self::reconcile::Reconciler;
 use self::request::{KeyRequest, Plan};
 use crate::commands::tools::CommandTools;
 use crate::commands::{CommandResult, Failure, print, print_error, usage};
 use crate::kubernetes;
 
+mod in_use;
 mod kind;
 mod reconcile;
 mod request;
 #[cfg(test)]
 mod tests;
 
-/// The backup cannot be restored, and the chart's Job does not try again (`EX_DATAERR`).
+/// The backup cannot be restored or a Secret is gone, and the chart's Job does not try again (`EX_DATAERR`).
 const EXIT_REFUSED: u8 = 65;
 
 /// Arguments of `onepod secrets`.
@@ -38,6 +40,8 @@ pub(crate) struct Args {
     /// Namespace of the Secrets [default: the pod's own]
     #[arg(long, value_name = "NAME")]
     namespace: Option<String>,
+    #[command(flatten)]
+    dependents: Dependents,
 }
 
 pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
@@ -47,6 +51,20 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
     }
     let plan = Plan::new(args.keys, args.labels).map_err(usage)?;
     let mut reconciler = Reconciler::new(kubernetes::configuration().await?, args.namespace, plan.labels)?;
+    // Before any Secret is changed.
+    let lost = reconciler
+        .lost(&plan.secrets, &args.dependents, is_restore)
+        .await?;
+    if !lost.is_empty() {
+        return Err(Failure {
+            code: EXIT_REFUSED,
+            message: format!(
+                "{}. New keys would not fit the data, so none were generated. Create each Secret again from your copy or from a \
+                 running pod: \"If a generated Secret is lost\" in docs/credentials.md",
+                lost.join("; ")
+            ),
+        });
+    }
     let command = is_restore.then(|| CommandTools::new(paths)).transpose()?;
     if let Some(command) = &command
         && let Some(request) = command.settings.restore()

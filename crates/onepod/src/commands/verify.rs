@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use hyper::Uri;
+use hyper::{Method, Uri};
 use one_xmlrpc::{Client, Credentials, Endpoint};
 use onepod_cloud::declared::Source;
 use onepod_settings::Secret;
@@ -15,7 +15,9 @@ use self::checks::{Check, Context};
 use crate::commands::table::{Colour, Table, cell, coloured};
 use crate::commands::terminal::View;
 use crate::commands::tools::oneadmin_password;
-use crate::commands::{CommandResult, print, usage};
+use crate::commands::{CommandResult, print, print_error, usage};
+use crate::kubernetes::RequestError;
+use crate::kubernetes::namespace::{Namespace, own_pod, owner_reference};
 
 mod checks;
 #[cfg(test)]
@@ -50,6 +52,9 @@ pub(crate) struct Args {
     /// How long to retry failed checks, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
+    /// Have Kubernetes delete this pod together with this `ConfigMap`. Helm does not uninstall the pods of its tests
+    #[arg(long, value_name = "NAME", env = "VERIFY_OWNER", hide_env_values = true)]
+    owner: Option<String>,
     #[command(flatten)]
     cloud: Source,
 }
@@ -61,9 +66,26 @@ pub(crate) async fn run(args: Args) -> CommandResult {
              contains it",
         )
     })?;
-    let report = verify(args, password, origin).await.map_err(usage)?;
+    let owner = args.owner.clone();
+    let (report, adopted) = tokio::join!(verify(args, password, origin), adopt(owner));
+    if let Err(error) = adopted {
+        print_error(&format!("this pod will outlast `helm uninstall`: {error}"));
+    }
+    let report = report.map_err(usage)?;
     print(&report.to_string());
     Ok(ExitCode::from(u8::from(!report.passed())))
+}
+
+/// Makes the `ConfigMap` the owner of this pod.
+async fn adopt(owner: Option<String>) -> Result<(), RequestError> {
+    let Some(name) = owner else { return Ok(()) };
+    let namespace = Namespace::own().await?;
+    let owner = namespace.find(&format!("configmaps/{name}")).await?;
+    let patch = serde_json::json!({"metadata": {"ownerReferences": [owner_reference(&owner)]}});
+    namespace
+        .call(Method::PATCH, &own_pod(), Some(&patch))
+        .await
+        .map(drop)
 }
 
 /// Parses the URL of a service, without its path.

@@ -146,7 +146,7 @@ impl ApiServer {
         Some(pod["metadata"]["labels"][label].as_str()?.to_owned())
     }
 
-    fn write(&self, resource: &str, name: &str, mut object: Value) -> Value {
+    pub(crate) fn write(&self, resource: &str, name: &str, mut object: Value) -> Value {
         let mut store = self.store.lock().unwrap();
         store.version += 1;
         object["metadata"]["resourceVersion"] = json!(store.version.to_string());
@@ -263,6 +263,7 @@ async fn patch(
     if change["metadata"]["resourceVersion"] != object["metadata"]["resourceVersion"] {
         return Err(refuse(409, "the object has been modified"));
     }
+    object["metadata"]["annotations"] = change["metadata"]["annotations"].clone();
     for (key, value) in change["data"].as_object().unwrap() {
         object["data"][key] = value.clone();
     }

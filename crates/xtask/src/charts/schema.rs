@@ -134,7 +134,7 @@ impl Builder<'_> {
             }
         }
         if entry.default.is_null() {
-            allow_null(&mut schema);
+            allow_null(&mut schema, &entry.default);
         }
         schema
     }
@@ -194,18 +194,30 @@ fn items_type(items: &[Value]) -> Option<&'static str> {
         .then_some(first)
 }
 
-fn allow_null(schema: &mut Value) {
-    match schema.get("type") {
-        Some(Value::String(kind)) => schema["type"] = json!([kind, "null"]),
-        Some(Value::Array(kinds)) => {
-            let mut kinds = kinds.clone();
-            kinds.push(json!("null"));
-            schema["type"] = json!(kinds);
-        }
-        _ => {}
+/// Allows null for a value, and for whatever its default contains. Helm removes a null together with the default that it overrides, but
+/// `--reuse-values` passes it on to the next upgrade, where no default is left.
+pub(super) fn allow_null(schema: &mut Value, default: &Value) {
+    if let Some(kind) = schema.get_mut("type").filter(|kind| kind.is_string()) {
+        *kind = json!([kind]);
     }
-    if let Some(words) = schema.get_mut("enum").and_then(Value::as_array_mut) {
-        words.push(Value::Null);
+    for (field, null) in [("type", json!("null")), ("enum", Value::Null)] {
+        let list = schema.get_mut(field).and_then(Value::as_array_mut);
+        if let Some(list) = list.filter(|list| !list.contains(&null)) {
+            list.push(null);
+        }
+    }
+    for (name, inner) in default.as_object().into_iter().flatten() {
+        let is_named = schema
+            .get("properties")
+            .is_some_and(|properties| properties.get(name).is_some());
+        let place = if is_named {
+            schema["properties"].get_mut(name)
+        } else {
+            schema.get_mut("additionalProperties")
+        };
+        if let Some(place) = place.filter(|place| place.is_object()) {
+            allow_null(place, inner);
+        }
     }
 }
 

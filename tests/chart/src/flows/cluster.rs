@@ -61,7 +61,7 @@ pub fn endpoint(place: Place, objects: &[Object]) -> Result<Endpoint, Error> {
         Place::Drill => find("CronJob", "drill").or_else(|_| find("Job", "drill"))?,
         Place::Verify => find("Pod", "verify")?,
         Place::Quiesce => find("Job", "verify")?,
-        Place::Preflight => find("Job", "preflight")?,
+        Place::Preflight | Place::Trial => find("Job", "preflight")?,
         Place::OperatorDatabase => {
             // The operator labels its pods by the name of the resource (mariadb-operator, `pkg/builder/labels`).
             let resource = find("MariaDB", "")?;
@@ -89,10 +89,10 @@ pub fn endpoint(place: Place, objects: &[Object]) -> Result<Endpoint, Error> {
         .flatten()
         .filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
     // A pod always reaches itself, but not if the connection leaves it for a Service.
-    let name = if place == Place::OwnService {
-        "behind-service"
-    } else {
-        object.name()
+    let name = match place {
+        Place::OwnService => "behind-service",
+        Place::Trial => "trial",
+        _ => object.name(),
     };
     Ok(pod(
         name,

@@ -13,6 +13,7 @@ pub enum Place {
     Verify,
     Quiesce,
     Preflight,
+    Trial,
     OwnNode,
     Neighbour,
     OtherFrontEnd,
@@ -42,7 +43,7 @@ pub enum Place {
 }
 
 /// Names of the places in messages.
-const TITLES: [(Place, &str); 35] = [
+const TITLES: [(Place, &str); 36] = [
     (Place::FrontEnd, "front-end"),
     (Place::OwnService, "front-end behind its own Service"),
     (Place::Database, "database"),
@@ -52,6 +53,7 @@ const TITLES: [(Place, &str); 35] = [
     (Place::Verify, "`helm test`"),
     (Place::Quiesce, "Job before upgrades"),
     (Place::Preflight, "preflight"),
+    (Place::Trial, "trial pod of the preflight"),
     (Place::OwnNode, "the pod's node"),
     (Place::Neighbour, "other pod in the namespace"),
     (Place::OtherFrontEnd, "front-end of another release"),

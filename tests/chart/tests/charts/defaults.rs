@@ -61,8 +61,10 @@ fn objects_keep_their_names() {
     }
     let expected = "
         ConfigMap/opennebula
+        ConfigMap/opennebula-preflight
         ConfigMap/opennebula-preflight-…
         Job/opennebula-preflight
+        Job/opennebula-preflight-rollback
         Job/opennebula-quiesce
         Job/opennebula-secrets-…
         NetworkPolicy/opennebula
@@ -76,8 +78,12 @@ fn objects_keep_their_names() {
         Pod/opennebula-verify
         PodDisruptionBudget/opennebula
         PodDisruptionBudget/opennebula-mariadb
+        Role/opennebula-preflight
         Role/opennebula-secrets
+        Role/opennebula-verify
+        RoleBinding/opennebula-preflight
         RoleBinding/opennebula-secrets
+        RoleBinding/opennebula-verify
         Service/opennebula-api
         Service/opennebula-fireedge
         Service/opennebula-headless
@@ -89,7 +95,9 @@ fn objects_keep_their_names() {
         Service/opennebula-onegate
         Service/opennebula-ssh
         ServiceAccount/opennebula
+        ServiceAccount/opennebula-preflight
         ServiceAccount/opennebula-secrets
+        ServiceAccount/opennebula-verify
         StatefulSet/opennebula
         StatefulSet/opennebula-mariadb
     ";

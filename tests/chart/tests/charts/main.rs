@@ -33,6 +33,7 @@ mod secrets;
 mod settings;
 mod spelling;
 mod standby;
+mod text;
 mod validation;
 
 use std::fs;

@@ -24,8 +24,8 @@ static PODS: LazyLock<Vec<Object>> = LazyLock::new(|| {
 
 #[test]
 fn every_pod_passes_the_restricted_standard() {
-    // Front-end, database, three Jobs and test; no database with an external one.
-    assert_eq!(PODS.len(), 6 + 6 + 5 + 6 + 6);
+    // Front-end, database, four Jobs and test; no database with an external one.
+    assert_eq!(PODS.len(), 7 + 7 + 6 + 7 + 7);
     for object in &*PODS {
         assert_eq!(
             violations(object.pod().unwrap()),
@@ -37,7 +37,7 @@ fn every_pod_passes_the_restricted_standard() {
 }
 
 #[test]
-fn every_root_file_system_is_read_only_and_only_the_job_has_a_token() {
+fn every_root_file_system_is_read_only_and_only_pods_with_a_role_have_a_token() {
     for object in &*PODS {
         let (name, pod) = (object.name(), object.pod().unwrap());
         for container in object.containers() {
@@ -49,7 +49,9 @@ fn every_root_file_system_is_read_only_and_only_the_job_has_a_token() {
         }
         assert_eq!(
             pod["automountServiceAccountToken"],
-            name.contains("-secrets-"),
+            ["-secrets-", "-preflight", "-verify"]
+                .iter()
+                .any(|part| name.contains(part)),
             "{name}"
         );
         assert_eq!(pod["enableServiceLinks"], false, "{name}");
@@ -274,7 +276,7 @@ fn every_job_is_configurable_alike() {
         .iter()
         .filter(|object| object.pod().is_some() && object.kind() != "StatefulSet")
         .collect();
-    assert_eq!(jobs.len(), 6);
+    assert_eq!(jobs.len(), 7);
     for job in jobs {
         let places = [
             "/spec/jobTemplate/spec/template/metadata",

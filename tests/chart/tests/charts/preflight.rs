@@ -29,7 +29,7 @@ fn it_reads_the_new_settings_from_copies() {
             .unwrap();
         assert_eq!(
             copy.text("/metadata/annotations/helm.sh~1hook"),
-            "pre-install,pre-upgrade"
+            "pre-install,pre-upgrade,pre-rollback"
         );
         assert!(pod.contains(copy.name()), "{name}: {pod}");
     }
@@ -41,6 +41,31 @@ fn it_reads_the_new_settings_from_copies() {
         );
     }
     assert!(!pod.contains("persistentVolumeClaim"), "{pod}");
+}
+
+#[test]
+fn it_gets_both_statefulsets_as_they_will_be_installed() {
+    let objects = render(&json!({"mariadb": {"podAnnotations": {"a": "{{ .Release.Name }}"}}}));
+    let file = find(&objects, "ConfigMap", "opennebula-preflight").text("/data/release.json");
+    let release: Value = serde_json::from_str(file).unwrap();
+    for (field, name) in [("frontEnd", "opennebula"), ("database", "opennebula-mariadb")] {
+        assert_eq!(&release[field], find(&objects, "StatefulSet", name).value());
+        assert!(items(&release["created"]).contains(&json!(format!("{name}-data"))));
+    }
+    let rollback = find(&objects, "Job", "opennebula-preflight-rollback");
+    assert_eq!(
+        rollback.text("/metadata/annotations/helm.sh~1hook"),
+        "pre-rollback"
+    );
+    assert_eq!(rollback.pod().unwrap(), job(&objects));
+}
+
+#[test]
+fn a_release_with_its_own_secrets_can_do_without_roles() {
+    let mine = json!({"existingSecret": "mine"});
+    let objects = render(&json!({"jobs": {"rbac": false}, "opennebula": mine, "mariadb": {"auth": mine}}));
+    assert_eq!(of_kind(&objects, "Role").count(), 0);
+    assert_eq!(job(&objects)["automountServiceAccountToken"], false);
 }
 
 #[test]

@@ -231,10 +231,13 @@ fn the_job_creates_missing_keys_with_minimal_rights() {
             {"apiGroups": [""], "resources": ["secrets"], "verbs": ["create"]},
             {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "patch"], "resourceNames": secrets},
         ]);
-        assert_eq!(
-            find(&objects, "Role", "opennebula-secrets").at("/rules"),
-            &rules,
-            "{values}"
+        let (of_secrets, others) =
+            items(find(&objects, "Role", "opennebula-secrets").at("/rules")).split_at(2);
+        assert_eq!(json!(of_secrets), rules, "{values}");
+        assert!(
+            others
+                .iter()
+                .all(|rule| rule["verbs"] == json!(["get"]) && rule["resourceNames"].is_array())
         );
     }
 }
@@ -263,7 +266,7 @@ fn the_job_is_a_hook_that_runs_first_and_leaves_nothing() {
     }
     for hook in [true, false] {
         let job = job(&json!({"secretsJob": {"hook": hook}}));
-        assert_eq!(job.at("/spec/activeDeadlineSeconds"), 600);
+        assert_eq!(job.at("/spec/activeDeadlineSeconds"), 480);
         assert_eq!(job.at("/spec/ttlSecondsAfterFinished").is_null(), !hook);
     }
 }

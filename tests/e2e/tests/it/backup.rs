@@ -112,7 +112,7 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
         clone.create_namespace()?;
         clone.create::<Secret>(storage.keys.clone())?;
         shell.namespace.clone_from(&clone.namespace);
-        let output = shell.play(PAGE, "## Restore a clone").and_then(|()| {
+        let output = shell.play(PAGE, "## Restore a clone").and_then(|_| {
             shell.run("kubectl --namespace clone exec opennebula-0 -- sh -c 'onepod backup now && onepod status && cat ~/.ssh/*.pub'")
         });
         shell.namespace.clone_from(&release.cluster.namespace);
@@ -157,7 +157,7 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
     })?;
     release.step("adopt the backups", |_| {
         shell.variables = vec![("INSTALLATION", original.as_str().context("no id")?.to_owned())];
-        shell.play(PAGE, "## Adopt the backups of the original")
+        shell.play(PAGE, "## Adopt the backups of the original").map(drop)
     })
 }
 

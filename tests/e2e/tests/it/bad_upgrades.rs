@@ -1,85 +1,156 @@
-//! Upgrades with values that would keep the front-end from starting, while a client writes. Then one with the values of addons.
+//! Upgrades and rollbacks with values that would keep a pod from starting, while a client writes. Then valid ones where there is no room.
 
+use std::env;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::cluster::until;
 use crate::release::{FRONT_END, Release, scenario};
+use crate::shell::Shell;
 use crate::writer::Writer;
 
 /// The port of the API's Service on every node.
 const API: u16 = 30735;
 const LOGO: &str = "/usr/lib/one/fireedge/dist/client/assets/images/logos/mine.png";
 
+/// A row of `bad_upgrades.yaml`.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Case {
+    values: Value,
+    words: String,
+    long: bool,
+    event: bool,
+}
+
 #[scenario]
 fn bad_upgrades(release: &mut Release) -> Result<()> {
     release.step("install", |release| {
         release.install_with_vm(&json!({"service": {"api": {"type": "NodePort", "nodePort": API}}}))
     })?;
-    release.step("bad upgrades while a client writes", refuse_all)?;
+    release.step("bad upgrades while a client writes", |release| {
+        refuse_all(release, API, false)
+    })?;
     release.step("the database stalls", stall)?;
     release.step("a good upgrade", addons)
 }
 
-fn refuse_all(release: &mut Release) -> Result<()> {
-    let data = json!({"ssh-privatekey": "no key", "password": "saved-on-windows\r\n", "root-password": "another-one"});
-    release
-        .cluster
-        .create::<Secret>(json!({"metadata": {"name": "mine"}, "stringData": data}))?;
-    let backup = |name: &str, value: Value| json!({"backup": {"repository": "/backup", "volume": {"emptyDir": {}}, name: value}});
-    let key = json!({"secretKeyRef": {"name": "mine", "key": "ssh-privatekey"}});
-    let (before, writer) = (release.running()?, Writer::start(release, API)?);
-    for (values, words) in [
-        (backup("schedule", json!("0 25 * * *")), "is not a valid schedule"),
-        (backup("include", json!(["images"])), "cannot be included"),
-        (
-            json!({"config": {"oned": {"MONITORING_INTERVAL_DATASTORE": "long"}}}),
-            "MONITORING_INTERVAL_DATASTORE must be a whole number",
-        ),
-        (
-            json!({"config": {"oned": {"VM_MAD[NAME=kvm]/EXECUTABLE": "one_vmm_exe"}}}),
-            "which is not in /usr/lib/one/mads",
-        ),
-        (
-            json!({"serviceAccount": {"create": false, "name": "mien"}}),
-            "there is no such ServiceAccount",
-        ),
-        (
-            json!({"config": {"oned": {"AUTH_MAD/AUTHN-": "server_cipher"}}}),
-            "must contain server_cipher",
-        ),
-        (
-            json!({"ssh": {"knownHosts": "kvm-1"}}),
-            "not a valid line of a known_hosts file",
-        ),
-        (
-            json!({"ssh": {"existingSecret": "mine"}}),
-            "not a whole private key",
-        ),
-        (
-            json!({"ssh": {"existingSecret": "mien"}}),
-            "the key ssh-privatekey of Secret mien",
-        ),
-        (json!({"extraCAs": [key]}), "must hold only certificates"),
-        (
-            json!({"files": {"/etc/one/auth/ldap_auth.conf": {"content": "a: ["}}}),
-            "is not the expected YAML",
-        ),
-        (
-            json!({"mariadb": {"auth": {"existingSecret": "mine"}}}),
-            "has a carriage return",
-        ),
+/// All cases, with one front-end and with two, and with both Helms.
+#[test]
+#[cfg_attr(
+    not(all(cluster, helm3, long)),
+    ignore = "needs TEST_CLUSTER, TEST_HELM3 and TEST_LONG: `cargo xtask e2e series_of_upgrades` prepares them"
+)]
+fn series_of_upgrades() -> Result<()> {
+    const PORT: u16 = 30745;
+    for (replicas, helm) in [
+        (1, "TEST_HELM"),
+        (2, "TEST_HELM3"),
+        (1, "TEST_HELM3"),
+        (2, "TEST_HELM"),
     ] {
+        scenario(series_of_upgrades, |release| {
+            release.helm.program = env::var_os(helm).context(helm)?.into();
+            let service = json!({"api": {"type": "NodePort", "nodePort": PORT}});
+            release.install_with_vm(
+                &json!({"replicas": replicas, "persistence": {"enabled": replicas == 1}, "service": service}),
+            )?;
+            release.step(&format!("{replicas} replicas, {helm}"), |release| {
+                refuse_all(release, PORT, true)
+            })?;
+            release.step("a full node and a quota", |release| {
+                without_room(release, replicas)
+            })
+        })?;
+    }
+    Ok(())
+}
+
+fn refuse_all(release: &mut Release, port: u16, is_long: bool) -> Result<()> {
+    let mine = json!({"ssh-privatekey": "no key", "password": "saved-on-windows\r\n", "root-password": "another-one"});
+    let wrong = json!({"password": "of-another-server", "root-password": "another-one"});
+    for (name, data) in [("mine", mine), ("wrong-db", wrong)] {
+        release
+            .cluster
+            .create::<Secret>(json!({"metadata": {"name": name}, "stringData": data}))?;
+    }
+    let mut cases: Vec<Case> = serde_saphyr::from_str(include_str!("bad_upgrades.yaml"))?;
+    cases.retain(|case| is_long || !case.long);
+    let (shell, before, writer) = (
+        Shell::new(release)?,
+        release.running()?,
+        Writer::start(release, port)?,
+    );
+    let mut errors = Vec::new();
+    for case in &cases {
         // Helm prints the log of the Job.
-        release.refuses(&values, &[words])?;
+        let words = if case.event { "hooks failed" } else { &case.words };
+        if let Err(error) = release.refuses(&case.values, &[words]) {
+            errors.push(format!("{}: {error:#}", case.values));
+        }
+        if case.event {
+            let events = shell.play(include_str!("../../../../docs/upgrading.md"), "## If Helm waits")?;
+            ensure!(events.contains(&case.words), "{events}");
+        }
+    }
+    ensure!(errors.is_empty(), "{}", errors.join("\n"));
+    for case in cases
+        .iter()
+        .filter(|case| case.words.contains("schedule") || is_long && case.words.contains("memory"))
+    {
+        release.refuses(&case.values, &[&case.words])?;
+        release.upgrade(&json!({}))?;
+        let Err(error) = release.helm.rollback() else {
+            bail!("the rollback to {} is accepted", case.values);
+        };
+        ensure!(format!("{error:#}").contains(&case.words), "{error:#}");
+        shell.play(
+            include_str!("../../../../docs/rollback.md"),
+            "## After a refused rollback",
+        )?;
     }
     let writes = writer.finish()?;
-    println!("{writes}");
+    println!("{} bad upgrades: {writes}", cases.len());
     ensure!(writes.failed == 0, "{writes}");
     release.expect_undisturbed(&before)
+}
+
+/// An upgrade passes although no second front-end would fit beside the running one, unless it asks for more than there is. The node is
+/// full of a resource of its own, which other scenarios do not need.
+fn without_room(release: &mut Release, replicas: u32) -> Result<()> {
+    let shell = Shell::new(release)?;
+    let node = release
+        .front_end()?
+        .spec
+        .and_then(|spec| spec.node_name)
+        .context("no node")?;
+    let capacity = json!({"status": {"capacity": {"example.org/seat": replicas}}});
+    shell.run(&format!(
+        "kubectl patch node {node} --subresource status --patch '{capacity}'"
+    ))?;
+    let resources = |seats: u32, memory: &str| json!({"resources": {"limits": {"example.org/seat": seats}, "requests": {"memory": memory}}});
+    let upgrade = |release: &mut Release, values: &Value| {
+        release.upgrade(values)?;
+        shell.run("kubectl --namespace it rollout status statefulset/opennebula-mariadb statefulset/opennebula --timeout 5m")?;
+        release.wait_ready()
+    };
+    upgrade(release, &resources(1, "768Mi"))?;
+    release.refuses(&resources(2, "768Mi"), &["Insufficient example.org/seat"])?;
+    // The front-ends, the database, and the pod of one Job.
+    let memory = replicas * 768 + 256 + replicas * 32 + 32;
+    shell.run(&format!(
+        "kubectl --namespace it create quota tight --hard requests.memory={memory}Mi"
+    ))?;
+    release.refuses(&resources(1, "1Gi"), &["exceeded quota"])?;
+    upgrade(
+        release,
+        &json!({"debug": true, "mariadb": {"options": {"max-connections": 201}}}),
+    )?;
+    release.check_vm()
 }
 
 /// The pod is not ready meanwhile, and clients must not wait much longer than the stall for its Service to return.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use k8s_openapi::api::core::v1::Secret;
 use serde_json::{Value, json};
 
 use crate::cluster::until;
@@ -33,8 +34,19 @@ pub(crate) fn steps(release: &mut Release) -> Result<()> {
     )?;
     release.step("plan and export", |_| {
         shell.play(PAGE, "## Preview a change, and find drift")?;
-        shell.play(PAGE, "## Start from an existing cloud")
+        shell.play(PAGE, "## Start from an existing cloud").map(drop)
     })?;
+    release.step(
+        "a Secret that the running cloud lacks too blocks no upgrade",
+        |release| {
+            let data = release.cluster.get::<Secret>("opennebula-cloud")?.data;
+            release.cluster.delete::<Secret>("opennebula-cloud")?;
+            release.helm.upgrade_with(&json!({}), &["--reuse-values"])?;
+            release
+                .cluster
+                .create::<Secret>(json!({"metadata": {"name": "opennebula-cloud"}, "data": data}))
+        },
+    )?;
     release.step("bad values change nothing", |release| {
         let user = |user: Value| json!({"cloud": {"users": {"bob": user}}});
         let password = json!({"secretKeyRef": {"name": "opennebula-cloud", "key": "bob"}});

@@ -1,15 +1,21 @@
-//! The chart without Helm's hooks, rendered and applied as Argo CD and Flux do.
+//! The chart without Helm's hooks, rendered and applied as Argo CD and Flux do, and what such tools may do to a release.
 
+use std::fmt::Write as _;
 use std::fs;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
+use support::wait::GiveUp;
 
 use crate::apply::{apply, dry_run};
+use crate::cluster::until;
 use crate::install::secret_data;
 use crate::needs::Need;
 use crate::release::{Release, scenario};
+use crate::shell::Shell;
 
 #[scenario]
 fn gitops(release: &mut Release) -> Result<()> {
@@ -45,6 +51,79 @@ fn gitops(release: &mut Release) -> Result<()> {
             release.front_end()?.metadata.uid == pod,
             "the pod was replaced without a change"
         );
+        Ok(())
+    })
+}
+
+/// A Secret is pruned, and put back by the commands of the page. Values with nulls survive `--reuse-values`, and the test's pod does not
+/// survive the release.
+#[scenario]
+fn pruned_secrets(release: &mut Release) -> Result<()> {
+    let nulls = json!({"nodeSelector": {"kubernetes.io/arch": null}, "resources": {"requests": {"cpu": null}}, "log": {"level": null}});
+    release.step("install", |release| release.install(&nulls))?;
+    release.step("no new keys", |release| {
+        let (before, shell) = (secret_data(&release.cluster.secrets()?), Shell::new(release)?);
+        let pod = release.front_end()?;
+        shell.run("kubectl --namespace it delete secret --selector app.kubernetes.io/instance=opennebula")?;
+        release.refuses(
+            &json!({}),
+            &["Secret opennebula is gone", "Secret opennebula-mariadb is gone"],
+        )?;
+        shell.play(
+            include_str!("../../../../docs/credentials.md"),
+            "## If a generated Secret is lost",
+        )?;
+        release.helm.upgrade_with(&json!({}), &["--reuse-values"])?;
+        ensure!(
+            secret_data(&release.cluster.secrets()?) == before,
+            "a Secret changed"
+        );
+        release.expect_same_container(&pod)
+    })?;
+    release.step("the test's pod is uninstalled", |release| {
+        release.helm.test()?;
+        release.helm.uninstall()?;
+        until("its deletion", Duration::from_mins(1), || {
+            ensure!(
+                release.cluster.find::<Pod>("opennebula-verify")?.is_none(),
+                "it exists"
+            );
+            Ok(())
+        })
+    })
+}
+
+/// The preflight accepts every block of values in docs/.
+#[scenario]
+fn documented_values(release: &mut Release) -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    for (number, (page, values)) in chart_tests::examples::documented()?.into_iter().enumerate() {
+        release.step(&page, |release| {
+            let name = format!("example-{number}");
+            // The cluster has no other images, nodes or accounts than the chart's defaults.
+            let here = json!({"fullnameOverride": name, "image": null, "global": null, "nodeSelector": null, "jobs": {"serviceAccountName": ""}});
+            let mut arguments = String::new();
+            for (index, text) in values.iter().chain([&here.to_string()]).enumerate() {
+                let file = folder.path().join(format!("{index}.yaml"));
+                fs::write(&file, text)?;
+                write!(arguments, " --values {}", file.display())?;
+            }
+            let mut manifests = Shell::new(release)?.run(&format!("helm --namespace it template opennebula $CHART {arguments}"))?;
+            manifests = manifests.split("\n---\n").filter(|object| object.contains("templates/preflight.yaml") && !object.contains("-rollback\"")).collect::<Vec<_>>().join("\n---\n");
+            apply(&release.cluster, &manifests).map(drop)
+        })?;
+    }
+    until("the end of all Jobs", Duration::from_mins(5), || {
+        let jobs = release.cluster.list::<Job>()?;
+        ensure!(jobs.len() >= 14, "only {} Jobs", jobs.len());
+        for job in jobs {
+            let status = job.status.unwrap_or_default();
+            ensure!(
+                status.failed.is_none(),
+                GiveUp(format!("{:?} has failed", job.metadata.name))
+            );
+            ensure!(status.succeeded.is_some(), "{:?} runs", job.metadata.name);
+        }
         Ok(())
     })
 }

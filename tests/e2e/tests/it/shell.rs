@@ -75,24 +75,21 @@ impl Shell {
         Ok(bash)
     }
 
-    /// Writes the files and runs the commands of a section.
-    pub(crate) fn play(&self, page: &str, heading: &str) -> Result<()> {
-        let mut commands = 0;
+    /// Writes the files and runs the commands of a section; returns their output.
+    pub(crate) fn play(&self, page: &str, heading: &str) -> Result<String> {
+        let mut outputs = Vec::new();
         for (language, text) in blocks(page, heading)? {
             match (
                 language,
                 text.lines().next().and_then(|line| line.strip_prefix("# ")),
             ) {
                 ("yaml", Some(file)) => fs::write(self.directory.path().join(file), &text)?,
-                ("", _) => {
-                    self.run(&text).with_context(|| text.clone())?;
-                    commands += 1;
-                }
+                ("", _) => outputs.push(self.run(&text).with_context(|| text.clone())?),
                 _ => {}
             }
         }
-        ensure!(commands > 0, "{heading} has no commands");
-        Ok(())
+        ensure!(!outputs.is_empty(), "{heading} has no commands");
+        Ok(outputs.concat())
     }
 }
 

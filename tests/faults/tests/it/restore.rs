@@ -23,7 +23,7 @@ use crate::repository::{RESTIC, kill_half_way};
 fn a_request_counts_once(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
     let front_end = bed.start_with_data()?;
-    back_up(&front_end)?;
+    let backup = back_up(&front_end)?;
     bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
     bed.pod.set("ONEPOD_RESTORE_TOKEN", "first");
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "0badc0de");
@@ -40,13 +40,24 @@ fn a_request_counts_once(bed: &mut TestBed) -> Result<()> {
         "it was not restored"
     );
     bed.pod.set("ONEPOD_RESTORE_TOKEN", "second");
-    let mut front_end = restart(bed, front_end)?;
+    let front_end = restart(bed, front_end)?;
     ensure!(
         notes(&front_end)?.contains("the database that was replaced"),
         "a new token does not restore"
     );
     // `restart` fails without this from now on.
     bed.create_data()?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &backup);
+    let front_end = restart(bed, front_end)?;
+    ensure!(
+        notes(&front_end)?.contains("has served for another backup"),
+        "it is ignored in silence"
+    );
+    let mut front_end = restart(bed, front_end)?;
+    ensure!(
+        notes(&front_end)?.is_empty(),
+        "a value that was left in warns at every start"
+    );
     front_end.stop()?;
     drop(front_end);
 

@@ -21,8 +21,16 @@ values.yaml, under "cleared": lists, maps and optional keys of a Secret, which n
 {{- if and (kindIs "invalid" $value) (not (kindIs "invalid" $default)) -}}
 {{- $empty := ternary dict (ternary list "" (kindIs "slice" $default)) (kindIs "map" $default) -}}
 {{- $_ := set $.values $name (ternary $empty (deepCopy $default) (has $path $.cleared)) -}}
-{{- else if and (kindIs "map" $default) (kindIs "map" $value) (not (has $path $.cleared)) -}}
-{{- include "mariadb.fill" (dict "values" $value "defaults" $default "cleared" $.cleared "path" (printf "%s." $path)) -}}
+{{- else if and (kindIs "map" $default) (kindIs "map" $value) -}}
+{{- include (ternary "mariadb.dropNulls" "mariadb.fill" (has $path $.cleared)) (dict "values" $value "defaults" $default "cleared" $.cleared "path" (printf "%s." $path)) -}}
 {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Removes the nulls that Helm has left in a map with defaults, as it does with --reuse-values. Call with a dict: values, defaults. */}}
+{{- define "mariadb.dropNulls" -}}
+{{- range $name, $value := and .defaults .values -}}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $.values $name }}{{ end -}}
+{{- if kindIs "map" $value }}{{ include "mariadb.dropNulls" (dict "values" $value "defaults" (get $.defaults $name | default dict)) }}{{ end -}}
 {{- end -}}
 {{- end -}}

@@ -9,15 +9,17 @@ use std::time::Duration;
 use hyper::Request;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret as Object;
-use kube::Config;
 use kube::api::{GetParams, Patch, PatchParams, PostParams};
 use kube::core::Resource as _;
+use kube::{Config, ResourceExt as _};
 use onepod_backup::secrets::KeptSecrets;
 use onepod_os::files;
 use onepod_settings::Secret;
 use serde_json::json;
 
+use super::in_use::Dependents;
 use super::kind::{self, Kind, Source};
+use crate::kubernetes::namespace::Namespace;
 use crate::kubernetes::{self, REQUEST_TIMEOUT, RequestError, Target, is_outage, refusal};
 
 const MAX_CONFLICTS: u32 = 10;
@@ -27,6 +29,14 @@ const MAX_CONFLICTS: u32 = 10;
 const MAX_OUTAGE_RETRIES: u32 = 8;
 
 const MAX_PAUSE: Duration = Duration::from_secs(4);
+
+/// With label tracking, Argo CD takes a Secret with the release's labels for a part of the application, and prunes it because no manifest
+/// has it. Flux deletes only what it has applied.
+const PROTECTION: [(&str, &str); 3] = [
+    ("argocd.argoproj.io/sync-options", "Prune=false"),
+    ("argocd.argoproj.io/sync-options", "Delete=false"),
+    ("argocd.argoproj.io/compare-options", "IgnoreExtraneous"),
+];
 
 /// Completes the Secrets of one namespace.
 pub(super) struct Reconciler {
@@ -83,6 +93,30 @@ impl Reconciler {
     ) -> Result<String, String> {
         self.retry(name, async |target| self.attempt(target, keys).await)
             .await
+    }
+
+    /// Names each Secret that is missing although a pod or a volume has used it. A restore takes those of OpenNebula from the backup.
+    pub(super) async fn lost(
+        &self,
+        secrets: &BTreeMap<String, BTreeMap<String, Source>>,
+        dependents: &Dependents,
+        is_restore: bool,
+    ) -> Result<Vec<String>, RequestError> {
+        let namespace = Namespace {
+            client: self.client.clone(),
+            name: self.namespace.clone(),
+        };
+        let mut lost = Vec::new();
+        for (name, keys) in secrets {
+            let is_in_backup = is_restore && keys.values().any(|source| source.kept.is_some());
+            if !is_in_backup
+                && let Some(dependent) = dependents.find(name, &namespace).await?
+                && namespace.find(&format!("secrets/{name}")).await?.is_null()
+            {
+                lost.push(format!("Secret {name} is gone, but {dependent} exists"));
+            }
+        }
+        Ok(lost)
     }
 
     /// The value of a key, if it exists.
@@ -149,13 +183,14 @@ impl Reconciler {
     }
 
     async fn create(&self, target: &Target, keys: &BTreeMap<String, Source>) -> Result<String, AttemptError> {
+        // Helm does not own the Secret; the annotation tells people and tools to keep it on uninstall.
+        let keep = BTreeMap::from([("helm.sh/resource-policy".to_owned(), "keep".to_owned())]);
         let object = json!({
             "type": "Opaque",
             "metadata": {
                 "name": target.name,
                 "labels": self.labels,
-                // Helm does not own the Secret; the annotation tells people and tools to keep it on uninstall.
-                "annotations": {"helm.sh/resource-policy": "keep"},
+                "annotations": protected(&keep),
             },
             "data": self.values(target, keys, None).await?,
         });
@@ -184,7 +219,11 @@ impl Reconciler {
             }
         }
         if missing.is_empty() {
-            return Ok("complete".to_owned());
+            if protected(object.annotations()) == *object.annotations() {
+                return Ok("complete".to_owned());
+            }
+            self.patch(target, object, data).await?;
+            return Ok("complete, and now protected from pruning".to_owned());
         }
         if missing.values().any(|source| source.kind == Kind::TlsKey) {
             // The certificate of a key that is gone.
@@ -210,14 +249,24 @@ impl Reconciler {
             )
         };
         data.extend(self.values(target, &missing, tls_key).await?);
+        self.patch(target, object, data).await?;
+        Ok(change)
+    }
+
+    /// Adds keys, and the protection that Secrets of earlier releases lack.
+    async fn patch(
+        &self,
+        target: &Target,
+        object: &Object,
+        data: BTreeMap<String, ByteString>,
+    ) -> Result<Object, AttemptError> {
         // With `resourceVersion` the API server refuses the patch (409) if another client wrote in between.
         let patch = Patch::Merge(json!({
-            "metadata": {"resourceVersion": object.metadata.resource_version},
+            "metadata": {"resourceVersion": object.metadata.resource_version, "annotations": protected(object.annotations())},
             "data": data,
         }));
         let request = self.requests.patch(&target.name, &PatchParams::default(), &patch);
-        self.send("patch", target, request).await?;
-        Ok(change)
+        self.send("patch", target, request).await
     }
 
     /// The values of missing keys. `tls_key` is the Secret's key of the kind `tls-key`, if it has one.
@@ -284,6 +333,18 @@ impl Reconciler {
             }
         })
     }
+}
+
+/// The annotations with [`PROTECTION`]. Argo CD's options are lists, whose other items stay.
+fn protected(annotations: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let mut all = annotations.clone();
+    for (name, option) in PROTECTION {
+        let options = all.entry(name.to_owned()).or_default();
+        if !options.split(',').any(|given| given.trim() == option) {
+            options.extend([if options.is_empty() { "" } else { "," }, option]);
+        }
+    }
+    all
 }
 
 fn names<'a>(keys: impl ExactSizeIterator<Item = &'a String>) -> String {

@@ -57,7 +57,11 @@ async fn creates_missing_secrets_once() {
     let made = server.secret("opennebula");
     assert_eq!(made["type"], "Opaque");
     assert_eq!(made["metadata"]["labels"], json!({"part-of": "opennebula"}));
-    let annotations = json!({"helm.sh/resource-policy": "keep"});
+    let annotations = json!({
+        "helm.sh/resource-policy": "keep",
+        "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+        "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+    });
     assert_eq!(made["metadata"]["annotations"], annotations);
     assert_eq!(server.value("opennebula", "oneadmin-password").len(), 32);
     assert_eq!(server.value("opennebula", "one-key").len(), 64);
@@ -75,6 +79,63 @@ async fn creates_missing_secrets_once() {
             "GET /api/v1/namespaces/cloud/secrets/opennebula-mariadb"
         ]
     );
+}
+
+#[tokio::test]
+async fn protects_the_secret_of_an_earlier_release() {
+    const OPTIONS: &str = "argocd.argoproj.io/sync-options";
+    let server = ApiServer::start().await;
+    let secret =
+        json!({"metadata": {"annotations": {OPTIONS: "Replace=true"}}, "data": {"one-key": "a2VwdA=="}});
+    server.write("secrets", "opennebula", secret);
+    assert_eq!(
+        lines(&server, ONE_KEY).await,
+        ["opennebula: complete, and now protected from pruning"]
+    );
+    assert_eq!(
+        server.secret("opennebula")["metadata"]["annotations"][OPTIONS],
+        "Replace=true,Prune=false,Delete=false"
+    );
+    assert_eq!(server.value("opennebula", "one-key"), "kept");
+}
+
+#[tokio::test]
+async fn a_secret_is_lost_only_if_something_has_used_it() {
+    let server = ApiServer::start().await;
+    let reconciler = Reconciler::new(config(&server.url()), None, [].into()).unwrap();
+    let plan = Plan::new(vec![request::key("one/key=hex64:one-key").unwrap()], Vec::new()).unwrap();
+    let pod = |secret: &str| json!({"volumes": [{"projected": {"sources": [{"secret": {"name": secret}}]}}]});
+    // With an age, the objects were created together with the Job.
+    for (spec, phase, dependent_age, is_restore, is_lost) in [
+        (json!({}), "Bound", 0, false, true),
+        (json!({}), "Bound", 0, true, false),
+        (json!({}), "Bound", 600, false, false),
+        (json!({}), "Pending", 0, false, false),
+        (pod("one"), "Pending", 0, false, true),
+        (pod("one"), "Pending", 600, false, false),
+        (pod("one"), "Running", 600, false, true),
+        (pod("other"), "Running", 0, false, false),
+    ] {
+        let object = json!({"metadata": {"creationTimestamp": jiff::Timestamp::now()}, "spec": spec, "status": {"phase": phase}});
+        server.write("things", "it", object.clone());
+        let objects = vec![("one".to_owned(), "things/it".to_owned())];
+        let lost = reconciler
+            .lost(
+                &plan.secrets,
+                &Dependents {
+                    objects,
+                    dependent_age,
+                },
+                is_restore,
+            )
+            .await
+            .unwrap();
+        assert_eq!(
+            lost == ["Secret one is gone, but things/it exists"],
+            is_lost,
+            "{object} {dependent_age}"
+        );
+    }
 }
 
 #[tokio::test]
@@ -138,11 +199,14 @@ async fn keeps_what_another_client_writes_meanwhile() {
     server.requests();
     let theirs = [("one-key", "kept"), ("fireedge-key", "theirs")];
     server.after_get(move |server| server.put_secret("opennebula", &theirs, false));
-    assert_eq!(lines(&server, TWO_KEYS).await, ["opennebula: complete"]);
+    assert_eq!(
+        lines(&server, TWO_KEYS).await,
+        ["opennebula: complete, and now protected from pruning"]
+    );
     assert_eq!(server.value("opennebula", "fireedge-key"), "theirs");
     let requests = server.requests();
     let methods = requests.iter().filter_map(|request| request.split(' ').next());
-    assert!(methods.eq(["GET", "PATCH", "GET"]), "{requests:?}");
+    assert!(methods.eq(["GET", "PATCH", "GET", "PATCH"]), "{requests:?}");
 }
 
 #[tokio::test]

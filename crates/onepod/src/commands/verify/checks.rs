@@ -8,6 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use one_xmlrpc::{Client, Error, Object, Pool, UserRef};
 use onepod_cloud::declared::{self, Source, report};
+use onepod_database::zone;
 use onepod_os::format;
 use onepod_os::http::{self, Ask};
 use onepod_os::paths::Paths;
@@ -107,6 +108,10 @@ impl Check {
 }
 
 async fn as_declared(context: &Context) -> Result<String, String> {
+    let zone = context.client.own_zone().await;
+    if zone.is_ok_and(|zone| zone.attribute(zone::CLONE).is_some()) {
+        return Ok("not compared, because a clone applies nothing".to_owned());
+    }
     let declaration = context.cloud.load().map_err(|errors| errors.to_string())?;
     let plan = declared::plan(
         &context.client,

@@ -101,6 +101,7 @@ fn args(address: SocketAddr, timeout: u64) -> Args {
         fireedge: base(),
         user: "oneadmin".to_owned(),
         timeout,
+        owner: None,
         cloud: [onepod_settings::table::CLOUD_FILE.into(), "".into()].into(),
     }
 }

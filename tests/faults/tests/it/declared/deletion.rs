@@ -1,6 +1,7 @@
 //! What the declared cloud must not destroy.
 
 use super::*;
+use crate::backup;
 
 fn absent(objects: &[(&str, &[&str])]) -> String {
     let section = |(kind, names): &(&str, &[&str])| {
@@ -75,7 +76,7 @@ fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
     declare(bed, &unused)?;
     expect(
         &wait_for(&front_end, "drifted")?,
-        &["cloud.templates.small", "was created after"],
+        &["cloud.templates.small", "was created or restored after"],
     )?;
     info(bed, "template", "small")?;
     front_end.exec(&[], &["onepod", "cloud", "apply"])?.success()?;
@@ -84,6 +85,39 @@ fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
         "an apply by hand has left it"
     );
     wait_for(&front_end, "in-sync").map(drop)
+}
+
+/// The backup is older than the deletion, and so is its record of deletions.
+#[fault]
+fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
+    backup::configure(bed)?;
+    declare(bed, "cloud: {templates: {small: {}}}")?;
+    let front_end = bed.start_with_data()?;
+    wait_for(&front_end, "in-sync")?;
+    backup::back_up(&front_end)?;
+    declare(bed, &absent(&[("templates", &["small"])]))?;
+    until("the deletion", APPLY_TIMEOUT, || {
+        ensure!(id(bed, "template", "small").is_err(), "it exists");
+        Ok(())
+    })?;
+    bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    let front_end = backup::restart(bed, front_end)?;
+    expect(
+        &wait_for(&front_end, "drifted")?,
+        &["cloud.templates.small", "restored after"],
+    )?;
+    info(bed, "template", "small")?;
+
+    // A clone applies nothing, so its test must not wait for that.
+    bed.pod.set("ONEPOD_RESTORE_TOKEN", "clone");
+    bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
+    let front_end = backup::restart(bed, front_end)?;
+    let verify = "ONEADMIN_PASSWORD_FILE= ONEADMIN_PASSWORD=$(cut -d: -f2 ~/.one/one_auth) onepod verify --api http://127.0.0.1:2633/RPC2";
+    expect(
+        &front_end.exec(&[], &["sh", "-c", verify])?.success()?,
+        &["a clone applies nothing"],
+    )
 }
 
 fn refused_changes_write_nothing(bed: &mut TestBed, front_end: &Container) -> Result<()> {

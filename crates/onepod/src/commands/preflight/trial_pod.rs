@@ -1,0 +1,169 @@
+//! Makes a pod that can run beside the pod that it stands in for. Pure.
+//!
+//! A trial pod has the images, accounts and scheduling rules of the new pod. It has none of its labels, so no Service leads to it. It
+//! mounts no storage that the running pod has, and runs no program of the release except MariaDB, on an empty directory.
+
+use serde_json::{Map, Value, json};
+
+use super::replacement::{Replacement, is_same, volume};
+use super::resources::{MEBIBYTE, amount, quantity};
+use crate::kubernetes::namespace::{items, text};
+
+/// Volumes that hold no data.
+const PROJECTED: [&str; 5] = ["secret", "configMap", "projected", "downwardAPI", "emptyDir"];
+
+/// The smallest memory limit with which a container runtime can create a pod.
+const LEAST_MEMORY: f64 = 64.0 * MEBIBYTE;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Place {
+    /// On the node of the running pod, whose resources become free: it requests only what the new pod needs beyond those.
+    SameNode,
+    /// On any node, with all requests.
+    AnyNode,
+}
+
+pub(super) struct TrialPod<'a> {
+    /// The specification of the new pod.
+    pub(super) new: &'a Value,
+    pub(super) replacement: &'a Replacement,
+    /// That of the preflight's own pod, whose resources become free too.
+    pub(super) job: &'a Value,
+    /// Claims that the trial cannot have.
+    pub(super) unusable: &'a [&'a str],
+    pub(super) place: Place,
+    /// Whether the first container runs its program.
+    pub(super) starts: bool,
+}
+
+impl TrialPod<'_> {
+    pub(super) fn spec(&self) -> Value {
+        let (mut spec, old) = (self.new.clone(), &self.replacement.running["spec"]);
+        let (volumes, new_mounts) = self.volumes();
+        let all = items(&self.new["containers"]).chain(items(&self.new["initContainers"]));
+        let mut containers: Vec<Value> = all
+            .enumerate()
+            .map(|(index, new)| self.container(new, index == 0))
+            .collect();
+        if let Some(first) = containers.first_mut() {
+            first["volumeMounts"] = items(&first["volumeMounts"]).cloned().chain(new_mounts).collect();
+        }
+        for (field, value) in [
+            ("containers", containers.into()),
+            ("initContainers", Value::Null),
+            ("volumes", volumes.into()),
+            ("restartPolicy", json!("Never")),
+            ("terminationGracePeriodSeconds", json!(0)),
+            // With a higher priority, the trial could evict the running pod.
+            ("priorityClassName", old["priorityClassName"].clone()),
+        ] {
+            spec[field] = value;
+        }
+        // The pod that is replaced is not in the way of its successor.
+        let is_other = json!({"key": "statefulset.kubernetes.io/pod-name", "operator": "NotIn", "values": [self.replacement.name()]});
+        let rules =
+            spec.pointer_mut("/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution");
+        for rule in rules.and_then(Value::as_array_mut).into_iter().flatten() {
+            push(&mut rule["labelSelector"]["matchExpressions"], &is_other);
+        }
+        if self.place == Place::SameNode {
+            let is_node = json!({"key": "metadata.name", "operator": "In", "values": [old["nodeName"]]});
+            let terms = &mut spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+                ["nodeSelectorTerms"];
+            if terms.is_null() {
+                *terms = json!([{}]);
+            }
+            for term in terms.as_array_mut().into_iter().flatten() {
+                push(&mut term["matchFields"], &is_node);
+            }
+        }
+        spec
+    }
+
+    /// The volumes, and mounts for the storage that is new. Claims of the running pod are listed without a mount: the scheduler
+    /// respects where they are, and the kubelet leaves them alone.
+    fn volumes(&self) -> (Vec<Value>, Vec<Value>) {
+        let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
+        let old = &self.replacement.running["spec"];
+        for (index, new) in items(&self.new["volumes"]).enumerate() {
+            if PROJECTED.iter().any(|kind| new.get(kind).is_some()) {
+                volumes.extend(self.starts.then(|| new.clone()));
+                continue;
+            }
+            volumes.extend(self.starts.then(|| json!({"name": new["name"], "emptyDir": {}})));
+            let claim = new["persistentVolumeClaim"]["claimName"].as_str();
+            let is_new = match claim {
+                Some(claim) => {
+                    items(&old["volumes"]).all(|old| old["persistentVolumeClaim"]["claimName"] != claim)
+                }
+                None => !is_same(new, volume(old, text(&new["name"]))),
+            };
+            if claim.map_or(is_new, |claim| !self.unusable.contains(&claim)) {
+                let (mut storage, name) = (new.clone(), format!("trial-{index}"));
+                mounts.extend(
+                    is_new.then(
+                        || json!({"name": name, "mountPath": format!("/tmp/{name}"), "readOnly": true}),
+                    ),
+                );
+                storage["name"] = name.into();
+                volumes.push(storage);
+            }
+        }
+        (volumes, mounts)
+    }
+
+    fn container(&self, new: &Value, is_first: bool) -> Value {
+        let mut container = json!({"command": ["true"], "terminationMessagePolicy": "FallbackToLogsOnError"});
+        let mut fields = vec!["name", "image", "imagePullPolicy", "securityContext"];
+        if self.starts {
+            fields.extend(["env", "envFrom", "volumeMounts"]);
+        }
+        if self.starts && is_first {
+            fields.extend(["command", "args", "startupProbe", "readinessProbe"]);
+        }
+        for field in fields {
+            container[field] = new[field].clone();
+        }
+        // A quota wants all of them, also where they are 0.
+        let (mut requests, mut limits) = (Map::new(), Map::new());
+        let given = ["requests", "limits"]
+            .into_iter()
+            .filter_map(|kind| new["resources"][kind].as_object());
+        for name in given
+            .flat_map(Map::keys)
+            .map(String::as_str)
+            .chain(["cpu", "memory"])
+        {
+            let of = |spec| amount(spec, &format!("requests.{name}"));
+            let request = match self.place {
+                _ if !is_first => 0.0,
+                Place::SameNode => {
+                    (of(self.new) - of(&self.replacement.running["spec"]) - of(self.job)).max(0.0)
+                }
+                Place::AnyNode => of(self.new),
+            };
+            let least = if name == "memory" && request > 0.0 {
+                LEAST_MEMORY
+            } else {
+                0.0
+            };
+            let text = |amount: f64| json!(format!("{amount:.3}"));
+            requests.insert(name.to_owned(), text(request));
+            limits.insert(name.to_owned(), text(request.max(least)));
+            if self.starts && is_first {
+                // The server must start within its own limit.
+                let own = quantity(&new["resources"]["limits"][name]);
+                match own {
+                    Some(own) => limits.insert(name.to_owned(), text(own.max(request))),
+                    None => limits.remove(name),
+                };
+            }
+        }
+        container["resources"] = json!({"requests": requests, "limits": limits});
+        container
+    }
+}
+
+fn push(list: &mut Value, item: &Value) {
+    *list = items(list).chain([item]).cloned().collect();
+}
