@@ -113,7 +113,7 @@ fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_RESTORE_TOKEN", "clone");
     bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
     let front_end = backup::restart(bed, front_end)?;
-    let verify = "ONEADMIN_PASSWORD_FILE= ONEADMIN_PASSWORD=$(cut -d: -f2 ~/.one/one_auth) onepod verify --api http://127.0.0.1:2633/RPC2";
+    let verify = "env -u ONEADMIN_PASSWORD_FILE ONEADMIN_PASSWORD=$(cut -d: -f2 ~/.one/one_auth) onepod verify --api http://127.0.0.1:2633/RPC2";
     expect(
         &front_end.exec(&[], &["sh", "-c", verify])?.success()?,
         &["a clone applies nothing"],
