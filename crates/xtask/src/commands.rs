@@ -59,7 +59,7 @@ pub(crate) enum Command {
         #[arg(value_enum)]
         parts: Vec<check::Part>,
     },
-    /// Compares onepod with supervisord, s6, runit and a shell, with a repository also with plain oned, and rewrites
+    /// Measures onepod, with a repository also beside plain oned, and rewrites
     /// docs/maintainers/benchmarks.md
     Bench {
         #[command(flatten)]

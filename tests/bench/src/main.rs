@@ -1,4 +1,4 @@
-//! The benchmarks: onepod beside supervisord, s6, runit and a shell script, all measured in one run on one machine.
+//! The benchmarks: onepod beside plain oned and other peers, all measured in one run on one machine.
 //!
 //! ```text
 //! make bench                                   all of it; rewrites docs/maintainers/benchmarks.md
@@ -11,9 +11,7 @@ mod fake_oned;
 mod load;
 mod machine;
 mod measure;
-mod peers;
 mod process;
-mod service;
 mod stats;
 mod table;
 mod usage;
@@ -30,12 +28,6 @@ use crate::measure::front_end;
 enum Verb {
     /// Measure onepod and its peers, and write the tables
     Run(Run),
-    /// A service of the supervisors
-    #[command(hide = true)]
-    Service(service::Args),
-    /// A service that writes lines as fast as it can
-    #[command(hide = true)]
-    Lines(service::LinesArgs),
     /// Starts and stops of the image, in namespaces of their own
     #[command(hide = true)]
     Starts(front_end::Args),
@@ -90,8 +82,6 @@ pub(crate) struct Run {
 fn main() -> ExitCode {
     let result = match Verb::parse() {
         Verb::Run(run) => measure(&run),
-        Verb::Service(args) => service::stay(&args),
-        Verb::Lines(args) => service::write_lines(&args),
         Verb::Starts(args) => measure::start::starts(&args),
         Verb::Idle(args) => measure::idle::watch(&args),
         Verb::Metrics(args) => measure::metrics::read(&args),

@@ -7,19 +7,15 @@ use anyhow::{Context as _, Result};
 
 use crate::Run;
 use crate::machine;
-use crate::peers::Peer;
 use crate::table::{Table, print};
 
 pub(crate) mod backup;
 pub(crate) mod declared;
-mod edit;
 pub(crate) mod front_end;
 pub(crate) mod idle;
-mod logs;
 pub(crate) mod metrics;
 pub(crate) mod plain;
 mod probe;
-mod restart;
 pub(crate) mod scale;
 pub(crate) mod start;
 mod weight;
@@ -27,25 +23,20 @@ mod weight;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 12] = [
+const MEASUREMENTS: [Measurement; 9] = [
     ("plain", plain::measure),
     ("scale", scale::measure),
     ("weight", weight::measure),
-    ("restart", restart::measure),
     ("start", start::measure),
     ("idle", idle::measure),
     ("metrics", metrics::measure),
     ("backup", backup::measure),
     ("declared", declared::measure),
     ("probe", probe::measure),
-    ("logs", logs::measure),
-    ("edit", edit::measure),
 ];
 
 #[derive(Debug)]
 pub(crate) struct Bench {
-    /// onepod first.
-    pub(crate) peers: Vec<Peer>,
     pub(crate) onepod: PathBuf,
     /// The unpacked image, if there is one.
     pub(crate) rootfs: Option<PathBuf>,
@@ -72,7 +63,6 @@ pub(crate) fn all(run: &Run) -> Result<String> {
         .canonicalize()
         .with_context(|| format!("--onepod {}", run.onepod.display()))?;
     let bench = Bench {
-        peers: Peer::all(&onepod),
         onepod,
         rootfs: run.rootfs.clone(),
         real_rootfs: run.real_rootfs.clone(),
@@ -104,7 +94,7 @@ pub(crate) fn all(run: &Run) -> Result<String> {
 fn introduction(run: &Run) -> String {
     format!(
         "# Benchmarks\n\nWritten by one run of `make bench`, with the options `--vms {} --minutes {}`; the machine: {}.\n\
-         The figures hold only for this machine, so compare the ratios to the first line of a table. supervisord, s6, runit and tini are those of Debian 12. Figures with simulated OpenNebula only show\n\
+         The figures hold only for this machine, so compare the ratios to the first line of a table. Figures with simulated OpenNebula only show\n\
          onepod's own share; [what is tested](../tested-on.md) says which real packages ran. [Performance](../performance.md) explains the goals that are missed.\n",
         run.vms,
         run.minutes,

@@ -5,15 +5,19 @@
     reason = "the bans protect onepod's reaper; the benchmarks wait for each program where they start it"
 )]
 
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use rustix::process::Signal;
 use rustix::time::{ClockId, clock_gettime};
+use support::http::get;
 use support::process::{output, run, signal};
 use support::wait::until;
 
+use crate::fake_oned::free_address;
 use crate::usage::{cpu_ms_of_children, family, start_time};
 
 /// The clock that all processes of the machine share, in nanoseconds.
@@ -26,36 +30,34 @@ pub(crate) fn monotonic_ns() -> i64 {
 #[derive(Debug)]
 pub(crate) struct Running {
     child: Child,
-    stop_signal: Signal,
 }
 
 impl Running {
     /// Starts it without output.
-    pub(crate) fn start(command: Command) -> Result<Self> {
-        Self::with_output(command, Stdio::null())
+    pub(crate) fn start(mut command: Command) -> Result<Self> {
+        command
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null());
+        let child = command
+            .spawn()
+            .with_context(|| format!("cannot start {command:?}"))?;
+        Ok(Self { child })
     }
 
-    /// Starts it with its standard output in a pipe.
-    pub(crate) fn start_piped(command: Command) -> Result<(Self, ChildStdout)> {
-        let mut running = Self::with_output(command, Stdio::piped())?;
-        let stdout = running.child.stdout.take().context("no pipe")?;
-        Ok((running, stdout))
-    }
-
-    fn with_output(mut command: Command, output: Stdio) -> Result<Self> {
-        command.stdin(Stdio::null()).stdout(output).stderr(Stdio::null());
-        Ok(Self {
-            child: command
-                .spawn()
-                .with_context(|| format!("cannot start {command:?}"))?,
-            stop_signal: Signal::TERM,
-        })
-    }
-
-    /// Changes the signal that stops it.
-    pub(crate) fn stopped_by(mut self, signal: Signal) -> Self {
-        self.stop_signal = signal;
-        self
+    /// Starts onepod for the text of a `services.toml`. Returns when all services are ready, with its endpoint.
+    pub(crate) fn supervise(onepod: &Path, root: &Path, services: &str) -> Result<(Self, SocketAddr)> {
+        let (file, listen) = (root.join("services.toml"), free_address()?);
+        std::fs::write(&file, services)?;
+        let mut command = Command::new(onepod);
+        command.args(["supervise", "--services"]).arg(file);
+        command.arg("--root").arg(root);
+        command.env("ONEPOD_LISTEN", listen.to_string());
+        let running = Self::start(command)?;
+        until("onepod ready", Duration::from_mins(1), || {
+            get(listen, "/readyz")?.success()
+        })?;
+        Ok((running, listen))
     }
 
     pub(crate) fn pid(&self) -> u32 {
@@ -67,7 +69,7 @@ impl Drop for Running {
     fn drop(&mut self) {
         let descendants = family(self.pid()).into_iter().skip(1);
         let descendants: Vec<_> = descendants.map(|pid| (pid, start_time(pid))).collect();
-        let _ = signal(self.pid(), self.stop_signal);
+        let _ = signal(self.pid(), Signal::TERM);
         let _ = until("the end of the supervisor", Duration::from_secs(15), || {
             self.child.try_wait()?.context("it is still running")
         });
@@ -119,10 +121,4 @@ pub(crate) fn max_memory_kb(command: &Command) -> Result<f64> {
     let text = output(&mut timed)?.stderr;
     let memory = text.lines().last().and_then(|line| line.trim().parse().ok());
     memory.with_context(|| format!("/usr/bin/time printed {text}"))
-}
-
-/// Whether PATH has a program.
-pub(crate) fn is_installed(program: &str) -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).any(|folder| folder.join(program).is_file())
 }

@@ -18,7 +18,7 @@ pub(crate) struct Table {
 #[derive(Debug)]
 pub(crate) struct Line {
     pub(crate) program: String,
-    pub(crate) figure: Option<f64>,
+    pub(crate) figure: f64,
     pub(crate) remark: String,
 }
 
@@ -26,16 +26,7 @@ impl Line {
     pub(crate) fn new(program: impl Into<String>, figure: f64, remark: impl Into<String>) -> Self {
         Self {
             program: program.into(),
-            figure: Some(figure),
-            remark: remark.into(),
-        }
-    }
-
-    /// A program without such a figure, and why.
-    pub(crate) fn without(program: impl Into<String>, remark: impl Into<String>) -> Self {
-        Self {
-            program: program.into(),
-            figure: None,
+            figure,
             remark: remark.into(),
         }
     }
@@ -49,12 +40,13 @@ impl fmt::Display for Table {
             writeln!(f, "Goal: {goal}.")?;
         }
         writeln!(f, "\n| | {} | ratio | |\n|---|--:|--:|---|", self.unit)?;
-        let first = self.lines.first().and_then(|line| line.figure);
+        let first = self.lines.first().map_or(0.0, |line| line.figure);
         for line in &self.lines {
-            let figure = line.figure.map_or_else(|| "–".to_owned(), format_figure);
-            let ratio = match (line.figure, first) {
-                (Some(figure), Some(first)) if first > 0.0 => format!("{:.2}", figure / first),
-                _ => "–".to_owned(),
+            let figure = format_figure(line.figure);
+            let ratio = if first > 0.0 {
+                format!("{:.2}", line.figure / first)
+            } else {
+                "–".to_owned()
             };
             writeln!(f, "| {} | {figure} | {ratio} | {} |", line.program, line.remark)?;
         }
@@ -100,14 +92,12 @@ mod tests {
             lines: vec![
                 Line::new("onepod", 8000.0, ""),
                 Line::new("supervisord", 30_800.0, "Python"),
-                Line::without("shell", "supervises nothing"),
             ],
         };
         assert_eq!(
             table.to_string(),
             "### Memory\n\nEight services.\nGoal: ≤ 8,192 kB.\n\n| | kB | ratio | |\n|---|--:|--:|---|\n\
-             | onepod | 8,000 | 1.00 |  |\n| supervisord | 30,800 | 3.85 | Python |\n\
-             | shell | – | – | supervises nothing |\n"
+             | onepod | 8,000 | 1.00 |  |\n| supervisord | 30,800 | 3.85 | Python |\n"
         );
     }
 

@@ -5,10 +5,9 @@ use anyhow::Result;
 use procfs::process::{ClearRefs, Process, Task};
 use procfs::{ProcResult, ticks_per_second};
 
-/// What some processes cost together.
+/// What a process costs.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Cost {
-    pub(crate) processes: usize,
     /// Resident memory, with shared pages counted for each process.
     pub(crate) rss_kb: f64,
     /// The same with shared pages divided among those that share them.
@@ -35,21 +34,6 @@ pub(crate) fn family(pid: u32) -> Vec<u32> {
     members
 }
 
-/// What a supervisor costs with its helpers, without the services, which run this program.
-pub(crate) fn cost_of_supervision(pid: u32) -> Cost {
-    let executable = |pid| process(pid).and_then(|process| process.exe()).ok();
-    let own = executable(std::process::id());
-    let helpers = family(pid).into_iter().filter(|pid| executable(*pid) != own);
-    helpers
-        .map(cost_of_process)
-        .fold(Cost::default(), |sum, cost| Cost {
-            processes: sum.processes + cost.processes,
-            rss_kb: sum.rss_kb + cost.rss_kb,
-            pss_kb: sum.pss_kb + cost.pss_kb,
-            wakeups: sum.wakeups + cost.wakeups,
-        })
-}
-
 pub(crate) fn cost_of_process(pid: u32) -> Cost {
     let memory = process(pid).and_then(|process| process.smaps_rollup()).ok();
     let kb = |name: &str| {
@@ -58,7 +42,6 @@ pub(crate) fn cost_of_process(pid: u32) -> Cost {
     };
     let wakeups = threads(pid).filter_map(|thread| thread.status().ok()?.voluntary_ctxt_switches);
     Cost {
-        processes: 1,
         rss_kb: kb("Rss"),
         pss_kb: kb("Pss"),
         wakeups: wakeups.sum::<u64>() as f64,

@@ -1,4 +1,4 @@
-//! `bench`: compares onepod with other supervisors and with plain oned on this machine, and rewrites docs/maintainers/benchmarks.md.
+//! `bench`: compares onepod with plain oned and other peers on this machine, and rewrites docs/maintainers/benchmarks.md.
 //!
 //! Other load on the machine distorts the numbers, so nothing here fails because of one.
 

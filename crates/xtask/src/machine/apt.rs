@@ -91,12 +91,8 @@ pub(crate) const SYSTEM: [&[Requirement]; 3] = [
     ],
 ];
 
-/// For the benchmarks, in addition to [`SYSTEM`]: other supervisors, and tools that measure them.
+/// For the benchmarks, in addition to [`SYSTEM`]: a tool that measures memory, and the Ruby client that probes are compared with.
 pub(crate) const BENCH: &[Requirement] = &[
-    ("supervisord", "supervisor"),
-    ("s6-svscan", "s6"),
-    ("runsvdir", "runit"),
-    ("tini", "tini"),
     ("/usr/bin/time", "time"),
     ("/usr/share/doc/ruby-xmlrpc/copyright", "ruby-xmlrpc"),
 ];

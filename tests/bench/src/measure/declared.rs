@@ -1,7 +1,8 @@
-//! The declared cloud: what a pass costs when nothing has changed, for a large cloud and a tenth of it.
+//! The declared cloud: what the first apply costs, and a pass when nothing has changed, for a large cloud and a tenth of it.
 
 use std::fs;
 use std::process::Command;
+use std::time::Instant;
 
 use anyhow::{Result, ensure};
 use support::calls::{self, Kill};
@@ -14,6 +15,9 @@ use crate::table::{Line, Table, print};
 
 /// Numbers of hosts. There are a fifth as many networks, and half as many users.
 const SIZES: [u32; 3] = [0, 100, 1000];
+
+/// Numbers of objects for the first apply.
+const FIRST_SIZES: [u32; 2] = [200, 2000];
 
 const RUNS: u32 = 5;
 
@@ -37,7 +41,24 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             lines: SIZES.map(line).into(),
         }
     };
+    let first = |objects: u32| {
+        let values = figures.get(&format!("first-{objects}")).map(Vec::as_slice);
+        Line::new(
+            format!("{objects} objects"),
+            median(values.unwrap_or_default()),
+            "",
+        )
+    };
     Ok(vec![
+        Table {
+            title: "Declared cloud: time of the first apply".to_owned(),
+            method: format!(
+                "{packages} OpenNebula, a real MariaDB; an empty cloud gets hosts, networks and users in the ratio 10 : 2 : 5."
+            ),
+            unit: "s",
+            goal: Some("≤ 12 × for ten times the objects".to_owned()),
+            lines: FIRST_SIZES.map(first).into(),
+        },
         table("calls", "calls", "Counted by a proxy.", "≤ 20"),
         table(
             "memory",
@@ -51,6 +72,20 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
 
 /// Runs in the namespaces, and prints figures.
 pub(crate) fn apply(args: &Args) -> Result<()> {
+    for objects in FIRST_SIZES {
+        let mut front_end = FrontEnd::new(args)?;
+        let (mut container, _) = front_end.start()?;
+        container.wait_started()?;
+        fs::write(
+            front_end.bed.pod.volume().join("cloud.yaml"),
+            declaration(objects * 10 / 17 + 1),
+        )?;
+        let start = Instant::now();
+        let run = calls::cloud(&container, "apply --file /var/lib/one/cloud.yaml", Kill::Never)?;
+        ensure!(run.code == 0, "{}", run.output);
+        figure(&format!("first-{objects}"), start.elapsed().as_secs_f64());
+        container.stop()?;
+    }
     let mut front_end = FrontEnd::new(args)?;
     let (mut container, _) = front_end.start()?;
     container.wait_started()?;

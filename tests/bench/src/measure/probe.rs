@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use support::http::get;
-use support::wait::{pause, until};
+use support::wait::pause;
 use tempfile::TempDir;
 
 use super::Bench;
-use crate::fake_oned::{FakeOned, free_address};
+use crate::fake_oned::FakeOned;
 use crate::process::{Running, cost_of_run, max_memory_kb};
 use crate::stats::{median, percentile};
 use crate::table::{Line, Table};
@@ -122,28 +122,12 @@ impl Pod {
         let auth = directory.path().join("var/lib/one/.one");
         fs::create_dir_all(&auth)?;
         fs::write(auth.join("one_auth"), "oneadmin:x\n")?;
-        let services = directory.path().join("services.toml");
-        fs::write(
-            &services,
-            format!(
-                "[services.oned]\ncommand = [\"/bin/sleep\", \"1000000\"]\nessential = true\n\
-                 readiness = {{ xmlrpc = \"http://{}/RPC2\" }}\n",
-                oned.address
-            ),
-        )?;
-        let listen = free_address()?;
-        let mut command = Command::new(onepod);
-        command
-            .arg("supervise")
-            .arg("--services")
-            .arg(&services)
-            .arg("--root")
-            .arg(directory.path())
-            .env("ONEPOD_LISTEN", listen.to_string());
-        let running = Running::start(command)?;
-        until("onepod ready", Duration::from_mins(1), || {
-            get(listen, "/readyz")?.success()
-        })?;
+        let services = format!(
+            "[services.oned]\ncommand = [\"/bin/sleep\", \"1000000\"]\nessential = true\n\
+             readiness = {{ xmlrpc = \"http://{}/RPC2\" }}\n",
+            oned.address
+        );
+        let (running, listen) = Running::supervise(onepod, directory.path(), &services)?;
         Ok(Self {
             oned,
             listen,

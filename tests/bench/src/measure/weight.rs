@@ -1,15 +1,16 @@
-//! Memory, processes, size and wake-ups of the supervisors with silent services.
+//! Memory, size and wake-ups of onepod with silent services.
 
 use std::fs;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use support::wait::pause;
 
 use super::Bench;
-use crate::peers::{Peer, Services};
+use crate::process::Running;
 use crate::table::{Line, Table};
-use crate::usage::{Cost, cost_of_supervision};
+use crate::usage::cost_of_process;
 
 const SERVICE_COUNT: usize = 8;
 /// After that all have started.
@@ -17,42 +18,16 @@ const SETTLE_TIME: Duration = Duration::from_secs(10);
 const MEASURED_TIME: Duration = Duration::from_mins(1);
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
-    // All at the same time, for the same conditions.
-    let setups = bench
-        .peers
-        .iter()
-        .map(|peer| {
-            let services = Services::idle(SERVICE_COUNT)?;
-            let (running, _) = services.start(peer)?;
-            Ok((peer, services, running))
-        })
-        .collect::<Result<Vec<_>>>()?;
+    let root = tempfile::tempdir()?;
+    let services: String = (0..SERVICE_COUNT)
+        .map(|number| service(root.path(), number))
+        .collect();
+    let (running, _) = Running::supervise(&bench.onepod, root.path(), &services)?;
     pause(SETTLE_TIME);
-    let costs = || -> Vec<Cost> {
-        setups
-            .iter()
-            .map(|(_, _, running)| cost_of_supervision(running.pid()))
-            .collect()
-    };
-    let before = costs();
+    let before = cost_of_process(running.pid());
     pause(MEASURED_TIME);
-    let after = costs();
-    let mut memory = Vec::new();
-    let mut wakes = Vec::new();
-    for (((peer, _, _), before), after) in setups.iter().zip(before).zip(after) {
-        memory.push(Line::new(
-            peer.name(),
-            after.rss_kb,
-            format!(
-                "processes: {}, PSS: {:.0} kB{}",
-                after.processes,
-                after.pss_kb,
-                scope(peer)
-            ),
-        ));
-        let rate = (after.wakeups - before.wakeups) / MEASURED_TIME.as_secs_f64();
-        wakes.push(Line::new(peer.name(), rate, ""));
-    }
+    let after = cost_of_process(running.pid());
+    let rate = (after.wakeups - before.wakeups) / MEASURED_TIME.as_secs_f64();
     let size = fs::metadata(&bench.onepod)
         .with_context(|| bench.onepod.display().to_string())?
         .len();
@@ -62,22 +37,26 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         Table {
             title: format!("Memory of supervision, {SERVICE_COUNT} services"),
             method: format!(
-                "Resident memory of all processes that are not services, {} s after the start, services silent.",
+                "Resident memory of onepod, {} s after the start, services silent.",
                 (SETTLE_TIME + MEASURED_TIME).as_secs()
             ),
             unit: "kB",
             goal: Some("≤ 8,192 kB".to_owned()),
-            lines: memory,
+            lines: vec![Line::new(
+                "onepod",
+                after.rss_kb,
+                format!("PSS: {:.0} kB", after.pss_kb),
+            )],
         },
         Table {
             title: format!("Wake-ups a second, {SERVICE_COUNT} silent services"),
             method: format!(
-                "Voluntary context switches of all threads of the same processes, over {} s.",
+                "Voluntary context switches of all threads of onepod, over {} s.",
                 MEASURED_TIME.as_secs()
             ),
             unit: "1/s",
             goal: Some("≤ 1".to_owned()),
-            lines: wakes,
+            lines: vec![Line::new("onepod", rate, "")],
         },
         Table {
             title: "Size of the program".to_owned(),
@@ -89,11 +68,11 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     ])
 }
 
-fn scope(peer: &Peer) -> &'static str {
-    match peer {
-        Peer::Onepod(_) => "; with probes, endpoint and log stream",
-        Peer::Supervisord => "; with log stream",
-        Peer::S6 | Peer::Runit => "; only starts and restarts",
-        Peer::TiniAndShell => "; only starts",
-    }
+/// A service that becomes ready and then does nothing.
+fn service(root: &Path, number: usize) -> String {
+    let ready = root.join(format!("{number}.ready")).display().to_string();
+    format!(
+        "[services.service-{number}]\nreadiness = {{ file = {ready:?} }}\nremove_before_start = [{ready:?}]\n\
+         command = ['/bin/sh', '-c', ': > \"$0\"; exec sleep infinity', {ready:?}]\n"
+    )
 }
