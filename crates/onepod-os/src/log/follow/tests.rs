@@ -54,6 +54,8 @@ impl Scene {
     }
 
     fn read(&self) {
+        // On a busy machine any listing can count as slow, and the follower would postpone the next one.
+        self.follower.lock()[0].next_listing = None;
         while self.follower.read() {
             // The stream's buffer is limited: write it before more lines come.
             self.log.finish(Duration::from_secs(10));
