@@ -41,9 +41,17 @@ impl Requests {
         self.0.contains(&digest(&text(request, &request.token, standing)))
     }
 
-    /// Why a request restores nothing although no start has dealt with it: its token has served for another backup.
-    pub fn objection(&self, request: &Restore) -> Option<String> {
-        (self.is_token_spent(request) && !self.has(request, Standing::Failed)).then(|| spent_token(request))
+    /// Why a request restores nothing although no start has dealt with it: its token has served for another backup, or it may not
+    /// replace the database that is `in_use`.
+    pub fn objection(&self, request: &Restore, in_use: Option<&str>) -> Option<String> {
+        if self.is_token_spent(request) && !self.has(request, Standing::Failed) {
+            return Some(spent_token(request));
+        }
+        let is_new = self.standing(request) == Standing::New && !request.is_volume_only;
+        let name = in_use.filter(|name| is_new && request.overwrite.as_deref() != Some(name))?;
+        Some(format!(
+            "the database is in use. To replace it by the backup, set restore.overwrite={name}"
+        ))
     }
 
     pub(crate) fn is_token_spent(&self, request: &Restore) -> bool {

@@ -1,5 +1,6 @@
 //! What a start would find on a database server, without its lease and without a change: for the preflight of an upgrade.
 
+use mysql_async::prelude::Queryable as _;
 use onepod_database::mysql::{self, MySqlError};
 use onepod_database::schema::Schema;
 use onepod_database::state::DatabaseState;
@@ -8,11 +9,16 @@ use onepod_settings::{MySql, Settings};
 
 use crate::admit::{self, DatabaseError};
 
+const READ_ONLY: &str = "SHOW VARIABLES WHERE Value NOT IN ('OFF', '0') \
+    AND Variable_name IN ('read_only', 'innodb_read_only', 'tx_read_only', 'transaction_read_only')";
+
 #[derive(Debug)]
 pub struct Inspection {
     /// Such as `MariaDB 11.8.2`.
     pub version: Option<String>,
     pub is_empty: bool,
+    /// The variable that makes the server refuse writes.
+    pub read_only: Option<String>,
     /// Why a start would refuse what the database contains.
     pub refusal: Option<DatabaseError>,
     pub too_few_connections: Option<DatabaseError>,
@@ -25,7 +31,9 @@ pub async fn inspect(server: &MySql, settings: &Settings, paths: &Paths) -> Resu
         // A start may undo a migration, which `provisional::prospect` judges.
         let is_migrated = contents.migration().is_some() || matches!(state, DatabaseState::Newer { .. });
         let limits = admit::connection_limits(connection).await?;
+        let read_only = connection.query_first::<(String, String), _>(READ_ONLY).await?;
         Ok(Inspection {
+            read_only: read_only.map(|(name, _)| name),
             version: mysql::version(connection).await,
             is_empty: state == DatabaseState::Empty,
             refusal: admit::admit(&state, settings, paths)

@@ -34,7 +34,7 @@ commonAnnotations: {}
 # @section Access
 
 auth:
-  # Database and its user, created when the volume is empty. Later changes have no effect.
+  # Database and its user, created when the volume is empty. A later change creates neither.
   # @schema databaseName
   database: opennebula
   # @schema notEmpty

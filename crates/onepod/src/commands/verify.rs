@@ -152,6 +152,10 @@ async fn repeat(check: Check, target: String, context: &Context, deadline: Insta
                 attempts,
             };
         }
+        // Helm's timeout can end the test before the report.
+        if let (1, Err(reason)) = (attempts, outcome) {
+            print_error(&format!("{} is tried again: {reason}", check.name()));
+        }
         tokio::time::sleep(interval).await;
         attempts += 1;
     }

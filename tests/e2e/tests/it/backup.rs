@@ -169,6 +169,10 @@ fn lose_and_restore(release: &mut Release, storage: &Storage) -> Result<()> {
             &json!({"restore": {"snapshot": "0badc0de", "overwrite": "opennebula"}}),
             &["no backup 0badc0de"],
         )?;
+        release.refuses(
+            &json!({"restore": {"snapshot": "latest"}}),
+            &["set restore.overwrite=opennebula"],
+        )?;
         release.expect_undisturbed(&running)
     })?;
     release.step("a drill", drill)?;

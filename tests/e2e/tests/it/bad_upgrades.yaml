@@ -34,6 +34,8 @@
 - {words: "mariadb:11.80", values: {mariadb: {image: {tag: "11.80", pullPolicy: Never}}}}
 - {words: unknown variable, long: true, values: {mariadb: {options: {max-conections: 300}}}}
 - {words: the server allows 20 connections, values: {mariadb: {options: {max-connections: 20}}}}
+- {words: it has read_only set, long: true, values: {mariadb: {options: {read-only: "ON"}}}}
+- {words: refuses connections from other pods, long: true, values: {mariadb: {options: {bind-address: 127.0.0.1}}}}
 - {words: mariadb.resources.limits.memory is 128Mi, long: true, values: {mariadb: {resources: {requests: {memory: 128Mi}, limits: {memory: 128Mi}}}}}
 - {words: no PriorityClass with name hihg, long: true, values: {mariadb: {priorityClassName: hihg}}}
 - {words: "without the cloud's data", long: true, values: {mariadb: {persistence: {enabled: false}}}}

@@ -53,9 +53,21 @@ impl Preflight<'_> {
         if let Some(reason) = found.too_few_connections.filter(|_| !is_replaced) {
             return refuse(&reason.to_string());
         }
+        if let Some(variable) = found.read_only.filter(|_| self.is_other_server()) {
+            return refuse(&format!(
+                "{} has {variable} set. Name a server that accepts writes",
+                mysql::describe(server)
+            ));
+        }
         if let Some(request) = self.settings.restore() {
             let stored = memory::in_database(&self.settings).await.ok().flatten();
-            if let Some(reason) = stored.and_then(|own| own.requests.objection(request)) {
+            // A new server may have another volume, with an empty database.
+            let in_use = (!found.is_empty && !is_replaced).then(|| server.name());
+            if let Some(reason) = stored
+                .map(|own| own.requests)
+                .unwrap_or_default()
+                .objection(request, in_use)
+            {
                 return Err(Stop::Refused(format!("Nothing would be restored: {reason}.")));
             }
         } else if let Some(reason) = found.refusal {
@@ -75,6 +87,7 @@ impl Preflight<'_> {
         let server = self.server()?.clone().with_address(address);
         match self.inspect(&server).await {
             Ok(Inspection { too_few_connections: Some(reason), .. }) => Some(reason.to_string()),
+            Ok(Inspection { read_only: Some(variable), .. }) => Some(format!("it has {variable} set. Check mariadb.options")),
             Ok(found) => found.version.zip(running).filter(|(new, old)| line(new) < line(old)).map(|(new, old)| {
                 format!("{new} is older than {old}, whose files it cannot use. Keep the newer mariadb.image.tag")
             }),
@@ -83,6 +96,7 @@ impl Preflight<'_> {
                 warn(&format!("the login to the new server was not checked: {}", error.describe(&server)));
                 None
             }
+            Err(MySqlError::ConnectionRefused) => Some("it refuses connections from other pods. Check mariadb.options".to_owned()),
             Err(error) => Some(error.describe(&server)),
         }
     }

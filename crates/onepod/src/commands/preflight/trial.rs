@@ -214,10 +214,7 @@ pub(super) fn outcome(pod: &Value, events: &Value, starts: bool) -> Option<Outco
         let is_coming = !pod["status"]["nominatedNodeName"].is_null()
             || items(events).any(|event| NODE_IS_COMING.contains(&text(&event["reason"])));
         // The first sentence has the reasons, and the others are about making room.
-        let reason = text(&scheduled["message"])
-            .split(". ")
-            .next()
-            .unwrap_or_default();
+        let reason = text(&scheduled["message"]).split(". ").next().unwrap_or_default();
         return (!is_coming).then(|| Outcome::NoNode(reason.to_owned()));
     }
     let statuses = items(&pod["status"]["containerStatuses"]);
