@@ -22,6 +22,10 @@ cloud:
       PATH: https://d24fmfybwxpuhu.cloudfront.net/ubuntu2204-7.0.0-0-20250528.qcow2
       DEV_PREFIX: vd
 
+  # The guest has no password. To log in to it, give oneadmin your public key before you start it.
+  # users:
+  #   oneadmin: {SSH_PUBLIC_KEY: ssh-ed25519 AAAA... you@example.org}
+
   templates:
     guest:
       CPU: 0.5

@@ -1,5 +1,5 @@
-# A production setup: a standby, a database of your own, backups, TLS and alerts, and a cloud on VLANs and NFS.
-# It needs these Secrets: database (password), backup (see docs/backups.md), cloud-tls, and opennebula-cloud (alice).
+# A production setup: a standby, a database of your own, backups, TLS and alerts, and a cloud on VLANs and NFS with two tenants.
+# It needs these Secrets: database (password), backup (see docs/backups.md), cloud-tls, and opennebula-cloud (alice, bob).
 replicas: 2
 persistence:
   shared:
@@ -70,7 +70,29 @@ cloud:
       DNS: 198.51.100.2
       AR:
         - {TYPE: IP4, IP: 198.51.100.10, SIZE: 200}
+      # The load balancer has this address, so no guest gets it.
+      held: [198.51.100.10]
+      SECURITY_GROUPS: [web]
       clusters: [production]
+      group: developers
+      permissions: "640"
+    reports:
+      VN_MAD: 802.1Q
+      PHYDEV: bond0
+      VLAN_ID: 200
+      NETWORK_MASK: 255.255.255.0
+      GATEWAY: 203.0.113.1
+      AR:
+        - {TYPE: IP4, IP: 203.0.113.10, SIZE: 200}
+      clusters: [production]
+      group: analysts
+      permissions: "640"
+
+  securityGroups:
+    web:
+      RULE:
+        - {RULE_TYPE: inbound, PROTOCOL: TCP, RANGE: "22,443"}
+        - {RULE_TYPE: outbound, PROTOCOL: ALL}
       group: developers
       permissions: "640"
 
@@ -79,23 +101,44 @@ cloud:
       app: Ubuntu 24.04
       marketplace: OpenNebula Public
       permissions: "644"
+    web-data:
+      TYPE: DATABLOCK
+      SIZE: 10240
+      group: developers
+      permissions: "640"
 
   templates:
-    ubuntu:
+    web:
       CPU: 1
       VCPU: 2
       MEMORY: 2048
-      DISK: {IMAGE: ubuntu-24.04, SIZE: 20480}
+      DISK: [{IMAGE: ubuntu-24.04, SIZE: 20480}, {IMAGE: web-data}]
       NIC: {NETWORK: services}
       GRAPHICS: {TYPE: VNC, LISTEN: 0.0.0.0, RANDOM_PASSWD: "YES"}
       CONTEXT: {NETWORK: "YES", SSH_PUBLIC_KEY: "$USER[SSH_PUBLIC_KEY]"}
       group: developers
       permissions: "640"
 
+  # A VDC gives its groups what it lists. Neither lists the cluster, which would include the other tenant's network.
+  vdcs:
+    developers: {hosts: ["*"], datastores: [default, nfs], networks: [services]}
+    analysts: {hosts: ["*"], datastores: [default, nfs], networks: [reports]}
+
+  # Without `vdcs`, a group is in the VDC `default`, and may use all networks.
   groups:
-    developers: {}
+    developers:
+      vdcs: [developers]
+      VM_QUOTA: {VMS: 20, CPU: 20, MEMORY: 65536}
+    analysts:
+      vdcs: [analysts]
+      create: [VM, TEMPLATE]
+      VM_QUOTA: {VMS: 5, CPU: 10, MEMORY: 32768}
 
   users:
     alice:
       groups: [developers]
+      adminOf: [developers]
       password: {secretKeyRef: {name: opennebula-cloud, key: alice}}
+    bob:
+      groups: [analysts]
+      password: {secretKeyRef: {name: opennebula-cloud, key: bob}}

@@ -265,8 +265,9 @@ files: {}
 #  /var/lib/one/remotes/hooks/alert.sh: {configMapKeyRef: {name: my-hooks, key: alert.sh}}
 #  /var/lib/one/remotes/tm/linstor: {configMapRef: {name: linstor-tm}}
 
-# Clusters, hosts, datastores, networks, images, VM templates, groups and users, each a map by name. Keys in upper case are OpenNebula's
-# attributes. The front-end applies changes without a restart, and deletes only what has "ensure: absent". See docs/declared-cloud.md.
+# Clusters, hosts, datastores, networks, securityGroups, images, templates, vdcs, groups and users, each a map by name. Keys in upper
+# case are OpenNebula's attributes.
+# The front-end applies changes without a restart, and deletes only what has "ensure: absent". See docs/declared-cloud.md.
 # @schema cloud
 cloud: {}
 #  hosts: {kvm-1: {IM_MAD: kvm, VM_MAD: kvm}}
@@ -802,7 +803,7 @@ revisionHistoryLimit: 10
 updateStrategy:
   type: RollingUpdate
 
-# Merged over the chart's probes. null removes a probe.
+# Periods, timeouts and thresholds of the chart's probes. null removes a probe.
 probes:
   # Never restarts the pod, because the start may wait for its database, or migrate or restore it. A restart would only repeat the
   # work, and a restore that exceeds the limit would never complete. The log and /readyz report the progress.

@@ -16,9 +16,10 @@ checks whatever the front-end gets. Hooks run before the release's ConfigMaps an
 {{- include "opennebula.preflight.releaseObjects" $found }}
 {{- include "opennebula.preflight.references" $found }}
 {{- range $copy, $object := $found.copies }}
+{{- $annotations := ternary (dict "argocd.argoproj.io/sync-options" "ServerSideApply=true") dict (gt (len (toJson $object)) 200000) }}
 apiVersion: v1
 metadata:
-  {{- include "opennebula.metadata" (dict "root" $ "name" $copy "component" "preflight" "annotations" $before) | nindent 2 }}
+  {{- include "opennebula.metadata" (dict "root" $ "name" $copy "component" "preflight" "annotations" (merge $annotations $before)) | nindent 2 }}
 {{ pick $object "kind" "data" "binaryData" "stringData" | toYaml }}
 ---
 {{- end }}

@@ -14,6 +14,9 @@ pub use mark::{MARK, Until};
 /// The attribute with the record of each `ensure: absent` that was carried out. In the database, it reaches a standby and a backup.
 pub const DELETED: &str = "ONEPOD_DELETED";
 
+/// The attribute with the record of what has been declared.
+pub const DECLARED: &str = "ONEPOD_DECLARED";
+
 /// The attribute by which a client of the API can tell a clone.
 pub const CLONE: &str = "ONEPOD_CLONE";
 

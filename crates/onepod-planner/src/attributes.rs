@@ -127,9 +127,27 @@ pub(crate) fn is_name(name: &str) -> bool {
             .all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_')
 }
 
-/// Whether each vector of this name is a device. The keys of one device make no sense on top of those of another.
+/// Whether each vector of this name is one of several, such as a device. The keys of one make no sense on top of those of another.
 pub(crate) fn is_device(name: &str) -> bool {
-    matches!(name, "DISK" | "NIC" | "NIC_ALIAS" | "PCI")
+    matches!(name, "DISK" | "NIC" | "NIC_ALIAS" | "PCI" | "RULE")
+        || name.ends_with("_QUOTA") && name != "VM_QUOTA"
+}
+
+/// What stands between the items of an attribute that is a list in one text.
+pub(crate) fn separator(key: &str) -> Option<&'static str> {
+    match key {
+        "DNS" | "SEARCH_DOMAIN" | "BRIDGE_LIST" | "CEPH_HOST" | "SAFE_DIRS" | "RESTRICTED_DIRS" => Some(" "),
+        "SECURITY_GROUPS" | "COMPATIBLE_SYS_DS" | "VLAN_TAGGED_ID" | "CVLANS" | "LABELS" | "RANGE" => {
+            Some(",")
+        }
+        "SSH_PUBLIC_KEY" => Some("\n"),
+        _ => None,
+    }
+}
+
+/// Whether people write this attribute in hexadecimal or with leading zeros. Helm makes another number of that before the chart sees it.
+pub(crate) fn must_be_text(key: &str) -> bool {
+    matches!(key, "VENDOR" | "DEVICE" | "CLASS" | "UMASK")
 }
 
 pub(crate) fn yes_or_no(is: bool) -> &'static str {

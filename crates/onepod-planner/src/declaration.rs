@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::Kind;
-use crate::attributes::{Attributes, Item, Vector, get, merged};
+use crate::attributes::{self, Attributes, Item, Vector, get, merged};
 use crate::secrets::Secrets;
 use crate::state::{REFERENCES, is_literal};
+use crate::{Kind, access, ids};
 
 mod read;
 mod validate;
@@ -15,6 +15,7 @@ mod validate;
 pub struct Declaration {
     pub(crate) objects: BTreeMap<(Kind, String), Declared>,
     pub(crate) secrets: Secrets,
+    pub(crate) warnings: Vec<String>,
 }
 
 /// An option that is `None` or empty is left as it is.
@@ -23,8 +24,12 @@ pub(crate) struct Declared {
     pub(crate) is_absent: bool,
     pub(crate) attributes: BTreeMap<String, Wanted>,
     pub(crate) ranges: Vec<Range>,
-    /// Its clusters, a user's groups with the primary one first, or an image's datastore.
+    /// Its clusters, a user's groups with the primary one first, a group's VDCs, or an image's datastore.
     pub(crate) parents: Option<Vec<String>>,
+    /// The other options that are lists, by their keys.
+    pub(crate) lists: BTreeMap<String, Vec<String>>,
+    pub(crate) renamed_from: Option<String>,
+    pub(crate) id: Option<i32>,
     pub(crate) owner: Option<String>,
     pub(crate) group: Option<String>,
     pub(crate) permissions: Option<String>,
@@ -120,13 +125,56 @@ impl Declared {
         )
     }
 
+    /// All texts of its attributes and ranges by their paths.
+    pub(crate) fn texts(&self) -> Vec<(String, &str)> {
+        let mut vectors: Vec<_> = self
+            .ranges
+            .iter()
+            .enumerate()
+            .map(|(index, range)| (format!("AR[{index}]"), &range.keys))
+            .collect();
+        let mut texts = Vec::new();
+        for (name, wanted) in &self.attributes {
+            match wanted {
+                Wanted::Exactly(items) => texts.extend(attributes::flat(name, items, items.len() > 1)),
+                Wanted::Keys(keys) => vectors.push((name.clone(), keys)),
+            }
+        }
+        for (name, keys) in vectors {
+            texts.extend(
+                keys.iter()
+                    .map(|(key, text)| (format!("{name}.{key}"), text.as_str())),
+            );
+        }
+        texts
+    }
+
     pub(crate) fn references(&self, kind: Kind) -> Vec<Reference<'_>> {
         let (key, parent) = parent(kind);
-        let parents = self.parents.iter().flatten().map(|name| (key, parent, name));
-        let options = parents
-            .chain(self.owner.iter().map(|name| ("owner", Kind::User, name)))
-            .chain(self.group.iter().map(|name| ("group", Kind::Group, name)));
-        let mut all: Vec<_> = options
+        let mut named: Vec<_> = self
+            .parents
+            .iter()
+            .flatten()
+            .map(|name| (key, parent, name.as_str()))
+            .collect();
+        named.extend(self.owner.as_deref().map(|name| ("owner", Kind::User, name)));
+        named.extend(self.group.as_deref().map(|name| ("group", Kind::Group, name)));
+        for (_, key, member, _) in access::MEMBERS {
+            let names = self
+                .lists
+                .get(key)
+                .into_iter()
+                .flatten()
+                .filter(|name| *name != access::ALL.0);
+            named.extend(names.map(|name| (key, member, name.as_str())));
+        }
+        let texts = self.texts();
+        for (path, text) in &texts {
+            let names = ids::parts(text).filter(|part| ids::is_name(part));
+            named.extend(names.filter_map(|name| Some((path.as_str(), ids::kind_of(path)?, name))));
+        }
+        let mut all: Vec<_> = named
+            .into_iter()
             .map(|(key, kind, name)| Reference {
                 key: key.to_owned(),
                 kind,
@@ -187,6 +235,8 @@ impl Wanted {
 /// The option that names the parents of a kind, and their kind.
 pub(crate) fn parent(kind: Kind) -> (&'static str, Kind) {
     match kind {
+        Kind::Vdc => ("", Kind::Vdc),
+        Kind::Group => ("vdcs", Kind::Vdc),
         Kind::User => ("groups", Kind::Group),
         Kind::Host => ("cluster", Kind::Cluster),
         Kind::Image => ("datastore", Kind::Datastore),

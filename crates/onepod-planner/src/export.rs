@@ -5,9 +5,10 @@ use std::fmt::Write as _;
 
 use crate::attributes::{self, Item, Vector, get};
 use crate::declaration::parent;
+use crate::plan::warnings::HOST_OFF;
 use crate::secrets::looks_secret;
 use crate::state::{ONEADMIN, Object};
-use crate::{Declaration, Kind, State, ranges};
+use crate::{Declaration, Kind, Problem, State, access, ids, quotas, ranges};
 
 /// What the vendor's probes and monitord write into the template of a host, beside names that begin with `KVM_` or `TOTAL`.
 const OF_PROBES: [&str; 13] = [
@@ -35,16 +36,38 @@ pub struct Export {
 
 /// Attributes with one of the values in `secrets` are left out too.
 pub fn export(state: &State, secrets: &BTreeSet<String>) -> Export {
+    // oned accepts more than a declaration may have, such as ranges that overlap. What is left out for that can leave others without
+    // their reference.
+    let mut refused: Vec<Problem> = Vec::new();
+    loop {
+        let export = write(state, secrets, &refused);
+        match Declaration::parse(&export.yaml, &|_, _| Ok(String::new())) {
+            Err(invalid) if invalid.0.iter().any(|problem| !refused.contains(problem)) => {
+                refused.extend(invalid.0);
+            }
+            _ => return export,
+        }
+    }
+}
+
+fn write(state: &State, secrets: &BTreeSet<String>, refused: &[Problem]) -> Export {
     let mut writer = Writer {
         state,
         secrets,
+        refused,
         export: Export::default(),
     };
+    if state.has_default_quotas {
+        writer.omit(
+            "the default quotas",
+            "set them with `oneuser defaultquota` and `onegroup defaultquota`",
+        );
+    }
     writer.line(0, "cloud:");
     for kind in Kind::ALL {
         let mut objects: Vec<_> = state
             .all(kind)
-            .filter(|object| kind != Kind::User || object.id > 1)
+            .filter(|object| kind != Kind::User || object.id > 1 || object.name == "oneadmin")
             .collect();
         objects.sort_by_key(|object| (&object.name, object.owner));
         let mut names = BTreeSet::new();
@@ -52,6 +75,8 @@ pub fn export(state: &State, secrets: &BTreeSet<String>) -> Export {
             let path = kind.path(&object.name);
             if let Some(reason) = obstacle(kind, object) {
                 writer.omit(&path, reason);
+            } else if let Some(problem) = refused.iter().find(|problem| problem.path == path) {
+                writer.omit(&path, &problem.message);
             } else if names.insert(object.name.to_lowercase()) {
                 if names.len() == 1 {
                     writer.line(1, &format!("{}:", kind.section()));
@@ -69,14 +94,6 @@ pub fn export(state: &State, secrets: &BTreeSet<String>) -> Export {
             }
         }
     }
-    // oned accepts more than a declaration may have, such as ranges that overlap.
-    if let Err(invalid) = Declaration::parse(&writer.export.yaml, &|_, _| Ok(String::new())) {
-        let problems = invalid
-            .0
-            .iter()
-            .map(|problem| format!("correct {}: {}", problem.path, problem.message));
-        writer.export.warnings.extend(problems);
-    }
     writer.export
 }
 
@@ -93,11 +110,34 @@ fn obstacle(kind: Kind, object: &Object) -> Option<&'static str> {
     }
 }
 
+/// What keeps an object from being used, which a declaration cannot say.
+fn restriction(kind: Kind, object: &Object) -> Option<&'static str> {
+    match (kind, object.state) {
+        _ if !object.field("LOCK/LOCKED").is_empty() => Some("that it is locked"),
+        (Kind::Host, state) if HOST_OFF.contains(&state) => Some("that it is disabled or offline"),
+        (Kind::Datastore, 1) | (Kind::Image, 3) => Some("that it is disabled"),
+        _ => (object.field("ENABLED") == "0").then_some("that it is disabled"),
+    }
+}
+
+/// Whether a text has an id that stays one, and means another object in another cloud.
+fn has_id(path: &str, text: &str) -> bool {
+    let is_id = |word: &str| {
+        (word == "ID" || word.ends_with("_ID") || word.ends_with("_IDS")) && !word.ends_with("VLAN_ID")
+    };
+    let key = path.rsplit('.').next().unwrap_or(path);
+    if ids::kind_of(path).is_some() {
+        return !ids::parts(text).all(ids::is_name);
+    }
+    let mut words = text.split(|c: char| !c.is_ascii_alphabetic() && c != '_');
+    is_id(key) && text.parse::<u32>().is_ok() || key.starts_with("SCHED_") && words.any(is_id)
+}
+
 fn is_exported(kind: Kind, object: &Object, name: &str) -> bool {
     let text = |name| object.attributes.text(name);
     let is_from_app = !text("FROM_APP_NAME").is_empty();
     match (kind, name) {
-        _ if kind.is_derived(name) => false,
+        _ if kind.is_derived(name) || name == quotas::OF_CLUSTERS => false,
         (Kind::Host, _) => {
             !OF_PROBES.contains(&name) && !name.starts_with("KVM_") && !name.starts_with("TOTAL")
         }
@@ -114,6 +154,7 @@ fn is_exported(kind: Kind, object: &Object, name: &str) -> bool {
 struct Writer<'a> {
     state: &'a State,
     secrets: &'a BTreeSet<String>,
+    refused: &'a [Problem],
     export: Export,
 }
 
@@ -126,9 +167,37 @@ impl Writer<'_> {
         self.export.warnings.push(format!("left out {path}: {reason}"));
     }
 
+    /// Whether a key of an object is left out, because a declaration would refuse it.
+    fn is_refused(&mut self, path: &str, key: &str) -> bool {
+        let path = format!("{path}.{key}");
+        let is_below = |problem: &&Problem| {
+            problem
+                .path
+                .strip_prefix(&path)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+        };
+        let problem = self.refused.iter().find(is_below);
+        problem
+            .inspect(|problem| self.omit(&path, &format!("{}: {}", problem.path, problem.message)))
+            .is_some()
+    }
+
     fn object(&mut self, kind: Kind, object: &Object) {
         let path = kind.path(&object.name);
-        let mut lines = self.options(kind, object);
+        let has_quotas = !object.attributes.items(quotas::OF_CLUSTERS).is_empty();
+        for fact in restriction(kind, object)
+            .into_iter()
+            .chain(has_quotas.then_some("its quotas for clusters"))
+        {
+            self.omit(&format!("of {path}"), fact);
+        }
+        let mut options = self.options(kind, object);
+        options
+            .retain(|(key, _)| !self.is_refused(&path, key) && (kind, object.id) != (Kind::User, ONEADMIN));
+        let mut lines: Vec<_> = options
+            .iter()
+            .map(|(key, value)| format!("{key}: {value}"))
+            .collect();
         for (name, items) in object
             .attributes
             .0
@@ -161,7 +230,7 @@ impl Writer<'_> {
         }
     }
 
-    fn options(&self, kind: Kind, object: &Object) -> Vec<String> {
+    fn options(&self, kind: Kind, object: &Object) -> Vec<(&'static str, String)> {
         let (key, parent_kind) = parent(kind);
         let name = |kind, id| self.state.name(kind, id);
         let mut parents: Vec<_> = object
@@ -183,7 +252,14 @@ impl Writer<'_> {
                 scalar(text)
             }
         };
-        let all = [
+        let list = |names: Vec<&str>| {
+            format!(
+                "[{}]",
+                names.into_iter().map(scalar).collect::<Vec<_>>().join(", ")
+            )
+        };
+        let held: Vec<_> = object.ranges.iter().flat_map(ranges::held).collect();
+        let mut all = vec![
             (
                 key,
                 if key.ends_with('s') {
@@ -203,17 +279,50 @@ impl Writer<'_> {
                 text(name(Kind::Group, object.group.filter(|id| *id != ONEADMIN))),
             ),
             ("permissions", format!("\"{}\"", object.permissions)),
+            ("create", list(self.state.creatable(object.id))),
+            (
+                "held",
+                list(held.iter().map(|(_, address)| address.as_str()).collect()),
+            ),
         ];
-        let given = all
-            .into_iter()
-            .filter(|(key, value)| kind.options().contains(key) && !value.is_empty());
-        given.map(|(key, value)| format!("{key}: {value}")).collect()
+        for (_, key, member, _) in access::MEMBERS.into_iter().filter(|(of, ..)| *of == kind) {
+            let mut names: Vec<_> = self
+                .state
+                .members((kind, object), member)
+                .into_iter()
+                .map(|(_, name)| name)
+                .collect();
+            names.sort_unstable();
+            all.push((key, list(names)));
+        }
+        let is_noise =
+            |key: &str, value: &str| value.is_empty() || value == "[]" && matches!(key, "held" | "adminOf");
+        all.retain(|(key, value)| kind.has_option(key) && !is_noise(key, value));
+        all
     }
 
     fn attribute(&mut self, path: &str, name: &str, items: &[Item]) -> Vec<String> {
+        let (mut items, mut lines) = (items.to_vec(), Vec::new());
+        // An object with the name of another one keeps its id.
+        ids::rewrite(name, &mut items, |kind, id| {
+            let object = self.state.get(kind, id.parse().ok()?)?;
+            let is_usable =
+                self.state.named(kind, &object.name).count() == 1 && obstacle(kind, object).is_none();
+            (is_usable && ids::is_name(&object.name) && !object.name.contains(','))
+                .then(|| object.name.clone())
+        });
+        if let [Item::Text(_), _, ..] = items[..] {
+            self.omit(
+                &format!("{path}.{name}"),
+                "its values after the first, which OpenNebula ignores",
+            );
+            items.truncate(1);
+        }
+        if !items.is_empty() && self.is_refused(path, name) {
+            return lines;
+        }
         let is_list = items.len() > 1 || name == "AR";
-        let mut lines = Vec::new();
-        for item in items {
+        for item in &items {
             let own: Vec<_> = match item {
                 Item::Text(text) => self.value(path, name, text).into_iter().collect(),
                 Item::Vector(vector) => {
@@ -261,7 +370,16 @@ impl Writer<'_> {
         } else if !key.split('.').all(attributes::is_name) {
             "its name is not in upper case"
         } else {
-            return Some(scalar(text));
+            let warning =
+                format!("check {path}.{key}: it has an id, which means another object in another cloud");
+            self.export.warnings.extend(has_id(key, text).then_some(warning));
+            let is_quoted = attributes::must_be_text(key.rsplit('.').next().unwrap_or(key))
+                && text.parse::<i32>().is_ok();
+            return Some(if is_quoted {
+                format!("\"{text}\"")
+            } else {
+                scalar(text)
+            });
         };
         self.omit(&format!("{path}.{key}"), reason);
         None

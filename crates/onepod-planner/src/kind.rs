@@ -1,20 +1,22 @@
 //! The kinds of objects that can be declared, and their names in the values and in the API.
 
-/// In dependency order: an object refers only to kinds before its own.
+/// In dependency order: an object needs only kinds before its own to be created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
+    Vdc,
     Group,
     User,
     Cluster,
     Host,
     Datastore,
+    SecurityGroup,
     Network,
     Image,
     Template,
 }
 
-/// The methods of the API for a kind. Only kinds with owners have `chown` and `chmod`.
+/// The methods of the API for a kind. Not every kind has all of them.
 #[derive(Debug)]
 pub struct Methods {
     pub pool: &'static str,
@@ -24,6 +26,8 @@ pub struct Methods {
     pub(crate) delete: &'static str,
     pub(crate) chown: &'static str,
     pub(crate) chmod: &'static str,
+    pub(crate) rename: &'static str,
+    pub(crate) quota: &'static str,
 }
 
 macro_rules! methods {
@@ -36,17 +40,21 @@ macro_rules! methods {
             delete: concat!("one.", $name, ".delete"),
             chown: concat!("one.", $name, ".chown"),
             chmod: concat!("one.", $name, ".chmod"),
+            rename: concat!("one.", $name, ".rename"),
+            quota: concat!("one.", $name, ".quota"),
         }
     };
 }
 
 impl Kind {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 10] = [
+        Self::Vdc,
         Self::Group,
         Self::User,
         Self::Cluster,
         Self::Host,
         Self::Datastore,
+        Self::SecurityGroup,
         Self::Network,
         Self::Image,
         Self::Template,
@@ -54,6 +62,8 @@ impl Kind {
 
     pub fn methods(self) -> Methods {
         match self {
+            Self::Vdc => methods!("vdc"),
+            Self::SecurityGroup => methods!("secgroup"),
             Self::Group => methods!("group"),
             Self::User => methods!("user"),
             Self::Cluster => methods!("cluster"),
@@ -67,16 +77,22 @@ impl Kind {
 
     /// Whether each user has names of their own. The calls for such pools take a filter.
     pub fn is_named_by_owner(self) -> bool {
-        matches!(self, Self::Network | Self::Image | Self::Template)
+        self >= Self::SecurityGroup
     }
 
     pub(crate) fn noun(self) -> &'static str {
-        self.section().trim_end_matches('s')
+        match self {
+            Self::Vdc => "VDC",
+            Self::SecurityGroup => "security group",
+            _ => self.section().trim_end_matches('s'),
+        }
     }
 
     /// Its key below `cloud`.
     pub(crate) fn section(self) -> &'static str {
         match self {
+            Self::Vdc => "vdcs",
+            Self::SecurityGroup => "securityGroups",
             Self::Group => "groups",
             Self::User => "users",
             Self::Cluster => "clusters",
@@ -94,41 +110,30 @@ impl Kind {
     }
 
     pub(crate) fn of_element(name: &str) -> Option<Self> {
-        const ELEMENTS: [&str; 8] = [
-            "GROUP",
-            "USER",
-            "CLUSTER",
-            "HOST",
-            "DATASTORE",
-            "VNET",
-            "IMAGE",
-            "VMTEMPLATE",
-        ];
-        let found = ELEMENTS
-            .into_iter()
-            .zip(Self::ALL)
-            .find(|(element, _)| *element == name);
+        let elements =
+            "VDC GROUP USER CLUSTER HOST DATASTORE SECURITY_GROUP VNET IMAGE VMTEMPLATE".split(' ');
+        let found = elements.zip(Self::ALL).find(|(element, _)| *element == name);
         found.map(|(_, kind)| kind)
     }
 
     /// The keys of an object that are not OpenNebula's attributes.
-    pub(crate) fn options(self) -> &'static [&'static str] {
-        match self {
-            Self::Group | Self::Cluster => &["ensure"],
-            Self::User => &["ensure", "groups", "password", "driver"],
-            Self::Host => &["ensure", "cluster"],
-            Self::Datastore | Self::Network => &["ensure", "clusters", "owner", "group", "permissions"],
-            Self::Image => &[
-                "ensure",
-                "datastore",
-                "app",
-                "marketplace",
-                "owner",
-                "group",
-                "permissions",
-            ],
-            Self::Template => &["ensure", "owner", "group", "permissions"],
-        }
+    pub(crate) fn options(self) -> impl Iterator<Item = &'static str> + Clone {
+        let own = match self {
+            Self::Vdc => "ensure renamedFrom clusters hosts datastores networks",
+            Self::Group => "ensure vdcs create",
+            Self::User => "ensure groups adminOf password driver",
+            Self::Cluster => "ensure renamedFrom",
+            Self::Host => "ensure renamedFrom cluster",
+            Self::Datastore => "ensure renamedFrom id clusters owner group permissions",
+            Self::Network => "ensure renamedFrom clusters held owner group permissions",
+            Self::Image => "ensure renamedFrom datastore app marketplace owner group permissions",
+            Self::SecurityGroup | Self::Template => "ensure renamedFrom owner group permissions",
+        };
+        own.split(' ')
+    }
+
+    pub(crate) fn has_option(self, key: &str) -> bool {
+        self.options().any(|option| option == key)
     }
 
     /// What oned creates at its first start.
@@ -136,7 +141,7 @@ impl Kind {
         match self {
             Self::Group => &["oneadmin", "users"],
             Self::User => &["oneadmin", "serveradmin"],
-            Self::Cluster => &["default"],
+            Self::Vdc | Self::Cluster | Self::SecurityGroup => &["default"],
             Self::Datastore => &["system", "default", "files"],
             _ => &[],
         }

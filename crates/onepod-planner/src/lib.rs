@@ -9,11 +9,15 @@
     reason = "public only for the other crates of onepod"
 )]
 
+mod access;
 mod attributes;
 mod declaration;
 mod export;
+mod ids;
 mod kind;
+mod overlaps;
 mod plan;
+mod quotas;
 mod ranges;
 mod secrets;
 mod state;

@@ -8,12 +8,15 @@ use crate::declaration::{Invalid, Problem};
 use crate::secrets::looks_encrypted;
 use crate::{Declaration, Kind, State};
 
+mod access;
 mod create;
 mod delete;
 mod draft;
+mod leftovers;
 mod ranges;
 mod states;
 mod update;
+pub(crate) mod warnings;
 
 pub use delete::deletions;
 use draft::Draft;
@@ -26,6 +29,11 @@ pub struct Plan {
     /// A digest of each `ensure: absent` that has been carried out, to be kept for [`State::deleted`].
     #[serde(skip)]
     pub deleted: BTreeSet<String>,
+    /// A digest of each part of an object that is or was declared and exists, to be kept for [`State::recorded`].
+    #[serde(skip)]
+    pub declared: BTreeSet<String>,
+    /// What no call would change, although it may not be meant: a line each.
+    pub warnings: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -62,7 +70,7 @@ pub enum Action {
     Create,
     Update,
     Delete,
-    /// Deletes an image without a file, which the next plan creates again.
+    /// Deletes an image without a file or a network that never worked, which the next plan creates again.
     Retry,
 }
 
@@ -103,7 +111,7 @@ pub enum Argument {
     RandomPassword,
 }
 
-/// What a plan or an export needs beside the pools of the eight kinds.
+/// What a plan or an export needs beside the pools of the kinds.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Needs {
     pub vms: bool,
@@ -128,12 +136,31 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
     plan.deleted.clone_from(&state.deleted);
     // The objects whose changes can proceed.
     let mut changing = BTreeMap::new();
+    let mut known = BTreeMap::new();
+    plan.warnings.clone_from(&declaration.warnings);
+    for (problem, is_new) in crate::overlaps::find(declaration, state) {
+        if is_new {
+            problems.push(problem);
+        } else {
+            plan.warnings
+                .push(format!("{} {}", problem.path, problem.message));
+        }
+    }
     for ((kind, name), declared) in present.chain(absent) {
-        let existing = state.find(*kind, name, declared.owner.as_deref());
+        let existing = state.declared(*kind, name, declared);
         // A name in another case is another object, which nobody has asked to delete.
         let existing = existing.filter(|object| !declared.is_absent || object.name == *name);
         let mut draft = Draft::new(*kind, name, declared, declaration, state, options);
+        known.extend(existing.map(|object| ((*kind, object.id), declared)));
+        update::check_rename(&mut draft, existing);
         match existing {
+            Some(object) if declared.renamed_from.as_ref() == Some(&object.name) => {
+                draft.differs("name", &object.name, name);
+                draft.call(
+                    kind.methods().rename,
+                    [Argument::Int(object.id), Argument::Text(name.clone())],
+                );
+            }
             Some(object) if object.name != *name => {
                 let message = format!(
                     "differs only in case from the existing {:?}: use that name",
@@ -141,7 +168,9 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
                 );
                 draft.problems.push(Problem::new(kind.path(name), message));
             }
-            Some(object) if *kind == Kind::User && object.id <= 1 => {
+            Some(object)
+                if *kind == Kind::User && object.id <= 1 && (name != "oneadmin" || declared.is_absent) =>
+            {
                 let message = "the front-end manages this user itself: remove it";
                 draft.problems.push(Problem::new(kind.path(name), message));
             }
@@ -163,6 +192,15 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
                 changing.insert((*kind, object.id), change.path.clone());
             }
             plan.changes.push(change);
+        }
+    }
+    for kind in Kind::ALL {
+        for object in state.all(kind) {
+            let declared = known.get(&(kind, object.id)).copied();
+            leftovers::record(kind, object, declared, state, &mut plan);
+            let is_wanted = declared.is_some_and(|declared| !declared.is_absent);
+            plan.warnings
+                .extend(is_wanted.then(|| warnings::of(kind, object, state)).flatten());
         }
     }
     if problems.is_empty() {

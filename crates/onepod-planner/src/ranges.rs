@@ -1,6 +1,6 @@
 //! Address ranges: which addresses one has, and which existing range a declared one means. oned checks neither.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::ops::RangeInclusive;
 
 use crate::attributes::{Vector, get};
@@ -22,7 +22,7 @@ pub(crate) fn is_same(key: &str, one: &str, other: &str) -> bool {
     }
 }
 
-/// The key that identifies a range, and its value. Without one, ranges of a type count in their order.
+/// The key that identifies a range, and its value. Ranges without one are told apart by their other keys.
 pub(crate) fn first_address(range: &Vector) -> Option<(&'static str, &str)> {
     let keys = ["IP", "IP6", "MAC", "GLOBAL_PREFIX", "ULA_PREFIX"];
     keys.into_iter()
@@ -38,12 +38,23 @@ pub(crate) fn label(range: &Vector) -> &str {
 /// The index of the existing range for each declared one.
 pub(crate) fn matches(declared: &[&Vector], existing: &[Vector]) -> Vec<Option<usize>> {
     let mut found = vec![None; declared.len()];
-    let mut order: Vec<_> = declared.iter().enumerate().collect();
-    order.sort_by_key(|(_, range)| first_address(range).is_none());
-    for (index, range) in order {
-        let (key, value) = first_address(range).unwrap_or(("TYPE", get(range, "TYPE")));
-        found[index] = (0..existing.len())
-            .find(|other| is_same(key, value, get(&existing[*other], key)) && !found.contains(&Some(*other)));
+    let is_named = |range: &Vector| first_address(range).is_some();
+    // Without a first address, an existing range with the same keys is meant, wherever it stands in the list.
+    for (needs_name, needs_keys) in [(true, true), (true, false), (false, true), (false, false)] {
+        for (index, range) in declared
+            .iter()
+            .enumerate()
+            .filter(|(_, range)| is_named(range) == needs_name)
+        {
+            let (key, value) = first_address(range).unwrap_or(("TYPE", get(range, "TYPE")));
+            let is_meant = |other: &usize| {
+                let has = |key: &str, value: &str| is_same(key, value, get(&existing[*other], key));
+                has(key, value)
+                    && (!needs_keys || range.iter().all(|(key, value)| has(key, value)))
+                    && !found.contains(&Some(*other))
+            };
+            found[index] = found[index].or((0..existing.len()).find(is_meant));
+        }
     }
     found
 }
@@ -61,15 +72,47 @@ pub(crate) fn leased_size(range: &Vector) -> u64 {
         .unwrap_or(0)
 }
 
-/// Whether `onevnet hold` has taken an address, which is a lease of the virtual machine -1.
-pub(crate) fn has_held_lease(range: &Vector) -> bool {
-    let holders = get(range, "ALLOCATED")
-        .split_ascii_whitespace()
-        .skip(1)
-        .step_by(2);
-    holders
-        .filter_map(|holder| holder.parse::<u64>().ok())
-        .any(|holder| holder & 0xffff_ffff == 0xffff_ffff)
+/// The addresses that `onevnet hold` has taken, which are leases of the virtual machine -1, with their indexes.
+pub(crate) fn held(range: &Vector) -> Vec<(u128, String)> {
+    let numbers = get(range, "ALLOCATED").split_ascii_whitespace();
+    let numbers: Vec<u128> = numbers.filter_map(|number| number.parse().ok()).collect();
+    let address = |index: u128| {
+        let (key, span) = ["IP", "IP6", "MAC"]
+            .into_iter()
+            .find_map(|key| Some((key, span(range, key)?)))?;
+        let number = span.start().checked_add(index)?;
+        Some(match key {
+            "IP" => Ipv4Addr::from_bits(number.try_into().ok()?).to_string(),
+            "IP6" => Ipv6Addr::from_bits(number).to_string(),
+            _ => number.to_be_bytes()[10..]
+                .iter()
+                .map(|byte| format!("{byte:02x}"))
+                .collect::<Vec<_>>()
+                .join(":"),
+        })
+    };
+    let held = numbers
+        .chunks_exact(2)
+        .filter(|lease| lease[1] & 0xffff_ffff == 0xffff_ffff);
+    held.filter_map(|lease| Some((lease[0], address(lease[0])?)))
+        .collect()
+}
+
+/// The key for an address in the template of a lease.
+pub(crate) fn key_of(address: &str) -> &'static str {
+    address.parse().map_or(
+        "MAC",
+        |address: IpAddr| if address.is_ipv4() { "IP" } else { "IP6" },
+    )
+}
+
+/// The position of an address in a range.
+pub(crate) fn index_of(range: &Vector, address: &str) -> Option<u128> {
+    let key = key_of(address);
+    let number = *span(&[(key.to_owned(), address.to_owned())].into(), key)?.start();
+    span(range, key)
+        .filter(|span| span.contains(&number))
+        .map(|span| number - span.start())
 }
 
 /// Whether two ranges can give out the same address, and are not meant to.

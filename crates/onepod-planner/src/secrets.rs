@@ -43,7 +43,7 @@ pub(crate) fn looks_secret(path: &str, value: &str) -> bool {
         || value
             .strip_prefix('$')
             .is_some_and(|variable| variable == name || variable.ends_with(']'))
-        || path.starts_with("USER_INPUTS.") && value.starts_with(['M', 'O']) && value.contains("|password|")
+        || path.starts_with("USER_INPUTS.") && is_question(value)
         || matches!(name, "CEPH_SECRET" | "LUKS_SECRET");
     let has_login = |url: &str| {
         mask::without_secrets(url) != url
@@ -62,4 +62,10 @@ pub(crate) fn looks_encrypted(value: &str) -> bool {
     STANDARD
         .decode(value)
         .is_ok_and(|bytes| !bytes.is_empty() && bytes.len() % 16 == 0)
+}
+
+/// Whether a text is `M|type|question|options|default` without a default, which could be the secret.
+fn is_question(text: &str) -> bool {
+    (text.starts_with("M|") || text.starts_with("O|"))
+        && text.split('|').skip(4).all(|default| default.trim().is_empty())
 }

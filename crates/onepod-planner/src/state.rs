@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use one_xmlrpc::Element;
 
-use crate::Kind;
 use crate::attributes::{self, Attributes, Item, Vector, get, yes_or_no};
+use crate::declaration::Declared;
 use crate::secrets::Secrets;
+use crate::{Kind, quotas};
 
 /// The user who applies, and who owns what has no `owner`.
 pub(crate) const ONEADMIN: i32 = 0;
@@ -38,8 +39,16 @@ pub struct State {
     /// The lowest id of a virtual machine that uses an object.
     pub(crate) vms: BTreeMap<(Kind, i32), i32>,
     pub(crate) apps: Vec<App>,
-    /// User, resource and rights of each ACL, in hexadecimal digits.
-    pub(crate) acls: BTreeSet<[String; 3]>,
+    /// The id of each ACL by its user, resource and rights.
+    pub(crate) acls: BTreeMap<[i64; 3], i32>,
+    /// The object that was added last. In a pool, the quotas of a user or a group follow it.
+    last: Option<(Kind, i32)>,
+    /// Whether users or groups without a quota of their own have limits.
+    pub(crate) has_default_quotas: bool,
+    /// The id of this zone, which must be set before a VDC is added.
+    pub zone: i32,
+    /// See [`crate::Plan::declared`].
+    pub recorded: BTreeSet<String>,
     pub(crate) decrypted: Secrets,
     /// When oned started, in seconds since 1970. Older downloads have ended with its predecessor.
     pub started_at: Option<i64>,
@@ -58,8 +67,10 @@ pub(crate) struct Object {
     pub(crate) owner: Option<i32>,
     pub(crate) group: Option<i32>,
     pub(crate) permissions: String,
-    /// Its clusters, a user's groups, or an image's datastore.
+    /// Its clusters, a user's groups, a group's VDCs, or an image's datastore.
     pub(crate) parents: Vec<i32>,
+    /// The groups of a VDC and what it contains in this zone, or the administrators of a group.
+    pub(crate) members: Vec<(Kind, i32)>,
     pub(crate) ranges: Vec<Vector>,
     /// What uses it, as far as its own document says.
     pub(crate) usage: Option<&'static str>,
@@ -75,8 +86,10 @@ pub(crate) struct App {
 }
 
 impl State {
-    /// Adds a child of a pool's document, and ignores those that are not needed, such as quotas.
+    /// Adds a child of a pool's document, and ignores those that are not needed. VDCs must come before groups.
     pub fn add(&mut self, element: &Element) {
+        let has_limits = element.children.iter().any(|quota| !quota.children.is_empty());
+        self.has_default_quotas |= element.name.starts_with("DEFAULT_") && has_limits;
         let Some(id) = number(element, "ID") else {
             return;
         };
@@ -87,10 +100,27 @@ impl State {
                     .entry((kind, element.text_at("NAME").to_lowercase()))
                     .or_default()
                     .push(id);
-                self.objects.insert((kind, id), Object::of(kind, id, element));
+                let mut object = Object::of(kind, id, element);
+                object.members = members(kind, element, self.zone);
+                if kind == Kind::Group {
+                    let vdcs = self
+                        .all(Kind::Vdc)
+                        .filter(|vdc| vdc.members.contains(&(kind, id)));
+                    object.parents = vdcs.map(|vdc| vdc.id).collect();
+                }
+                self.objects.insert((kind, id), object);
+                self.last = Some((kind, id));
+            }
+            (_, "QUOTAS") => {
+                if let Some(object) = self.last.and_then(|(kind, _)| self.objects.get_mut(&(kind, id))) {
+                    quotas::read(element, &mut object.attributes);
+                }
             }
             (_, "VM") => self.add_vm(id, element),
-            (_, "ACL") => drop(self.acls.insert(["USER", "RESOURCE", "RIGHTS"].map(text))),
+            (_, "ACL") => {
+                let bits = |path| i64::from_str_radix(element.text_at(path), 16).unwrap_or(0);
+                self.acls.insert(["USER", "RESOURCE", "RIGHTS"].map(bits), id);
+            }
             // 1 is an image (`include/MarketPlaceApp.h`).
             (_, "MARKETPLACEAPP") if element.text_at("TYPE") == "1" => self.apps.push(App {
                 id,
@@ -169,6 +199,12 @@ impl State {
             .or_else(|| of(Some(ONEADMIN)))
     }
 
+    /// The object of a declaration, under its name or still under the earlier one.
+    pub(crate) fn declared(&self, kind: Kind, name: &str, declared: &Declared) -> Option<&Object> {
+        let find = |name| self.find(kind, name, declared.owner.as_deref());
+        find(name).or_else(|| find(declared.renamed_from.as_deref()?))
+    }
+
     /// Empty for an object that is gone.
     pub(crate) fn name(&self, kind: Kind, id: Option<i32>) -> &str {
         id.and_then(|id| self.get(kind, id))
@@ -215,12 +251,14 @@ impl Object {
         };
         let field = |name: &&str| ((*name).to_owned(), element.text_at(name).to_owned());
         let fields: &[&str] = match kind {
-            Kind::User => &["PASSWORD", "AUTH_DRIVER"],
+            Kind::User => &["PASSWORD", "AUTH_DRIVER", "ENABLED"],
+            Kind::Host => &["HOST_SHARE/TOTAL_CPU"],
             Kind::Datastore => &["TOTAL_MB", "BASE_PATH"],
             Kind::Network => &["PARENT_NETWORK_ID"],
             Kind::Image => &["REGTIME"],
             _ => &[],
         };
+        let fields = fields.iter().chain(&["LOCK/LOCKED", "ERROR_VMS/ID"]).map(field);
         Self {
             id,
             name: element.text_at("NAME").to_owned(),
@@ -241,7 +279,8 @@ impl Object {
                 .map(attributes::vector)
                 .collect(),
             usage: usage(element),
-            fields: fields.iter().map(field).collect(),
+            members: Vec::new(),
+            fields: fields.filter(|(_, text)| !text.is_empty()).collect(),
         }
     }
 
@@ -258,6 +297,31 @@ pub(crate) fn is_literal(name: &str) -> bool {
 
 fn number(element: &Element, path: &str) -> Option<i32> {
     element.text_at(path).parse().ok()
+}
+
+fn members(kind: Kind, element: &Element, zone: i32) -> Vec<(Kind, i32)> {
+    let mut all = Vec::new();
+    for list in element
+        .children
+        .iter()
+        .filter(|_| matches!(kind, Kind::Vdc | Kind::Group))
+    {
+        let name = if list.name == "ADMINS" {
+            "USER"
+        } else {
+            list.name.trim_end_matches('S')
+        };
+        let Some(member) = Kind::of_element(name).filter(|_| list.name != "USERS") else {
+            continue;
+        };
+        let own = list
+            .children
+            .iter()
+            .filter(|item| number(item, "ZONE_ID").is_none_or(|other| other == zone));
+        let id = |item: &Element| number(item, &format!("{name}_ID")).or(item.text.trim().parse().ok());
+        all.extend(own.filter_map(id).map(|id| (member, id)));
+    }
+    all
 }
 
 fn attributes_of(kind: Kind, element: &Element) -> Attributes {
@@ -296,6 +360,7 @@ fn permissions(element: &Element) -> String {
 fn usage(element: &Element) -> Option<&'static str> {
     let lists = [
         ("VMS", "virtual machines"),
+        ("UPDATED_VMS", "virtual machines"),
         ("VROUTERS", "virtual routers"),
         ("CLONES", "a running clone"),
         ("APP_CLONES", "a running export"),
@@ -304,5 +369,5 @@ fn usage(element: &Element) -> Option<&'static str> {
         .into_iter()
         .find(|(list, _)| !element.children_at(list).is_empty());
     let has_leases = number(element, "USED_LEASES").is_some_and(|count| count > 0);
-    listed.map(|(_, what)| what).or(has_leases.then_some("leases"))
+    has_leases.then_some("leases").or(listed.map(|(_, what)| what))
 }

@@ -64,6 +64,7 @@ fn bad_input_is_named_by_its_path() {
     let range = |keys: &str| format!("{{networks: {{a: {{AR: [{keys}]}}}}}}");
     let two = "{TYPE: IP4, IP: 192.0.2.1, SIZE: 10}, {TYPE: IP4, IP: 192.0.2.10, SIZE: 1}";
     let bridged = "{BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 1}}";
+    let tagged = bridged.replace("BRIDGE: br0", "VN_MAD: 802.1Q, PHYDEV: bond0, VLAN_ID: 100");
     #[rustfmt::skip]
     let cases = [
         ("{host: {}}", "cloud.host: must be one of"),
@@ -80,11 +81,11 @@ fn bad_input_is_named_by_its_path() {
         ("{templates: {t: {A: \"\\0\"}}}", "cloud.templates.t.A: OpenNebula's API cannot carry the character U+0000"),
         ("{templates: {t: {A: 12345678901234567890}}}", "cloud.templates.t.A: is a number with more digits"),
         ("{templates: {t: {permissions: 644}}}", "cloud.templates.t.permissions: must be in quotes"),
-        ("{templates: {t: {permissions: 0644}}}", "cloud.templates.t.permissions: must be three octal digits in quotes"),
+        ("{templates: {t: {permissions: 0644}}}", "cloud.templates.t.permissions: Helm reads"),
         ("{templates: {t: {ensure: deleted}}}", "cloud.templates.t.ensure: must be present or absent"),
         ("{groups: {Dev: {}, dev: {}}}", "cloud.groups.dev: differs only in case from Dev"),
         ("{groups: {users: {ensure: absent}}}", "cloud.groups.users: OpenNebula cannot delete"),
-        ("{users: {oneadmin: {}}}", "cloud.users.oneadmin: the front-end manages this user"),
+        ("{users: {oneadmin: {groups: [users]}}}", "cloud.users.oneadmin: the front-end manages this user"),
         ("{users: {ServerAdmin: {}}}", "cloud.users.ServerAdmin: the front-end manages this user"),
         ("{users: {a: {password: plain}}}", "cloud.users.a.password: must come from a Secret"),
         ("{users: {a: {password: {secretKeyRef: {name: other, key: a}}}}}", "cloud.users.a.password: it is missing"),
@@ -98,6 +99,16 @@ fn bad_input_is_named_by_its_path() {
         (&range("{TYPE: IP4, IP: 192.0.2.1}"), "cloud.networks.a.AR[0].SIZE: must be a number"),
         (&range("{IP: 192.0.2.1, SIZE: 1}"), "cloud.networks.a.AR[0].TYPE: must be one of"),
         (&range("{TYPE: ETHER, ensure: absent}"), "cloud.networks.a.AR[0].ensure: needs the first address"),
+        ("{networks: {a: {VLAN_ID: 0100}}}", "cloud.networks.a.VLAN_ID: Helm reads \"0100\" as the number 64"),
+        ("{networks: {a: {VLAN_TAGGED_ID: 100,200}}}", "cloud.networks.a.200: is no key"),
+        ("{templates: {t: {PCI: {VENDOR: 8086}}}}", "cloud.templates.t.PCI.VENDOR: must be in quotes"),
+        ("{templates: {t: {DESCRIPTION: [a, b]}}}", "cloud.templates.t.DESCRIPTION: must be a single value"),
+        ("{users: {a: null}, templates: {t: {owner: a}}}", "cloud.templates.t.owner: the user \"a\" is not declared"),
+        (&format!("{{networks: {{a: {tagged}, b: {tagged}}}}}"), "cloud.networks.b.AR[0]: overlaps cloud.networks.a.AR[0]"),
+        ("{networks: {a: {SECURITY_GROUPS: [default, web]}}}", "cloud.networks.a.SECURITY_GROUPS: the security group \"web\" is not"),
+        ("{clusters: {a: {}, b: {renamedFrom: a}}}", "cloud.clusters.b.renamedFrom: cloud.clusters.a is declared too"),
+        ("{groups: {a: {VM_QUOTA: {VMS: many}}}}", "cloud.groups.a.VM_QUOTA.VMS: must be a limit"),
+        ("{securityGroups: {a: {RULE: {PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: '90:80'}}}}", "cloud.securityGroups.a.RULE[0].RANGE: must"),
         ("{groups: {a: {}, a: {}}}", "cloud: not valid YAML"),
     ];
     for (cloud, expected) in cases {
@@ -178,16 +189,73 @@ fn an_absent_name_does_not_mean_one_in_another_case() {
 }
 
 #[test]
-fn an_export_says_what_a_plan_would_refuse() {
+fn an_export_passes_its_own_check_and_names_what_it_cannot_carry() {
     let range = "<AR><TYPE>IP4</TYPE><IP>192.0.2.1</IP><SIZE>2</SIZE></AR>";
-    let network = format!(
-        "<VNET><ID>0</ID><UID>0</UID><NAME>n</NAME><PERMISSIONS/><AR_POOL>{range}{range}</AR_POOL></VNET>"
+    let attributes = "<TEMPLATE><SCHED_REQUIREMENTS>CLUSTER_ID=100</SCHED_REQUIREMENTS><USER_INPUTS><KEY>O|text|Key</KEY></USER_INPUTS></TEMPLATE>";
+    let objects = format!(
+        "<USER><ID>3</ID><GID>1</GID><GROUPS><ID>1</ID></GROUPS><NAME>leaver</NAME><ENABLED>0</ENABLED></USER>\
+         <HOST><ID>0</ID><NAME>kvm</NAME><STATE>8</STATE></HOST>\
+         <VNET><ID>0</ID><UID>0</UID><NAME>n</NAME><PERMISSIONS/><AR_POOL>{range}{range}</AR_POOL></VNET>{}",
+        template(0, "t", attributes)
     );
-    let warnings = export(&state(&network), &[].into()).warnings;
+    let Export { yaml, warnings } = export(&state(&objects), &[].into());
+    assert!(parse(&yaml).is_ok() && yaml.contains("O|text|Key"), "{yaml}");
+    let paths = [
+        "users.leaver",
+        "hosts.kvm",
+        "networks.n.AR",
+        "templates.t.SCHED_REQUIREMENTS",
+    ];
     assert!(
-        warnings.len() == 1 && warnings[0].starts_with("correct cloud.networks.n.AR[1]: overlaps"),
+        warnings.len() == 4 && warnings.iter().zip(paths).all(|(line, path)| line.contains(path)),
         "{warnings:?}"
     );
+}
+
+#[test]
+fn aliases_and_lists_keep_their_meaning() {
+    let hosts: Vec<_> = (1..2000).map(|number| format!("h{number}: *host")).collect();
+    let cloud = format!(
+        "{{hosts: {{kvm: &host {{IM_MAD: kvm}}, {}}}, networks: {{n: {{DNS: [a, b]}}}}}}",
+        hosts.join(", ")
+    );
+    let changes = planned(&cloud, &state(""));
+    assert!(changes.len() == 2001 && text(&changes[2000], 0).contains("[a b]"));
+}
+
+#[test]
+fn what_contradicts_the_cloud_is_refused() {
+    let state = state("<CLUSTER><ID>1</ID><NAME>old</NAME></CLUSTER>");
+    for (cloud, path) in [
+        (
+            "{clusters: {default: {renamedFrom: old}}}",
+            "cloud.clusters.default.renamedFrom",
+        ),
+        (
+            "{networks: {n: {held: [192.0.2.9], AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 8}}}}",
+            "cloud.networks.n.held[0]",
+        ),
+    ] {
+        let result = plan(
+            &parse(&format!("cloud: {cloud}")).unwrap(),
+            &state,
+            Options::default(),
+        );
+        assert!(result.is_err_and(|error| error.0[0].path == path), "{cloud}");
+    }
+}
+
+#[test]
+fn what_is_declared_and_of_no_use_is_a_warning() {
+    let objects = "<HOST><ID>0</ID><NAME>kvm</NAME><HOST_SHARE><TOTAL_CPU>0</TOTAL_CPU></HOST_SHARE></HOST>\
+        <IMAGE><ID>0</ID><UID>0</UID><GID>0</GID><NAME>i</NAME><STATE>1</STATE><PERMISSIONS/></IMAGE>\
+        <VMTEMPLATE><ID>0</ID><UID>0</UID><GID>1</GID><NAME>t</NAME><PERMISSIONS><GROUP_U>1</GROUP_U></PERMISSIONS>\
+        <TEMPLATE><DISK><IMAGE>i</IMAGE></DISK></TEMPLATE></VMTEMPLATE>";
+    let declaration = parse("cloud: {hosts: {kvm: {}}, templates: {t: {}}}").unwrap();
+    let warnings = plan(&declaration, &state(objects), Options::default())
+        .unwrap()
+        .warnings;
+    assert!(warnings[0].contains("kvm has never been monitored") && warnings[1].contains("not its image i"));
 }
 
 #[test]

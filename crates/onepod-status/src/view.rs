@@ -182,12 +182,11 @@ impl Status {
         for error in &mut self.errors {
             error.last_line = None;
         }
-        for object in self
-            .declared
-            .iter_mut()
-            .flat_map(|declared| &mut declared.objects)
-        {
-            object.reason = None;
+        if let Some(declared) = &mut self.declared {
+            declared.warnings.clear();
+            for object in &mut declared.objects {
+                object.reason = None;
+            }
         }
         self
     }

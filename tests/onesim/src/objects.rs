@@ -137,6 +137,16 @@ pub(crate) fn default_cluster(datastores: &[i64]) -> Element {
     ))
 }
 
+/// The default VDC has the group `users`, and all clusters of the zone.
+pub(crate) fn vdc(is_default: bool) -> Element {
+    let all = "<CLUSTER><ZONE_ID>0</ZONE_ID><CLUSTER_ID>-10</CLUSTER_ID></CLUSTER>";
+    let (groups, clusters) = if is_default { ("<ID>1</ID>", all) } else { ("", "") };
+    element(&format!(
+        "<VDC><ID>0</ID><NAME>default</NAME><GROUPS>{groups}</GROUPS><CLUSTERS>{clusters}</CLUSTERS><HOSTS></HOSTS>\
+         <DATASTORES></DATASTORES><VNETS></VNETS><TEMPLATE></TEMPLATE></VDC>"
+    ))
+}
+
 /// The zone of this installation. The endpoint is the real daemon's default, which `PORT` does not change.
 pub(crate) fn zone() -> Element {
     element(

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use one_xmlrpc::{Client, Error, Zone};
-use onepod_database::zone::DELETED;
+use onepod_database::zone::{DECLARED, DELETED};
 use onepod_os::format;
 use onepod_os::paths::Paths;
-use onepod_planner::{Action, Argument, Call, Change, Declaration, Hold, Options, Plan};
+use onepod_planner::{Action, Argument, Call, Change, Declaration, Hold, Kind, Options, Plan};
 use tokio::time::{Instant, sleep};
 
 use super::read::{self, API_TIMEOUT};
@@ -47,11 +47,11 @@ impl Apply<'_> {
             let zone = writable_zone(client).await?;
             let state = read::state(client, &zone, self.declaration, self.paths).await?;
             let mut plan = onepod_planner::plan(self.declaration, &state, self.options)?;
-            if plan.deleted != state.deleted {
-                let digests = plan.deleted.iter().cloned().collect::<Vec<_>>().join(" ");
-                client
-                    .zone_update(zone.id, &format!("{DELETED} = \"{digests}\""))
-                    .await?;
+            if plan.deleted != state.deleted || plan.declared != state.recorded {
+                let [deleted, declared] =
+                    [&plan.deleted, &plan.declared].map(|digests| Vec::from_iter(digests.clone()).join(" "));
+                let records = format!("{DELETED} = \"{deleted}\"\n{DECLARED} = \"{declared}\"");
+                client.zone_update(zone.id, &records).await?;
             }
             drop(state);
             self.options.retries_downloads = false;
@@ -177,6 +177,9 @@ fn done(change: &Change) -> String {
         Action::Create => format!("{}: created", change.path),
         Action::Update => format!("{}: changed {}", change.path, change.keys().join(", ")),
         Action::Delete => format!("{}: deleted", change.path),
+        Action::Retry if change.kind == Kind::Network => {
+            format!("{}: it had failed, and is replaced", change.path)
+        }
         Action::Retry => format!("{}: the download has failed, and is repeated", change.path),
     }
 }

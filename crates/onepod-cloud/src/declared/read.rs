@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use one_xmlrpc::Argument::{self, Bool, Int};
 use one_xmlrpc::{Client, Element, Error, Zone};
-use onepod_database::zone::DELETED;
+use onepod_database::zone::{DECLARED, DELETED};
 use onepod_os::paths::Paths;
 use onepod_planner::{Declaration, Export, Kind, Needs, Options, Plan, State};
 use onepod_settings::federation;
@@ -33,7 +33,7 @@ pub async fn plan(
 
 pub async fn export(client: &Client, source: &Source) -> Result<Export, Error> {
     let client = client.clone().with_timeout(API_TIMEOUT);
-    let mut state = pools(&client).await?;
+    let mut state = pools(&client, &client.own_zone().await?).await?;
     complete(&client, Needs::of_export(&state), &mut state).await?;
     Ok(onepod_planner::export(&state, &source.secret_values().collect()))
 }
@@ -44,17 +44,12 @@ pub(super) async fn state(
     declaration: &Declaration,
     paths: &Paths,
 ) -> Result<State, Error> {
-    let mut state = pools(client).await?;
-    client
-        .elements("one.acl.info", &[], |acl| state.add(&acl))
-        .await?;
+    let mut state = pools(client, zone).await?;
     complete(client, onepod_planner::needs(declaration, &state), &mut state).await?;
-    state.deleted = zone
-        .attribute(DELETED)
-        .unwrap_or_default()
-        .split_whitespace()
-        .map(str::to_owned)
-        .collect();
+    [state.deleted, state.recorded] = [DELETED, DECLARED].map(|name| {
+        let digests = zone.attribute(name).unwrap_or_default().split_whitespace();
+        digests.map(str::to_owned).collect()
+    });
     state.follows_master = federation::follows_master(paths).unwrap_or(false);
     // oned creates this file at its start. With several servers, another one may be downloading.
     let lock = fs::metadata(paths.lock_file())
@@ -64,8 +59,11 @@ pub(super) async fn state(
     Ok(state)
 }
 
-async fn pools(client: &Client) -> Result<State, Error> {
+async fn pools(client: &Client, zone: &Zone) -> Result<State, Error> {
     let mut state = State::default();
+    state.zone = zone.id;
+    let acls = client.elements("one.acl.info", &[], |acl| state.add(&acl));
+    acls.await?;
     for kind in Kind::ALL {
         let filter = if kind.is_named_by_owner() { &ALL[..] } else { &[] };
         client

@@ -47,6 +47,11 @@ pub fn view(result: &Result<Plan, DeclaredError>) -> DeclaredView {
             .filter(|change| waits_for_oned(change))
             .count(),
         objects,
+        warnings: result
+            .iter()
+            .flat_map(|plan| plan.warnings.iter().take(MAX_LISTED))
+            .cloned()
+            .collect(),
     }
 }
 

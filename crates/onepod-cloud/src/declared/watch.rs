@@ -140,6 +140,10 @@ fn log(view: &DeclaredView, last: Option<&DeclaredView>) {
     if view.state == DeclaredState::InSync && last.is_none_or(|last| last.state != view.state) {
         tracing::info!("cloud: all objects are as declared");
     }
+    let is_new = |warning: &&String| last.is_none_or(|last| !last.warnings.contains(warning));
+    for warning in view.warnings.iter().filter(is_new) {
+        tracing::warn!("{warning}");
+    }
     for object in view
         .objects
         .iter()

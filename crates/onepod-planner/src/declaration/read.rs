@@ -4,7 +4,7 @@ use onepod_settings::overrides::document::yaml_error;
 use onepod_settings::table::nearest_of;
 use serde_json::{Map, Value};
 
-use super::{Declaration, Declared, Problem, Range, Wanted};
+use super::{Declaration, Declared, Problem, Range, Wanted, parent};
 use crate::Kind;
 use crate::attributes::{self, Item, Vector, yes_or_no};
 
@@ -23,13 +23,27 @@ pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Ve
         declaration: Declaration::default(),
         problems: Vec::new(),
     };
-    let options = serde_saphyr::options! {
-        leading_zero_numbers_as_strings: true,
-        budget: serde_saphyr::budget! { max_nodes: MAX_NODES, max_events: 2 * MAX_NODES },
+    let parse = |is_as_typed| {
+        let budget = serde_saphyr::budget! {
+            max_nodes: MAX_NODES, max_events: 2 * MAX_NODES, max_aliases: MAX_NODES, max_merge_keys: MAX_NODES,
+            enforce_alias_anchor_ratio: false,
+        };
+        let options = serde_saphyr::options! {
+            leading_zero_numbers_as_strings: is_as_typed, legacy_octal_numbers: !is_as_typed, budget: budget,
+        };
+        serde_saphyr::from_str_with_options::<Value>(yaml, options)
     };
-    match serde_saphyr::from_str_with_options::<Value>(yaml, options) {
+    match parse(true) {
         Ok(values) => match values.get("cloud") {
-            Some(cloud) => reader.sections(cloud),
+            Some(cloud) => {
+                // The chart's file is JSON, which has only one reading.
+                if !yaml.starts_with("{\"")
+                    && let Ok(of_helm) = parse(false)
+                {
+                    reader.compare("cloud", cloud, &of_helm["cloud"]);
+                }
+                reader.sections(cloud);
+            }
             None => reader.refuse("cloud", "the file must have this key, as Helm's values do"),
         },
         Err(error) => reader.refuse(
@@ -48,7 +62,19 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     fn refuse(&mut self, path: &str, message: impl Into<String>) {
-        self.problems.push(Problem::new(path, message));
+        if self.problems.iter().all(|problem| problem.path != path) {
+            self.problems.push(Problem::new(path, message));
+        }
+    }
+
+    /// Refuses what Helm would read as another value than it is typed, so that a preview never differs from the deployment.
+    fn compare(&mut self, path: &str, typed: &Value, of_helm: &Value) {
+        match typed {
+            Value::Object(map) => map.iter().for_each(|(key, value)| self.compare(&format!("{path}.{key}"), value, &of_helm[key])),
+            Value::Array(_) => items(path, typed).zip(0..).for_each(|((path, item), index)| self.compare(&path, item, &of_helm[index])),
+            _ if typed == of_helm => {}
+            _ => self.refuse(path, format!("Helm reads {typed} as the number {of_helm}: put it in quotes, or remove the zeros in front")),
+        }
     }
 
     fn checked<T>(&mut self, path: &str, result: Result<T, String>) -> Option<T> {
@@ -76,6 +102,12 @@ impl Reader<'_> {
                 continue;
             };
             for (path, name, object) in self.entries(&path, objects) {
+                if object.is_null() {
+                    self.declaration.warnings.push(format!(
+                        "{path} is null, and so not declared. To declare it, write {{}}"
+                    ));
+                    continue;
+                }
                 let declared = self.object(kind, &path, object);
                 self.declaration.objects.insert((kind, name.to_owned()), declared);
             }
@@ -90,13 +122,13 @@ impl Reader<'_> {
         };
         for (path, key, value) in self.entries(path, object) {
             // Of an absent object only the owner counts, so its Secrets may be gone.
-            if value.is_null() || key == "ensure" || is_absent && key != "owner" {
+            if is_unset(key, value) || key == "ensure" || is_absent && key != "owner" {
                 continue;
             }
-            if kind.options().contains(&key) {
-                self.option(&path, key, value, &mut declared);
+            if kind.has_option(key) {
+                self.option(kind, &path, key, value, &mut declared);
             } else if !attributes::is_name(key) {
-                self.refuse(&path, unknown_key(key, kind.options()));
+                self.refuse(&path, unknown_key(key, &kind.options().collect::<Vec<_>>()));
             } else if kind.is_derived(key) {
                 self.refuse(&path, "OpenNebula sets this attribute itself: remove it");
             } else if (kind, key) == (Kind::Network, "AR") {
@@ -118,11 +150,21 @@ impl Reader<'_> {
         ensure == "absent"
     }
 
-    fn option(&mut self, path: &str, key: &str, value: &Value, declared: &mut Declared) {
+    fn option(&mut self, kind: Kind, path: &str, key: &str, value: &Value, declared: &mut Declared) {
         match key {
-            "clusters" | "groups" => {
+            "clusters" | "groups" | "vdcs" | "hosts" | "datastores" | "networks" | "adminOf" | "create"
+            | "held" => {
                 let names = items(path, value).filter_map(|(path, name)| self.checked(&path, scalar(name)));
-                declared.parents = Some(names.collect());
+                if key == parent(kind).0 {
+                    declared.parents = Some(names.collect());
+                } else {
+                    declared.lists.insert(key.to_owned(), names.collect());
+                }
+            }
+            "id" => {
+                let id =
+                    scalar(value).and_then(|id| id.parse().map_err(|_| "must be a whole number".to_owned()));
+                declared.id = self.checked(path, id);
             }
             "permissions" => declared.permissions = self.checked(path, permissions(value)),
             "password" if secret_reference(value).is_none() => {
@@ -135,6 +177,7 @@ impl Reader<'_> {
             _ => {
                 let name = self.checked(path, scalar(value));
                 match key {
+                    "renamedFrom" => declared.renamed_from = name,
                     "owner" => declared.owner = name,
                     "group" => declared.group = name,
                     "app" => declared.app = name,
@@ -150,6 +193,12 @@ impl Reader<'_> {
         let is_vector = |value: &Value| value.is_object() && secret_reference(value).is_none();
         if is_vector(value) && !attributes::is_device(name) {
             return Some(Wanted::Keys(self.vector(path, value, &[])));
+        }
+        if value
+            .as_array()
+            .is_some_and(|list| list.len() > 1 && !list.iter().any(is_vector))
+        {
+            return Some(Wanted::Exactly(vec![Item::Text(self.text(path, value)?)]));
         }
         let mut all = Vec::new();
         for (path, item) in items(path, value) {
@@ -179,7 +228,7 @@ impl Reader<'_> {
     fn vector(&mut self, path: &str, value: &Value, options: &[&str]) -> Vector {
         let mut vector = Vector::new();
         for (path, key, value) in self.entries(path, value) {
-            if value.is_null() || options.contains(&key) {
+            if is_unset(key, value) || options.contains(&key) {
                 continue;
             }
             if attributes::is_name(key) {
@@ -193,6 +242,19 @@ impl Reader<'_> {
 
     /// A value as oned will store it.
     fn text(&mut self, path: &str, value: &Value) -> Option<String> {
+        let key = path.rsplit('.').next().unwrap_or(path);
+        if let (true, Some(separator)) = (value.is_array(), attributes::separator(key)) {
+            let texts: Option<Vec<_>> = items(path, value)
+                .map(|(path, item)| self.text(&path, item))
+                .collect();
+            return Some(texts?.join(separator));
+        }
+        if value.is_number() && attributes::must_be_text(key) {
+            self.refuse(
+                path,
+                "must be in quotes: YAML reads 0300 and 0x10de as other numbers",
+            );
+        }
         let Some(reference) = secret_reference(value) else {
             return self.checked(path, scalar(value).and_then(|text| as_stored(&text)));
         };
@@ -233,6 +295,15 @@ fn items<'v>(path: &str, value: &'v Value) -> impl Iterator<Item = (String, &'v 
         None => vec![(path.to_owned(), value)],
     };
     all.into_iter()
+}
+
+/// Whether a key is null to take it back. `{VLAN_TAGGED_ID: 100,200}` has the key 200 without a value.
+fn is_unset(key: &str, value: &Value) -> bool {
+    value.is_null()
+        && key
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+        && key.parse::<u64>().is_err()
 }
 
 fn secret_reference(value: &Value) -> Option<&Map<String, Value>> {
@@ -300,6 +371,9 @@ fn permissions(value: &Value) -> Result<String, String> {
 fn unknown_key(key: &str, options: &[&str]) -> String {
     let upper = key.to_ascii_uppercase();
     match nearest_of(key, options) {
+        _ if key.starts_with(|first: char| first.is_ascii_digit()) => {
+            "is no key: inside { }, put a text with commas in quotes".to_owned()
+        }
         Some(option) => format!("there is no such option: did you mean {option}?"),
         None if options.is_empty() && attributes::is_name(&upper) => {
             format!("attributes are in upper case: write {upper}")

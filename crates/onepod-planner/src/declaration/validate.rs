@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use onepod_settings::table::nearest_of;
 
-use super::{Declaration, Declared, Problem, Range, Reference};
-use crate::attributes::get;
+use super::{Declaration, Declared, Problem, Range, Reference, Wanted};
+use crate::attributes::{Item, get};
 use crate::state::IMAGE_TYPES;
-use crate::{Kind, ranges};
+use crate::{Kind, State, access, overlaps, quotas, ranges};
 
 /// The key below an object, and what is wrong with it.
 type Finding = (String, String);
@@ -28,7 +28,28 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
             .filter_map(|reference| unknown(reference, declared, declaration))
             .collect();
         findings.extend(of_kind(kind, declared));
+        findings.extend(of_access(kind, declared));
+        if let Some(old) = &declared.renamed_from
+            && declaration.get(kind, old).is_some()
+        {
+            findings.push((
+                "renamedFrom".to_owned(),
+                format!("{} is declared too: remove one", kind.path(old)),
+            ));
+        }
         for (index, range) in declared.ranges.iter().enumerate() {
+            let first = ranges::first_address(&range.keys);
+            let is_same = |other: &Range| {
+                (range.is_absent || other.is_absent) && first == ranges::first_address(&other.keys)
+            };
+            if first.is_some()
+                && let Some(other) = declared.ranges[..index].iter().position(is_same)
+            {
+                findings.push((
+                    format!("AR[{index}]"),
+                    format!("begins like AR[{other}]: remove one"),
+                ));
+            }
             findings.extend(of_range(range).map(|(key, message)| (format!("AR[{index}].{key}"), message)));
         }
         problems.extend(
@@ -37,7 +58,11 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
                 .map(|(key, message)| Problem::new(format!("{path}.{key}"), message)),
         );
     }
-    problems.extend(overlaps(declaration));
+    problems.extend(
+        overlaps::find(declaration, &State::default())
+            .into_iter()
+            .map(|(problem, _)| problem),
+    );
     problems
 }
 
@@ -53,6 +78,7 @@ fn name_problem(kind: Kind, name: &str, declared: &Declared) -> Option<String> {
         .built_in()
         .iter()
         .any(|known| known.eq_ignore_ascii_case(name));
+    let has_options = declared.password.is_some() || declared.driver.is_some() || declared.parents.is_some();
     if let Some(character) = name.chars().find(is_refused) {
         Some(format!(
             "the name of a {} must not contain {character:?}",
@@ -64,11 +90,8 @@ fn name_problem(kind: Kind, name: &str, declared: &Declared) -> Option<String> {
             lengths.start(),
             lengths.end()
         ))
-    } else if kind == Kind::User && is_built_in {
-        Some(
-            "the front-end manages this user itself: remove it, and see docs/credentials.md for its password"
-                .to_owned(),
-        )
+    } else if kind == Kind::User && is_built_in && (name != "oneadmin" || has_options) {
+        Some("the front-end manages this user itself: only attributes of oneadmin can be declared".to_owned())
     } else if declared.is_absent && is_built_in && kind != Kind::Datastore {
         Some(format!(
             "OpenNebula cannot delete this {}: remove \"ensure: absent\"",
@@ -239,37 +262,93 @@ fn of_range(range: &Range) -> Option<Finding> {
     }
 }
 
-/// Ranges of one network, or of networks on the same bridge and VLAN, that have an address in common.
-fn overlaps(declaration: &Declaration) -> Vec<Problem> {
-    let mut segments: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for ((kind, name), network) in &declaration.objects {
-        let link = ["BRIDGE", "PHYDEV", "VLAN_ID", "OUTER_VLAN_ID"].map(|key| network.text(key));
-        let is_own = link[0].is_empty() || network.text("AUTOMATIC_VLAN_ID").eq_ignore_ascii_case("YES");
-        // Clusters in different places have bridges of the same name.
-        let segment = segments
-            .entry((link, is_own.then_some(name), &network.parents))
-            .or_default();
-        for (index, range) in network.ranges.iter().enumerate() {
-            segment.push((format!("{}.AR[{index}]", kind.path(name)), name, range));
+/// The problems of quotas, of rules, and of the options that give rights.
+fn of_access(kind: Kind, declared: &Declared) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let mut add = |is_wrong: bool, key: &str, message: &str| {
+        findings.extend(is_wrong.then(|| (key.to_owned(), message.to_owned())));
+    };
+    let list = |key| declared.lists.get(key).into_iter().flatten();
+    let is_resource = |name: &String| access::resources().any(|(known, _)| known == name);
+    add(
+        !list("create").all(is_resource),
+        "create",
+        "must list resources of an ACL, such as [VM, IMAGE, TEMPLATE]",
+    );
+    let is_foreign = |name| {
+        declared
+            .parents
+            .as_ref()
+            .is_some_and(|groups| !groups.contains(name))
+    };
+    add(
+        list("adminOf").any(is_foreign),
+        "adminOf",
+        "must name only groups of this user",
+    );
+    for (path, text) in declared.texts() {
+        let (name, key) = (
+            path.split(['[', '.']).next().unwrap_or_default(),
+            path.rsplit('.').next(),
+        );
+        if quotas::is_quota(kind, name) && key != Some("ID") && !text.is_empty() {
+            let is_limit = text
+                .parse::<f64>()
+                .is_ok_and(|limit| limit >= 0.0 && limit.is_finite())
+                || text == "-1"
+                || text == "-2";
+            add(
+                !is_limit || name == path,
+                &path,
+                "must be a limit such as {VMS: 4}: a number, or -2 for none",
+            );
+            add(
+                key == Some("CLUSTER_IDS"),
+                &path,
+                "cannot be declared: use `oneuser quota` or `onegroup quota`",
+            );
         }
     }
-    let mut problems = Vec::new();
-    for segment in segments.values() {
-        for (index, (path, network, range)) in segment.iter().enumerate() {
-            let first = ranges::first_address(&range.keys);
-            let conflict = segment[..index].iter().find(|(_, other_network, other)| {
-                let is_twice = network == other_network
-                    && first.is_some()
-                    && first == ranges::first_address(&other.keys);
-                is_twice || !range.is_absent && !other.is_absent && ranges::overlap(&range.keys, &other.keys)
-            });
-            if let Some((other, ..)) = conflict {
-                problems.push(Problem::new(
-                    path,
-                    format!("overlaps {other}: change the first address or the SIZE of one"),
-                ));
+    for (name, wanted) in &declared.attributes {
+        let Wanted::Exactly(items) = wanted else { continue };
+        for (index, item) in items.iter().enumerate() {
+            let Item::Vector(keys) = item else { continue };
+            let path = |key| format!("{name}[{index}].{key}");
+            let is = |key, words: &str| {
+                words
+                    .split(' ')
+                    .any(|word| word.eq_ignore_ascii_case(get(keys, key)))
+            };
+            add(
+                quotas::is_quota(kind, name) && name != "VM_QUOTA" && !keys.contains_key("ID"),
+                &path("ID"),
+                "must name an object",
+            );
+            if (kind, name.as_str()) == (Kind::SecurityGroup, "RULE") {
+                for (key, words) in [
+                    ("PROTOCOL", "TCP UDP ICMP ICMPV6 IPSEC ALL"),
+                    ("RULE_TYPE", "INBOUND OUTBOUND"),
+                ] {
+                    add(!is(key, words), &path(key), &format!("must be one of {words}"));
+                }
+                let is_valid =
+                    !keys.contains_key("RANGE") || is("PROTOCOL", "TCP UDP") && are_ports(get(keys, "RANGE"));
+                add(
+                    !is_valid,
+                    &path("RANGE"),
+                    "must have up to 15 ports of TCP or UDP, such as \"22,8000:8080\"",
+                );
             }
         }
     }
-    problems
+    findings
+}
+
+/// As `SecurityGroup::is_valid` of 7.4.0.
+fn are_ports(text: &str) -> bool {
+    let is_valid = |part: &str| {
+        let ports: Option<Vec<u16>> = part.split(':').map(|port| port.parse().ok()).collect();
+        ports.is_some_and(|ports| ports.len() <= 2 && ports.is_sorted())
+    };
+    text.split(',').all(is_valid) && text.split([',', ':']).count() <= 15
 }

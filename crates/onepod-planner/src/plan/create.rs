@@ -7,7 +7,7 @@ use super::Argument::{Bool, Int, Ints, RandomPassword, Text};
 use super::{Action, Draft, Hold, ranges};
 use crate::Kind;
 use crate::attributes::Attributes;
-use crate::declaration::parent;
+use crate::declaration::{Declared, parent};
 use crate::state::App;
 
 /// oned then takes the default cluster.
@@ -30,6 +30,9 @@ pub(super) fn plan(draft: &mut Draft<'_>) {
     }
     ranges::plan(draft, None);
     draft.differs(parent_key, "", &parent_names.join(", "));
+    for (key, names) in &declared.lists {
+        draft.differs(key, "", &names.join(", "));
+    }
     for (key, value) in [
         ("app", &declared.app),
         ("marketplace", &declared.marketplace),
@@ -72,7 +75,20 @@ pub(super) fn plan(draft: &mut Draft<'_>) {
                 .map(|driver| Text(driver.unwrap_or("kvm").to_owned()));
             vec![name, monitoring, virtualization, cluster]
         }
-        Kind::Datastore => vec![template, cluster],
+        Kind::Datastore => {
+            // oned counts the ids up, so the order decides them.
+            let is_before =
+                |other: &Declared| other.id.is_some_and(|id| declared.id.is_none_or(|own| id < own));
+            for ((_, name), _) in draft
+                .declaration
+                .objects
+                .iter()
+                .filter(|(_, other)| is_before(other))
+            {
+                draft.resolve(kind, name);
+            }
+            vec![template, cluster]
+        }
         Kind::Network => {
             if let Some(other) = draft.state.named(kind, draft.name).next() {
                 let owner = draft.state.name(Kind::User, other.owner);
@@ -83,7 +99,7 @@ pub(super) fn plan(draft: &mut Draft<'_>) {
             vec![template, cluster]
         }
         Kind::Image => return image(draft, &attributes, parents.first().copied()),
-        Kind::Template => vec![template],
+        Kind::Vdc | Kind::SecurityGroup | Kind::Template => vec![template],
     };
     draft.call(kind.methods().allocate, arguments);
 }

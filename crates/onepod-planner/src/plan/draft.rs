@@ -7,7 +7,7 @@ use crate::attributes::{self, Attributes, Item};
 use crate::declaration::{Declared, Problem};
 use crate::secrets::{HIDDEN, looks_secret};
 use crate::state::{ONEADMIN, Object, REFERENCES};
-use crate::{Declaration, Kind, State};
+use crate::{Declaration, Kind, State, ids, quotas};
 
 pub(super) struct Draft<'a> {
     pub(super) kind: Kind,
@@ -19,6 +19,8 @@ pub(super) struct Draft<'a> {
     pub(super) change: Change,
     pub(super) problems: Vec<Problem>,
     pub(super) deleted: BTreeSet<String>,
+    /// An object that only some attributes need. Two objects can name each other, so it holds up no other call.
+    awaited: Option<String>,
 }
 
 impl<'a> Draft<'a> {
@@ -51,11 +53,20 @@ impl<'a> Draft<'a> {
             change,
             problems: Vec::new(),
             deleted: BTreeSet::new(),
+            awaited: None,
         }
     }
 
     /// `None` if the object is as declared. One that is held gets none of its calls.
     pub(super) fn finish(mut self) -> Option<Change> {
+        // A network must not give out addresses without its security groups.
+        if let Some(path) = self
+            .awaited
+            .take()
+            .filter(|_| self.change.calls.is_empty() || self.kind == Kind::Network)
+        {
+            self.hold(Hold::Dependency(format!("needs {path}")));
+        }
         let Change {
             calls,
             differences,
@@ -65,8 +76,8 @@ impl<'a> Draft<'a> {
         if calls.is_empty() && differences.is_empty() && hold.is_none() {
             return None;
         }
-        if self.state.follows_master && matches!(self.kind, Kind::User | Kind::Group) {
-            self.fail("users and groups belong to the master of the federation: declare it there");
+        if self.state.follows_master && self.kind <= Kind::User {
+            self.fail("users, groups and VDCs belong to the master of the federation: declare it there");
         }
         if self.change.hold.is_some() {
             self.change.calls.clear();
@@ -168,10 +179,35 @@ impl<'a> Draft<'a> {
         true
     }
 
+    /// Replaces names by ids where OpenNebula wants those. Returns whether all named objects exist.
+    pub(super) fn with_ids(&mut self, attribute: &str, items: &mut [Item]) -> bool {
+        let mut is_complete = true;
+        ids::rewrite(attribute, items, |kind, name| {
+            let owner = self
+                .declaration
+                .get(kind, name)
+                .and_then(|declared| declared.owner.as_deref());
+            let found = ids::is_name(name).then(|| self.state.find(kind, name, owner))?;
+            if found.is_none() {
+                (is_complete, self.awaited) = (false, Some(kind.path(name)));
+            }
+            Some(found?.id.to_string())
+        });
+        is_complete
+    }
+
     /// The declared attributes for an object that has `existing`. References get their owners, because oned would look for the names
     /// among the objects of the user who instantiates the template.
     pub(super) fn wanted(&mut self, existing: &Attributes) -> Attributes {
         let mut wanted = self.declared.over(existing);
+        wanted.0.retain(|name, items| self.with_ids(name, items));
+        for (_, items) in wanted
+            .0
+            .iter_mut()
+            .filter(|(name, _)| quotas::is_quota(self.kind, name))
+        {
+            *items = quotas::limits(items);
+        }
         if self.kind != Kind::Template {
             return wanted;
         }

@@ -14,11 +14,6 @@ pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
     let existing = network.map_or(&[][..], |network| &network.ranges);
     let keys: Vec<_> = declared.iter().map(|range| &range.keys).collect();
     let matches = ranges::matches(&keys, existing);
-    let undeclared = existing
-        .iter()
-        .enumerate()
-        .filter(|(index, _)| !matches.contains(&Some(*index)));
-    let undeclared: Vec<_> = undeclared.map(|(_, range)| range).collect();
     let mut order: Vec<_> = declared.iter().zip(&matches).enumerate().collect();
     // Addresses become free before another range takes them.
     order.sort_by_key(|(_, (range, found))| (!range.is_absent, found.is_none()));
@@ -28,11 +23,60 @@ pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
             draft.record_absent(ranges::label(&range.keys), found.is_some());
             found.map(|found| remove(draft, &key, found))
         } else {
-            set(draft, &key, &range.keys, found, &undeclared)
+            let mut items = [Item::Vector(range.keys.clone())];
+            draft.with_ids("AR", &mut items);
+            let [Item::Vector(keys)] = &items else { continue };
+            set(draft, &key, keys, found)
         };
         if let (Some((method, argument)), Some(network)) = (call, network) {
             draft.call(method, [Int(network.id), argument]);
         }
+    }
+    if let Some(addresses) = draft.declared.lists.get("held") {
+        hold(draft, network, addresses);
+    }
+}
+
+/// Holds these addresses, so that no guest gets them, and releases all others.
+fn hold(draft: &mut Draft<'_>, network: Option<&Object>, addresses: &[String]) {
+    let existing = network.map_or(&[][..], |network| &network.ranges);
+    let held = |range| {
+        ranges::held(range)
+            .into_iter()
+            .map(move |(index, address)| (range, index, address))
+    };
+    let held: Vec<_> = existing.iter().flat_map(held).collect();
+    let is = |(range, index, _): &(&Vector, u128, String), address: &str| {
+        ranges::index_of(range, address) == Some(*index)
+    };
+    let released = held
+        .iter()
+        .filter(|old| !addresses.iter().any(|address| is(old, address)));
+    let mut calls: Vec<_> = released
+        .map(|(.., address)| ("one.vn.release", address.as_str(), ""))
+        .collect();
+    for (index, address) in addresses.iter().enumerate() {
+        let mut all = draft
+            .declared
+            .ranges
+            .iter()
+            .map(|range| &range.keys)
+            .chain(existing);
+        if !all.any(|range| ranges::index_of(range, address).is_some()) {
+            let path = format!("{}.held[{index}]", draft.change.path);
+            draft.problems.push(Problem::new(
+                path,
+                "must be an address of one of the network's ranges",
+            ));
+        } else if !held.iter().any(|old| is(old, address)) {
+            calls.push(("one.vn.hold", "", address));
+        }
+    }
+    let Some(network) = network else { return };
+    for (method, old, new) in calls {
+        draft.differs("held", old, new);
+        let lease = format!("LEASES = [{} = \"{old}{new}\"]", ranges::key_of(old.max(new)));
+        draft.call(method, [Int(network.id), Text(lease)]);
     }
 }
 
@@ -46,13 +90,7 @@ fn remove(draft: &mut Draft<'_>, key: &str, range: &Vector) -> Call {
     ("one.vn.rm_ar", Int(get(range, "AR_ID").parse().unwrap_or(-1)))
 }
 
-fn set(
-    draft: &mut Draft<'_>,
-    key: &str,
-    declared: &Vector,
-    found: Option<&Vector>,
-    undeclared: &[&Vector],
-) -> Option<Call> {
+fn set(draft: &mut Draft<'_>, key: &str, declared: &Vector, found: Option<&Vector>) -> Option<Call> {
     let none = Vector::new();
     let existing = found.unwrap_or(&none);
     let differing: Vector = declared
@@ -72,8 +110,8 @@ fn set(
         }
     }
     // 7.4.0 crashes if an attribute that NICs inherit changes: `trigger_updatevnet` does not find the virtual machine -1.
-    if ranges::has_held_lease(existing) && differing.keys().any(|name| name != "SIZE") {
-        draft.fail(format!("only the SIZE of {key} can change while it has held addresses: `onevnet release` them first, and hold them again afterwards"));
+    if !ranges::held(existing).is_empty() && differing.keys().any(|name| name != "SIZE") {
+        draft.fail(format!("only the SIZE of {key} can change while it has held addresses: release them first, and hold them again afterwards"));
     }
     // `update_ar` replaces all attributes of the range.
     let mut wanted = merged(existing, &differing);
@@ -84,16 +122,6 @@ fn set(
         let message =
             format!("must be {leased} or more, because of the range's leases: `onevnet show` lists them");
         draft.problems.push(Problem::new(format!("{path}.SIZE"), message));
-    }
-    if let Some(other) = undeclared
-        .iter()
-        .find(|other| ranges::overlap(&wanted, other) && !ranges::overlap(existing, other))
-    {
-        let first = ranges::label(other);
-        let message = format!(
-            "overlaps the existing range from {first}: list that one too, and shrink it or give it \"ensure: absent\""
-        );
-        draft.problems.push(Problem::new(path, message));
     }
     let template = Attributes([("AR".to_owned(), vec![Item::Vector(wanted)])].into());
     Some((

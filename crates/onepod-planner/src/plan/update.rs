@@ -4,11 +4,12 @@ use onepod_os::format::hexadecimal;
 use sha2::{Digest as _, Sha256};
 
 use super::Argument::{Bool, Int, Text};
-use super::{Action, Draft, Hold, delete, ranges, states};
+use super::{Action, Draft, Hold, access, delete, ranges, states};
+use crate::access::DEFAULT_RESOURCES;
 use crate::attributes::{Attributes, Item, Vector, merged};
 use crate::declaration::parent;
 use crate::state::Object;
-use crate::{Kind, State};
+use crate::{Kind, Problem, State, quotas};
 
 /// The attributes of a datastore that say how its files are stored.
 pub(super) const DRIVERS: [&str; 2] = ["DS_MAD", "TM_MAD"];
@@ -31,24 +32,74 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
     }
     if states::is_busy(draft.kind, object) {
         draft.hold(Hold::Busy("its driver is running".to_owned()));
-    } else if draft.kind == Kind::Network && object.state == states::ERROR {
-        let error = draft.declaration.hide_secrets(object.attributes.text("ERROR"));
-        draft.fail(format!("its driver has failed: {error}. See `onevnet recover`"));
     }
     attributes(draft, object);
+    if draft.kind == Kind::Network && object.state == states::ERROR {
+        return failed_network(draft, object);
+    }
+    if let Some(id) = draft.declared.id.filter(|id| *id != object.id) {
+        draft.differs("id", &object.id.to_string(), &id.to_string());
+        draft.fail(
+            "OpenNebula counts ids up from 100, and never changes or reuses one: declare the id that it has",
+        );
+    }
     parents(draft, object);
     ownership(draft, object);
+    access::plan(draft, object);
     match draft.kind {
         Kind::User => login(draft, object),
         Kind::Network => ranges::plan(draft, Some(object)),
         _ => {}
+    }
+    let vm = object.field("ERROR_VMS/ID");
+    if draft.change.calls.is_empty() && !vm.is_empty() {
+        draft.fail(format!(
+            "its last change has not reached virtual machine {vm}: see `onevm show {vm}`"
+        ));
+    }
+}
+
+/// A network whose driver has failed at its creation never had a guest. Only a new one runs that driver again, with the corrected values.
+fn failed_network(draft: &mut Draft<'_>, network: &Object) {
+    const DELETE: i32 = 2;
+    if std::mem::take(&mut draft.change.calls).is_empty() || !network.ranges.is_empty() {
+        let error = draft.declaration.hide_secrets(network.attributes.text("ERROR"));
+        return draft.fail(format!(
+            "its driver has failed: {error}. Check VN_MAD, or see `onevnet recover`"
+        ));
+    }
+    draft.change.action = Action::Retry;
+    draft.call("one.vn.recover", [Int(network.id), Int(DELETE)]);
+}
+
+/// Refuses a rename onto another object's name. Once the rename is done, somebody may use the earlier name again.
+pub(super) fn check_rename(draft: &mut Draft<'_>, existing: Option<&Object>) {
+    let Some(old) = &draft.declared.renamed_from else {
+        return;
+    };
+    let digest = draft.digest(&format!("renamed from {old}"));
+    let earlier = draft.state.find(draft.kind, old, draft.declared.owner.as_deref());
+    if earlier.is_none() {
+        draft.deleted.insert(digest);
+    } else if earlier.map(|old| old.id) != existing.map(|new| new.id)
+        && !draft.state.deleted.contains(&digest)
+    {
+        let message = format!("both {old:?} and {:?} exist: choose another name", draft.name);
+        draft.problems.push(Problem::new(
+            format!("{}.renamedFrom", draft.change.path),
+            message,
+        ));
     }
 }
 
 /// Whether a group is as `allocate` leaves it: without the ACL and the views that the vendor's clients add, and without users.
 pub(super) fn is_new_group(group: &Object, state: &State) -> bool {
     group.id >= 100
-        && group.attributes.0.is_empty()
+        && group
+            .attributes
+            .0
+            .keys()
+            .all(|name| quotas::is_quota(Kind::Group, name))
         && !state.all(Kind::User).any(|user| user.parents.contains(&group.id))
 }
 
@@ -113,6 +164,16 @@ fn attributes(draft: &mut Draft<'_>, object: &Object) {
             (Kind::Datastore, "TYPE")
             | (Kind::Network, "AUTOMATIC_VLAN_ID" | "AUTOMATIC_OUTER_VLAN_ID")
             | (Kind::Image, "PATH" | "SOURCE" | "SIZE" | "FORMAT" | "FS") => draft.refuse_change(&name),
+            _ if quotas::is_quota(kind, &name) => {
+                draft.call(
+                    kind.methods().quota,
+                    [id.clone(), Text(quotas::template(&name, &existing, &items))],
+                );
+            }
+            // oned passes an empty text on to the running guests, but not a removal (7.4.0, `set_updated_attributes`).
+            (Kind::Network, _) if items.is_empty() && matches!(existing[..], [Item::Text(_)]) => {
+                changed.0.insert(name, vec![Item::Text(String::new())]);
+            }
             (Kind::Image, "TYPE") => draft.call("one.image.chtype", [id.clone(), Text(word)]),
             (Kind::Image, "PERSISTENT") => {
                 draft.call("one.image.persistent", [id.clone(), Bool(word == "YES")]);
@@ -143,18 +204,8 @@ fn attributes(draft: &mut Draft<'_>, object: &Object) {
 
 /// As `onegroup create` (7.4.0, `group.rb`). The views come last, because they show that the group is finished.
 fn group_defaults(draft: &mut Draft<'_>, group: &Object, wanted: &mut Attributes) {
-    // VM+IMAGE+TEMPLATE+DOCUMENT+SECGROUP+VROUTER+VMGROUP+BACKUPJOB/*, in the bits of `acl.rb`.
-    const RESOURCES: i64 = 0x0125_4294_0000_0000;
-    const GROUP: i64 = 0x2_0000_0000;
-    const CREATE: i64 = 8;
-    let rule = [GROUP | i64::from(group.id), RESOURCES, CREATE].map(|bits| format!("{bits:x}"));
-    if !draft.state.acls.contains(&rule) {
-        draft.differs(
-            "acl",
-            "",
-            "members may create virtual machines, images and templates",
-        );
-        draft.call("one.acl.addrule", rule.map(Text));
+    if !draft.declared.lists.contains_key("create") && draft.state.creatable(group.id).is_empty() {
+        access::creatable(draft, group.id, &DEFAULT_RESOURCES.split(' ').collect::<Vec<_>>());
     }
     let views = [
         ("VIEWS", "cloud"),
@@ -199,6 +250,7 @@ fn parents(draft: &mut Draft<'_>, object: &Object) {
             return draft.call("one.user.chgrp", [Int(object.id), Int(primary)]);
         }
         Kind::User => ("one.user.addgroup", Some("one.user.delgroup")),
+        Kind::Group => ("one.vdc.addgroup", Some("one.vdc.delgroup")),
         Kind::Host => ("one.cluster.addhost", None),
         Kind::Datastore => ("one.cluster.adddatastore", Some("one.cluster.deldatastore")),
         _ => ("one.cluster.addvnet", Some("one.cluster.delvnet")),

@@ -154,20 +154,11 @@ fn optional(words: &[&'static str]) -> Vec<&'static str> {
 
 /// Only its outline: onepod checks the objects, in the preflight.
 fn cloud() -> Value {
-    let kinds = [
-        "clusters",
-        "hosts",
-        "datastores",
-        "networks",
-        "images",
-        "templates",
-        "groups",
-        "users",
-    ];
+    let kinds = "clusters hosts datastores securityGroups networks images templates vdcs groups users";
     let object = json!({"type": ["object", "null"]});
     let section = json!({"type": ["object", "null"], "additionalProperties": object});
     let sections: serde_json::Map<_, _> = kinds
-        .into_iter()
+        .split(' ')
         .map(|kind| (kind.to_owned(), section.clone()))
         .collect();
     json!({"type": "object", "additionalProperties": false, "properties": sections})

@@ -375,3 +375,13 @@ fn a_changed_cloud_restarts_no_pod() {
     let file = |objects| find(objects, "Secret", "opennebula-declared").text("/data/cloud.yaml");
     assert_ne!(file(&before), file(&after));
 }
+
+#[test]
+fn argo_cd_applies_a_large_cloud_on_the_server() {
+    let objects = render(&json!({"cloud": {"users": {"a": {"NOTE": "a b ".repeat(50_000)}}}}));
+    let large = objects
+        .iter()
+        .filter(|object| object.at("/data/cloud.yaml").is_string());
+    let options = large.map(|secret| secret.text("/metadata/annotations/argocd.argoproj.io~1sync-options"));
+    assert_eq!(options.collect::<Vec<_>>(), ["ServerSideApply=true"; 2]);
+}

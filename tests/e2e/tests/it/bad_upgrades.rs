@@ -79,6 +79,12 @@ fn refuse_all(release: &mut Release, port: u16, is_long: bool) -> Result<()> {
             .create::<Secret>(json!({"metadata": {"name": name}, "stringData": data}))?;
     }
     let mut cases: Vec<Case> = serde_saphyr::from_str(include_str!("bad_upgrades.yaml"))?;
+    let key = json!({"cloud": {"users": {"many": {"SSH_PUBLIC_KEY": support::random::word(250_000)}}}});
+    cases.push(Case {
+        values: key,
+        words: "Helm cannot store".to_owned(),
+        ..Case::default()
+    });
     cases.retain(|case| is_long || !case.long);
     let (shell, before, writer) = (
         Shell::new(release)?,

@@ -21,6 +21,7 @@ use crate::fault;
 
 mod deletion;
 mod downloads;
+mod meaning;
 
 const CLOUD: &str = include_str!("declared/cloud.yaml");
 const APPLY_TIMEOUT: Duration = Duration::from_mins(2);
@@ -307,7 +308,7 @@ fn kills_and_an_export(bed: &mut TestBed) -> Result<()> {
     }
     let count = |end: &str| writes.iter().filter(|method| method.ends_with(end)).count();
     ensure!(
-        [".allocate", ".add_ar", ".addrule"].map(count) == [15, 4, 2],
+        [".allocate", ".add_ar", ".addrule"].map(count) == [17, 4, 2],
         "{writes:?}"
     );
     expect_cloud(bed, &password)?;

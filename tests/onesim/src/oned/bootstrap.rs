@@ -114,9 +114,15 @@ pub(crate) fn pools(
     if is_new(ZONE.table) {
         fill(ZONE, &[objects::zone()]).map_err(failed)?;
     }
+    if is_new(VDC.table) {
+        fill(VDC, &[objects::vdc(true)]).map_err(failed)?;
+        // Its users may use the default cluster's hosts, datastores and networks.
+        (3..6)
+            .try_for_each(|rule| acl_rule(store, rule))
+            .map_err(failed)?;
+    }
     for (kind, names) in [
-        (VDC, &["default"][..]),
-        (SECURITY_GROUP, &["default"]),
+        (SECURITY_GROUP, &["default"][..]),
         (MARKET, &["OpenNebula Public", "Linux Containers"]),
     ] {
         if is_new(kind.table) {
@@ -125,12 +131,6 @@ pub(crate) fn pools(
                 .map(|(oid, name)| objects::plain(kind, oid, &owner, name));
             let bodies: Vec<Element> = bodies.collect();
             fill(kind, &bodies).map_err(failed)?;
-            if kind == VDC {
-                // Its users may use the default cluster's hosts, datastores and networks.
-                (3..6)
-                    .try_for_each(|rule| acl_rule(store, rule))
-                    .map_err(failed)?;
-            }
         }
     }
     default_quotas(store).map_err(failed)

@@ -15,6 +15,7 @@ use crate::store::Store;
 use crate::template::Template;
 use crate::xml::Element;
 
+mod access;
 mod changes;
 mod images;
 mod methods;

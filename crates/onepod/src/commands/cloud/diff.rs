@@ -12,15 +12,25 @@ pub(super) fn json(plan: &Plan) -> serde_json::Result<String> {
     let changes = serde_json::to_value(&plan.changes)?;
     Ok(format!(
         "{}\n",
-        json!({"in_sync": plan.changes.is_empty(), "changes": changes})
+        json!({"in_sync": plan.changes.is_empty(), "changes": changes, "warnings": plan.warnings})
     ))
 }
 
 pub(super) fn text(plan: &Plan, view: View) -> String {
-    if plan.changes.is_empty() {
-        return "All objects are as declared.\n".to_owned();
-    }
     let mut text = String::new();
+    for warning in &plan.warnings {
+        let _ = writeln!(
+            text,
+            "{}: {}",
+            paint("Warning", Colour::Warn, view),
+            sanitize(warning)
+        );
+    }
+    match (plan.changes.len(), plan.warnings.len()) {
+        (0, 0) => return "All objects are as declared.\n".to_owned(),
+        (0, _) => return text + "\nAll objects are as declared, apart from these warnings.\n",
+        _ => {}
+    }
     for change in &plan.changes {
         let (sign, colour) = match change.action {
             Action::Create | Action::Retry => ('+', Colour::Good),

@@ -327,9 +327,14 @@ fn declared(status: &Status, now: Timestamp, view: View) -> String {
     };
     let state = paint(declared.state.name(), colour(declared.state), view);
     let age = span(now.duration_since(declared.checked_at));
+    let mut warnings = Table::new(["WARNINGS ABOUT THE DECLARED CLOUD"], &[]);
+    for warning in &declared.warnings {
+        warnings.push([cell(warning)]);
+    }
     format!(
-        "Declared cloud: {state}, checked {age} ago\n{}{unlisted}",
-        table.render(view)
+        "Declared cloud: {state}, checked {age} ago\n{}{unlisted}{}",
+        table.render(view),
+        warnings.render(view)
     )
 }
 

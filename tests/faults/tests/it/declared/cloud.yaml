@@ -1,10 +1,20 @@
 cloud:
+  vdcs:
+    east: {clusters: [east], hosts: [kvm-1], datastores: ["*"], networks: [guests]}
   groups:
-    developers: {FIREEDGE: {DEFAULT_VIEW: user, VIEWS: "user,cloud"}}
-    auditors: {}
+    developers: {FIREEDGE: {DEFAULT_VIEW: user, VIEWS: "user,cloud"}, vdcs: [east], VM_QUOTA: {VMS: 4, CPU: 2.5}}
+    auditors: {create: [VM, DOCUMENT]}
+  securityGroups:
+    web:
+      RULE:
+        - {PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: [22, "8000:8080"]}
+        - {PROTOCOL: ALL, RULE_TYPE: outbound, NETWORK_ID: guests}
   users:
+    oneadmin: {SSH_PUBLIC_KEY: ssh-ed25519 AAAA admin@example.org}
     alice:
       groups: [developers, auditors]
+      adminOf: [developers]
+      DATASTORE_QUOTA: {ID: default, SIZE: 1024}
       password: {secretKeyRef: {name: logins, key: alice}}
       SSH_PASSPHRASE: {secretKeyRef: {name: logins, key: passphrase}}
     bob: {driver: ldap}
@@ -16,8 +26,8 @@ cloud:
     kvm-2: {IM_MAD: dummy}
   datastores:
     default: {SAFE_DIRS: /var/tmp /srv, clusters: [default, east]}
-    scratch: {TYPE: system_ds, TM_MAD: dummy, clusters: [east]}
-    pictures: {TYPE: IMAGE_DS, DS_MAD: fs, TM_MAD: local, clusters: [east, west], owner: alice, group: developers, permissions: "664"}
+    scratch: {id: 100, TYPE: system_ds, TM_MAD: dummy, clusters: [east]}
+    pictures: {TYPE: IMAGE_DS, DS_MAD: fs, TM_MAD: local, COMPATIBLE_SYS_DS: scratch, clusters: [east, west], owner: alice, group: developers, permissions: "664"}
   networks:
     guests:
       VN_MAD: bridge
@@ -30,7 +40,7 @@ cloud:
         - {TYPE: ETHER, SIZE: 6}
       clusters: [east, west]
       permissions: "644"
-    tagged: {VN_MAD: 802.1Q, PHYDEV: eth0, AUTOMATIC_VLAN_ID: YES, owner: alice}
+    tagged: {VN_MAD: 802.1Q, PHYDEV: eth0, AUTOMATIC_VLAN_ID: YES, SECURITY_GROUPS: [default, web], owner: alice}
   images:
     system: {PATH: "http://127.0.0.1:8099/system.img", datastore: pictures, DEV_PREFIX: vd, owner: alice, permissions: "644"}
     blank: {TYPE: DATABLOCK, SIZE: 1, PERSISTENT: YES}

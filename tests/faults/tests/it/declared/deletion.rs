@@ -43,7 +43,7 @@ fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
     ]) + "  images: {system: {ensure: absent, owner: alice}}";
     let run = by_hand(bed, &front_end, "apply", &used, 1)?;
     ensure!(
-        run.writes().is_empty() && run.output.matches("and stays").count() == 8,
+        run.writes().is_empty() && run.output.matches("it is used by").count() == 8,
         "{run:#?}"
     );
 
@@ -113,83 +113,18 @@ fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_RESTORE_TOKEN", "clone");
     bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
     let front_end = backup::restart(bed, front_end)?;
-    let verify = "env -u ONEADMIN_PASSWORD_FILE ONEADMIN_PASSWORD=$(cut -d: -f2 ~/.one/one_auth) onepod verify --api http://127.0.0.1:2633/RPC2";
+    let verify = ["onepod", "verify", "--api", "http://127.0.0.1:2633/RPC2"];
     expect(
-        &front_end.exec(&[], &["sh", "-c", verify])?.success()?,
+        &front_end.exec(&[], &verify)?.success()?,
         &["a clone applies nothing"],
     )
 }
 
 fn refused_changes_write_nothing(bed: &mut TestBed, front_end: &Container) -> Result<()> {
-    for (from, to, code, message) in [
-        (
-            "192.0.2.100, SIZE: 10",
-            "192.0.2.100, SIZE: 7",
-            64,
-            "cloud.networks.guests.AR[0].SIZE: must be 8 or more",
-        ),
-        (
-            "192.0.2.100, SIZE: 10",
-            "192.0.2.105, SIZE: 10",
-            64,
-            "overlaps the existing range from 192.0.2.100",
-        ),
-        (
-            "    bob:",
-            "    Bob:",
-            64,
-            "cloud.users.Bob: differs only in case",
-        ),
-        (
-            "key: alice}",
-            "key: gone}",
-            64,
-            "cloud.users.alice.password: the Secret logins with the key gone is missing",
-        ),
-        (
-            "192.0.2.100, SIZE: 10",
-            "192.0.2.100, ensure: absent",
-            1,
-            "AR[0] has leases",
-        ),
-        (
-            "192.0.2.100, SIZE: 10",
-            "192.0.2.100, SIZE: 10, DNS: 192.0.2.2",
-            1,
-            "while it has held addresses",
-        ),
-        (
-            "system.img",
-            "newer.img",
-            1,
-            "PATH of an existing image cannot change",
-        ),
-        (
-            "datastore: pictures",
-            "datastore: default",
-            1,
-            "datastore of an existing image cannot change",
-        ),
-        (
-            "VLAN_ID: YES",
-            "VLAN_ID: NO",
-            1,
-            "AUTOMATIC_VLAN_ID of an existing network cannot change",
-        ),
-        (
-            "TM_MAD: dummy",
-            "TM_MAD: local",
-            1,
-            "TM_MAD cannot change while the datastore is used by virtual machine 0",
-        ),
-        (
-            "DS_MAD: fs",
-            "DS_MAD: dummy",
-            1,
-            "DS_MAD cannot change while the datastore is used by the image system",
-        ),
-    ] {
-        let run = by_hand(bed, front_end, "apply", &CLOUD.replace(from, to), code)?;
+    for line in include_str!("refused.txt").lines().skip(1) {
+        let columns: Vec<_> = line.split(" | ").collect();
+        let [from, to, code, message] = columns[..].try_into()?;
+        let run = by_hand(bed, front_end, "apply", &CLOUD.replace(from, to), code.parse()?)?;
         expect(&run.output, &[message])?;
         ensure!(run.writes().is_empty(), "{run:#?}");
     }

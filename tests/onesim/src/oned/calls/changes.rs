@@ -1,8 +1,7 @@
-//! The calls that all kinds of objects have in common: their attributes, owners, permissions, memberships, and their deletion. Nothing
-//! is refused because it is in use.
+//! The calls that all kinds of objects have in common: their attributes, owners, permissions, memberships, and their deletion.
 
 use super::{Context, Failure, Method, Outcome, code};
-use crate::objects::{self, ALL, CLUSTER, DATASTORE, GROUP, HOST, IMAGE, Kind, NETWORK, TEMPLATE, USER};
+use crate::objects::{self, ALL, CLUSTER, DATASTORE, GROUP, HOST, IMAGE, Kind, NETWORK, USER, VDC};
 use crate::oned::encryption::encrypt_template;
 use crate::xml::Element;
 
@@ -17,12 +16,18 @@ pub(super) fn find(name: &str) -> Option<Method> {
     let method: fn(&Context<'_>, Kind) -> Result<(), Failure> = match (object, verb) {
         ("acl", "info") => return Some(Box::new(rules)),
         ("acl", "addrule") => return Some(Box::new(add_rule)),
-        ("group" | "cluster" | "template", "allocate") => {
+        ("acl", "delrule") => return Some(Box::new(delete_rule)),
+        ("group" | "cluster" | "template" | "vdc" | "secgroup", "allocate") => {
             let kind = *ALL.iter().find(|kind| kind.call == object)?;
             return Some(Box::new(move |c| allocate(c, kind)));
         }
         (_, "update") => update,
-        (_, "delete") => delete,
+        (_, "delete") | ("vn", "recover") => delete,
+        (_, "rename") => |c, kind| {
+            let name = c.text(2)?;
+            c.check_name(kind, name)?;
+            edit(c, kind, c.int(1)?, |body| body.set("NAME", name))
+        },
         (_, "chown") => chown,
         (_, "chmod") => chmod,
         ("user", "chgrp") => |c, _| set_primary_group(c, c.int(1)?, c.int(2)?),
@@ -55,11 +60,12 @@ pub(super) fn edit(
 }
 
 fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
-    let mut template = (kind == TEMPLATE)
+    let has_template = ![GROUP, CLUSTER].contains(&kind);
+    let mut template = has_template
         .then(|| context.template(1))
         .transpose()?
         .unwrap_or_default();
-    let name = if kind == TEMPLATE {
+    let name = if has_template {
         template.take("NAME")
     } else {
         context.text(1)?.to_owned()
@@ -69,13 +75,17 @@ fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
     let mut body = match kind {
         GROUP => objects::group(oid, "", &[]),
         CLUSTER => objects::default_cluster(&[]),
+        VDC => objects::vdc(false),
         _ => {
             objects::plain(kind, oid, &context.caller, "").with(Element::leaf("REGTIME", crate::clock::now()))
         }
     };
     body.set("ID", oid);
     body.set("NAME", name);
-    if kind == TEMPLATE {
+    if kind == GROUP {
+        set_member(context, VDC, 0, ("GROUPS", oid), Member::In)?;
+    }
+    if has_template {
         body.replace(template.to_xml("TEMPLATE"));
         encrypt_template(context.oned, &mut body);
     }
@@ -111,11 +121,29 @@ fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
 
 fn delete(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
     let (oid, body) = (context.int(1)?, context.object(kind, context.int(1)?)?);
+    // What oned 7.4.0 refuses. It deletes a user with possessions, and an image that a template names.
+    let has = |list: &str| body.child(list).is_some_and(|list| !list.children.is_empty());
+    let is_member = |user: &Element| {
+        user.child("GROUPS")
+            .is_some_and(|list| list.children.iter().any(|id| id.text == oid.to_string()))
+    };
+    let is_used = match kind {
+        CLUSTER => ["HOSTS", "DATASTORES", "VNETS"].into_iter().any(has),
+        GROUP => context.store().all(USER)?.iter().any(is_member),
+        _ => has("VMS") || has("IMAGES") || body.number_at("USED_LEASES") > Some(0),
+    };
+    if is_used {
+        return Err(Failure::new(
+            code::ACTION,
+            format!("Cannot delete {}. It is not empty.", kind.label),
+        ));
+    }
     let clusters = body
         .child("CLUSTERS")
         .map_or(&[][..], |list| &list.children)
         .iter()
-        .chain(body.child("CLUSTER_ID"));
+        .chain(body.child("CLUSTER_ID"))
+        .filter(|_| kind != VDC);
     for cluster in clusters.filter_map(|id| id.text.parse().ok()) {
         leave_cluster(context, kind, oid, cluster)?;
     }
@@ -246,5 +274,14 @@ fn add_rule(context: &Context<'_>) -> Outcome {
     }
     context.store().insert_rows("acl", &[row])?;
     context.store().set_last_id("acl", oid)?;
+    Ok(oid.into())
+}
+
+fn delete_rule(context: &Context<'_>) -> Outcome {
+    let oid = context.int(1)?;
+    context
+        .store()
+        .db
+        .query(&format!("DELETE FROM acl WHERE oid = {oid}"), &[])?;
     Ok(oid.into())
 }

@@ -1,8 +1,8 @@
 //! The methods that clients use. All other pools only have `info`.
 
-use super::{Context, Failure, Method, Outcome, changes, code, images, networks};
+use super::{Context, Failure, Method, Outcome, access, changes, code, images, networks};
 use crate::clock;
-use crate::objects::{self, ALL, DATASTORE, HOST, Kind, TEMPLATE, USER, VM, ZONE};
+use crate::objects::{self, ALL, DATASTORE, GROUP, HOST, Kind, TEMPLATE, USER, VM, ZONE};
 use crate::oned::bootstrap::add_driver_attributes;
 use crate::oned::encryption::{decrypt_template, encrypt_template};
 use crate::oned::random_hex;
@@ -19,7 +19,8 @@ pub(super) fn find(name: &str) -> Option<Method> {
         "system.config" => |c| Ok(c.oned.config.to_xml().into()),
         "zone.raftstatus" => |c| Ok(raft_status(c).into()),
         "user.info" => user_info,
-        "userpool.info" => user_pool,
+        "userpool.info" => |c| access::pool(c, USER),
+        "grouppool.info" => |c| access::pool(c, GROUP),
         "user.passwd" => change_password,
         "user.allocate" => allocate_user,
         "host.allocate" => allocate_host,
@@ -29,7 +30,8 @@ pub(super) fn find(name: &str) -> Option<Method> {
         "vn.add_ar" => networks::add_range,
         "vn.update_ar" => networks::update_range,
         "vn.rm_ar" => networks::remove_range,
-        "vn.hold" => networks::hold,
+        "vn.hold" => |c| networks::hold(c, changes::Member::In),
+        "vn.release" => |c| networks::hold(c, changes::Member::Out),
         "vm.deploy" => deploy_vm,
         "datastore.allocate" => allocate_datastore,
         "vm.allocate" => |c| create_vm(c, &c.template(1)?, "one", c.flag(2)),
@@ -40,7 +42,11 @@ pub(super) fn find(name: &str) -> Option<Method> {
         "vmpool.info" => |c| vm_pool(c, "short_body"),
         "vmpool.infoextended" => |c| vm_pool(c, "body"),
         "vmpool.calculateshowback" => |_| Ok("".into()),
-        _ => return changes::find(name).or_else(|| find_info(name)),
+        _ => {
+            return changes::find(name)
+                .or_else(|| access::find(name))
+                .or_else(|| find_info(name));
+        }
     };
     Some(Box::new(method))
 }
@@ -151,30 +157,20 @@ fn raft_status(context: &Context<'_>) -> String {
     )
 }
 
-fn default_quotas() -> Element {
-    objects::with_quotas(Element::new("DEFAULT_USER_QUOTAS"))
-}
-
 /// A user with its quotas; -1 is the caller. The second parameter asks for encrypted attributes in clear.
 fn user_info(context: &Context<'_>) -> Outcome {
     let oid = match context.int(1)? {
         -1 => context.caller.uid,
         oid => oid,
     };
-    let mut body = objects::with_quotas(context.object(USER, oid)?);
+    let mut body = context.object(USER, oid)?;
+    let quotas = access::take_quotas(&mut body).children.into_iter().skip(1);
+    body.children.extend(quotas);
     if context.flag(2) {
         decrypt_template(context.oned, &mut body);
     }
-    Ok(body.with(default_quotas()).render().into())
-}
-
-fn user_pool(context: &Context<'_>) -> Outcome {
-    let mut answer = Element::new(USER.pool);
-    for body in context.store().all(USER)? {
-        let quotas = Element::new("QUOTAS").with(Element::leaf("ID", body.text_at("ID")));
-        answer.children.extend([body, objects::with_quotas(quotas)]);
-    }
-    Ok(answer.with(default_quotas()).render().into())
+    let defaults = objects::with_quotas(Element::new("DEFAULT_USER_QUOTAS"));
+    Ok(body.with(defaults).render().into())
 }
 
 fn change_password(context: &Context<'_>) -> Outcome {

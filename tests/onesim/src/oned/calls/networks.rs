@@ -1,8 +1,8 @@
-//! Virtual networks and their address ranges. A new network is ready at once, and overlaps are not checked, as in oned.
+//! Virtual networks and their address ranges. A new network is ready at once, or in error if its driver is misspelt, and overlaps are not checked, as in oned.
 
 use std::net::Ipv4Addr;
 
-use super::changes::{edit, join_cluster};
+use super::changes::{Member, edit, join_cluster};
 use super::{Context, Failure, Outcome, code};
 use crate::objects::{self, NETWORK};
 use crate::xml::Element;
@@ -26,6 +26,14 @@ pub(super) fn allocate(context: &Context<'_>) -> Outcome {
     }
     let mut body = objects::network(oid, &context.caller, &name, &[]);
     body.set("VLAN_ID_AUTOMATIC", i64::from(is_automatic));
+    // oned finds the driver in oned.conf in any case, but not its directory.
+    let driver = template.get("VN_MAD").unwrap_or_default();
+    if ["dummy", "bridge", "802.1Q"]
+        .iter()
+        .any(|known| known.eq_ignore_ascii_case(driver) && *known != driver)
+    {
+        body.set("STATE", 5);
+    }
     body.replace(Element::new("CLUSTERS"));
     body.replace(template.to_xml("TEMPLATE"));
     context.store().insert(NETWORK, &body)?;
@@ -88,8 +96,8 @@ pub(super) fn remove_range(context: &Context<'_>) -> Outcome {
     })
 }
 
-/// Only for an IPv4 address.
-pub(super) fn hold(context: &Context<'_>) -> Outcome {
+/// Holds or releases an address. Only for an IPv4 address.
+pub(super) fn hold(context: &Context<'_>, member: Member) -> Outcome {
     /// The holder in `ALLOCATED`: a virtual machine with the id -1.
     const HELD: i64 = 0x10_ffff_ffff;
     let number = |element: &Element| {
@@ -101,7 +109,10 @@ pub(super) fn hold(context: &Context<'_>) -> Outcome {
     };
     let address = number(&given(context, "LEASES")?).unwrap_or(-1);
     edit(context, NETWORK, context.int(1)?, |body| {
-        body.set("USED_LEASES", body.number_at("USED_LEASES").unwrap_or(0) + 1);
+        body.set(
+            "USED_LEASES",
+            body.number_at("USED_LEASES").unwrap_or(0) + if member == Member::In { 1 } else { -1 },
+        );
     })?;
     ranges(context, |ranges| {
         for range in ranges {
@@ -110,10 +121,13 @@ pub(super) fn hold(context: &Context<'_>) -> Outcome {
                 .map(|first| address - first)
                 .filter(|index| indexes.contains(index))
             {
-                range.replace(Element::cdata(
-                    "ALLOCATED",
-                    format!("{} {index} {HELD}", range.text_at("ALLOCATED")),
-                ));
+                let (lease, all) = (format!(" {index} {HELD}"), range.text_at("ALLOCATED"));
+                let all = if member == Member::In {
+                    format!("{all}{lease}")
+                } else {
+                    all.replace(&lease, "")
+                };
+                range.replace(Element::cdata("ALLOCATED", all));
             }
         }
     })

@@ -1,0 +1,78 @@
+//! Objects that are as declared, and still do not do what their declaration suggests.
+
+use crate::access::ALL;
+use crate::attributes::{Item, get};
+use crate::state::{ONEADMIN, Object};
+use crate::{Kind, State};
+
+/// `enum HostState` of 7.4.0.
+pub(crate) const HOST_OFF: [i32; 3] = [4, 7, 8];
+
+pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
+    let warning = match kind {
+        Kind::Host if object.field("HOST_SHARE/TOTAL_CPU") == "0" && !HOST_OFF.contains(&object.state) => {
+            format!(
+                "has never been monitored, and gets no guests. `onepod host check {}` says why",
+                object.name
+            )
+        }
+        Kind::Template => format!(
+            "is shared, but not its image {}, so others cannot start it. Give the image the same group and permissions",
+            private_image(object, state)?.name
+        ),
+        Kind::Network => {
+            let (vdc, group) = outsider(object, state)?;
+            format!(
+                "is open to the group {group} by the VDC {vdc}, whatever its permissions are. Give that group other vdcs"
+            )
+        }
+        _ => return None,
+    };
+    Some(format!("{} {warning}", kind.path(&object.name)))
+}
+
+/// Whether the group and whether all others may use an object.
+fn may_use(object: &Object) -> [bool; 2] {
+    [1, 2].map(|who| {
+        object
+            .permissions
+            .as_bytes()
+            .get(who)
+            .is_some_and(|digit| digit & 4 != 0)
+    })
+}
+
+/// An image that some users of a template may not use.
+fn private_image<'a>(template: &Object, state: &'a State) -> Option<&'a Object> {
+    let disks = state.by_name("DISK", template.attributes.items("DISK"), template.owner);
+    let mut images = disks.iter().filter_map(|disk| match disk {
+        Item::Vector(disk) => state.find(Kind::Image, get(disk, "IMAGE"), Some(get(disk, "IMAGE_UNAME"))),
+        Item::Text(_) => None,
+    });
+    let [group, others] = may_use(template);
+    images.find(|image| {
+        let [its_group, all] = may_use(image);
+        let is_for_group = template.group == Some(ONEADMIN) || its_group && image.group == template.group;
+        !all && (others || group && !is_for_group)
+    })
+}
+
+/// A VDC that opens the network of one group to another group with users, and that group.
+fn outsider<'a>(network: &Object, state: &'a State) -> Option<(&'a str, &'a str)> {
+    let own = network
+        .group
+        .filter(|group| *group != ONEADMIN && !may_use(network)[1])?;
+    let grants = |(kind, id): &(Kind, i32)| match kind {
+        Kind::Cluster => *id == ALL.1 || network.parents.contains(id),
+        _ => *kind == Kind::Network && [ALL.1, network.id].contains(id),
+    };
+    let has_users = |id: i32| state.all(Kind::User).any(|user| user.parents.contains(&id));
+    state
+        .all(Kind::Vdc)
+        .filter(|vdc| vdc.members.iter().any(grants))
+        .find_map(|vdc| {
+            let mut groups = state.members((Kind::Vdc, vdc), Kind::Group).into_iter();
+            let (_, group) = groups.find(|(id, _)| ![own, ONEADMIN].contains(id) && has_users(*id))?;
+            Some((vdc.name.as_str(), group))
+        })
+}

@@ -1,0 +1,60 @@
+//! The quotas of users and groups, which a declaration has as attributes such as `VM_QUOTA`.
+
+use crate::Kind;
+use crate::attributes::{Attributes, Item, Vector, get};
+
+const ATTRIBUTES: [&str; 4] = ["VM_QUOTA", "DATASTORE_QUOTA", "NETWORK_QUOTA", "IMAGE_QUOTA"];
+
+/// oned has a quota for each set of clusters beside `VM_QUOTA`. These cannot be declared.
+pub(crate) const OF_CLUSTERS: &str = "CLUSTER_QUOTA";
+
+pub(crate) fn is_quota(kind: Kind, attribute: &str) -> bool {
+    matches!(kind, Kind::User | Kind::Group) && ATTRIBUTES.contains(&attribute)
+}
+
+/// The limits in one spelling and order, without the usage and without -1, which stands for the default.
+pub(crate) fn limits(items: &[Item]) -> Vec<Item> {
+    let mut all = Vec::new();
+    for item in items {
+        let Item::Vector(quota) = item else { continue };
+        let numbers = quota.iter().filter(|(key, _)| !key.ends_with("_USED"));
+        let numbers =
+            numbers.filter_map(|(key, text)| Some((key.clone(), text.parse::<f64>().ok()?.to_string())));
+        let quota: Vector = numbers.filter(|(_, number)| number != "-1").collect();
+        all.extend(quota.keys().any(|key| key != "ID").then_some(quota));
+    }
+    all.sort_by(|one, other| get(one, "ID").cmp(get(other, "ID")));
+    all.into_iter().map(Item::Vector).collect()
+}
+
+/// Adds the quotas in a document of oned to the attributes of their user or group.
+pub(crate) fn read(document: &one_xmlrpc::Element, attributes: &mut Attributes) {
+    for name in ATTRIBUTES {
+        let all = Attributes::of(document.children_at(name))
+            .0
+            .into_values()
+            .flatten();
+        let is_of_clusters =
+            |item: &Item| matches!(item, Item::Vector(keys) if keys.contains_key("CLUSTER_IDS"));
+        let (of_clusters, own): (Vec<_>, Vec<_>) = all.partition(is_of_clusters);
+        let found = [(name, limits(&own)), (OF_CLUSTERS, of_clusters)];
+        for (name, items) in found.into_iter().filter(|(_, items)| !items.is_empty()) {
+            attributes.0.insert(name.to_owned(), items);
+        }
+    }
+}
+
+/// The template for `one.user.quota` and `one.group.quota`. oned sets each limit that a quota does not name to the default.
+pub(crate) fn template(attribute: &str, old: &[Item], new: &[Item]) -> String {
+    let id = |item: &Item| match item {
+        Item::Vector(quota) => get(quota, "ID").to_owned(),
+        Item::Text(_) => String::new(),
+    };
+    let removed = old
+        .iter()
+        .map(id)
+        .filter(|old| new.iter().all(|new| id(new) != *old));
+    let removed = removed.map(|id| Item::Vector([("ID".to_owned(), id)].into()));
+    let name = attribute.trim_end_matches("_QUOTA").to_owned();
+    Attributes([(name, removed.chain(new.iter().cloned()).collect())].into()).to_xml()
+}

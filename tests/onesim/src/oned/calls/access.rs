@@ -1,0 +1,76 @@
+//! VDCs, the administrators of groups, and quotas. They are stored and shown as in oned 7.4.0, and never enforced.
+
+use super::changes::{Member, edit, set_member};
+use super::{Context, Failure, Method, Outcome};
+use crate::objects::{self, GROUP, Kind, USER, VDC};
+use crate::xml::Element;
+
+pub(super) fn find(name: &str) -> Option<Method> {
+    let (object, verb) = name.split_once('.')?;
+    let member = if verb.starts_with("add") {
+        Member::In
+    } else {
+        Member::Out
+    };
+    let what = verb.get(3..)?.to_uppercase();
+    let method = move |c: &Context<'_>, kind: Kind| match what.as_str() {
+        "ADMIN" | "GROUP" => {
+            let list = format!("{what}S");
+            set_member(c, kind, c.int(1)?, (&list, c.int(2)?), member)
+        }
+        "CLUSTER" | "HOST" | "DATASTORE" | "VNET" => set_resource(c, &what, member),
+        _ => set_quotas(c, kind),
+    };
+    let kind = match (object, verb) {
+        ("group", "addadmin" | "deladmin" | "quota") => GROUP,
+        ("user", "quota") => USER,
+        ("vdc", _) if verb != "delete" && (member == Member::In || verb.starts_with("del")) => VDC,
+        _ => return None,
+    };
+    Some(Box::new(move |c| method(c, kind).and(Ok(c.int(1)?.into()))))
+}
+
+fn set_resource(context: &Context<'_>, what: &str, member: Member) -> Result<(), Failure> {
+    let resource = Element::new(what)
+        .with(Element::leaf("ZONE_ID", context.int(2)?))
+        .with(Element::leaf(&format!("{what}_ID"), context.int(3)?));
+    edit(context, VDC, context.int(1)?, |body| {
+        if let Some(list) = body.child_mut(&format!("{what}S")) {
+            list.children.retain(|other| other.render() != resource.render());
+            list.children.extend((member == Member::In).then_some(resource));
+        }
+    })
+}
+
+/// oned has tables for quotas. Here they are a part of their user or group.
+fn set_quotas(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
+    let given = context.template(2)?.to_xml("TEMPLATE").children;
+    edit(context, kind, context.int(1)?, |body| {
+        let mut quotas = take_quotas(body);
+        for quota in given {
+            if let Some(list) = quotas.child_mut(&format!("{}_QUOTA", quota.name)) {
+                list.children
+                    .retain(|other| other.text_at("ID") != quota.text_at("ID"));
+                list.children.push(quota);
+            }
+        }
+        body.children.push(quotas);
+    })
+}
+
+pub(super) fn take_quotas(body: &mut Element) -> Element {
+    let stored = body.children.pop_if(|last| last.name == "QUOTAS");
+    let id = Element::leaf("ID", body.text_at("ID"));
+    stored.unwrap_or_else(|| objects::with_quotas(Element::new("QUOTAS").with(id)))
+}
+
+/// The users or the groups, each followed by its quotas.
+pub(super) fn pool(context: &Context<'_>, kind: Kind) -> Outcome {
+    let mut answer = Element::new(kind.pool);
+    for mut body in context.store().all(kind)? {
+        let quotas = take_quotas(&mut body);
+        answer.children.extend([body, quotas]);
+    }
+    let defaults = Element::new(&format!("DEFAULT_{}_QUOTAS", kind.root));
+    Ok(answer.with(objects::with_quotas(defaults)).render().into())
+}
