@@ -1,40 +1,26 @@
 //! The options that give rights: what a VDC contains, who administers a group, and what the members of a group may create.
 
+use crate::Kind::{Cluster, Datastore, Group, Host, Network, User, Vdc};
 use crate::state::Object;
 use crate::{Kind, State};
 
-/// The options that list objects of another kind, with the methods that add and remove one.
+/// The methods that add and remove a member.
+macro_rules! methods {
+    ($object:literal, $member:literal) => {
+        [
+            concat!("one.", $object, ".add", $member),
+            concat!("one.", $object, ".del", $member),
+        ]
+    };
+}
+
+/// The options that list objects of another kind.
 pub(crate) const MEMBERS: [(Kind, &str, Kind, [&str; 2]); 5] = [
-    (
-        Kind::User,
-        "adminOf",
-        Kind::Group,
-        ["one.group.addadmin", "one.group.deladmin"],
-    ),
-    (
-        Kind::Vdc,
-        "clusters",
-        Kind::Cluster,
-        ["one.vdc.addcluster", "one.vdc.delcluster"],
-    ),
-    (
-        Kind::Vdc,
-        "hosts",
-        Kind::Host,
-        ["one.vdc.addhost", "one.vdc.delhost"],
-    ),
-    (
-        Kind::Vdc,
-        "datastores",
-        Kind::Datastore,
-        ["one.vdc.adddatastore", "one.vdc.deldatastore"],
-    ),
-    (
-        Kind::Vdc,
-        "networks",
-        Kind::Network,
-        ["one.vdc.addvnet", "one.vdc.delvnet"],
-    ),
+    (User, "adminOf", Group, methods!("group", "admin")),
+    (Vdc, "clusters", Cluster, methods!("vdc", "cluster")),
+    (Vdc, "hosts", Host, methods!("vdc", "host")),
+    (Vdc, "datastores", Datastore, methods!("vdc", "datastore")),
+    (Vdc, "networks", Network, methods!("vdc", "vnet")),
 ];
 
 /// The name and the id that stand for all objects of a kind in a VDC.
@@ -47,8 +33,10 @@ const RESOURCES: &str = "VM HOST NET IMAGE USER TEMPLATE GROUP - DATASTORE CLUST
 /// What `onegroup create` lets the members create.
 pub(crate) const DEFAULT_RESOURCES: &str = "VM IMAGE TEMPLATE DOCUMENT SECGROUP VROUTER VMGROUP BACKUPJOB";
 
+const ONE_OBJECT: i64 = 1 << 32;
 const GROUP: i64 = 1 << 33;
 const EVERY_OBJECT: i64 = 1 << 34;
+const CLUSTER: i64 = 1 << 35;
 const CREATE: i64 = 8;
 
 /// Each resource with its bit.
@@ -76,6 +64,35 @@ impl State {
         rules.filter(|([_, resources, rights], _)| resources & EVERY_OBJECT != 0 && rights & CREATE != 0)
     }
 
+    /// A VDC of a group that lists something for which the group has no ACL. Only ACLs give rights.
+    pub(crate) fn vdc_without_acl(&self, group: &Object) -> Option<&Object> {
+        let user = GROUP | i64::from(group.id);
+        let is_granted = |(kind, id): &(Kind, i32)| {
+            let (names, scope) = match kind {
+                Cluster => ("HOST NET DATASTORE", CLUSTER),
+                Host => ("HOST", ONE_OBJECT),
+                Datastore => ("DATASTORE", ONE_OBJECT),
+                Network => ("NET", ONE_OBJECT),
+                _ => return true,
+            };
+            let objects = if *id == ALL.1 {
+                EVERY_OBJECT
+            } else {
+                scope | i64::from(*id)
+            };
+            let has = |wanted| {
+                self.acls
+                    .range([user, wanted, 0]..[user, wanted + 1, 0])
+                    .next()
+                    .is_some()
+            };
+            let mut all = resources().filter(|(name, _)| names.split(' ').any(|own| own == *name));
+            all.all(|(_, bit)| has(bit | objects))
+        };
+        let mut vdcs = group.parents.iter().filter_map(|id| self.get(Vdc, *id));
+        vdcs.find(|vdc| !vdc.members.iter().all(is_granted))
+    }
+
     /// What the members of a group may create.
     pub(crate) fn creatable(&self, group: i32) -> Vec<&'static str> {
         let all = self
@@ -89,7 +106,7 @@ impl State {
 
     /// The ids and names of the objects of `kind` that a VDC contains, or that a user administers.
     pub(crate) fn members(&self, of: (Kind, &Object), kind: Kind) -> Vec<(i32, &str)> {
-        if of.0 == Kind::User {
+        if of.0 == User {
             let groups = self
                 .all(kind)
                 .filter(|group| group.members.contains(&(of.0, of.1.id)));

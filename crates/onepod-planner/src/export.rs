@@ -184,10 +184,12 @@ impl Writer<'_> {
 
     fn object(&mut self, kind: Kind, object: &Object) {
         let path = kind.path(&object.name);
+        let lacks_acl = kind == Kind::Group && self.state.vdc_without_acl(object).is_some();
         let has_quotas = !object.attributes.items(quotas::OF_CLUSTERS).is_empty();
         for fact in restriction(kind, object)
             .into_iter()
             .chain(has_quotas.then_some("its quotas for clusters"))
+            .chain(lacks_acl.then_some("that it lacks an ACL of its VDC"))
         {
             self.omit(&format!("of {path}"), fact);
         }

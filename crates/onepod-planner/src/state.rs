@@ -369,5 +369,7 @@ fn usage(element: &Element) -> Option<&'static str> {
         .into_iter()
         .find(|(list, _)| !element.children_at(list).is_empty());
     let has_leases = number(element, "USED_LEASES").is_some_and(|count| count > 0);
-    has_leases.then_some("leases").or(listed.map(|(_, what)| what))
+    has_leases
+        .then_some("leases or held addresses")
+        .or(listed.map(|(_, what)| what))
 }

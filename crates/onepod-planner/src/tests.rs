@@ -61,57 +61,8 @@ fn template(owner: i32, name: &str, attributes: &str) -> String {
 
 #[test]
 fn bad_input_is_named_by_its_path() {
-    let range = |keys: &str| format!("{{networks: {{a: {{AR: [{keys}]}}}}}}");
-    let two = "{TYPE: IP4, IP: 192.0.2.1, SIZE: 10}, {TYPE: IP4, IP: 192.0.2.10, SIZE: 1}";
-    let bridged = "{BRIDGE: br0, AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 1}}";
-    let tagged = bridged.replace("BRIDGE: br0", "VN_MAD: 802.1Q, PHYDEV: bond0, VLAN_ID: 100");
-    #[rustfmt::skip]
-    let cases = [
-        ("{host: {}}", "cloud.host: must be one of"),
-        ("{hosts: [kvm-1]}", "cloud.hosts: must be a map"),
-        ("{hosts: {kvm-1: {cluster: defualt}}}", "cloud.hosts.kvm-1.cluster: the cluster \"defualt\" is not declared: did you mean"),
-        ("{hosts: {kvm-1: {clusters: [default]}}}", "cloud.hosts.kvm-1.clusters: there is no such option: did you mean cluster?"),
-        ("{hosts: {'a b': {}}}", "cloud.hosts.a b: the name of a host must not contain ' '"),
-        ("{templates: {t: {DISK: [{SIZE: 1}, {IMAGE: x}]}}}", "cloud.templates.t.DISK[1].IMAGE: the image \"x\" is not declared"),
-        ("{images: {x: {ensure: absent}}, templates: {t: {DISK: {IMAGE: x}}}}", "cloud.templates.t.DISK[0].IMAGE: cloud.images.x has"),
-        ("{templates: {t: {memory: 1}}}", "cloud.templates.t.memory: must be an attribute of OpenNebula in upper case"),
-        ("{templates: {t: {OS: {arch: x}}}}", "cloud.templates.t.OS.arch: attributes are in upper case: write ARCH"),
-        ("{templates: {t: {OS: {A: {B: 1}}}}}", "cloud.templates.t.OS.A: must be a single value"),
-        ("{templates: {t: {A: 'a]]>b'}}}", "cloud.templates.t.A: OpenNebula cannot store"),
-        ("{templates: {t: {A: \"\\0\"}}}", "cloud.templates.t.A: OpenNebula's API cannot carry the character U+0000"),
-        ("{templates: {t: {A: 12345678901234567890}}}", "cloud.templates.t.A: is a number with more digits"),
-        ("{templates: {t: {permissions: 644}}}", "cloud.templates.t.permissions: must be in quotes"),
-        ("{templates: {t: {permissions: 0644}}}", "cloud.templates.t.permissions: Helm reads"),
-        ("{templates: {t: {ensure: deleted}}}", "cloud.templates.t.ensure: must be present or absent"),
-        ("{groups: {Dev: {}, dev: {}}}", "cloud.groups.dev: differs only in case from Dev"),
-        ("{groups: {users: {ensure: absent}}}", "cloud.groups.users: OpenNebula cannot delete"),
-        ("{users: {oneadmin: {groups: [users]}}}", "cloud.users.oneadmin: the front-end manages this user"),
-        ("{users: {ServerAdmin: {}}}", "cloud.users.ServerAdmin: the front-end manages this user"),
-        ("{users: {a: {password: plain}}}", "cloud.users.a.password: must come from a Secret"),
-        ("{users: {a: {password: {secretKeyRef: {name: other, key: a}}}}}", "cloud.users.a.password: it is missing"),
-        ("{users: {a: {password: {secretKeyRef: {name: logins, key: ../a}}}}}", "cloud.users.a.password: must be {secretKeyRef"),
-        ("{users: {a: {password: {secretKeyRef: {name: logins, key: blank}}}}}", "cloud.users.a.password: must not contain blanks"),
-        ("{datastores: {d: {SHARED: YES}}}", "cloud.datastores.d.SHARED: OpenNebula sets this attribute itself"),
-        ("{images: {i: {PATH: 'http://a/b', SIZE: 1}}}", "cloud.images.i.SIZE: follows from the file"),
-        (&range(two), "cloud.networks.a.AR[1]: overlaps cloud.networks.a.AR[0]"),
-        (&format!("{{networks: {{a: {bridged}, b: {bridged}}}}}"), "cloud.networks.b.AR[0]: overlaps cloud.networks.a.AR[0]"),
-        (&range("{TYPE: IP4, IP: 192.0.2.300, SIZE: 1}"), "cloud.networks.a.AR[0].IP: must be the first address"),
-        (&range("{TYPE: IP4, IP: 192.0.2.1}"), "cloud.networks.a.AR[0].SIZE: must be a number"),
-        (&range("{IP: 192.0.2.1, SIZE: 1}"), "cloud.networks.a.AR[0].TYPE: must be one of"),
-        (&range("{TYPE: ETHER, ensure: absent}"), "cloud.networks.a.AR[0].ensure: needs the first address"),
-        ("{networks: {a: {VLAN_ID: 0100}}}", "cloud.networks.a.VLAN_ID: Helm reads \"0100\" as the number 64"),
-        ("{networks: {a: {VLAN_TAGGED_ID: 100,200}}}", "cloud.networks.a.200: is no key"),
-        ("{templates: {t: {PCI: {VENDOR: 8086}}}}", "cloud.templates.t.PCI.VENDOR: must be in quotes"),
-        ("{templates: {t: {DESCRIPTION: [a, b]}}}", "cloud.templates.t.DESCRIPTION: must be a single value"),
-        ("{users: {a: null}, templates: {t: {owner: a}}}", "cloud.templates.t.owner: the user \"a\" is not declared"),
-        (&format!("{{networks: {{a: {tagged}, b: {tagged}}}}}"), "cloud.networks.b.AR[0]: overlaps cloud.networks.a.AR[0]"),
-        ("{networks: {a: {SECURITY_GROUPS: [default, web]}}}", "cloud.networks.a.SECURITY_GROUPS: the security group \"web\" is not"),
-        ("{clusters: {a: {}, b: {renamedFrom: a}}}", "cloud.clusters.b.renamedFrom: cloud.clusters.a is declared too"),
-        ("{groups: {a: {VM_QUOTA: {VMS: many}}}}", "cloud.groups.a.VM_QUOTA.VMS: must be a limit"),
-        ("{securityGroups: {a: {RULE: {PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: '90:80'}}}}", "cloud.securityGroups.a.RULE[0].RANGE: must"),
-        ("{groups: {a: {}, a: {}}}", "cloud: not valid YAML"),
-    ];
-    for (cloud, expected) in cases {
+    for line in include_str!("bad_input.txt").lines().skip(1) {
+        let (cloud, expected) = line.split_once(" => ").unwrap();
         let error = parse(&format!("cloud: {cloud}"))
             .err()
             .unwrap_or_else(|| panic!("{cloud} is accepted"));

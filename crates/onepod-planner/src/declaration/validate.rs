@@ -275,28 +275,16 @@ fn of_access(kind: Kind, declared: &Declared) -> Vec<Finding> {
         "create",
         "must list resources of an ACL, such as [VM, IMAGE, TEMPLATE]",
     );
-    let is_foreign = |name| {
-        declared
-            .parents
-            .as_ref()
-            .is_some_and(|groups| !groups.contains(name))
-    };
-    add(
-        list("adminOf").any(is_foreign),
-        "adminOf",
-        "must name only groups of this user",
-    );
+    if let Some(groups) = &declared.parents {
+        let is_foreign = list("adminOf").any(|name| !groups.contains(name));
+        add(is_foreign, "adminOf", "must name only groups of this user");
+    }
     for (path, text) in declared.texts() {
-        let (name, key) = (
-            path.split(['[', '.']).next().unwrap_or_default(),
-            path.rsplit('.').next(),
-        );
+        let name = path.split(['[', '.']).next().unwrap_or_default();
+        let key = path.rsplit('.').next();
         if quotas::is_quota(kind, name) && key != Some("ID") && !text.is_empty() {
-            let is_limit = text
-                .parse::<f64>()
-                .is_ok_and(|limit| limit >= 0.0 && limit.is_finite())
-                || text == "-1"
-                || text == "-2";
+            let limit = text.parse().unwrap_or(f64::NAN);
+            let is_limit = limit >= 0.0 && limit.is_finite() || text == "-1" || text == "-2";
             add(
                 !is_limit || name == path,
                 &path,
@@ -330,6 +318,15 @@ fn of_access(kind: Kind, declared: &Declared) -> Vec<Finding> {
                     ("RULE_TYPE", "INBOUND OUTBOUND"),
                 ] {
                     add(!is(key, words), &path(key), &format!("must be one of {words}"));
+                }
+                // oned ignores other keys, so that a rule with PORT would open all ports.
+                let known = "PROTOCOL RULE_TYPE RANGE IP SIZE NETWORK_ID ICMP_TYPE ICMPV6_TYPE";
+                for key in keys.keys() {
+                    add(
+                        !known.split(' ').any(|other| other == key),
+                        &path(key),
+                        &format!("must be one of {known}"),
+                    );
                 }
                 let is_valid =
                     !keys.contains_key("RANGE") || is("PROTOCOL", "TCP UDP") && are_ports(get(keys, "RANGE"));

@@ -38,6 +38,11 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
             }
         }
     }
+    // A removal also deletes the ACL of an equal grant that was added before it, such as that of all hosts and of all clusters.
+    draft
+        .change
+        .calls
+        .sort_by_key(|call| !call.method.starts_with("one.vdc.del"));
     if let Some(names) = draft.declared.lists.get("create") {
         creatable(
             draft,

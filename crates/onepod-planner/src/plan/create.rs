@@ -76,6 +76,12 @@ pub(super) fn plan(draft: &mut Draft<'_>) {
             vec![name, monitoring, virtualization, cluster]
         }
         Kind::Datastore => {
+            if declared
+                .id
+                .is_some_and(|id| draft.state.all(kind).any(|other| other.id >= id || id < 100))
+            {
+                return draft.fail("its id is not free: OpenNebula counts ids up from 100");
+            }
             // oned counts the ids up, so the order decides them.
             let is_before =
                 |other: &Declared| other.id.is_some_and(|id| declared.id.is_none_or(|own| id < own));

@@ -255,15 +255,17 @@ fn parents(draft: &mut Draft<'_>, object: &Object) {
         Kind::Datastore => ("one.cluster.adddatastore", Some("one.cluster.deldatastore")),
         _ => ("one.cluster.addvnet", Some("one.cluster.delvnet")),
     };
-    let added = wanted
-        .iter()
-        .filter(|id| !existing.contains(id))
-        .map(|id| (add, *id));
-    let removed = existing
-        .iter()
-        .filter(|id| !wanted.contains(id))
-        .filter_map(|id| Some((remove?, *id)));
-    for (method, parent) in added.chain(removed) {
+    let remove = |id: &i32| Some((remove?, *id));
+    let (kept, left): (Vec<_>, Vec<_>) = existing.iter().partition(|id| wanted.contains(id));
+    let added = wanted.iter().map(|id| (add, *id));
+    let calls: Vec<_> = if kind == Kind::Group && !left.is_empty() {
+        // oned has one ACL for equal grants of two VDCs, and deletes it with either (7.4.0), so the group joins its VDCs last.
+        kept.iter().chain(&left).filter_map(remove).chain(added).collect()
+    } else {
+        let added = added.filter(|(_, id)| !kept.contains(id));
+        added.chain(left.iter().filter_map(remove)).collect()
+    };
+    for (method, parent) in calls {
         let ids = if kind == Kind::User {
             [object.id, parent]
         } else {

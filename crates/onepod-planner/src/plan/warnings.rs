@@ -20,6 +20,10 @@ pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
             "is shared, but not its image {}, so others cannot start it. Give the image the same group and permissions",
             private_image(object, state)?.name
         ),
+        Kind::Group => format!(
+            "lacks an ACL of its VDC {}. Unless that is intended, run `onevdc delgroup` and `onevdc addgroup`",
+            state.vdc_without_acl(object)?.name
+        ),
         Kind::Network => {
             let (vdc, group) = outsider(object, state)?;
             format!(

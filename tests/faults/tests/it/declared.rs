@@ -22,6 +22,7 @@ use crate::fault;
 mod deletion;
 mod downloads;
 mod meaning;
+mod tenants;
 
 const CLOUD: &str = include_str!("declared/cloud.yaml");
 const APPLY_TIMEOUT: Duration = Duration::from_mins(2);

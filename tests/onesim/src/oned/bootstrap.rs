@@ -117,8 +117,7 @@ pub(crate) fn pools(
     if is_new(VDC.table) {
         fill(VDC, &[objects::vdc(true)]).map_err(failed)?;
         // Its users may use the default cluster's hosts, datastores and networks.
-        (3..6)
-            .try_for_each(|rule| acl_rule(store, rule))
+        super::calls::access::update_rules(store, &objects::vdc(false), &objects::vdc(true))
             .map_err(failed)?;
     }
     for (kind, names) in [

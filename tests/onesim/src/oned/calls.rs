@@ -15,7 +15,7 @@ use crate::store::Store;
 use crate::template::Template;
 use crate::xml::Element;
 
-mod access;
+pub(super) mod access;
 mod changes;
 mod images;
 mod methods;

@@ -35,17 +35,15 @@ fn edit(cloud: &mut Value, step: u32, random: &mut StdRng) -> Option<()> {
     let mut new_name = Some(name.clone());
     let first = format!("192.0.2.{}", random.random_range(1..80));
     let ranges = network["AR"].as_array_mut()?;
+    let addresses = ranges
+        .iter()
+        .filter_map(|range| range.get("IP").cloned())
+        .collect();
     match random.random_range(0..12) {
         0..4 => ranges.push(json!({"TYPE": "IP4", "IP": first, "SIZE": 5})),
         4 => ranges.push(json!({"TYPE": "ETHER", "SIZE": step + 1})),
         5 => ranges.reverse(),
-        6 => {
-            network["held"] = ranges
-                .iter()
-                .filter_map(|range| range.get("IP"))
-                .cloned()
-                .collect()
-        }
+        6 => network["held"] = addresses,
         7 => new_name = None,
         8 => new_name = Some(format!("forgotten-{step}")),
         9 => (network["renamedFrom"], new_name) = (json!(name), Some(format!("renamed-{step}"))),
@@ -99,11 +97,9 @@ fn random_edits(bed: &mut TestBed) -> Result<()> {
                 "{applied}: {pool}"
             );
             for address in network["held"].as_array().into_iter().flatten() {
-                let lines = export.lines().filter(|line| line.contains("held:"));
-                expect(
-                    &lines.collect::<String>(),
-                    &[address.as_str().context("an address")?],
-                )?;
+                let address = address.as_str().context("an address")?;
+                let has = |line: &str| line.contains("held:") && line.contains(address);
+                ensure!(export.lines().any(has), "{export}");
             }
         }
         let mut left: Vec<_> = sizes.into_keys().collect();
@@ -122,125 +118,43 @@ fn random_edits(bed: &mut TestBed) -> Result<()> {
     Ok(())
 }
 
-/// The example with drivers that need no hosts and no marketplace.
-#[fault]
-fn two_tenants(bed: &mut TestBed) -> Result<()> {
-    let example = include_str!("../../../../../examples/production.yaml")
-        .replace("opennebula-cloud", "logins")
-        .replace(": kvm,", ": dummy,")
-        .replace("TM_MAD: shared", "TM_MAD: dummy")
-        .replace("802.1Q", "dummy\n      BRIDGE: br0")
-        .replace("app: Ubuntu 24.04", "TYPE: DATABLOCK")
-        .replace("marketplace: OpenNebula Public", "SIZE: 1")
-        .replace("SIZE: 10240", "SIZE: 1");
-    let bob = format!("bob:{}", rotate(bed, "bob")?);
-    let (front_end, password) = start(bed)?;
-    by_hand(bed, &front_end, "apply", &example, 0)?;
-    let second = by_hand(bed, &front_end, "apply", &example, 0)?;
-    ensure!(
-        second.writes().is_empty() && !second.output.contains("group"),
-        "{second:#?}"
-    );
-    let open = example.replace("vdcs: [analysts]", "vdcs: [analysts, default]");
-    expect(
-        &by_hand(bed, &front_end, "apply", &open, 0)?.output,
-        &["services is open to the group analysts"],
-    )?;
-    by_hand(bed, &front_end, "apply", &example, 0)?;
-    if !bed.has_real_packages_for("the rights of tenants") {
-        return Ok(());
-    }
+pub(super) fn with_dummy_driver(bed: &mut TestBed) -> Result<()> {
+    bed.pod.set("ONEPOD_CONFIG", "/cloud/config.yaml");
+    let driver = "oned:\n  VM_MAD[NAME=dummy]: {EXECUTABLE: one_vmm_dummy, TYPE: xml}";
+    write(bed, "config.yaml", driver)
+}
 
-    let (alice, template) = (format!("alice:{password}"), id(bed, "template", "web")?);
-    let instantiate = |user: &str, extra| {
-        call(
-            user,
-            "one.template.instantiate",
-            &[Int(template), Text(""), Bool(true), Text(extra)],
-        )
-    };
-    let refusal = |answer: Result<String>, why| expect(&format!("{answer:?}"), &["Err(", why]);
-    let vm = instantiate(&alice, "")?.parse()?;
-    refusal(instantiate(&alice, "MEMORY = 999999"), "quota")?;
-    refusal(instantiate(&bob, ""), "Not authorized")?;
-    refusal(call(&bob, "one.vm.info", &[Int(vm)]), "Not authorized")?;
-    for (pool, name) in [
-        ("vn", "services"),
-        ("image", "web-data"),
-        ("template", "web"),
-        ("vm", "web-0"),
-    ] {
-        let list = |user| {
-            call(
-                user,
-                &format!("one.{pool}pool.info"),
-                &[Int(-2), Int(-1), Int(-1), Int(-1)],
-            )
-        };
-        let name = format!("<NAME>{name}</NAME>");
-        ensure!(
-            list(&alice)?.contains(&name) && !list(&bob)?.contains(&name),
-            "{name}"
-        );
-    }
-    let with =
-        |device: &str| allocate_vm(&bob, &format!("CPU = 1\nMEMORY = 64\n{device}")).map(|vm| vm.to_string());
-    with("NIC = [NETWORK = reports, NETWORK_UNAME = oneadmin]")?;
-    refusal(
-        with("NIC = [NETWORK = services, NETWORK_UNAME = oneadmin]"),
-        "Not authorized",
-    )?;
-    refusal(
-        with("DISK = [IMAGE = web-data, IMAGE_UNAME = oneadmin]"),
-        "Not authorized",
-    )
+pub(super) fn wait_for_vm(bed: &TestBed, vm: i64, name: &str, wanted: &str) -> Result<()> {
+    until(name, APPLY_TIMEOUT, || {
+        let vm = bed.call("one.vm.info", &[Int(vm)])?;
+        ensure!(texts(&vm, name).first().unwrap_or(&"") == &wanted, "{vm}");
+        Ok(())
+    })
+}
+
+/// Applies a file that must succeed, and returns the output.
+pub(super) fn apply(bed: &mut TestBed, front_end: &Container, yaml: &str) -> Result<String> {
+    Ok(by_hand(bed, front_end, "apply", yaml, 0)?.output)
 }
 
 #[fault]
 fn corrections_arrive(bed: &mut TestBed) -> Result<()> {
-    let driver = "oned:\n  VM_MAD[NAME=dummy]: {EXECUTABLE: one_vmm_dummy, TYPE: xml}";
-    write(bed, "config.yaml", driver)?;
-    bed.pod.set("ONEPOD_CONFIG", "/cloud/config.yaml");
+    with_dummy_driver(bed)?;
     let (front_end, _) = start(bed)?;
-    let network =
-        |keys| format!("cloud: {{networks: {{n: {{{keys}, AR: {{TYPE: IP4, IP: 192.0.2.1, SIZE: 5}}}}}}}}");
-    let typo = by_hand(
-        bed,
-        &front_end,
-        "apply",
-        &network("VN_MAD: Dummy, BRIDGE: br0"),
-        1,
-    )?;
-    expect(&typo.output, &["its driver has failed"])?;
-    by_hand(
-        bed,
-        &front_end,
-        "apply",
-        &network("VN_MAD: dummy, BRIDGE: br0, INBOUND_AVG_BW: 1000"),
-        0,
-    )?;
+    let typo = "cloud: {networks: {n: {VN_MAD: Dummy, BRIDGE: br0, INBOUND_AVG_BW: 1000, AR: {TYPE: ETHER, SIZE: 5}}}}";
+    let failed = by_hand(bed, &front_end, "apply", typo, 1)?;
+    expect(&failed.output, &["its driver has failed"])?;
+    let network = typo.replace("Dummy", "dummy");
+    apply(bed, &front_end, &network)?;
     if !bed.has_real_packages_for("a change of a running guest's network") {
         return Ok(());
     }
     let cloud = "cloud: {hosts: {kvm: {IM_MAD: dummy}}, datastores: {d: {TYPE: SYSTEM_DS, TM_MAD: dummy}}}";
-    by_hand(bed, &front_end, "apply", cloud, 0)?;
+    apply(bed, &front_end, cloud)?;
     let vm = allocate_vm(&bed.session(), "CPU = 1\nMEMORY = 64\nNIC = [NETWORK = n]")?;
     bed.call("one.vm.deploy", &[Int(vm), Int(0), Bool(false), Int(100)])?;
-    let wait = |name, wanted: &str| {
-        until(name, APPLY_TIMEOUT, || {
-            let vm = bed.call("one.vm.info", &[Int(vm)])?;
-            ensure!(texts(&vm, name).first().unwrap_or(&"") == &wanted, "{vm}");
-            Ok(())
-        })
-    };
-    wait("LCM_STATE", "3")?;
-    wait("INBOUND_AVG_BW", "1000")?;
-    let unset = network("VN_MAD: dummy, INBOUND_AVG_BW: ''");
-    front_end
-        .exec(
-            &[],
-            &["sh", "-c", "echo \"$0\" | onepod cloud apply --file -", &unset],
-        )?
-        .success()?;
-    wait("INBOUND_AVG_BW", "")
+    wait_for_vm(bed, vm, "LCM_STATE", "3")?;
+    wait_for_vm(bed, vm, "INBOUND_AVG_BW", "1000")?;
+    apply(bed, &front_end, &network.replace("1000", "''"))?;
+    wait_for_vm(bed, vm, "INBOUND_AVG_BW", "")
 }

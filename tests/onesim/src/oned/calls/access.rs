@@ -2,7 +2,9 @@
 
 use super::changes::{Member, edit, set_member};
 use super::{Context, Failure, Method, Outcome};
+use crate::db::DbError;
 use crate::objects::{self, GROUP, Kind, USER, VDC};
+use crate::store::Store;
 use crate::xml::Element;
 
 pub(super) fn find(name: &str) -> Option<Method> {
@@ -27,7 +29,51 @@ pub(super) fn find(name: &str) -> Option<Method> {
         ("vdc", _) if verb != "delete" && (member == Member::In || verb.starts_with("del")) => VDC,
         _ => return None,
     };
-    Some(Box::new(move |c| method(c, kind).and(Ok(c.int(1)?.into()))))
+    Some(Box::new(move |c| {
+        let before = c.object(kind, c.int(1)?)?;
+        method(c, kind)?;
+        update_rules(c.store(), &before, &c.object(kind, c.int(1)?)?)?;
+        Ok(c.int(1)?.into())
+    }))
+}
+
+/// The user and the resource of an ACL for each grant of a VDC.
+fn rules(vdc: &Element) -> Vec<[i64; 2]> {
+    let list = |name| vdc.child(name).into_iter().flat_map(|list| &list.children);
+    let mut resources = Vec::new();
+    for (name, bit) in [("HOSTS", 37), ("VNETS", 38), ("DATASTORES", 44)] {
+        for item in list(name).chain(list("CLUSTERS")) {
+            let id = item.number_at(&format!("{}_ID", item.name)).unwrap_or(0);
+            let scope = if item.name == "CLUSTER" { 1 << 35 } else { 1 << 32 };
+            resources.push(1 << bit | if id < 0 { 1 << 34 } else { scope | id });
+        }
+    }
+    let groups = list("GROUPS").filter_map(|id| id.text.parse::<i64>().ok());
+    groups
+        .flat_map(|id| resources.iter().map(move |bits| [1 << 33 | id, *bits]))
+        .collect()
+}
+
+/// Two VDCs share the ACL of an equal grant, and the first one that loses the grant deletes it.
+pub(in crate::oned) fn update_rules(store: &Store, before: &Element, after: &Element) -> Result<(), DbError> {
+    let (old, new) = (rules(before), rules(after));
+    for [user, resource] in old.iter().filter(|rule| !new.contains(rule)) {
+        store.db.run(
+            &format!("DELETE FROM acl WHERE userset = {user} AND resource = {resource}"),
+            &[],
+        )?;
+    }
+    for [user, resource] in new.iter().filter(|rule| !old.contains(rule)) {
+        let oid = store.last_id("acl") + 1;
+        // The table refuses a rule that exists.
+        let sql = format!(
+            "INSERT INTO acl (oid, userset, resource, rights, zone) VALUES ({oid}, {user}, {resource}, 1, 0)"
+        );
+        if store.db.run(&sql, &[]).is_ok() {
+            store.set_last_id("acl", oid)?;
+        }
+    }
+    Ok(())
 }
 
 fn set_resource(context: &Context<'_>, what: &str, member: Member) -> Result<(), Failure> {

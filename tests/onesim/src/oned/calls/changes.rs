@@ -83,7 +83,9 @@ fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
     body.set("ID", oid);
     body.set("NAME", name);
     if kind == GROUP {
+        let before = context.object(VDC, 0)?;
         set_member(context, VDC, 0, ("GROUPS", oid), Member::In)?;
+        super::access::update_rules(context.store(), &before, &context.object(VDC, 0)?)?;
     }
     if has_template {
         body.replace(template.to_xml("TEMPLATE"));
