@@ -1,4 +1,4 @@
-# A production setup: a standby, a database of your own, backups, TLS and alerts, and a cloud on VLANs and NFS with two tenants.
+# A production setup: a standby, a database of your own, backups, TLS and alerts, and a cloud on VLANs with two tenants.
 # It needs these Secrets: database (password), backup (see docs/backups.md), cloud-tls, and opennebula-cloud (alice, bob).
 replicas: 2
 persistence:
@@ -50,15 +50,9 @@ cloud:
       clusters: [default, production]
     files:
       clusters: [default, production]
-    # The disks of running guests. Each host mounts the export itself: see docs/datastores.md.
-    nfs:
-      TYPE: SYSTEM_DS
-      TM_MAD: shared
-      BRIDGE_LIST: kvm-1.example.org kvm-2.example.org
-      NFS_AUTO_ENABLE: "YES"
-      NFS_AUTO_HOST: nfs.example.org
-      NFS_AUTO_PATH: /export/system
-      clusters: [production]
+    # The disks of running guests are on their hosts. With shared storage, OpenNebula needs the same TM_MAD for the images too.
+    system:
+      clusters: [default, production]
 
   networks:
     services:
@@ -121,8 +115,8 @@ cloud:
 
   # A VDC gives its groups what it lists. Neither lists the cluster, which would include the other tenant's network.
   vdcs:
-    developers: {hosts: ["*"], datastores: [default, nfs], networks: [services]}
-    analysts: {hosts: ["*"], datastores: [default, nfs], networks: [reports]}
+    developers: {hosts: ["*"], datastores: [default, system], networks: [services]}
+    analysts: {hosts: ["*"], datastores: [default, system], networks: [reports]}
 
   # Without `vdcs`, a group is in the VDC `default`, and may use all networks.
   groups:

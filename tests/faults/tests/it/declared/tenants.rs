@@ -8,7 +8,7 @@ fn two_tenants(bed: &mut TestBed) -> Result<()> {
     let example = include_str!("../../../../../examples/production.yaml")
         .replace("opennebula-cloud", "logins")
         .replace(": kvm,", ": dummy,")
-        .replace("TM_MAD: shared", "TM_MAD: dummy")
+        .replace("[default, production]", "[production]\n      TM_MAD: dummy")
         .replace("802.1Q", "dummy\n      BRIDGE: br0")
         .replace("app: Ubuntu 24.04", "TYPE: DATABLOCK")
         .replace("marketplace: OpenNebula Public", "SIZE: 1")
