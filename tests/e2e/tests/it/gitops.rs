@@ -143,6 +143,11 @@ fn manifests_are_valid(release: &mut Release) -> Result<()> {
         ensure!(files.len() > 5, "only {} files in ci/", files.len());
         for file in files.iter().map(fs::DirEntry::path) {
             let manifests = release.helm.template(&file)?;
+            // The API server accepts a pod only if its account exists.
+            let objects = manifests.split("\n---\n");
+            for account in objects.filter(|object| object.contains("\nkind: ServiceAccount\n")) {
+                apply(&release.cluster, account)?;
+            }
             let mut unknown =
                 dry_run(&release.cluster, &manifests).with_context(|| file.display().to_string())?;
             // No package registry has the definitions of mariadb-operator.

@@ -221,10 +221,11 @@ fn file(path: &str, content: impl Into<Vec<u8>>, mode: u32) -> (String, Item) {
 /// The content of a file in a line of releases: 7.2 added gRPC, and 7.4 moved OneGate's address below `:server:`.
 fn of_release(path: &str, content: &str, line: &str) -> String {
     match path {
-        "/etc/one/oned.conf" if line > "7.0" => content.replace(
-            "\nPORT = 2633\n",
-            "\nPORT = 2633\nGRPC_PORT = 2634\nGRPC_LISTEN_ADDRESS = \"0.0.0.0\"\n",
-        ),
+        "/etc/one/oned.conf" if line > "7.0" => {
+            let grpc = "\nPORT = 2633\nGRPC_PORT = 2634\nGRPC_LISTEN_ADDRESS = \"0.0.0.0\"\n";
+            let content = content.replace(",server_x509\"", ",server_x509,saml\"");
+            content.replace("\nPORT = 2633\n", grpc)
+        }
         "/etc/one/onegate-server.conf" if line == "7.4" => content.replace(
             ":host: 127.0.0.1\n:port: 5030\n",
             ":server:\n  :bind: 127.0.0.1\n  :port: 5030\n",
