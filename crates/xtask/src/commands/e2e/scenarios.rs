@@ -150,7 +150,7 @@ fn test(
             "TEST_LONG",
             (repo.profile == Profile::Published || !selection.args.is_empty()).then_some(OsStr::new("1")),
             "time: `make test-all` runs it, and so does its name",
-            "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation) | test(=nodes::series_of_failures)",
+            "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation) | test(/::series_of_/)",
         ),
         (
             "TEST_LAST_RELEASE",
