@@ -63,11 +63,8 @@ impl Preflight<'_> {
             let stored = memory::in_database(&self.settings).await.ok().flatten();
             // A new server may have another volume, with an empty database.
             let in_use = (!found.is_empty && !is_replaced).then(|| server.name());
-            if let Some(reason) = stored
-                .map(|own| own.requests)
-                .unwrap_or_default()
-                .objection(request, in_use)
-            {
+            // Without a record, as in a database of 53ab896, a request that was left in cannot be told from a new one.
+            if let Some(reason) = stored.and_then(|own| own.requests.objection(request, in_use)) {
                 return Err(Stop::Refused(format!("Nothing would be restored: {reason}.")));
             }
         } else if let Some(reason) = found.refusal {
