@@ -94,7 +94,7 @@ impl<'a> Replacement<'a> {
     }
 }
 
-/// Records in the new database whether it is a clone's, and that each `ensure: absent` of the values is carried out. Its own record is
+/// Records in the new database whether it is a clone's, and that each `ensure: absent` of the values is carried out. The backup's record is
 /// older, so the front-end would delete again what was just restored.
 async fn mark_zone(is_clone: bool, settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
     let [file, _] = settings.cloud_files();

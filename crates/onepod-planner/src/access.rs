@@ -26,7 +26,7 @@ pub(crate) const MEMBERS: [(Kind, &str, Kind, [&str; 2]); 5] = [
 /// The name and the id that stand for all objects of a kind in a VDC.
 pub(crate) const ALL: (&str, i32) = ("*", -10);
 
-/// The resources of an ACL from bit 36 on (`acl.rb` of 7.4.0); `-` is none.
+/// The resources of an ACL from bit 36 on (`acl.rb` of 7.4.0); `-` marks an unused bit.
 const RESOURCES: &str = "VM HOST NET IMAGE USER TEMPLATE GROUP - DATASTORE CLUSTER DOCUMENT ZONE SECGROUP VDC VROUTER MARKETPLACE \
     MARKETPLACEAPP VMGROUP VNTEMPLATE - BACKUPJOB";
 

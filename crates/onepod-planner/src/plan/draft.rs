@@ -179,7 +179,7 @@ impl<'a> Draft<'a> {
         true
     }
 
-    /// Replaces names by ids where OpenNebula wants those. Returns whether all named objects exist.
+    /// Replaces names by ids where OpenNebula wants ids. Returns whether all named objects exist.
     pub(super) fn with_ids(&mut self, attribute: &str, items: &mut [Item]) -> bool {
         let mut is_complete = true;
         ids::rewrite(attribute, items, |kind, name| {
