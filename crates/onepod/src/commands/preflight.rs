@@ -19,9 +19,11 @@ use self::replacement::Replacement;
 use self::trial::Trial;
 use super::{CommandResult, print, usage};
 use crate::kubernetes::RequestError;
-use crate::kubernetes::namespace::{Namespace, items, own_pod, owner_reference};
+use crate::kubernetes::namespace::{Namespace, own_pod, owner_reference};
 
 mod database;
+mod extra_containers;
+mod outcome;
 mod replacement;
 mod resources;
 #[cfg(test)]
@@ -153,16 +155,6 @@ impl Preflight<'_> {
             }
             if let Some(reason) = resources::lack_of_memory(&pod["spec"], replacement, is_server).await {
                 return Err(refused(reason));
-            }
-            let names = |spec: &Value| {
-                let all = items(&spec["containers"]).chain(items(&spec["initContainers"]));
-                all.map(|container| container["name"].clone()).collect::<Vec<_>>()
-            };
-            let old = names(&replacement.running["spec"]);
-            for name in names(&pod["spec"]).iter().filter(|name| !old.contains(name)) {
-                warn(&format!(
-                    "the new container {name} is not started by the trial. If it fails, its pod is not ready"
-                ));
             }
             let trial = Trial {
                 preflight: self,

@@ -205,7 +205,17 @@ fn lose_and_restore(release: &mut Release, storage: &Storage) -> Result<()> {
         ensure!(secrets(release)? == before, "other passwords or keys");
         release.login()?;
         release.check_vm()
-    })
+    })?;
+    release.step(
+        "an upgrade with the request left in, from a database without our record",
+        |release| {
+            // As the database of 53ab896.
+            release.sql("DROP TABLE opennebula.onepod_installation")?;
+            let changes = json!({"restore": {"snapshot": "latest"}, "debug": true});
+            release.replace_pod(|release| release.upgrade(&changes))?;
+            release.check_vm()
+        },
+    )
 }
 
 /// Runs the Job of the `CronJob` now.

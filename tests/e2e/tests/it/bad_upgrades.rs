@@ -162,11 +162,7 @@ fn without_room(release: &mut Release, replicas: u32) -> Result<()> {
 /// The pod is not ready meanwhile, and clients must not wait much longer than the stall for its Service to return.
 fn stall(release: &mut Release) -> Result<()> {
     let (before, writer) = (release.running()?, Writer::start(release, API)?);
-    let sql = "mariadb --user=root --password=\"$(cat /run/secrets/mariadb/root-password)\" --execute='FLUSH TABLES WITH READ LOCK; DO SLEEP(20)'";
-    release
-        .cluster
-        .exec("opennebula-mariadb-0", "mariadb", &["sh", "-c", sql])?
-        .success()?;
+    release.sql("FLUSH TABLES WITH READ LOCK; DO SLEEP(20)")?;
     println!("{}", writer.finish()?);
     release.expect_undisturbed(&before)
 }
@@ -179,6 +175,10 @@ fn addons(release: &mut Release) -> Result<()> {
         .create::<ConfigMap>(json!({"metadata": {"name": "empty"}}))?;
     let attributes =
         |release: &Release| release.exec(&["grep", "-c", "^VM_RESTRICTED_ATTR", "/etc/one/oned.conf"]);
+    let container = |name: &str, command: &str| {
+        let restricted = json!({"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}});
+        json!({"name": name, "image": "docker.io/library/mariadb:11.8", "command": ["sh", "-c", command], "securityContext": restricted})
+    };
     let before: u32 = attributes(release)?.trim().parse()?;
     release.replace_pod(|release| {
         release.upgrade(&json!({
@@ -188,6 +188,10 @@ fn addons(release: &mut Release) -> Result<()> {
             }},
             "files": {"/var/lib/one/remotes/tm/mine": {"configMapRef": {"name": "driver"}}, LOGO: {"binaryContent": "iVBORw0KGgo="}},
             "extraVolumes": [{"name": "empty", "configMap": {"name": "empty"}}],
+            "extraInitContainers": [container("prepare", "true")],
+            // The second one runs only in the real pod.
+            "extraContainers": [container("side", "sleep infinity"), container("own", "hostname | grep -v trial && sleep infinity")],
+            "podAnnotations": {"opennebula-skip-trial": "own"},
             // As OpenShift assigns them.
             "podSecurityContext": {"runAsUser": 1_000_690_000, "runAsGroup": 0, "fsGroup": 1_000_690_000},
         }))

@@ -27,6 +27,21 @@
 - {words: ErrImageNeverPull, event: true, long: true, values: {image: {tag: 7.4.O, pullPolicy: Never}, secretsJob: {activeDeadlineSeconds: 60}}}
 - {words: node affinity/selector, event: true, long: true, values: {nodeSelector: {disk: sdd}, secretsJob: {activeDeadlineSeconds: 60}}}
 
+# Extra containers.
+- words: "container side: it ends at once (StartError"
+  values:
+    extraContainers:
+      - &side
+        name: side
+        image: docker.io/library/mariadb:11.8
+        command: [/no/such]
+        securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+- {words: "exit code 3): no licence", values: {extraInitContainers: [{<<: *side, command: [sh, -c, "echo no licence; exit 3"]}]}}
+- {words: exit code 0, long: true, values: {extraContainers: [{<<: *side, command: [sleep, "2"]}]}}
+- {words: exit code 1, long: true, values: {extraInitContainers: [{<<: *side, command: ["false"], restartPolicy: Always}]}}
+- {words: Readiness probe failed, long: true, values: {extraContainers: [{<<: *side, command: [sleep, infinity], readinessProbe: {tcpSocket: {port: 9}}}]}}
+- {words: "container side: it ends at once", long: true, values: {mariadb: {extraContainers: [*side]}}}
+
 # The database.
 - {words: wrong user or password, values: {mariadb: {auth: {existingSecret: wrong-db}}}}
 - {words: has no privileges on database, long: true, values: {mariadb: {auth: {database: other}}}}

@@ -295,6 +295,16 @@ impl Release {
     }
 
     /// The password in the Secret must be oneadmin's.
+    /// Runs statements as root of the chart's MariaDB.
+    pub(crate) fn sql(&self, statements: &str) -> Result<String> {
+        let script =
+            r#"mariadb --user=root --password="$(cat /run/secrets/mariadb/root-password)" --execute="$0""#;
+        let command = ["sh", "-c", script, statements];
+        self.cluster
+            .exec("opennebula-mariadb-0", "mariadb", &command)?
+            .success()
+    }
+
     pub(crate) fn login(&self) -> Result<()> {
         expect_oneadmin(&self.pyone(&["login"])?)
     }

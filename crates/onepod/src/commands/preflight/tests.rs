@@ -1,8 +1,8 @@
 //! The pure parts. `tests/e2e` has bad upgrades with a real scheduler and kubelet.
 
+use super::outcome::{Outcome, outcome};
 use super::replacement::is_same;
 use super::resources::{fits_quota, lack_of_memory};
-use super::trial::{Outcome, outcome};
 use super::trial_pod::{Place, TrialPod};
 use super::*;
 
@@ -81,6 +81,7 @@ fn a_trial_requests_the_growth_and_never_mounts_the_data() {
             unusable: &[],
             place,
             starts,
+            extra: &[],
         }
         .spec();
         assert_eq!(trial["containers"][0]["resources"]["requests"]["cpu"], cpu);

@@ -1,5 +1,6 @@
 //! Runs trial pods until Kubernetes has shown whether the new pod finds a node, its images and its volumes.
 
+use std::future::Ready;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -7,7 +8,9 @@ use hyper::Method;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::replacement::{Replacement, condition};
+use super::extra_containers::{self, SKIP_ANNOTATION, Unready};
+use super::outcome::{Outcome, outcome, statuses};
+use super::replacement::Replacement;
 use super::trial_pod::{Place, TrialPod};
 use super::{Preflight, warn};
 use crate::commands::print;
@@ -19,30 +22,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// A cluster autoscaler looks for pods without a node every 10 s.
 const AUTOSCALER_TIME: Duration = Duration::from_secs(12);
 
-/// The events by which Cluster Autoscaler and Karpenter announce a new node.
-const NODE_IS_COMING: [&str; 2] = ["TriggeredScaleUp", "Nominated"];
-
-/// For MariaDB's first start on an empty directory, which takes seconds.
+/// For a program that runs to become ready. MariaDB's first start on an empty directory takes seconds.
 const START_TIMEOUT: Duration = Duration::from_mins(2);
 
-/// The reasons for which the kubelet keeps a container waiting until somebody corrects something.
-const STUCK: [&str; 5] = [
-    "ErrImagePull",
-    "ImagePullBackOff",
-    "InvalidImageName",
-    "ErrImageNeverPull",
-    "CreateContainerConfigError",
-];
-
-/// The end of one trial pod. Texts are those of Kubernetes.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
-    Passed,
-    /// A quota or a policy has no room for a further pod, which says nothing about the new one.
-    NotAdmitted(String),
-    NoNode(String),
-    Failed(String),
-}
+/// A container without a probe is ready as soon as it runs, also if it is about to reject its arguments.
+const SETTLE_TIME: Duration = Duration::from_secs(5);
 
 pub(super) struct Trial<'a> {
     pub(super) preflight: &'a Preflight<'a>,
@@ -67,11 +51,12 @@ impl Trial<'_> {
             unusable: &unusable,
             place: Place::SameNode,
             starts: check.is_some(),
+            extra: &[],
         };
         let mut on_same_node = None;
         loop {
             match self.attempt(&pod, check.as_ref()).await? {
-                Outcome::Passed => return Ok(None),
+                Outcome::Passed => return self.try_extra_containers(pod).await,
                 Outcome::NoNode(reason) if pod.place == Place::SameNode => {
                     // The running pod makes room for one.
                     if reason.contains("Too many pods") && !reason.contains("Insufficient") {
@@ -96,9 +81,52 @@ impl Trial<'_> {
                         "no node can run it; check resources, nodeSelector, affinity and tolerations: {reason}"
                     )));
                 }
-                Outcome::Failed(reason) => return Ok(Some(reason)),
+                Outcome::Failed(reason) | Outcome::ExtraFailed(_, reason) => return Ok(Some(reason)),
             }
         }
+    }
+
+    /// Starts the extra containers if one of them is new or changed, in a pod like the one that has `passed`. Returns why they fail.
+    async fn try_extra_containers(&self, passed: TrialPod<'_>) -> Result<Option<String>, RequestError> {
+        let (extra, installed) = (
+            extra_containers::names(&self.replacement.template),
+            &self.replacement.set["spec"]["template"]["spec"],
+        );
+        if !extra_containers::are_changed(&extra, self.spec, installed) {
+            return Ok(None);
+        }
+        print(&format!("Trying its containers {}\n", extra.join(", ")));
+        let no_check = None::<&fn(IpAddr) -> Ready<Option<String>>>;
+        let pod = TrialPod {
+            extra: &extra,
+            ..passed
+        };
+        let reason = match self.attempt(&pod, no_check).await? {
+            Outcome::Passed => return Ok(None),
+            Outcome::Failed(reason) if !self.is_created_later(&reason) => return Ok(Some(reason)),
+            Outcome::ExtraFailed(name, reason) => {
+                // A container that works in the running pod and fails in a trial needs something that no trial has.
+                let mut control = self.spec.clone();
+                control["volumes"] = self.replacement.running["spec"]["volumes"].clone();
+                for list in ["containers", "initContainers"] {
+                    control[list] = installed[list].clone();
+                }
+                let existed = extra_containers::containers(installed).any(|old| old["name"] == name);
+                let control = TrialPod { new: &control, ..pod };
+                if !existed
+                    || !matches!(self.attempt(&control, no_check).await?, Outcome::ExtraFailed(same, _) if same == name)
+                {
+                    return Ok(Some(format!(
+                        "container {name}: {reason}. If it needs OpenNebula, the data or the network of the real pod, \
+                         give the pod the annotation {SKIP_ANNOTATION}: {name}"
+                    )));
+                }
+                format!("the installed container {name} fails in a trial too: {reason}")
+            }
+            Outcome::Failed(reason) | Outcome::NoNode(reason) | Outcome::NotAdmitted(reason) => reason,
+        };
+        warn(&format!("the extra containers were not tried: {reason}"));
+        Ok(None)
     }
 
     /// Claims that the upgrade will create, and those that only one pod can have.
@@ -175,84 +203,47 @@ impl Trial<'_> {
 
     async fn wait(&self, name: &str, trial: &TrialPod<'_>) -> Result<(Outcome, Value), RequestError> {
         let (namespace, began) = (&self.preflight.namespace, Instant::now());
-        let mut deadline = self.preflight.deadline;
+        let (mut deadline, mut ready_since) = (self.preflight.deadline, None);
         loop {
             let pod = namespace.find(&format!("pods/{name}")).await?;
             let events = namespace
                 .find(&format!("events?fieldSelector=involvedObject.name%3D{name}"))
                 .await?;
+            let unready = extra_containers::first_unready(&pod, trial.extra);
+            if let Some(Unready {
+                name,
+                failure: Some(failure),
+            }) = unready
+            {
+                return Ok((Outcome::ExtraFailed(name, failure), pod));
+            }
             match outcome(&pod, &events["items"], trial.starts) {
                 Some(Outcome::NoNode(_))
                     if trial.place == Place::AnyNode && began.elapsed() < AUTOSCALER_TIME => {}
+                Some(Outcome::Passed) if unready.is_some() => ready_since = None,
+                Some(Outcome::Passed)
+                    if !trial.extra.is_empty()
+                        && ready_since.get_or_insert_with(Instant::now).elapsed() < SETTLE_TIME => {}
                 Some(outcome) => return Ok((outcome, pod)),
-                None if pod["status"]["phase"] == "Running" => {
-                    deadline = deadline.min(Instant::now() + START_TIMEOUT);
-                }
                 None => {}
+            }
+            if statuses(&pod).any(|status| !status["state"]["running"].is_null()) {
+                deadline = deadline.min(Instant::now() + START_TIMEOUT);
             }
             if Instant::now() >= deadline {
                 let last = items(&events["items"])
                     .last()
                     .map_or("no event", |event| text(&event["message"]));
-                return Ok((
-                    Outcome::Failed(format!(
-                        "its trial has not started within {} s: {last}",
-                        began.elapsed().as_secs()
-                    )),
-                    pod,
-                ));
+                let reason = format!(
+                    "its trial has not started within {} s: {last}",
+                    began.elapsed().as_secs()
+                );
+                return Ok(match unready {
+                    Some(container) => (Outcome::ExtraFailed(container.name, reason), pod),
+                    None => (Outcome::Failed(reason), pod),
+                });
             }
             sleep(POLL_INTERVAL).await;
         }
     }
-}
-
-/// What a trial pod and its events show; `None` while it is on its way. If it `starts`, its first container must become ready.
-pub(super) fn outcome(pod: &Value, events: &Value, starts: bool) -> Option<Outcome> {
-    let scheduled = condition(pod, "PodScheduled");
-    if scheduled["reason"] == "Unschedulable" {
-        let is_coming = !pod["status"]["nominatedNodeName"].is_null()
-            || items(events).any(|event| NODE_IS_COMING.contains(&text(&event["reason"])));
-        // The first sentence has the reasons, and the others are about making room.
-        let reason = text(&scheduled["message"]).split(". ").next().unwrap_or_default();
-        return (!is_coming).then(|| Outcome::NoNode(reason.to_owned()));
-    }
-    let statuses = items(&pod["status"]["containerStatuses"]);
-    let is_stuck = |status: &&Value| STUCK.contains(&text(&status["state"]["waiting"]["reason"]));
-    if let Some(stuck) = statuses.clone().find(is_stuck) {
-        let message = text(&stuck["state"]["waiting"]["message"]);
-        return Some(Outcome::Failed(format!(
-            "container {}: {message}",
-            text(&stuck["name"])
-        )));
-    }
-    // A new pod's first mount of a Secret can time out, and is repeated.
-    let is_final =
-        |event: &&Value| event["reason"] == "FailedMount" && !text(&event["message"]).contains("timed out");
-    if let Some(event) = items(events).find(is_final) {
-        return Some(Outcome::Failed(text(&event["message"]).to_owned()));
-    }
-    // The kubelet has rejected or evicted the pod.
-    if let Some(message) = pod["status"]["message"]
-        .as_str()
-        .filter(|_| pod["status"]["phase"] == "Failed")
-    {
-        return Some(Outcome::NoNode(message.to_owned()));
-    }
-    let first = statuses
-        .clone()
-        .find(|status| status["name"] == pod["spec"]["containers"][0]["name"])?;
-    let ended = &first["state"]["terminated"];
-    if starts && !ended.is_null() {
-        return Some(Outcome::Failed(format!(
-            "it ends at once ({}, exit code {}): {}",
-            text(&ended["reason"]),
-            ended["exitCode"],
-            text(&ended["message"]).trim()
-        )));
-    }
-    let has_images = statuses
-        .clone()
-        .all(|status| status["state"]["waiting"].is_null());
-    (has_images && (!starts || first["ready"] == true)).then_some(Outcome::Passed)
 }

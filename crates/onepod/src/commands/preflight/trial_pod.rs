@@ -1,10 +1,11 @@
 //! Makes a pod that can run beside the pod that it stands in for. Pure.
 //!
 //! A trial pod has the images, accounts and scheduling rules of the new pod. It has none of its labels, so no Service leads to it. It
-//! mounts no storage that the running pod has, and runs no program of the release except MariaDB, on an empty directory.
+//! mounts no storage that the running pod has. Of the release's programs it runs only MariaDB and the extra containers, on empty directories.
 
 use serde_json::{Map, Value, json};
 
+use super::extra_containers::containers;
 use super::replacement::{Replacement, is_same, volume};
 use super::resources::{MEBIBYTE, amount, quantity};
 use crate::kubernetes::namespace::{items, text};
@@ -23,6 +24,7 @@ pub(super) enum Place {
     AnyNode,
 }
 
+#[derive(Clone, Copy)]
 pub(super) struct TrialPod<'a> {
     /// The specification of the new pod.
     pub(super) new: &'a Value,
@@ -34,23 +36,29 @@ pub(super) struct TrialPod<'a> {
     pub(super) place: Place,
     /// Whether the first container runs its program.
     pub(super) starts: bool,
+    /// The names of the further containers that run their programs.
+    pub(super) extra: &'a [&'a str],
 }
 
 impl TrialPod<'_> {
     pub(super) fn spec(&self) -> Value {
         let (mut spec, old) = (self.new.clone(), &self.replacement.running["spec"]);
         let (volumes, new_mounts) = self.volumes();
-        let all = items(&self.new["containers"]).chain(items(&self.new["initContainers"]));
-        let mut containers: Vec<Value> = all
+        // Init containers run one after another, which only those need that run their programs.
+        let init = items(&self.new["initContainers"]).filter(|init| self.is_extra(init));
+        let init: Vec<_> = init.collect();
+        let mut containers: Vec<Value> = containers(self.new)
+            .filter(|container| !init.contains(container))
             .enumerate()
             .map(|(index, new)| self.container(new, index == 0))
             .collect();
+        let init = init.into_iter().map(|new| self.container(new, false));
         if let Some(first) = containers.first_mut() {
             first["volumeMounts"] = items(&first["volumeMounts"]).cloned().chain(new_mounts).collect();
         }
         for (field, value) in [
             ("containers", containers.into()),
-            ("initContainers", Value::Null),
+            ("initContainers", init.collect()),
             ("volumes", volumes.into()),
             ("restartPolicy", json!("Never")),
             ("terminationGracePeriodSeconds", json!(0)),
@@ -85,12 +93,13 @@ impl TrialPod<'_> {
     fn volumes(&self) -> (Vec<Value>, Vec<Value>) {
         let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
         let old = &self.replacement.running["spec"];
+        let runs_programs = self.starts || !self.extra.is_empty();
         for (index, new) in items(&self.new["volumes"]).enumerate() {
             if PROJECTED.iter().any(|kind| new.get(kind).is_some()) {
-                volumes.extend(self.starts.then(|| new.clone()));
+                volumes.extend(runs_programs.then(|| new.clone()));
                 continue;
             }
-            volumes.extend(self.starts.then(|| json!({"name": new["name"], "emptyDir": {}})));
+            volumes.extend(runs_programs.then(|| json!({"name": new["name"], "emptyDir": {}})));
             let claim = new["persistentVolumeClaim"]["claimName"].as_str();
             let is_new = match claim {
                 Some(claim) => {
@@ -112,17 +121,31 @@ impl TrialPod<'_> {
         (volumes, mounts)
     }
 
+    fn is_extra(&self, container: &Value) -> bool {
+        self.extra.contains(&text(&container["name"]))
+    }
+
     fn container(&self, new: &Value, is_first: bool) -> Value {
         let mut container = json!({"command": ["true"], "terminationMessagePolicy": "FallbackToLogsOnError"});
+        if is_first && !self.extra.is_empty() {
+            // The kubelet stops the sidecars of a pod whose other containers have ended.
+            container["command"] = json!(["sleep", "infinity"]);
+        }
+        let runs = self.starts && is_first || self.is_extra(new);
         let mut fields = vec!["name", "image", "imagePullPolicy", "securityContext"];
-        if self.starts {
+        if self.starts || runs {
             fields.extend(["env", "envFrom", "volumeMounts"]);
         }
-        if self.starts && is_first {
-            fields.extend(["command", "args", "startupProbe", "readinessProbe"]);
+        if runs {
+            fields.extend(["command", "args", "workingDir", "ports", "restartPolicy"]);
+            fields.extend(["startupProbe", "readinessProbe"]);
         }
         for field in fields {
             container[field] = new[field].clone();
+        }
+        // The running pod has the ports of its node.
+        for port in container["ports"].as_array_mut().into_iter().flatten() {
+            port["hostPort"] = Value::Null;
         }
         // A quota wants all of them, also where they are 0.
         let (mut requests, mut limits) = (Map::new(), Map::new());
@@ -150,8 +173,8 @@ impl TrialPod<'_> {
             let text = |amount: f64| json!(format!("{amount:.3}"));
             requests.insert(name.to_owned(), text(request));
             limits.insert(name.to_owned(), text(request.max(least)));
-            if self.starts && is_first {
-                // The server must start within its own limit.
+            if runs {
+                // The program must start within its own limit.
                 let own = quantity(&new["resources"]["limits"][name]);
                 match own {
                     Some(own) => limits.insert(name.to_owned(), text(own.max(request))),
