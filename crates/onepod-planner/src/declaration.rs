@@ -16,6 +16,8 @@ pub struct Declaration {
     pub(crate) objects: BTreeMap<(Kind, String), Declared>,
     pub(crate) secrets: Secrets,
     pub(crate) warnings: Vec<String>,
+    /// Values that mean what is typed in this file, and something else among Helm's values.
+    pub(crate) misread_by_helm: Vec<Problem>,
 }
 
 /// An option that is `None` or empty is left as it is.
@@ -87,6 +89,14 @@ impl Declaration {
     /// What can be read of a document, whatever its mistakes.
     pub(crate) fn outline(yaml: &str) -> Self {
         read::document(yaml, &|_, _| Ok("unknown".to_owned())).0
+    }
+
+    /// Refuses a file whose preview would differ from its deployment by Helm.
+    pub fn check_as_helm_values(&self) -> Result<(), Invalid> {
+        match self.misread_by_helm.as_slice() {
+            [] => Ok(()),
+            problems => Err(Invalid(problems.to_vec())),
+        }
     }
 
     /// The number of objects.

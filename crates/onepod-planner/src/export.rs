@@ -64,7 +64,7 @@ fn write(state: &State, secrets: &BTreeSet<String>, refused: &[Problem]) -> Expo
         );
     }
     writer.line(0, "cloud:");
-    for kind in Kind::ALL {
+    for kind in Kind::IN_ORDER {
         let mut objects: Vec<_> = state
             .all(kind)
             .filter(|object| kind != Kind::User || object.id > 1 || object.name == "oneadmin")

@@ -47,7 +47,20 @@ macro_rules! methods {
 }
 
 impl Kind {
-    pub const ALL: [Self; 10] = [
+    /// The kinds without VDCs and security groups. [`Self::IN_ORDER`] has all.
+    #[doc(hidden)]
+    pub const ALL: [Self; 8] = [
+        Self::Group,
+        Self::User,
+        Self::Cluster,
+        Self::Host,
+        Self::Datastore,
+        Self::Network,
+        Self::Image,
+        Self::Template,
+    ];
+
+    pub const IN_ORDER: [Self; 10] = [
         Self::Vdc,
         Self::Group,
         Self::User,
@@ -112,7 +125,7 @@ impl Kind {
     pub(crate) fn of_element(name: &str) -> Option<Self> {
         let elements =
             "VDC GROUP USER CLUSTER HOST DATASTORE SECURITY_GROUP VNET IMAGE VMTEMPLATE".split(' ');
-        let found = elements.zip(Self::ALL).find(|(element, _)| *element == name);
+        let found = elements.zip(Self::IN_ORDER).find(|(element, _)| *element == name);
         found.map(|(_, kind)| kind)
     }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
+use sha2::{Digest as _, Sha256};
 
 use crate::declaration::{Invalid, Problem};
 use crate::secrets::looks_encrypted;
@@ -138,6 +139,9 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
     let mut changing = BTreeMap::new();
     let mut known = BTreeMap::new();
     plan.warnings.clone_from(&declaration.warnings);
+    let misread = declaration.misread_by_helm.iter();
+    plan.warnings
+        .extend(misread.map(|problem| format!("{}: {}", problem.path, problem.message)));
     for (problem, is_new) in crate::overlaps::find(declaration, state) {
         if is_new {
             problems.push(problem);
@@ -178,6 +182,7 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             Some(object) => update::plan(&mut draft, object),
             None => create::plan(&mut draft),
         }
+        draft.refuse_unknown_ids();
         problems.append(&mut draft.problems);
         plan.deleted.append(&mut draft.deleted);
         if !declared.is_absent {
@@ -194,7 +199,7 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             plan.changes.push(change);
         }
     }
-    for kind in Kind::ALL {
+    for kind in Kind::IN_ORDER {
         for object in state.all(kind) {
             let declared = known.get(&(kind, object.id)).copied();
             leftovers::record(kind, object, declared, state, &mut plan);
@@ -208,6 +213,11 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
     } else {
         Err(Invalid(problems))
     }
+}
+
+/// An entry of the records that the zone keeps in its attributes.
+fn short_digest(text: &str) -> String {
+    onepod_os::format::hexadecimal(&Sha256::digest(text)[..6])
 }
 
 pub fn needs(declaration: &Declaration, state: &State) -> Needs {
@@ -245,7 +255,7 @@ pub fn needs(declaration: &Declaration, state: &State) -> Needs {
 impl Needs {
     /// An export leaves out what is encrypted, and only oned knows what that is.
     pub fn of_export(state: &State) -> Self {
-        let objects = Kind::ALL
+        let objects = Kind::IN_ORDER
             .into_iter()
             .flat_map(|kind| state.all(kind).map(move |object| (kind, object)));
         let hidden = objects.filter(|(kind, object)| {
@@ -264,10 +274,13 @@ impl Needs {
 impl Change {
     /// The attributes that differ.
     pub fn keys(&self) -> Vec<&str> {
-        self.differences
+        let mut keys: Vec<_> = self
+            .differences
             .iter()
-            .map(|difference| difference.key.as_str())
-            .collect()
+            .map(|difference| &*difference.key)
+            .collect();
+        keys.dedup();
+        keys
     }
 
     /// Whether oned asks another server before it answers the call: for the size of a new image.

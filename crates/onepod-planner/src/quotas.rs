@@ -12,6 +12,23 @@ pub(crate) fn is_quota(kind: Kind, attribute: &str) -> bool {
     matches!(kind, Kind::User | Kind::Group) && ATTRIBUTES.contains(&attribute)
 }
 
+/// The limits of a quota. `None` for `VM_QUOTA`, which gets further ones from `QUOTA_VM_ATTRIBUTE` in `oned.conf`.
+pub(crate) fn keys(attribute: &str) -> Option<&'static [&'static str]> {
+    match attribute {
+        "DATASTORE_QUOTA" => Some(&["IMAGES", "SIZE"]),
+        "NETWORK_QUOTA" => Some(&["LEASES"]),
+        "IMAGE_QUOTA" => Some(&["RVMS"]),
+        _ => None,
+    }
+}
+
+/// Whether a limit counts objects or megabytes. oned cuts off the fraction of such a limit.
+pub(crate) fn is_count(key: &str) -> bool {
+    ["VMS", "MEMORY", "SIZE", "IMAGES", "LEASES"]
+        .iter()
+        .any(|end| key.ends_with(end))
+}
+
 /// The limits in one spelling and order, without the usage and without -1, which stands for the default.
 pub(crate) fn limits(items: &[Item]) -> Vec<Item> {
     let mut all = Vec::new();

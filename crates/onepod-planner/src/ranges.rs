@@ -98,6 +98,15 @@ pub(crate) fn held(range: &Vector) -> Vec<(u128, String)> {
         .collect()
 }
 
+pub(crate) fn forget_lease(range: &mut Vector, index: u128) {
+    let numbers: Vec<_> = get(range, "ALLOCATED").split_ascii_whitespace().collect();
+    let others = numbers
+        .chunks_exact(2)
+        .filter(|lease| lease[0].parse() != Ok(index));
+    let others = others.flatten().copied().collect::<Vec<_>>().join(" ");
+    range.insert("ALLOCATED".to_owned(), others);
+}
+
 /// The key for an address in the template of a lease.
 pub(crate) fn key_of(address: &str) -> &'static str {
     address.parse().map_or(

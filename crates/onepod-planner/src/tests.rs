@@ -6,6 +6,9 @@ use serde_json::json;
 
 use super::*;
 
+mod edits;
+mod random_edits;
+
 const BUILT_IN: &str = "
     <GROUP><ID>0</ID><NAME>oneadmin</NAME></GROUP><GROUP><ID>1</ID><NAME>users</NAME></GROUP>
     <USER><ID>0</ID><GID>0</GID><NAME>oneadmin</NAME></USER><USER><ID>1</ID><GID>0</GID><NAME>serveradmin</NAME></USER>
@@ -64,6 +67,7 @@ fn bad_input_is_named_by_its_path() {
     for line in include_str!("bad_input.txt").lines().skip(1) {
         let (cloud, expected) = line.split_once(" => ").unwrap();
         let error = parse(&format!("cloud: {cloud}"))
+            .and_then(|declaration| declaration.check_as_helm_values())
             .err()
             .unwrap_or_else(|| panic!("{cloud} is accepted"));
         assert!(
@@ -186,6 +190,10 @@ fn what_contradicts_the_cloud_is_refused() {
             "{networks: {n: {held: [192.0.2.9], AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 8}}}}",
             "cloud.networks.n.held[0]",
         ),
+        (
+            "{networks: {n: {SECURITY_GROUPS: [999]}}}",
+            "cloud.networks.n.SECURITY_GROUPS",
+        ),
     ] {
         let result = plan(
             &parse(&format!("cloud: {cloud}")).unwrap(),
@@ -199,14 +207,52 @@ fn what_contradicts_the_cloud_is_refused() {
 #[test]
 fn what_is_declared_and_of_no_use_is_a_warning() {
     let objects = "<HOST><ID>0</ID><NAME>kvm</NAME><HOST_SHARE><TOTAL_CPU>0</TOTAL_CPU></HOST_SHARE></HOST>\
+        <DATASTORE><ID>2</ID><NAME>d</NAME><TEMPLATE><TYPE>IMAGE_DS</TYPE></TEMPLATE></DATASTORE>\
         <IMAGE><ID>0</ID><UID>0</UID><GID>0</GID><NAME>i</NAME><STATE>1</STATE><PERMISSIONS/></IMAGE>\
         <VMTEMPLATE><ID>0</ID><UID>0</UID><GID>1</GID><NAME>t</NAME><PERMISSIONS><GROUP_U>1</GROUP_U></PERMISSIONS>\
         <TEMPLATE><DISK><IMAGE>i</IMAGE></DISK></TEMPLATE></VMTEMPLATE>";
-    let declaration = parse("cloud: {hosts: {kvm: {}}, templates: {t: {}}}").unwrap();
+    let declaration = parse("cloud: {hosts: {kvm: {}}, datastores: {d: {}}, templates: {t: {}}}").unwrap();
     let warnings = plan(&declaration, &state(objects), Options::default())
         .unwrap()
         .warnings;
-    assert!(warnings[0].contains("kvm has never been monitored") && warnings[1].contains("not its image i"));
+    let words = [
+        "kvm has never been monitored",
+        "d has no system datastore",
+        "not its image i",
+    ];
+    assert!(
+        words
+            .iter()
+            .zip(0..)
+            .all(|(words, index)| warnings[index].contains(words)),
+        "{warnings:?}"
+    );
+}
+
+#[test]
+fn numbers_of_a_file_keep_their_digits() {
+    let declaration = parse("cloud: {networks: {n: {VLAN_ID: 0100, VENDOR: 8086}}}").unwrap();
+    let plan = plan(&declaration, &state(""), Options::default()).unwrap();
+    assert!(
+        ["[0100]", "[8086]"]
+            .iter()
+            .all(|typed| text(&plan.changes[0], 0).contains(typed))
+    );
+    assert!(plan.warnings[0].starts_with("cloud.networks.n.VLAN_ID: Helm reads"));
+}
+
+#[test]
+fn one_apply_releases_an_address_and_shrinks_its_range() {
+    let range =
+        "<AR><TYPE>IP4</TYPE><IP>192.0.2.1</IP><SIZE>8</SIZE><ALLOCATED> 7 73014444031</ALLOCATED></AR>";
+    let state = state(&format!(
+        "<VNET><ID>0</ID><UID>0</UID><NAME>n</NAME><STATE>1</STATE><AR_POOL>{range}</AR_POOL></VNET>"
+    ));
+    let changes = planned(
+        "{networks: {n: {held: [], AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 4}}}}",
+        &state,
+    );
+    assert_eq!(methods(&changes), ["one.vn.release", "one.vn.update_ar"]);
 }
 
 #[test]

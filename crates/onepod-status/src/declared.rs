@@ -34,9 +34,6 @@ pub struct DeclaredView {
     pub waiting: usize,
     /// The first of those that differ.
     pub objects: Vec<DeclaredObjectView>,
-    /// The first warnings, such as of what is no longer declared. Clients without authentication do not get them.
-    #[serde(default)]
-    pub warnings: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -355,6 +355,10 @@ impl StatusBoard {
         self.lock().status.declared = declared;
     }
 
+    pub fn set_declared_warnings(&self, warnings: Vec<String>) {
+        self.lock().status.declared_warnings = warnings;
+    }
+
     pub fn set_raft_skipped_records(&self, count: u64) {
         self.lock().status.raft_skipped_records = Some(count);
     }

@@ -150,6 +150,9 @@ pub struct Status {
     /// `None` if no cloud is declared, and before the first pass.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub declared: Option<DeclaredView>,
+    /// The first warnings about the declared cloud, such as of what is no longer declared.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub declared_warnings: Vec<String>,
     /// `None` until it was measured, a minute after the start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub growth: Option<GrowthView>,
@@ -182,8 +185,8 @@ impl Status {
         for error in &mut self.errors {
             error.last_line = None;
         }
+        self.declared_warnings.clear();
         if let Some(declared) = &mut self.declared {
-            declared.warnings.clear();
             for object in &mut declared.objects {
                 object.reason = None;
             }

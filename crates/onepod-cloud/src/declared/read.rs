@@ -64,7 +64,7 @@ async fn pools(client: &Client, zone: &Zone) -> Result<State, Error> {
     state.zone = zone.id;
     let acls = client.elements("one.acl.info", &[], |acl| state.add(&acl));
     acls.await?;
-    for kind in Kind::ALL {
+    for kind in Kind::IN_ORDER {
         let filter = if kind.is_named_by_owner() { &ALL[..] } else { &[] };
         client
             .elements(kind.methods().pool, filter, |object| state.add(&object))

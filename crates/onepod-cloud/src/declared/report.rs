@@ -6,11 +6,30 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_planner::{Action, Change, Hold, Plan};
 use onepod_status::declared::{DeclaredObjectView, DeclaredState, DeclaredView};
+use serde::{Deserialize, Serialize};
 
 use super::DeclaredError;
 
 /// Keeps `/status` small when a whole cloud differs.
 const MAX_LISTED: usize = 20;
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Report {
+    #[serde(flatten)]
+    pub(super) view: DeclaredView,
+    #[serde(default)]
+    pub(super) warnings: Vec<String>,
+}
+
+impl Report {
+    pub fn of(result: &Result<Plan, DeclaredError>) -> Self {
+        let warnings = result.iter().flat_map(|plan| &plan.warnings);
+        Self {
+            view: view(result),
+            warnings: warnings.take(MAX_LISTED).cloned().collect(),
+        }
+    }
+}
 
 pub fn view(result: &Result<Plan, DeclaredError>) -> DeclaredView {
     let object = |path: &str, state, reason: String| DeclaredObjectView {
@@ -47,11 +66,6 @@ pub fn view(result: &Result<Plan, DeclaredError>) -> DeclaredView {
             .filter(|change| waits_for_oned(change))
             .count(),
         objects,
-        warnings: result
-            .iter()
-            .flat_map(|plan| plan.warnings.iter().take(MAX_LISTED))
-            .cloned()
-            .collect(),
     }
 }
 
@@ -78,16 +92,17 @@ fn reason(change: &Change) -> String {
     }
 }
 
-pub fn save(view: &DeclaredView, paths: &Paths) -> Result<(), FileError> {
+/// `report` is a [`Report`], or only its view.
+pub fn save(report: &impl Serialize, paths: &Paths) -> Result<(), FileError> {
     files::write(
         &paths.declared_report(),
-        &serde_json::to_vec(view).unwrap_or_default(),
+        &serde_json::to_vec(report).unwrap_or_default(),
         0o600,
     )
 }
 
 /// Removes the file, so that each result is seen once.
-pub(super) fn take(paths: &Paths) -> Option<DeclaredView> {
+pub(super) fn take(paths: &Paths) -> Option<Report> {
     let bytes = files::read(&paths.declared_report()).ok()??;
     files::remove(&paths.declared_report()).ok()?;
     serde_json::from_slice(&bytes).ok()

@@ -13,12 +13,13 @@ use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
 use onepod_os::wakeups;
 use onepod_status::StatusBoard;
-use onepod_status::declared::{DeclaredState, DeclaredView};
+use onepod_status::declared::DeclaredState;
 use onepod_supervisor::PodReadiness;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use super::{DeclaredError, Source, probe, report};
+use super::report::{self, Report};
+use super::{DeclaredError, Source, probe};
 
 const DRIFT_INTERVAL: Duration = Duration::from_mins(5);
 const PENDING_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
@@ -71,18 +72,20 @@ impl Watch {
             }
             if self.source.is_empty() {
                 self.board.set_declared(None);
-            } else if let Some(view) = self.result(&schedule, &now).await {
-                schedule.follow(view.state, Instant::now());
-                log(&view, last.as_ref());
-                self.board.set_declared(Some(view.clone()));
-                last = Some(view);
+                self.board.set_declared_warnings(Vec::new());
+            } else if let Some(report) = self.result(&schedule, &now).await {
+                schedule.follow(report.view.state, Instant::now());
+                log(&report, last.as_ref());
+                self.board.set_declared(Some(report.view.clone()));
+                self.board.set_declared_warnings(report.warnings.clone());
+                last = Some(report);
             }
             sleep_until(wakeups::next(wakeups::BEAT)).await;
         }
     }
 
     /// That of a pass that is due, or that which `onepod cloud apply` has left.
-    async fn result(&self, schedule: &Schedule, fingerprint: &Fingerprint) -> Option<DeclaredView> {
+    async fn result(&self, schedule: &Schedule, fingerprint: &Fingerprint) -> Option<Report> {
         if Instant::now() < schedule.due {
             return report::take(&self.paths);
         }
@@ -99,7 +102,7 @@ impl Watch {
         };
         match ended {
             Ok(()) => report::take(&self.paths),
-            Err(error) => Some(report::view(&Err(DeclaredError::Other(error.to_string())))),
+            Err(error) => Some(Report::of(&Err(DeclaredError::Other(error.to_string())))),
         }
     }
 
@@ -136,18 +139,18 @@ impl Watch {
 }
 
 /// Logs what is new.
-fn log(view: &DeclaredView, last: Option<&DeclaredView>) {
-    if view.state == DeclaredState::InSync && last.is_none_or(|last| last.state != view.state) {
+fn log(Report { view, warnings }: &Report, last: Option<&Report>) {
+    if view.state == DeclaredState::InSync && last.is_none_or(|last| last.view.state != view.state) {
         tracing::info!("cloud: all objects are as declared");
     }
     let is_new = |warning: &&String| last.is_none_or(|last| !last.warnings.contains(warning));
-    for warning in view.warnings.iter().filter(is_new) {
+    for warning in warnings.iter().filter(is_new) {
         tracing::warn!("{warning}");
     }
     for object in view
         .objects
         .iter()
-        .filter(|object| last.is_none_or(|last| !last.objects.contains(object)))
+        .filter(|object| last.is_none_or(|last| !last.view.objects.contains(object)))
     {
         let line = format!(
             "{}: {}: {}",

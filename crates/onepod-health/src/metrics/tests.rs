@@ -118,7 +118,6 @@ fn full_board() -> StatusBoard {
         differing: 3,
         waiting: 0,
         objects: Vec::new(),
-        warnings: Vec::new(),
     }));
     board.set_growth(onepod_status::growth::GrowthView {
         bytes: [("vm_pool".to_owned(), 4096)].into(),

@@ -20,6 +20,8 @@ type SecretSource<'a> = &'a dyn Fn(&str, &str) -> Result<String, String>;
 pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Vec<Problem>) {
     let mut reader = Reader {
         secret,
+        // The chart's file is JSON, in which Helm has already read the numbers.
+        typed: Some(yaml).filter(|yaml| !yaml.starts_with("{\"")),
         declaration: Declaration::default(),
         problems: Vec::new(),
     };
@@ -36,8 +38,7 @@ pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Ve
     match parse(true) {
         Ok(values) => match values.get("cloud") {
             Some(cloud) => {
-                // The chart's file is JSON, which has only one reading.
-                if !yaml.starts_with("{\"")
+                if reader.typed.is_some()
                     && let Ok(of_helm) = parse(false)
                 {
                     reader.compare("cloud", cloud, &of_helm["cloud"]);
@@ -56,6 +57,8 @@ pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Ve
 
 struct Reader<'a> {
     secret: SecretSource<'a>,
+    /// The document, if it is as the user has typed it.
+    typed: Option<&'a str>,
     declaration: Declaration,
     problems: Vec<Problem>,
 }
@@ -67,13 +70,22 @@ impl Reader<'_> {
         }
     }
 
-    /// Refuses what Helm would read as another value than it is typed, so that a preview never differs from the deployment.
+    /// Notes each value that Helm would read as another one than is typed.
     fn compare(&mut self, path: &str, typed: &Value, of_helm: &Value) {
         match typed {
-            Value::Object(map) => map.iter().for_each(|(key, value)| self.compare(&format!("{path}.{key}"), value, &of_helm[key])),
-            Value::Array(_) => items(path, typed).zip(0..).for_each(|((path, item), index)| self.compare(&path, item, &of_helm[index])),
+            Value::Object(map) => map
+                .iter()
+                .for_each(|(key, value)| self.compare(&format!("{path}.{key}"), value, &of_helm[key])),
+            Value::Array(_) => items(path, typed)
+                .zip(0..)
+                .for_each(|((path, item), index)| self.compare(&path, item, &of_helm[index])),
             _ if typed == of_helm => {}
-            _ => self.refuse(path, format!("Helm reads {typed} as the number {of_helm}: put it in quotes, or remove the zeros in front")),
+            _ => {
+                let message = format!(
+                    "Helm reads {typed} as the number {of_helm}: put it in quotes, or remove the zeros in front"
+                );
+                self.declaration.misread_by_helm.push(Problem::new(path, message));
+            }
         }
     }
 
@@ -94,10 +106,10 @@ impl Reader<'_> {
 
     fn sections(&mut self, cloud: &Value) {
         for (path, section, objects) in self.entries("cloud", cloud) {
-            let Some(kind) = Kind::ALL.into_iter().find(|kind| kind.section() == section) else {
+            let Some(kind) = Kind::IN_ORDER.into_iter().find(|kind| kind.section() == section) else {
                 self.refuse(
                     &path,
-                    format!("must be one of {}", Kind::ALL.map(Kind::section).join(", ")),
+                    format!("must be one of {}", Kind::IN_ORDER.map(Kind::section).join(", ")),
                 );
                 continue;
             };
@@ -250,10 +262,15 @@ impl Reader<'_> {
             return Some(texts?.join(separator));
         }
         if value.is_number() && attributes::must_be_text(key) {
-            self.refuse(
-                path,
-                "must be in quotes: YAML reads 0300 and 0x10de as other numbers",
-            );
+            let message = "must be in quotes: YAML reads 0300 and 0x10de as other numbers";
+            if self
+                .typed
+                .is_some_and(|yaml| yaml.contains(&format!(": {value}")))
+            {
+                self.declaration.misread_by_helm.push(Problem::new(path, message));
+            } else {
+                self.refuse(path, message);
+            }
         }
         let Some(reference) = secret_reference(value) else {
             return self.checked(path, scalar(value).and_then(|text| as_stored(&text)));

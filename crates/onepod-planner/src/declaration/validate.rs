@@ -291,6 +291,18 @@ fn of_access(kind: Kind, declared: &Declared) -> Vec<Finding> {
                 "must be a limit such as {VMS: 4}: a number, or -2 for none",
             );
             add(
+                is_limit && limit.fract() > 0.0 && key.is_some_and(quotas::is_count),
+                &path,
+                "must be a whole number",
+            );
+            if let Some(keys) = quotas::keys(name).filter(|_| name != path) {
+                add(
+                    !keys.iter().any(|known| key == Some(known)),
+                    &path,
+                    &format!("must be one of ID, {}", keys.join(", ")),
+                );
+            }
+            add(
                 key == Some("CLUSTER_IDS"),
                 &path,
                 "cannot be declared: use `oneuser quota` or `onegroup quota`",

@@ -2,9 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onepod_os::format::hexadecimal;
-use sha2::{Digest as _, Sha256};
-
 use super::Argument::Int;
 use super::{Action, Draft, Hold, states};
 use crate::attributes::{Item, get};
@@ -15,7 +12,7 @@ use crate::{Declaration, Kind, State, ids, ranges};
 /// Stands for the object at `path`, or for its range from the address `what`, in the record of deletions.
 pub(super) fn digest(path: &str, declared: &Declared, what: &str) -> String {
     let owner = declared.owner.as_deref().unwrap_or_default();
-    hexadecimal(&Sha256::digest(format!("{path}/{owner}/{what}"))[..6])
+    super::short_digest(&format!("{path}/{owner}/{what}"))
 }
 
 /// The record of deletions in which every `ensure: absent` of a file is carried out. The file's Secrets need not exist.
@@ -74,7 +71,7 @@ pub(super) fn users(kind: Kind, object: &Object, state: &State) -> Vec<(String, 
             .map(|vm| (format!("virtual machine {vm}"), None)),
     );
     let id = Some(object.id);
-    for other_kind in Kind::ALL.into_iter().filter(|other| *other > kind) {
+    for other_kind in Kind::IN_ORDER.into_iter().filter(|other| *other > kind) {
         let uses = |other: &&Object| {
             parent(other_kind).1 == kind && other.parents.contains(&object.id)
                 || kind == Kind::User && other.owner == id

@@ -196,6 +196,27 @@ impl<'a> Draft<'a> {
         is_complete
     }
 
+    /// Refuses a change to an id that no object has, unless an object of that kind is still to be created. oned would accept that id.
+    pub(super) fn refuse_unknown_ids(&mut self) {
+        let is_coming = |kind: Kind| {
+            let mut objects = self.declaration.objects.iter();
+            objects.any(|((other, name), declared)| {
+                *other == kind && !declared.is_absent && self.state.declared(kind, name, declared).is_none()
+            })
+        };
+        for Difference { key, to, .. } in &self.change.differences {
+            let Some((kind, text)) = ids::kind_of(key).zip(to.as_deref()) else {
+                continue;
+            };
+            let mut numbers = ids::parts(text).filter_map(|part| part.parse().ok());
+            if let Some(id) = numbers.find(|id| self.state.get(kind, *id).is_none() && !is_coming(kind)) {
+                let message = format!("there is no {} with the id {id}: write its name", kind.noun());
+                self.problems
+                    .push(Problem::new(format!("{}.{key}", self.change.path), message));
+            }
+        }
+    }
+
     /// The declared attributes for an object that has `existing`. References get their owners, because oned would look for the names
     /// among the objects of the user who instantiates the template.
     pub(super) fn wanted(&mut self, existing: &Attributes) -> Attributes {

@@ -1,8 +1,5 @@
 //! What was once declared and is still there. Nothing is destroyed by omission, so a password that leaves the values would stay unnoticed.
 
-use onepod_os::format::hexadecimal;
-use sha2::{Digest as _, Sha256};
-
 use super::Plan;
 use crate::attributes::{self, Item};
 use crate::declaration::{Declared, Wanted};
@@ -21,8 +18,7 @@ pub(super) fn record(
     state: &State,
     plan: &mut Plan,
 ) {
-    let digest =
-        |part: &str| hexadecimal(&Sha256::digest(format!("{}/{}/{part}", kind.section(), object.id))[..6]);
+    let digest = |part: &str| super::short_digest(&format!("{}/{}/{part}", kind.section(), object.id));
     // The plan itself says why an object with `ensure: absent` is still there.
     let is_absent = declared.is_some_and(|declared| declared.is_absent);
     let declared = declared.filter(|_| !is_absent);

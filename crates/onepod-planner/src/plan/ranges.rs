@@ -11,7 +11,14 @@ use crate::state::Object;
 /// Without a network, only the differences are noted.
 pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
     let declared = &draft.declared.ranges;
-    let existing = network.map_or(&[][..], |network| &network.ranges);
+    let mut existing = network.map_or(Vec::new(), |network| network.ranges.clone());
+    let held = draft.declared.lists.get("held");
+    if let (Some(addresses), Some(network)) = (held, network) {
+        for range in &mut existing {
+            release(draft, network, range, addresses);
+        }
+    }
+    let existing = &existing;
     let keys: Vec<_> = declared.iter().map(|range| &range.keys).collect();
     let matches = ranges::matches(&keys, existing);
     let mut order: Vec<_> = declared.iter().zip(&matches).enumerate().collect();
@@ -32,52 +39,47 @@ pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
             draft.call(method, [Int(network.id), argument]);
         }
     }
-    if let Some(addresses) = draft.declared.lists.get("held") {
-        hold(draft, network, addresses);
-    }
-}
-
-/// Holds these addresses, so that no guest gets them, and releases all others.
-fn hold(draft: &mut Draft<'_>, network: Option<&Object>, addresses: &[String]) {
-    let existing = network.map_or(&[][..], |network| &network.ranges);
-    let held = |range| {
-        ranges::held(range)
-            .into_iter()
-            .map(move |(index, address)| (range, index, address))
-    };
-    let held: Vec<_> = existing.iter().flat_map(held).collect();
-    let is = |(range, index, _): &(&Vector, u128, String), address: &str| {
-        ranges::index_of(range, address) == Some(*index)
-    };
-    let released = held
-        .iter()
-        .filter(|old| !addresses.iter().any(|address| is(old, address)));
-    let mut calls: Vec<_> = released
-        .map(|(.., address)| ("one.vn.release", address.as_str(), ""))
-        .collect();
-    for (index, address) in addresses.iter().enumerate() {
-        let mut all = draft
-            .declared
-            .ranges
+    for (index, address) in held.into_iter().flatten().enumerate() {
+        let is_held = |range| {
+            ranges::held(range)
+                .iter()
+                .any(|(at, _)| ranges::index_of(range, address) == Some(*at))
+        };
+        if keys
             .iter()
-            .map(|range| &range.keys)
-            .chain(existing);
-        if !all.any(|range| ranges::index_of(range, address).is_some()) {
+            .copied()
+            .chain(existing)
+            .all(|range| ranges::index_of(range, address).is_none())
+        {
             let path = format!("{}.held[{index}]", draft.change.path);
             draft.problems.push(Problem::new(
                 path,
                 "must be an address of one of the network's ranges",
             ));
-        } else if !held.iter().any(|old| is(old, address)) {
-            calls.push(("one.vn.hold", "", address));
+        } else if let Some(network) = network.filter(|_| !existing.iter().any(is_held)) {
+            draft.differs("held", "", address);
+            draft.call("one.vn.hold", lease(network, address));
         }
     }
-    let Some(network) = network else { return };
-    for (method, old, new) in calls {
-        draft.differs("held", old, new);
-        let lease = format!("LEASES = [{} = \"{old}{new}\"]", ranges::key_of(old.max(new)));
-        draft.call(method, [Int(network.id), Text(lease)]);
+}
+
+/// Releases the held addresses of a range that are not `kept`. The range loses these leases, so that the same plan can shrink or change it.
+fn release(draft: &mut Draft<'_>, network: &Object, range: &mut Vector, kept: &[String]) {
+    for (index, address) in ranges::held(range) {
+        if kept
+            .iter()
+            .all(|kept| ranges::index_of(range, kept) != Some(index))
+        {
+            draft.differs("held", &address, "");
+            draft.call("one.vn.release", lease(network, &address));
+            ranges::forget_lease(range, index);
+        }
     }
+}
+
+fn lease(network: &Object, address: &str) -> [super::Argument; 2] {
+    let template = format!("LEASES = [{} = \"{address}\"]", ranges::key_of(address));
+    [Int(network.id), Text(template)]
 }
 
 type Call = (&'static str, super::Argument);

@@ -3,7 +3,7 @@
 use crate::access::ALL;
 use crate::attributes::{Item, get};
 use crate::state::{ONEADMIN, Object};
-use crate::{Kind, State};
+use crate::{Kind, State, ids};
 
 /// `enum HostState` of 7.4.0.
 pub(crate) const HOST_OFF: [i32; 3] = [4, 7, 8];
@@ -20,6 +20,9 @@ pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
             "is shared, but not its image {}, so others cannot start it. Give the image the same group and permissions",
             private_image(object, state)?.name
         ),
+        Kind::Datastore if object.attributes.text("TYPE") == "IMAGE_DS" && lacks_system_datastore(object, state) => {
+            "has no system datastore in its clusters that fits its TM_MAD and COMPATIBLE_SYS_DS, so guests with its images stay pending".to_owned()
+        }
         Kind::Group => format!(
             "lacks an ACL of its VDC {}. Unless that is intended, run `onevdc delgroup` and `onevdc addgroup`",
             state.vdc_without_acl(object)?.name
@@ -33,6 +36,25 @@ pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
         _ => return None,
     };
     Some(format!("{} {warning}", kind.path(&object.name)))
+}
+
+/// As `VirtualMachineDisks::check_tm_mad` of 7.4.0: oned describes each other driver that fits in attributes such as `CLONE_TARGET_SSH`.
+fn lacks_system_datastore(images: &Object, state: &State) -> bool {
+    let own = &images.attributes;
+    let is_allowed = |id: i32| {
+        let listed = own.text("COMPATIBLE_SYS_DS");
+        listed.is_empty() || ids::parts(listed).any(|part| part.parse() == Ok(id))
+    };
+    !state.all(Kind::Datastore).any(|system| {
+        let driver = system.attributes.text("TM_MAD").to_ascii_uppercase();
+        let fits = own.text("TM_MAD").eq_ignore_ascii_case(&driver)
+            || !own.text(&format!("CLONE_TARGET_{driver}")).is_empty();
+        let shares_cluster = system
+            .parents
+            .iter()
+            .any(|cluster| images.parents.contains(cluster));
+        system.attributes.text("TYPE") == "SYSTEM_DS" && fits && shares_cluster && is_allowed(system.id)
+    })
 }
 
 /// Whether the group and whether all others may use an object.

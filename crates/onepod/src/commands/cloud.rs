@@ -88,7 +88,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         Command::Apply { target, timeout } => {
             let result = target.apply(BY_HAND, timeout, paths).await;
             if target.is_of_front_end() {
-                report::save(&report::view(&result), paths)?;
+                report::save(&report::Report::of(&result), paths)?;
             }
             let rest = result.map_err(failure)?;
             print(&diff::text(&rest, View::of_stdout()));
@@ -110,7 +110,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
                 Pass::Check => target.plan(options, paths).await,
                 Pass::Continue | Pass::Apply => target.apply(options, PASS_WAIT, paths).await,
             };
-            report::save(&report::view(&result), paths)?;
+            report::save(&report::Report::of(&result), paths)?;
             Ok(ExitCode::SUCCESS)
         }
     }
@@ -119,6 +119,10 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
 impl Target {
     async fn plan(&self, options: Options, paths: &Paths) -> Result<Plan, DeclaredError> {
         let declaration = self.source.load()?;
+        // In a pod, the preview of another file is one of Helm's values.
+        if env::var_os("KUBERNETES_SERVICE_HOST").is_some() && !self.is_of_front_end() {
+            declaration.check_as_helm_values()?;
+        }
         let client = self.api.log_in(paths).await.map_err(DeclaredError::Other)?;
         declared::plan(&client, &declaration, options, paths).await
     }

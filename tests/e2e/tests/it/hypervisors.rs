@@ -3,6 +3,7 @@
 mod console;
 mod distributions;
 mod drivers;
+mod firewall;
 mod guest;
 mod joining;
 mod restart;

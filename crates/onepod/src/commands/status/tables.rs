@@ -328,7 +328,7 @@ fn declared(status: &Status, now: Timestamp, view: View) -> String {
     let state = paint(declared.state.name(), colour(declared.state), view);
     let age = span(now.duration_since(declared.checked_at));
     let mut warnings = Table::new(["WARNINGS ABOUT THE DECLARED CLOUD"], &[]);
-    for warning in &declared.warnings {
+    for warning in &status.declared_warnings {
         warnings.push([cell(warning)]);
     }
     format!(

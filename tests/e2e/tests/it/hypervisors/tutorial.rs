@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use support::wait::until_every;
 
 use super::guest::{FIRST_GUEST, GUEST_TIMEOUT, NETWORK, first_guest_url, show, wait_for_guest};
-use super::{Host, Hosts, address, console, drivers, restart};
+use super::{Host, Hosts, address, console, drivers, firewall, restart};
 use crate::cluster::until;
 use crate::release::{Release, scenario};
 use crate::shell::{Shell, blocks};
@@ -50,6 +50,9 @@ fn tutorial() -> Result<()> {
         })?;
         release.step("the page leads to the cause of a failed migration", |release| {
             blocked_migration(release, &hosts, &shell)
+        })?;
+        release.step("a declared security group blocks a port", |release| {
+            firewall::check(release, &hosts, &shell)
         })?;
         release.step("the pod is deleted during PROLOG", |release| {
             restart::during_prolog(release, &hosts)

@@ -4,9 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::*;
+
+#[path = "../../../../../crates/onepod-planner/src/tests/edits.rs"]
+mod edits;
 
 /// The texts between `<name>` and `</name>`, without CDATA.
 fn texts<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
@@ -20,53 +23,16 @@ fn texts<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
         .collect()
 }
 
-/// One seeded edit of networks that share a bridge, or of a template's context.
-fn edit(cloud: &mut Value, step: u32, random: &mut StdRng) -> Option<()> {
-    let key = format!("KEY_{}", random.random_range(0..3));
-    let networks = cloud["networks"].as_object_mut()?;
-    let index = random.random_range(0..=networks.len());
-    let name = networks
-        .keys()
-        .nth(index)
-        .cloned()
-        .unwrap_or(format!("net-{step}"));
-    let new = json!({"VN_MAD": "dummy", "BRIDGE": "br0", "AR": []});
-    let mut network = networks.remove(&name).unwrap_or(new);
-    let mut new_name = Some(name.clone());
-    let first = format!("192.0.2.{}", random.random_range(1..80));
-    let ranges = network["AR"].as_array_mut()?;
-    let addresses = ranges
-        .iter()
-        .filter_map(|range| range.get("IP").cloned())
-        .collect();
-    match random.random_range(0..12) {
-        0..4 => ranges.push(json!({"TYPE": "IP4", "IP": first, "SIZE": 5})),
-        4 => ranges.push(json!({"TYPE": "ETHER", "SIZE": step + 1})),
-        5 => ranges.reverse(),
-        6 => network["held"] = addresses,
-        7 => new_name = None,
-        8 => new_name = Some(format!("forgotten-{step}")),
-        9 => (network["renamedFrom"], new_name) = (json!(name), Some(format!("renamed-{step}"))),
-        _ => network["DESCRIPTION"] = json!(step),
-    }
-    networks.extend(new_name.map(|name| (name, network)));
-    let context = cloud["templates"]["t"]["CONTEXT"].as_object_mut()?;
-    if context.remove(&key).is_none() {
-        context.insert(key, json!(step));
-    }
-    Some(())
-}
-
 #[fault]
 fn random_edits(bed: &mut TestBed) -> Result<()> {
     write(bed, "other.yaml", "")?;
     let (front_end, _) = start(bed)?;
     let mut random = StdRng::seed_from_u64(55);
-    let mut applied = json!({"networks": {}, "templates": {"t": {"CONTEXT": {"NETWORK": "YES"}}}});
+    let mut applied = edits::first();
     let mut codes = BTreeSet::new();
     for step in 0..40 {
         let mut cloud = applied.clone();
-        edit(&mut cloud, step, &mut random).context("the edit")?;
+        edits::edit(&mut cloud, step, random.random()).context("the edit")?;
         write(bed, "other.yaml", &json!({"cloud": cloud}).to_string())?;
         let run = calls::cloud(&front_end, "apply --file /cloud/other.yaml", Kill::Never)?;
         codes.insert(run.code);
