@@ -175,6 +175,7 @@ fn put_vector_adds_a_vector_behind_the_last_of_its_name() {
         "MAD = [ NAME = \"a\" ] # the first\nMAD = [\n    NAME       = \"b\",\n    EXECUTABLE = \"one_im_sh\",\n    \
          THREADS    = 0\n]\n# MAD = [ NAME = \"b\" ]\nX = 1\n"
     );
+    let put: Edit<'_> = &|d| d.put_vector("MAD", "NAME", "b", &[]);
     let vector = "MAD = [\n    NAME = \"b\"\n]\n";
     for (before, behind) in [
         ("# MAD = [ NAME = \"b\",\n#   TYPE = \"xml\" ]\n", "X = 1\n"),
@@ -182,22 +183,13 @@ fn put_vector_adds_a_vector_behind_the_last_of_its_name() {
         ("MAD = [ NAME = \"a\" ]\n", ""),
         ("", ""),
     ] {
-        let expected = format!("{before}{vector}{behind}");
         assert_eq!(
-            edited(&format!("{before}{behind}"), &|d| d.put_vector(
-                "MAD",
-                "NAME",
-                "b",
-                &[]
-            )),
-            expected
+            edited(&format!("{before}{behind}"), put),
+            format!("{before}{vector}{behind}")
         );
     }
     // An unfinished last line gets its newline.
-    assert_eq!(
-        edited("X = 1", &|d| d.put_vector("MAD", "NAME", "b", &[])),
-        format!("X = 1\n{vector}")
-    );
+    assert_eq!(edited("X = 1", put), format!("X = 1\n{vector}"));
 }
 
 #[test]

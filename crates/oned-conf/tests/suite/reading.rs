@@ -2,7 +2,7 @@
 
 use oned_conf::{Content, Document};
 
-use crate::FRONT_END;
+use crate::{FRONT_END, unescape};
 
 fn refused(text: &str) -> String {
     Document::parse(text).expect_err("must be refused").to_string()
@@ -68,55 +68,9 @@ fn names_the_line_that_would_silently_cut_the_file() {
 
 #[test]
 fn refuses_what_opennebula_refuses_or_silently_misreads() {
-    for (text, message) in [
-        (
-            "A = two words\n",
-            "line 1: a word is not followed by `=` (a value with a blank needs double quotes)",
-        ),
-        (
-            "A = [ K = 1, ]\n",
-            "line 1: the vector A has a comma behind its last value",
-        ),
-        (
-            "\nA = [ K = two words ]\n",
-            "line 2: `,` or `]` is expected behind the value of K in A",
-        ),
-        ("A = [ K = 1\n", "line 1: the vector A is not closed"),
-        (
-            "A = [ K =\n1 ]\n",
-            "line 1: K has no value: inside a vector an empty value is written \"\"",
-        ),
-        (
-            "A = [ K = [ L = 1 ] ]\n",
-            "line 1: K begins a vector inside a vector",
-        ),
-        ("A =", "line 1: A has no value and its line does not end"),
-        ("A\n", "line 1: a word is not followed by `=`"),
-        ("= 1\n", "line 1: '=' is found where a name is expected"),
-        (
-            "A = 1\n# the end",
-            "line 2: the last line is a comment without its newline",
-        ),
-        (
-            "A = # later\n",
-            "line 1: '#' is found where the value of A is expected",
-        ),
-        (
-            "A == 1\n",
-            "line 1: '=' is found where the value of A is expected",
-        ),
-        (
-            "A = 1;\nB = 2\n;\n",
-            "line 3: ';' is found where a name is expected",
-        ),
-        (
-            "A = 1\r\nB = 2\r\n",
-            "line 1: there is a carriage return outside quotes",
-        ),
-        ("\r\nA = 1\n", "line 1: there is a carriage return outside quotes"),
-        ("A = \"x\0\"\n", "line 1: there is a NUL byte"),
-    ] {
-        let found = refused(text);
+    for row in include_str!("../fixtures/refused.txt").lines().skip(1) {
+        let (text, message) = row.split_once(" => ").unwrap();
+        let found = refused(&unescape(text));
         assert!(found.starts_with(message), "{text:?}: {found}");
     }
     let error = Document::parse(b"A = 1\n# caf\xe9\n").unwrap_err();
