@@ -123,36 +123,16 @@ mod tests {
 
     #[test]
     fn valid_urls_get_their_port_and_path() {
-        for (text, host, port, printed) in [
-            (
-                "http://127.0.0.1:2633/RPC2",
-                "127.0.0.1",
-                2633,
-                "http://127.0.0.1:2633/RPC2",
-            ),
-            ("http://one-api:2633", "one-api", 2633, "http://one-api:2633/RPC2"),
-            (
-                "http://one-api:2633/",
-                "one-api",
-                2633,
-                "http://one-api:2633/RPC2",
-            ),
-            (
-                " http://one.example/RPC2\n",
-                "one.example",
-                80,
-                "http://one.example:80/RPC2",
-            ),
-            (
-                "http://[fd00::1]:2633/RPC2",
-                "fd00::1",
-                2633,
-                "http://[fd00::1]:2633/RPC2",
-            ),
+        for (text, host, port, authority) in [
+            ("http://127.0.0.1:2633/RPC2", "127.0.0.1", 2633, "127.0.0.1:2633"),
+            ("http://one-api:2633", "one-api", 2633, "one-api:2633"),
+            ("http://one-api:2633/", "one-api", 2633, "one-api:2633"),
+            (" http://one.example/RPC2\n", "one.example", 80, "one.example:80"),
+            ("http://[fd00::1]:2633/RPC2", "fd00::1", 2633, "[fd00::1]:2633"),
         ] {
             let endpoint = parse(text).unwrap();
             assert_eq!((endpoint.host(), endpoint.port()), (host, port), "{text}");
-            assert_eq!(endpoint.to_string(), printed);
+            assert_eq!(endpoint.to_string(), format!("http://{authority}/RPC2"));
         }
     }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use one_xmlrpc::{Endpoint, Error, TransportError};
 use tokio::net::TcpListener;
 
-use super::server::{answer, client, fixture, http};
+use super::server::{answer, client, fixture, http, transport};
 
 async fn failure(bytes: impl Into<Vec<u8>>) -> Error {
     answer(bytes).await.client().system_version().await.unwrap_err()
@@ -21,11 +21,7 @@ async fn expect_refused(address: &str) {
     let (listener, endpoint) = listen(address).await;
     drop(listener);
     let error = client(&endpoint).system_version().await.unwrap_err();
-    let Error::Transport {
-        source: TransportError::Connect(tried, source),
-        ..
-    } = &error
-    else {
+    let TransportError::Connect(tried, source) = transport(&error) else {
         panic!("{error:?}")
     };
     assert_eq!(source.kind(), std::io::ErrorKind::ConnectionRefused);
@@ -69,7 +65,7 @@ async fn a_silent_server_runs_into_the_time_limit() {
         "{elapsed:?}"
     );
     assert!(
-        matches!(error, Error::Transport { source: TransportError::Timeout(t), .. } if t == limit),
+        matches!(*transport(&error), TransportError::Timeout(t) if t == limit),
         "{error:?}"
     );
 }
@@ -81,7 +77,7 @@ async fn an_answer_over_the_size_limit_is_refused() {
     let client = answer(whole.clone()).await.client().with_response_limit(body - 1);
     let error = client.system_version().await.unwrap_err();
     assert!(
-        matches!(error, Error::Transport { source: TransportError::TooLarge(n), .. } if n == body - 1),
+        matches!(*transport(&error), TransportError::TooLarge(n) if n == body - 1),
         "{error:?}"
     );
     let client = answer(whole).await.client().with_response_limit(body);
@@ -98,25 +94,13 @@ async fn a_broken_exchange_or_another_service_is_recognised() {
     {
         let error = failure(*bytes).await;
         assert!(
-            matches!(
-                error,
-                Error::Transport {
-                    source: TransportError::Http(_),
-                    ..
-                }
-            ),
+            matches!(*transport(&error), TransportError::Http(_)),
             "{bytes}: {error:?}"
         );
     }
     let error = failure("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n").await;
     assert!(
-        matches!(
-            error,
-            Error::Transport {
-                source: TransportError::Status(404),
-                ..
-            }
-        ),
+        matches!(*transport(&error), TransportError::Status(404)),
         "{error:?}"
     );
     let error = failure(http("<html>welcome</html>")).await;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use one_xmlrpc::{Client, Error, Object, Pool, TransportError};
 
-use super::server::{answer, answer_all, document, fixture, http};
+use super::server::{answer, answer_all, document, fixture, http, transport};
 
 const HOSTS: Pool = Pool {
     method: "one.hostpool.info",
@@ -70,13 +70,7 @@ async fn endless_and_cut_answers_are_errors() {
         let server = answer(&whole[..cut]).await;
         let error = hosts(&server.client()).await.unwrap_err();
         assert!(
-            matches!(
-                error,
-                Error::Transport {
-                    source: TransportError::Http(_),
-                    ..
-                }
-            ),
+            matches!(*transport(&error), TransportError::Http(_)),
             "{cut}: {error:?}"
         );
     }

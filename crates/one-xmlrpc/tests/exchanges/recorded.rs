@@ -3,7 +3,7 @@
 use one_xmlrpc::{Client, Error, UserRef};
 
 use super::pools::hosts;
-use super::server::{Server, answer, http};
+use super::server::{answer, response};
 
 fn recorded(name: &str) -> String {
     fixtures::require(&format!("xmlrpc/{name}"))
@@ -13,43 +13,26 @@ fn recorded(name: &str) -> String {
 fn rebuilt(name: &str) -> String {
     let text = recorded(name);
     let mut lines: Vec<&str> = text.trim_end_matches('\n').split('\n').collect();
-    let done = match lines.remove(0) {
-        "True" => true,
-        "False" => false,
+    let (success, numbers) = match lines.remove(0) {
+        "True" => ("1", 1),
+        "False" => ("0", 3),
         other => panic!("{name} begins with {other}"),
     };
-    let numbers = lines.split_off(lines.len() - if done { 1 } else { 3 });
-    let value = lines
-        .join("\n")
-        .replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;");
-    let numbers: Vec<String> = numbers
-        .iter()
-        .map(|n| format!("<value><i4>{n}</i4></value>\r\n"))
-        .collect();
-    let numbers = numbers.concat();
-    http(&format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n<methodResponse>\r\n<params>\r\n<param><value><array><data>\r\n\
-         <value><boolean>{}</boolean></value>\r\n<value><string>{value}</string></value>\r\n{numbers}\
-         </data></array></value></param>\r\n</params>\r\n</methodResponse>\r\n",
-        u8::from(done)
-    ))
+    let numbers = lines.split_off(lines.len() - numbers);
+    response(success, &lines.join("\n"), &numbers)
 }
 
-async fn replay(bytes: String) -> (Server, Client) {
-    let server = answer(bytes).await;
-    let client = server.client();
-    (server, client)
+async fn replay(bytes: String) -> Client {
+    answer(bytes).await.client()
 }
 
 #[tokio::test]
 #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 async fn reads_exchanges_as_they_came_over_the_wire() {
-    let (_server, client) = replay(recorded("http-exchange-system.version.txt")).await;
+    let client = replay(recorded("http-exchange-system.version.txt")).await;
     assert_eq!(client.system_version().await.unwrap(), "7.0.2");
 
-    let (_server, client) = replay(recorded("http-exchange-unknown-method.txt")).await;
+    let client = replay(recorded("http-exchange-unknown-method.txt")).await;
     assert_eq!(
         client.system_version().await.unwrap_err().to_string(),
         "one.system.version: Method 'one.nosuch' not defined (XML-RPC fault -506)"
@@ -59,10 +42,10 @@ async fn reads_exchanges_as_they_came_over_the_wire() {
 #[tokio::test]
 #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
 async fn reads_recorded_values() {
-    let (_server, client) = replay(rebuilt("system.version.txt")).await;
+    let client = replay(rebuilt("system.version.txt")).await;
     assert_eq!(client.system_version().await.unwrap(), "7.0.2");
 
-    let (_server, client) = replay(rebuilt("user.info-0.txt")).await;
+    let client = replay(rebuilt("user.info-0.txt")).await;
     let user = client.user_info(UserRef::Caller).await.unwrap();
     assert_eq!(
         (user.id, &*user.name, &*user.auth_driver, user.enabled),
@@ -73,11 +56,11 @@ async fn reads_recorded_values() {
             .is("f4dab6a51530da409034dd88ad38741dc3d6a265818dece605bf62c41cbde5cf")
     );
 
-    let (_server, client) = replay(rebuilt("zone.raftstatus-solo.txt")).await;
+    let client = replay(rebuilt("zone.raftstatus-solo.txt")).await;
     assert!(client.raft_state().await.unwrap().leads());
 
     // 7 kB, with square brackets inside a CDATA section.
-    let (_server, client) = replay(rebuilt("hostpool.info.txt")).await;
+    let client = replay(rebuilt("hostpool.info.txt")).await;
     assert_eq!(hosts(&client).await.unwrap(), ["0 dummy1 2"]);
 }
 
@@ -103,7 +86,7 @@ async fn recorded_refusals_keep_their_kind_and_text() {
         ),
     ];
     for (name, expected, text) in rows {
-        let (_server, client) = replay(rebuilt(name)).await;
+        let client = replay(rebuilt(name)).await;
         let error = hosts(&client).await.unwrap_err();
         assert!(
             expected(&error) && error.to_string().contains(text),
@@ -121,7 +104,7 @@ async fn another_kind_of_document_is_malformed() {
         "system.config.txt",
         "zone.raftstatus-solo.txt",
     ] {
-        let (_server, client) = replay(rebuilt(name)).await;
+        let client = replay(rebuilt(name)).await;
         let error = hosts(&client).await.unwrap_err();
         assert!(matches!(error, Error::Malformed { .. }), "{name}: {error:?}");
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use one_xmlrpc::{Client, Credentials, Endpoint};
+use one_xmlrpc::{Client, Credentials, Endpoint, Error, TransportError};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -89,13 +89,29 @@ pub(crate) fn fixture(name: &str) -> String {
 
 /// A successful answer with a document.
 pub(crate) fn document(xml: &str) -> String {
-    let escaped = xml
+    response("1", xml, &["0"])
+}
+
+/// An answer of oned: 1 for a success or 0 for a refusal, a text, and numbers such as the error code.
+pub(crate) fn response(success: &str, text: &str, numbers: &[&str]) -> String {
+    let escaped = text
         .replace('&', "&amp;")
         .replace('<', "&lt;")
         .replace('>', "&gt;");
+    let number = |number| format!("<value><i4>{number}</i4></value>\r\n");
+    let numbers: String = numbers.iter().map(number).collect();
     http(&format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n<methodResponse>\r\n<params>\r\n<param><value><array><data>\r\n\
-         <value><boolean>1</boolean></value>\r\n<value><string>{escaped}</string></value>\r\n<value><i4>0</i4></value>\r\n\
+         <value><boolean>{success}</boolean></value>\r\n<value><string>{escaped}</string></value>\r\n{numbers}\
          </data></array></value></param>\r\n</params>\r\n</methodResponse>\r\n"
     ))
+}
+
+/// The cause of a call that got no answer.
+#[track_caller]
+pub(crate) fn transport(error: &Error) -> &TransportError {
+    match error {
+        Error::Transport { source, .. } => source,
+        other => panic!("not an error of the transport: {other:?}"),
+    }
 }
