@@ -17,26 +17,7 @@ fn page(status: &Status) -> String {
 #[test]
 fn the_page_has_everything_of_the_status() {
     let page = page(&status());
-    for part in [
-        "<h1>OpenNebula 7.4.0 <span class=\"pill good\">ready</span></h1>",
-        "onepod 0.4.0 · up 3h2m",
-        "<th scope=\"row\">fireedge</th><td><span class=\"pill good\">ready</span>",
-        "<td colspan=\"8\">exit code 1 after 2.104 s</td>",
-        "last run: killed by SIGKILL after 51.220 s",
-        "held by this front-end",
-        "7.2.0 (older at the start)",
-        "MariaDB 11.8.3",
-        "opennebula-0 took it 3h2m ago (change 7): opennebula-1 had not renewed it",
-        "Files of 7.4.0, before this start of 7.2.0; 3 files differ from it.",
-        "hooks/notify-team.sh",
-        "in 6h57m</td>",
-        "5s ago: exit code 0",
-        "(5 times)",
-        "12 orphans reaped; 0 log lines dropped",
-        "remotes: etc/vmm/kvm/kvmrc is kept as you changed it",
-        "<title id=\"graph-title\">Start order</title>",
-        "<title id=\"timeline-title\">Start timeline</title>",
-    ] {
+    for part in include_str!("expected_parts.txt").lines().skip(1) {
         assert!(page.contains(part), "{part}");
     }
     assert!(page.len() < 64 * 1024, "{}", page.len());
