@@ -162,83 +162,32 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::log::tests::cases;
 
     #[test]
     fn parses_the_format_of_every_logger() {
-        use Severity::{Debug, Error, Info, Warning};
-        for (prefix, message, severity) in [
-            (
-                "Mon Nov 23 10:14:29 2026 ",
-                "[Z0][ONE][E]: Could not connect",
-                Some(Error),
-            ),
-            ("Mon Nov  2 10:14:29 2026 ", "[Z0][MON][W]: x", Some(Warning)),
-            ("", "[Z0][ReM][D]: Req:1", Some(Debug)),
-            ("Mon Nov  2 10:14:29 2026 ", "[Z0][SCHED][DDD]: x", Some(Debug)),
-            ("Mon Nov  2 10:14:29 2026 ", "Starting", None),
-            // OneFlow, OneGate and the hook manager; OneForm; OneKS.
-            ("Mon Nov 02 10:14:29 2026 ", "[E]: [LCM] x", Some(Error)),
-            ("Mon Nov 02 10:14:29 2026 ", "[W] [LOG]: x", Some(Warning)),
-            // Ruby's level FATAL.
-            ("Mon Nov 02 10:14:29 2026 ", "[F]: x", Some(Error)),
-            // FireEdge, with its misspelt level and the level of HTTP requests.
-            ("[2026-11-23T10:14:29.123Z] - [error] ", "it failed", Some(Error)),
-            ("[2026-11-23T10:14:29.123Z] - [warm] ", "x", Some(Warning)),
-            ("[2026-11-23T10:14:29.123Z] - [http] ", "x", Some(Debug)),
-            ("[2026-11-23T10:14:29.123Z] - [info] ", "", Some(Info)),
-            // Ruby's own logger.
-            (
-                "E, [2026-11-23T10:14:29.123456 #77] ERROR -- : ",
-                "it failed",
-                Some(Error),
-            ),
-            (
-                "W, [2026-11-23T10:14:29.123456 #77]  WARN -- ",
-                "puma: slow",
-                Some(Warning),
-            ),
-        ] {
+        for case in cases(include_str!("formats/loggers.txt")) {
+            let (line, severity) = case.split_once(" => ").unwrap();
+            let (prefix, message) = line.split_once('|').unwrap();
             let line = format!("{prefix}{message}");
-            let expected = Line {
-                is_logged: true,
-                severity,
-                message: message.as_bytes(),
-            };
-            assert_eq!(parse(line.as_bytes()), expected, "{line:?}");
+            let found = parse(line.as_bytes());
+            assert!(found.is_logged && found.message == message.as_bytes(), "{case}");
+            assert_eq!(format!("{:?}", found.severity), severity, "{case}");
         }
     }
 
     #[test]
     fn finds_the_severity_of_lines_without_a_logger() {
-        let (error, warning) = (Some(Severity::Error), Some(Severity::Warning));
-        for (line, severity) in [
-            (&b"Error: Cannot start oned, opening lock file"[..], error),
-            (b"ERROR: x", error),
-            (b"fatal: Cannot bind any address.", error),
-            (b"guacd[12]: WARNING:\tx", warning),
-            (b"guacd[12]: INFO:\tListening on host 127.0.0.1", None),
-            (b"Error bootstrapping database.", error),
-            (b"Could not load an OpenNebula driver", error),
-            (b"Database has to be bootstraped to start oned in HA", error),
-            (b"error handling is fine", None),
-            (b"error", None),
-            (b"----------", None),
-            (b"", None),
-            (b"[", None),
-            (b"[E", None),
-            (b"[not a tag that ends", None),
-            (b"x [E]: later", None),
-            (b"[2026-11-23T10:14:29.123Z] - [unknown] x", None),
-            (b"E, [2026-11-23T10:14:29.123456 #77] ERROR", None),
-            (b"\xff\xfe", None),
-        ] {
-            let expected = Line {
-                is_logged: false,
-                severity,
-                message: line,
-            };
-            assert_eq!(parse(line), expected, "{line:?}");
+        let check = |line: &[u8], severity: &str| {
+            let found = parse(line);
+            assert!(!found.is_logged && found.message == line, "{line:?}");
+            assert_eq!(format!("{:?}", found.severity), severity, "{line:?}");
+        };
+        for case in cases(include_str!("formats/without_logger.txt")) {
+            let (line, severity) = case.split_once(" => ").unwrap();
+            check(line.trim_matches('`').as_bytes(), severity);
         }
+        check(b"\xff\xfe", "None");
     }
 
     proptest! {

@@ -83,6 +83,7 @@ fn is_http_request(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::log::tests::cases;
 
     /// Which of the lines match.
     fn matches(lines: &[&str]) -> Vec<bool> {
@@ -129,52 +130,10 @@ mod tests {
 
     #[test]
     fn matches_http_requests_of_the_probe() {
-        for (logger, client, request, expected) in [
-            (
-                "[I]",
-                "127.0.0.1",
-                "\"GET /onepod-readiness HTTP/1.1\" 404 18 0.0012",
-                true,
-            ),
-            (
-                "[I] [LOG]",
-                "127.0.0.1",
-                "\"GET /onepod-readiness HTTP/1.1\" 401 - 0.0012",
-                true,
-            ),
-            (
-                "[I]",
-                "127.0.0.1",
-                "\"TRACE /onepod-readiness HTTP/1.1\" 404 18 0.0005",
-                true,
-            ),
-            (
-                "[I]",
-                "::ffff:127.0.0.1",
-                "\"GET /onepod-readiness HTTP/1.1\" 401 40 0.0140",
-                true,
-            ),
-            (
-                "[I]",
-                "127.0.0.1",
-                "\"GET /onepod-readiness HTTP/1.1\" 500 18 0.0012",
-                false,
-            ),
-            (
-                "[I]",
-                "10.0.0.7",
-                "\"GET /onepod-readiness HTTP/1.1\" 404 18 0.0012",
-                false,
-            ),
-            ("[I]", "127.0.0.1", "\"GET / HTTP/1.1\" 401 14 0.0012", false),
-        ] {
-            let line = format!(
-                "Mon Nov 30 21:51:06 2026 {logger}: {client} - - [30/Nov/2026:21:51:06 +0000] {request}"
-            );
-            assert_eq!(matches(&[&line]), [expected], "{line}");
+        for case in cases(include_str!("probe_lines/requests.txt")) {
+            let (line, expected) = case.split_once(" => ").unwrap();
+            assert_eq!(matches(&[line])[0].to_string(), expected, "{line}");
         }
-        let error = "Mon Nov 30 21:51:06 2026 [E]: X_ONEGATE_TOKEN header not preset";
-        assert_eq!(matches(&[error]), [false]);
     }
 
     #[test]

@@ -6,6 +6,11 @@ use rustix::pipe::pipe;
 
 use super::*;
 
+/// The lines of a file of test cases, without its comments.
+pub(super) fn cases(file: &str) -> impl Iterator<Item = &str> {
+    file.lines().filter(|line| !line.starts_with('#'))
+}
+
 /// Records that a pipe takes at once, records over `PIPE_BUF`, and records larger than a whole pipe.
 fn record(number: usize) -> String {
     format!(

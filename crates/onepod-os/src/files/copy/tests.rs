@@ -23,13 +23,9 @@ impl Trees {
         Self { dir, from, to }
     }
 
-    fn copy(&self, skip: &[&str]) -> usize {
+    async fn copy(&self, skip: &[&str]) -> usize {
         let skip = skip.iter().map(|path| self.to.join(path)).collect();
-        tokio::runtime::Builder::new_current_thread()
-            .build()
-            .unwrap()
-            .block_on(tree(&self.from, &self.to, &skip))
-            .unwrap()
+        tree(&self.from, &self.to, &skip).await.unwrap()
     }
 }
 
@@ -40,8 +36,8 @@ fn put(directory: &Path, path: &str, content: &str) -> PathBuf {
     path
 }
 
-#[test]
-fn missing_files_are_copied_and_existing_ones_stay() {
+#[tokio::test]
+async fn missing_files_are_copied_and_existing_ones_stay() {
     let trees = Trees::new();
     put(&trees.from, "schedulers/rank.conf", "default");
     put(&trees.from, "schedulers/new.conf", "default");
@@ -51,17 +47,17 @@ fn missing_files_are_copied_and_existing_ones_stay() {
     fs::File::open(shipped).unwrap().set_modified(time).unwrap();
     symlink("run", trees.from.join("link")).unwrap();
     let own = put(&trees.to, "schedulers/rank.conf", "tuned");
-    assert_eq!(trees.copy(&[]), 3);
+    assert_eq!(trees.copy(&[]).await, 3);
     assert_eq!(fs::read_to_string(own).unwrap(), "tuned");
     let run = fs::metadata(trees.to.join("run")).unwrap();
     assert_eq!((run.mode() & 0o777, run.modified().unwrap()), (0o755, time));
     assert_eq!(fs::read_link(trees.to.join("link")).unwrap(), Path::new("run"));
-    assert_eq!(trees.copy(&[]), 0);
+    assert_eq!(trees.copy(&[]).await, 0);
     assert_eq!(fs::metadata(trees.to.join("run")).unwrap().ino(), run.ino());
 }
 
-#[test]
-fn a_users_link_to_a_directory_is_filled_and_a_users_file_stays() {
+#[tokio::test]
+async fn a_users_link_to_a_directory_is_filled_and_a_users_file_stays() {
     let trees = Trees::new();
     put(&trees.from, "datastores/0/README", "shipped");
     put(&trees.from, "vms/README", "shipped");
@@ -69,18 +65,18 @@ fn a_users_link_to_a_directory_is_filled_and_a_users_file_stays() {
     fs::create_dir(&elsewhere).unwrap();
     symlink(&elsewhere, trees.to.join("datastores")).unwrap();
     let own = put(&trees.to, "vms", "the user's");
-    trees.copy(&[]);
+    trees.copy(&[]).await;
     assert_eq!(fs::read_to_string(elsewhere.join("0/README")).unwrap(), "shipped");
     assert_eq!(fs::read_to_string(own).unwrap(), "the user's");
 }
 
-#[test]
-fn skipped_directories_stay_empty() {
+#[tokio::test]
+async fn skipped_directories_stay_empty() {
     let trees = Trees::new();
     put(&trees.from, "remotes/vmm/deploy", "shipped");
     put(&trees.from, "remotes2", "shipped");
     fs::create_dir(trees.to.join("remotes")).unwrap();
-    assert_eq!(trees.copy(&["remotes"]), 1);
+    assert_eq!(trees.copy(&["remotes"]).await, 1);
     assert_eq!(names(&trees.to).unwrap(), ["remotes", "remotes2"]);
     assert!(names(&trees.to.join("remotes")).unwrap().is_empty());
 }

@@ -65,42 +65,9 @@ fn plain_lines_are_separate_records() {
 
 #[test]
 fn a_stack_trace_is_one_record_with_a_headline() {
-    for (headline, trace) in [
-        // Ruby; since 3.1 with the source line.
-        (
-            0,
-            "/usr/lib/one/oneflow/oneflow-server.rb:61:in `initialize': No such file or directory @ rb_sysopen (Errno::ENOENT)\n\
-             \tfrom /usr/lib/one/oneflow/oneflow-server.rb:61:in `open'\n\
-             \tfrom /usr/lib/one/oneflow/oneflow-server.rb:61:in `<main>'",
-        ),
-        (
-            0,
-            "/usr/lib/one/oneflow/lib/models/role.rb:22:in `<top (required)>': undefined method `version' for nil:NilClass (NoMethodError)\n\n\
-             if Gem::Version.create('1.6.3') >= Gem.loaded_specs['treetop'].version\n                                                              ^^^^^^^^\n\
-             \tfrom /usr/lib/one/oneflow/lib/models.rb:31:in `<top (required)>'\n\
-             \tfrom /usr/lib/one/oneflow/oneflow-server.rb:54:in `<main>'",
-        ),
-        // Node.
-        (
-            4,
-            "node:internal/modules/cjs/loader:1080\n  throw err;\n  ^\n\nError: Cannot find module 'express'\nRequire stack:\n- /usr/lib/one/fireedge/dist/index.js\n    \
-             at Module._resolveFilename (node:internal/modules/cjs/loader:1077:15)\n    at Module._load (node:internal/modules/cjs/loader:922:27) {\n  \
-             code: 'MODULE_NOT_FOUND',\n  requireStack: [ '/usr/lib/one/fireedge/dist/index.js' ]\n}\n\nNode.js v20.19.2",
-        ),
-        (
-            4,
-            "/usr/lib/one/fireedge/dist/index.js:2\nconst a = () => { throw new TypeError('x') }\n                  ^\n\nTypeError: x\n    at a (/usr/lib/one/fireedge/dist/index.js:2:25)\n\nNode.js v20.19.2",
-        ),
-        (
-            0,
-            "Error: connect ECONNREFUSED 127.0.0.1:2633\n    at TCPConnectWrap.afterConnect [as oncomplete] (node:net:1555:16) {\n  errno: -111\n}",
-        ),
-        // Python.
-        (
-            3,
-            "Traceback (most recent call last):\n  File \"/var/lib/one/remotes/scheduler/one_drs/optimize\", line 3, in <module>\n    main()\nValueError: no host",
-        ),
-    ] {
+    for case in include_str!("traces.txt").split("\n--- headline ").skip(1) {
+        let (title, trace) = case.trim_end().split_once('\n').unwrap();
+        let headline: usize = title.split_once(':').unwrap().0.parse().unwrap();
         let found = parse(&[format!("before\n{trace}\nafter\n").as_bytes()]);
         let [before, after] = ["before", "after"].map(|text| (Severity::Info, text.to_owned()));
         assert_eq!(

@@ -66,28 +66,13 @@ fn xml_end(line: &[u8]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use crate::log::redact::Redactor;
+    use crate::log::tests::cases;
 
     #[test]
     fn replaces_hashes_and_tokens_of_users() {
-        for (text, expected) in [
-            (
-                "worker: user.info, []: {\"USER\":{\"NAME\":\"oneadmin\",\"PASSWORD\":\"a086ccc0d1e2f3a4b5c...\nnext",
-                "worker: user.info, []: {\"USER\":{\"NAME\":\"oneadmin\",\"PASSWORD\":\"(secret)\nnext",
-            ),
-            (
-                r#"{"PASSWORD":"a0","LOGIN_TOKEN":{"TOKEN":"b1"},"TOKEN_PASSWORD":"c2"},{"PASSWORD":""}"#,
-                r#"{"PASSWORD":"(secret)","LOGIN_TOKEN":{"TOKEN":"(secret)"},"TOKEN_PASSWORD":"(secret)"},{"PASSWORD":""}"#,
-            ),
-            (
-                "<PASSWORD><![CDATA[a0]]></PASSWORD><LOGIN_TOKEN><TOKEN>b1</TOKEN></LOGIN_TOKEN><TOKEN_PASSWORD><![CDATA[c...",
-                "<PASSWORD>(secret)</PASSWORD><LOGIN_TOKEN><TOKEN>(secret)</TOKEN></LOGIN_TOKEN><TOKEN_PASSWORD>(secret)",
-            ),
-            (
-                r#"{"PASSWORD":"a\"b\\\"c","TOKEN":"d\\","NAME":"e","TOKEN_PASSWORD":"\"f\"#,
-                r#"{"PASSWORD":"(secret)","TOKEN":"(secret)","NAME":"e","TOKEN_PASSWORD":"(secret)"#,
-            ),
-            ("DB_PASSWORD has a blank", "DB_PASSWORD has a blank"),
-        ] {
+        for case in cases(include_str!("redacted_fields.txt")) {
+            let case = case.replace("\\n", "\n");
+            let (text, expected) = case.split_once(" => ").unwrap();
             let redacted = Redactor::default().redact(text.as_bytes());
             assert_eq!(String::from_utf8_lossy(&redacted), expected);
         }
