@@ -237,25 +237,10 @@ mod tests {
 
     #[test]
     fn changes_of_attributes_become_values() {
-        let default = "PORT = 2633\nMANAGER_TIMER = 15\nDB = [ BACKEND = \"sqlite\", TIMEOUT = 2500 ]\n\
-                       VM_MAD = [ NAME = \"kvm\", ARGUMENTS = \"-t 15 kvm\", TYPE = \"kvm\" ]\n\
-                       VM_MAD = [ NAME = \"lxc\", TYPE = \"xml\" ]\nVM_RESTRICTED_ATTR = \"A\"\nVM_RESTRICTED_ATTR = \"B\"\n";
-        let own = "PORT = 2634\nMANAGER_TIMER = 30\nMANAGER_TIMER = 60\n\
-                   DB = [ BACKEND = \"mysql\", PASSWD = \"hunter2\", TIMEOUT = 5000 ]\n\
-                   VM_MAD = [ NAME = \"kvm\", ARGUMENTS = \"-t 30 kvm\", TYPE = \"kvm\" ]\n\
-                   VM_MAD = [ NAME = \"dummy\", TYPE = \"xml\" ]\nVM_RESTRICTED_ATTR = \"A\"\n\
-                   MARKET_MAD_CONF = [ NAME = \"x\", API_TOKEN = \"hunter2\" ]\n";
-        let expected = r#"
-    "DB/TIMEOUT": "5000"
-    "MANAGER_TIMER": "30"
-    # MARKET_MAD_CONF[NAME=x] has a secret: copy it from the old file
-    # PORT cannot be set here: the pod's probes and its Services expect this port
-    "VM_MAD[NAME=dummy]": {"NAME":"dummy","TYPE":"xml"}
-    "VM_MAD[NAME=kvm]/ARGUMENTS": "-t 30 kvm"
-    # VM_MAD[NAME=lxc] was removed from the old file
-    "VM_RESTRICTED_ATTR": ["A"]
-"#;
-        assert_eq!(format!("\n{}", changes("oned", default, own)), expected);
+        let default = include_str!("configuration/default.conf");
+        let own = include_str!("configuration/own.conf");
+        let expected = include_str!("configuration/changes.txt");
+        assert_eq!(changes("oned", default, own), expected);
     }
 
     #[test]

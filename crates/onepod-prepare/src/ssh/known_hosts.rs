@@ -199,24 +199,11 @@ mod tests {
 
     #[test]
     fn removes_learned_keys_that_contradict_pinned_ones() {
-        for (learned, pinned, stays) in [
-            ("h1 ssh-rsa L", "h1 ssh-ed25519 P", false),
-            ("h1 ssh-ed25519 P", "h1 ssh-ed25519 P comment", true),
-            ("h1 ssh-rsa L", "h1 ssh-ed25519 P\nh1 ssh-rsa L", true),
-            ("h1,10.0.0.1 ssh-rsa L", "10.0.0.1 ssh-ed25519 P", false),
-            ("h2 ssh-rsa L", "h1 ssh-ed25519 P", true),
-            ("H1 ssh-rsa L", "h1 ssh-ed25519 P", false),
-            ("h1.dc ssh-rsa L", "*.dc ssh-ed25519 P", false),
-            ("h1.dc ssh-rsa L", "*.dc,!h1.dc ssh-ed25519 P", true),
-            ("h?.dc ssh-rsa L", "h1.dc ssh-ed25519 P", false),
-            ("[h1]:2222 ssh-rsa L", "[h1]:2222 ssh-ed25519 P", false),
-            ("[h1]:2222 ssh-rsa L", "h1 ssh-ed25519 P", true),
-            ("h1 ssh-rsa L", "@cert-authority h1 ssh-ed25519 P", true),
-            ("@revoked h1 ssh-rsa L", "h1 ssh-ed25519 P", true),
-            ("# h1 ssh-rsa L", "h1 ssh-ed25519 P", true),
-            ("nonsense", "h1 ssh-ed25519 P", true),
-        ] {
-            assert_eq!(kept(learned, pinned), stays, "{learned} / {pinned}");
+        for case in include_str!("learned_keys.txt").lines().skip(1) {
+            let (lines, stays) = case.split_once(" => ").unwrap();
+            let (learned, pinned) = lines.split_once(" / ").unwrap();
+            let pinned = pinned.replace("\\n", "\n");
+            assert_eq!(kept(learned, &pinned).to_string(), stays, "{case}");
         }
     }
 
