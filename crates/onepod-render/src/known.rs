@@ -384,18 +384,9 @@ mod tests {
 
     use super::*;
 
-    const ONED: &str = "\
-#  MAX_CONN: connections\n#  DB: the database\n#   errors_limit : errors in a row\n\n#   - HOST_ENCRYPTED_ATTR\n\
-#MAX_CONN = 15\n# DB = [ BACKEND = \"mysql\",\n#        CONNECTIONS = 25 ]\n\
-DB = [ BACKEND = \"sqlite\" ]\nPCI_PASSTHROUGH_BUS = \"0x01\"\nDEFAULT_COST = [ CPU_COST = 0 ]\nRPC_LOG = NO\n\
-DEFAULT_AUTH = \"default\"\nONEGATE_ENDPOINT = \"http://169.254.16.9:5030\"\nDEFAULT_IMAGE_PERSISTENT = \"\"\n\
-TM_MAD_CONF = [ NAME = \"a\", ALLOW_ORPHANS = \"YES\" ]\nTM_MAD_CONF = [ NAME = \"b\", ALLOW_ORPHANS = \"FORMAT\" ]\n\
-AUTH_MAD = [ AUTHN = \"ssh,ldap\", ARGUMENTS = \"-t 15 -d a,b\" ]\nVM_RESTRICTED_ATTR = \"NIC/MAC\"\n";
+    const ONED: &str = include_str!("known/oned.conf");
 
-    const SERVER: &str = "\
-:one_xmlrpc: http://localhost:2633/RPC2\n:port: 2474\n:force: false\n#:ssl_server: https://one:1/\n#extended: true\n\
-:log:\n  :level: 2\n  :system: 'file'\n:actions:\n  #- a\n:attrs:\n  - A\n:mode: 'false'\n\
-:permissions:\n  :vm:\n    :show: true\n";
+    const SERVER: &str = include_str!("known/server.conf");
 
     /// The value that is written, the error, or the warning.
     fn outcome(section: &str, text: &str, entry: &str) -> String {
@@ -410,100 +401,21 @@ AUTH_MAD = [ AUTHN = \"ssh,ldap\", ARGUMENTS = \"-t 15 -d a,b\" ]\nVM_RESTRICTED
         }
     }
 
-    #[test]
-    fn values_must_have_the_type_of_the_vendors_value() {
-        for (entry, expected) in [
-            (
-                "MAX_CONN: many",
-                r#"MAX_CONN must be a whole number, and it is "many""#,
-            ),
-            ("MAX_CONN: \"20\"", r#""20""#),
-            (
-                "DB/CONNECTIONS: 2.5",
-                "DB/CONNECTIONS must be a whole number, and it is 2.5",
-            ),
-            ("DB/ERRORS_LIMIT: -1", "-1"),
-            ("DB: 5", "DB must be a map, {KEY: value}"),
-            ("DEFAULT_COST: {CPU_COST: 0.5}", "0.5"),
-            ("RPC_LOG: true", "true"),
-            ("RPC_LOG: 'True'", "true"),
-            ("MAX_CONN: 010", r#""010""#),
-            (
-                "RPC_LOG: maybe",
-                r#"RPC_LOG must be YES or NO, and it is "maybe""#,
-            ),
-            ("DEFAULT_IMAGE_PERSISTENT: true", "true"),
-            ("TM_MAD_CONF[NAME=a]/ALLOW_ORPHANS: false", "false"),
-            ("TM_MAD_CONF[NAME=a]/ALLOW_ORPHANS: mixed", r#""mixed""#),
-            (
-                "DEFAULT_AUTH: false",
-                "DEFAULT_AUTH must be text, and it is false (put words such as yes, no, on and off in quotes, or YAML \
-                 reads a switch)",
-            ),
-            (
-                "PCI_PASSTHROUGH_BUS: 0x0a",
-                "PCI_PASSTHROUGH_BUS must be text, and it is 10 (put it in quotes, or YAML reads a number)",
-            ),
-            (
-                "ONEGATE_ENDPOINT: \"htp://u:hunter2@gate.example\"",
-                r#"ONEGATE_ENDPOINT must be a URL that begins with http://, and it is "htp://***@gate.example""#,
-            ),
-            (
-                "ONEGATE_ENDPOINT: https://gate.example",
-                r#""https://gate.example""#,
-            ),
-            ("AUTH_MAD/AUTHN: [ssh, server_cipher]", r#""ssh,server_cipher""#),
-            (
-                "AUTH_MAD/ARGUMENTS: [a, b]",
-                "AUTH_MAD/ARGUMENTS must be text, and it is a list",
-            ),
-            ("VM_RESTRICTED_ATTR: [A, B]", r#"["A","B"]"#),
-            ("HOST_ENCRYPTED_ATTR: [A]", r#"["A"]"#),
-        ] {
-            assert_eq!(outcome("oned", ONED, entry), expected, "{entry}");
-        }
-        for (entry, expected) in [
-            ("log/level: \"3\"", "3"),
-            ("log: 3", "log must be a map, {KEY: value}"),
-            ("force: \"no\"", "false"),
-            ("force: 1", "force must be true or false, and it is 1"),
-            ("mode: true", r#""true""#),
-            ("actions: [a, 1]", r#"["a","1"]"#),
-            ("attrs: A", r#"attrs must be a list, and it is "A""#),
-            (
-                "ssl_server: gate.example",
-                r#"ssl_server must be a URL that begins with https://, and it is "gate.example""#,
-            ),
-            (
-                "extended: often",
-                r#"extended must be true or false, and it is "often""#,
-            ),
-            (
-                "permissions/vm/update: often",
-                r#"permissions/vm/update must be true or false, and it is "often""#,
-            ),
-        ] {
-            assert_eq!(outcome("onegate", SERVER, entry), expected, "{entry}");
+    fn assert_outcomes(section: &str, text: &str, cases: &str) {
+        for [entry, expected] in serde_saphyr::from_str::<Vec<[String; 2]>>(cases).unwrap() {
+            assert_eq!(outcome(section, text, &entry), expected, "{entry}");
         }
     }
 
     #[test]
+    fn values_must_have_the_type_of_the_vendors_value() {
+        assert_outcomes("oned", ONED, include_str!("known/oned_values.yaml"));
+        assert_outcomes("onegate", SERVER, include_str!("known/server_values.yaml"));
+    }
+
+    #[test]
     fn unknown_keys_are_warnings_with_the_nearest_name() {
-        for (entry, expected) in [
-            (
-                "MAX_CON: 5",
-                "oned.conf of OpenNebula 7.4.0 does not have the key MAX_CON (ONEPOD_CONFIG, oned), which is written anyway; \
-                 did you mean MAX_CONN?",
-            ),
-            (
-                "SOMETHING_NEW: 5",
-                "oned.conf of OpenNebula 7.4.0 does not have the key SOMETHING_NEW (ONEPOD_CONFIG, oned), which is written \
-                 anyway",
-            ),
-            ("VM_MAD[NAME=kvm]/IMPORTED_VMS_ACTIONS: migrate", r#""migrate""#),
-        ] {
-            assert_eq!(outcome("oned", ONED, entry), expected, "{entry}");
-        }
+        assert_outcomes("oned", ONED, include_str!("known/unknown_keys.yaml"));
         assert!(outcome("onegate", SERVER, "log/levle: 3").ends_with("did you mean log/level?"));
     }
 
@@ -541,23 +453,10 @@ AUTH_MAD = [ AUTHN = \"ssh,ldap\", ARGUMENTS = \"-t 15 -d a,b\" ]\nVM_RESTRICTED
     #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
     fn keys_in_comments_of_the_vendors_files_are_known() {
         for (release, folder) in fixtures::require_releases() {
-            for (section, names) in [
-                (
-                    "oned",
-                    "MANAGER_TIMER MAX_CONN RPC_LOG DB/CONNECTIONS DB/ENCODING DB/ERRORS_LIMIT RAFT_LEADER_HOOK/COMMAND \
-                     IMAGE_ENCRYPTED_ATTR QUOTA_VM_ATTRIBUTE DEFAULT_AUTH ONEGATE_ENDPOINT",
-                ),
-                ("monitord", "MONITORING_INTERVAL_HOST"),
-                ("rank", "DEFAULT_SCHED/RANK"),
-                ("oneflow", "vn_name_template vr_name_template"),
-                ("onegate", "ssl_server permissions/vm/mine"),
-                ("fireedge", "auth_redirect oneks_server"),
-                (
-                    "sunstone",
-                    "proxy token_remote_support use_extended_vmpool currentTimeZone langs/ja",
-                ),
-            ] {
-                let file = File::of_section(section).unwrap();
+            let cases: Vec<[String; 2]> =
+                serde_saphyr::from_str(include_str!("known/commented_keys.yaml")).unwrap();
+            for [section, names] in cases {
+                let file = File::of_section(&section).unwrap();
                 let text = std::fs::read_to_string(folder.join(file.name())).unwrap();
                 let keys = KnownKeys::read(file, &text).unwrap();
                 for name in names.split(' ') {

@@ -1,0 +1,25 @@
+# An override of oned.conf, and the value that is written or the error.
+- ["MAX_CONN: many", 'MAX_CONN must be a whole number, and it is "many"']
+- ['MAX_CONN: "20"', '"20"']
+- ["DB/CONNECTIONS: 2.5", "DB/CONNECTIONS must be a whole number, and it is 2.5"]
+- ["DB/ERRORS_LIMIT: -1", "-1"]
+- ["DB: 5", "DB must be a map, {KEY: value}"]
+- ["DEFAULT_COST: {CPU_COST: 0.5}", "0.5"]
+- ["RPC_LOG: true", "true"]
+- ["RPC_LOG: 'True'", "true"]
+- ["MAX_CONN: 010", '"010"']
+- ["RPC_LOG: maybe", 'RPC_LOG must be YES or NO, and it is "maybe"']
+- ["DEFAULT_IMAGE_PERSISTENT: true", "true"]
+- ["TM_MAD_CONF[NAME=a]/ALLOW_ORPHANS: false", "false"]
+- ["TM_MAD_CONF[NAME=a]/ALLOW_ORPHANS: mixed", '"mixed"']
+- - "DEFAULT_AUTH: false"
+  - "DEFAULT_AUTH must be text, and it is false (put words such as yes, no, on and off in quotes, or YAML reads a switch)"
+- - "PCI_PASSTHROUGH_BUS: 0x0a"
+  - "PCI_PASSTHROUGH_BUS must be text, and it is 10 (put it in quotes, or YAML reads a number)"
+- - 'ONEGATE_ENDPOINT: "htp://u:hunter2@gate.example"'
+  - 'ONEGATE_ENDPOINT must be a URL that begins with http://, and it is "htp://***@gate.example"'
+- ["ONEGATE_ENDPOINT: https://gate.example", '"https://gate.example"']
+- ["AUTH_MAD/AUTHN: [ssh, server_cipher]", '"ssh,server_cipher"']
+- ["AUTH_MAD/ARGUMENTS: [a, b]", "AUTH_MAD/ARGUMENTS must be text, and it is a list"]
+- ["VM_RESTRICTED_ATTR: [A, B]", '["A","B"]']
+- ["HOST_ENCRYPTED_ATTR: [A]", '["A"]']

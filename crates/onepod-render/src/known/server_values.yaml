@@ -1,0 +1,11 @@
+# An override of server.conf, and the value that is written or the error.
+- ['log/level: "3"', "3"]
+- ["log: 3", "log must be a map, {KEY: value}"]
+- ['force: "no"', "false"]
+- ["force: 1", "force must be true or false, and it is 1"]
+- ["mode: true", '"true"']
+- ["actions: [a, 1]", '["a","1"]']
+- ["attrs: A", 'attrs must be a list, and it is "A"']
+- ["ssl_server: gate.example", 'ssl_server must be a URL that begins with https://, and it is "gate.example"']
+- ["extended: often", 'extended must be true or false, and it is "often"']
+- ["permissions/vm/update: often", 'permissions/vm/update must be true or false, and it is "often"']

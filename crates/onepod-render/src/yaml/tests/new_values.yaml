@@ -1,0 +1,10 @@
+# A key of server.conf, its new value, and the lines that change.
+- ["host", "0.0.0.0", "-:host: 127.0.0.1   # here\n+:host: 0.0.0.0   # here\n"]
+- ["port", 5031, "-:port: 5030\n+:port: 5031\n"]
+- ["quoted", "it's", "-:quoted: 'a ''b'' c'\n+:quoted: 'it''s'\n"]
+- ["double", "y z", "-:double: \"x\"\n+:double: \"y z\"\n"]
+- ["double", 'y\"z', "-:double: \"x\"\n+:double: 'y\\\"z'\n"]
+- ["log/level", 3, "-  :level: 2\n+  :level: 3\n"]
+- ["permissions/vm/show", false, "-    :show: true\n+    :show: false\n"]
+- ["flow", ["a", "c,d"], "-:flow: [a, b]\n+:flow: [a, 'c,d']\n"]
+- ["size", 5, "-:size: 120_000\n+:size: 5\n"]

@@ -1,0 +1,11 @@
+# A file in which the key `a` cannot be set, and the beginning of the error.
+- ["a: &x 1\nb: *x\n", "line 1: the value of `a`"]
+- ["b: 1\na: >\n  text\n", "line 2: the value of `a`"]
+- ["a: one\n  and more\n", "line 1: the value of `a`"]
+- ["a: \"x\\ty\"\n", "line 1: the value of `a`"]
+- ["a: {b: 1}\n", "line 1: the value of `a`"]
+- ["a:\n  b: 1\n", "line 1: the value of `a`"]
+- ["\"a\": 1\n", "`a` has a form"]
+- ["{a: 1}\n", "`a` has a form"]
+- ["- a\n", "the file is not the expected YAML: it must be a map"]
+- ["a: [\n", "the file is not the expected YAML"]
