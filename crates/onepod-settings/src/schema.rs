@@ -123,35 +123,10 @@ mod tests {
         compiler.add_resource("file:///config.json", schema()).unwrap();
         // Compiling validates the schema itself.
         let index = compiler.compile("file:///config.json", &mut schemas).unwrap();
-        let valid = [
-            json!({}),
-            json!({"oned": null}),
-            json!({"oned": {"A_ATTR+": ["a"], "VM_MAD-": "lxc", "TM_MAD": {"ARGUMENTS+": "-d a"}, "B/C-": 1}}),
-            json!({"oned": {"DB": {"CONNECTIONS": 10}, "RPC_LOG": true}}),
-            json!({"oned": {"VM_MAD[NAME=kvm]": {"TYPE": "kvm", "NEW": "x"}}}),
-            json!({"oned": {"VM_MAD[NAME=kvm]/TYPE": "kvm"}}),
-            json!({"oned": {"SOMETHING_NEW": ["x"], "SOME/THING": 1}}),
-            json!({"fireedge": {"guacd": {"port": 4823}, "default_zone/id": 1}}),
-        ];
-        let not_valid = [
-            json!({"oned": {"DB/PASSWD": "x"}}),
-            json!({"oned": {"db": {"Passwd": "x"}}}),
-            json!({"oneflow": {":log/:system": "syslog"}}),
-            json!({"oned": {"DB": {"PASSWD": "x"}}}),
-            json!({"oned": {"VM_MAD[NAME=kvm]": "kvm"}}),
-            json!({"oned": {"VM_MAD[NAME=kvm]": {}}}),
-            json!({"oned": {"VM_MAD[NAME=kvm]": {"FULL NAME": "x"}}}),
-            json!({"oned": {"VM_MAD/A/B": 1}}),
-            json!({"oned": {"TWO WORDS": 1}}),
-            json!({"oned": []}),
-            json!({"oned": {"DB+": {"A": 1}}}),
-            json!({"fireedge": {"port": 80}}),
-            json!({"oneks": {"server": {"port": 80}}}),
-            json!({"sunston": {}}),
-        ];
-        let valid = valid.iter().map(|config| (config, true));
-        for (config, is_valid) in valid.chain(not_valid.iter().map(|config| (config, false))) {
-            let validated = schemas.validate(config, index).is_ok();
+        for case in include_str!("schema/configurations.txt").lines().skip(1) {
+            let (config, is_valid) = case.split_once(" => ").unwrap();
+            let (config, is_valid): (Value, bool) = (config.parse().unwrap(), is_valid.parse().unwrap());
+            let validated = schemas.validate(&config, index).is_ok();
             assert_eq!(validated, is_valid, "schema: {config}");
             let parsed = Overrides::parse(&config.to_string()).is_ok();
             assert_eq!(parsed, is_valid, "onepod: {config}");

@@ -69,40 +69,13 @@ fn explains_errors() {
             "auth: {{saml: {{sp_entity_id: one, acs_url: https://one.example.org/fireedge/api/auth/acs, providers: {{a: {{{keys}}}}}}}}}"
         )
     };
-    for (yaml, part) in [
-        ("auth: 1".to_owned(), "auth must be a map"),
-        ("auth: {ladp: {a: 1}}".to_owned(), "auth has no key \"ladp\""),
-        ("auth: {ldap: {order: [a]}}".to_owned(), "auth.ldap.servers must have at least one entry"),
-        ("auth: {default: saml}".to_owned(), "with a configuration"),
-        (server("encryption: ssl"), "must be simple_tls (ldaps), start_tls or none"),
-        (server("ca_file: /a"), "no effect without encryption"),
-        (server("user: cn=one"), "must have both user and its password"),
-        (server("user: cn=one, password: ''"), "must have both user and its password"),
-        (server("user: cn=one, password_file: /missing"), "/missing: No such file"),
-        (server("mapping_filename: ../one.db"), "without directories"),
-        (
-            "auth: {ldap: {servers: {a: {host: 'ldaps://a:636', base: b}}}}".to_owned(),
-            "must be a host name or address",
-        ),
-        (
-            "auth: {ldap: {order: [b], servers: {a: {host: a, base: b}}}}".to_owned(),
-            "auth.ldap.order must be a list of servers",
-        ),
-        (
-            "auth: {ldap: {order: [a], match_user_regex: [{a: a}], servers: {a: {host: a, base: b}}}}".to_owned(),
-            "remove one of them",
-        ),
-        (saml("issuer: i"), "auth.saml.providers.a.idp_cert is required"),
-        (saml("issuer: i, idp_cert: hello"), "is not a certificate"),
-        (saml(&format!("idp_cert: {CERTIFICATE}")), "issuer is required"),
-        (
-            "auth: {saml: {sp_entity_id: one, acs_url: https://one.example.org/, providers: {a: {issuer: i, idp_cert: MIIBAAAA}}}}"
-                .to_owned(),
-            "with the path /fireedge/api/auth/acs",
-        ),
-    ] {
-        let errors = ExternalAuth::parse(&yaml).err().unwrap_or_default();
-        assert!(errors.iter().any(|error| error.contains(part)), "{yaml}: {errors:?}");
+    for case in include_str!("refused.txt").lines().skip(1) {
+        let (yaml, part) = case.split_once(" => ").unwrap();
+        let errors = ExternalAuth::parse(yaml).err().unwrap_or_default();
+        assert!(
+            errors.iter().any(|error| error.contains(part)),
+            "{yaml}: {errors:?}"
+        );
     }
     let pem = "\"-----BEGIN CERTIFICATE-----\\nMIIB\\nAAAA\\n-----END CERTIFICATE-----\\n\"";
     let auth = ExternalAuth::parse(&saml(&format!("issuer: i, idp_cert: {pem}"))).unwrap();

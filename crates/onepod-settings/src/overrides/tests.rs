@@ -17,13 +17,7 @@ fn rows(yaml: &str) -> Vec<String> {
 #[test]
 fn reads_every_form_of_a_name() {
     assert_eq!(
-        rows(
-            "oned:\n  db/connections: 10\n  DB: {TIMEOUT: 2500}\n  VM_MAD[NAME=kvm]/ARGUMENTS: \"-t 15 kvm\"\n  \
-             VM_MAD[NAME=dummy]: {executable: one_vmm_dummy, THREADS: 0}\n  VM_MAD[NAME=dummy]/TYPE: xml\n  \
-             A[B=x]/y=[z]/C: 1\n  A[B=]/C: 1\n\
-             monitord:\n  PROBES_PERIOD/BEACON_HOST: \"60\"\n\
-             onegate:\n  :permissions:\n    :vm: {:show: false}\n  :log/level: 3\n"
-        ),
+        rows(include_str!("names.yaml")),
         [
             "oned.conf A[B=]/C = 1",
             "oned.conf A[B=x]/y=[z]/C = 1",
@@ -138,14 +132,7 @@ fn refuses_input_beyond_the_limits() {
 
 #[test]
 fn lists_all_errors() {
-    let yaml = "oned:\n  HOSTNAME: front\n  DB: {PASSWD: secret}\n  TWO WORDS: 1\n  A: \"x]]>\"\n  port: 2634\n  B: 1\n  b: 2\n  \
-                C: 1\n  C/D: 1\n  E[N=x]: text\n  E[N=y]: {}\n  F: [[1]]\n  G: null\n  H: []\n  \
-                DB[TIMEOUT=2500]: {passwd: secret}\n\
-                monitord:\n  NETWORK/MONITOR_ADDRESS: 10.0.0.1\n\
-                oneflow:\n  port: 2475\n\
-                fireedge:\n  guacd: {}\n\
-                sunstone:\n  x: \"a\\nb\"\n\
-                onehem: [1]\nsunstune: {}\nmariadb: {}\n";
+    let yaml = include_str!("invalid.yaml");
     insta::assert_snapshot!(errors(yaml).join("\n"));
 }
 
