@@ -121,6 +121,10 @@ fn succeeded(unit: Index) -> Event {
     }
 }
 
+fn stopping_until(kill: Now) -> State {
+    State::Stopping { kill_at: Some(kill) }
+}
+
 /// Lets a unit fail this often, each time after its backoff. Returns the time of the last start.
 fn fail(machine: &mut Machine, unit: Index, times: u32, mut now: Now) -> Now {
     for _ in 0..times {
@@ -400,12 +404,7 @@ fn drain_leaves_time_for_the_stop_of_dependencies() {
     assert_eq!(machine.step(Event::Ready(1), ms(20)), []);
     // Of the 10 s for all, unit 0 keeps 1 s.
     assert_eq!(machine.step(Event::Stop, ms(100)), [Terminate(1)]);
-    assert_eq!(
-        machine.state(1),
-        State::Stopping {
-            kill_at: Some(ms(9_100))
-        }
-    );
+    assert_eq!(machine.state(1), stopping_until(ms(9_100)));
     assert_eq!(machine.step(Event::Tick, ms(9_100)), [Kill(1)]);
     assert_eq!(machine.step(failed(1), ms(9_110)), [Terminate(0)]);
 }
@@ -415,12 +414,7 @@ fn stop_of_the_pod_shortens_the_drain_of_a_restart() {
     let (mut machine, _) = begun(&[draining(&[])]);
     assert_eq!(machine.step(Event::Ready(0), ms(10)), []);
     assert_eq!(machine.step(Event::Restart(0), ms(20)), [Terminate(0)]);
-    assert_eq!(
-        machine.state(0),
-        State::Stopping {
-            kill_at: Some(ms(1_020) + LONG)
-        }
-    );
+    assert_eq!(machine.state(0), stopping_until(ms(1_020) + LONG));
     assert_eq!(machine.step(Event::Stop, ms(100)), [ShortenDrain(0)]);
     assert_eq!(machine.step(Event::StopNow, ms(200)), [Kill(0)]);
 }
@@ -459,11 +453,6 @@ fn only_a_stop_of_the_pod_leaves_time_for_operations() {
         assert_eq!(machine.step(Event::Ready(0), ms(10)), [Start(1)]);
         assert_eq!(machine.step(Event::Ready(1), ms(20)), []);
         assert_eq!(machine.step(event, ms(100)), [Terminate(1)]);
-        assert_eq!(
-            machine.state(1),
-            State::Stopping {
-                kill_at: Some(ms(kill_at))
-            }
-        );
+        assert_eq!(machine.state(1), stopping_until(ms(kill_at)));
     }
 }

@@ -77,32 +77,7 @@ fn settings_enable_and_disable_units() {
 
 #[test]
 fn defaults_depend_on_the_kind() {
-    let config = parse(
-        r#"
-        [services.a]
-        command = ["/bin/a"]
-        readiness = "notify"
-        role = "leader"
-        [services.b]
-        command = ["/bin/b"]
-        readiness = { trace = "http://127.0.0.1:1/" }
-        start_within_seconds = 7
-        wants = ["a"]
-        [tasks.c]
-        builtin = "credentials"
-        after = ["b"]
-        essential = true
-        [timers.d]
-        command = ["/bin/d"]
-        schedule = { cron = "30 3 * * *" }
-        only_if_not_empty = "/d"
-        [timers.e]
-        builtin = "rotate-logs"
-        schedule = { at_seconds = [40, 10] }
-        timeout_seconds = 5
-        "#,
-    )
-    .unwrap();
+    let config = parse(include_str!("tests/defaults.toml")).unwrap();
     let units = config.units.iter();
     let units: Vec<_> = units
         .map(|unit| (&*unit.name, unit.kind, unit.timeout.as_secs(), unit.role))
@@ -124,102 +99,19 @@ fn defaults_depend_on_the_kind() {
 
 #[test]
 fn reports_every_error_at_once() {
-    assert_rejected(
-        r#"
-        [services.a]
-        command = ["bin/a"]
-        readiness = { tcp = "nowhere", file = "/x" }
-        stop = { signal = "SEGV", wait_seconds = 1, x = 1 }
-        [services.b]
-        command = ["/bin/b"]
-        readiness = "notify"
-        afterwards = ["a"]
-        builtin = "credentials"
-        [services.c]
-        command = []
-        readiness = { xmlrpc = "https://x" }
-        logs = ["c.log"]
-        start_within_seconds = 0
-        role = "follower"
-        [services.again]
-        readiness = "notify"
-        [tasks.twice]
-        command = ["/bin/a"]
-        [timers.twice]
-        command = ["/bin/a"]
-        schedule = { every_seconds = 1 }
-        [tasks.both]
-        command = ["/bin/a"]
-        builtin = "credentials"
-        [tasks.neither]
-        timeout_seconds = 0
-        [tasks.misspelt]
-        builtin = "credential"
-        readiness = "notify"
-        [timers.never]
-        command = ["/bin/a"]
-        schedule = {}
-        [timers.always]
-        command = ["/bin/a"]
-        schedule = { cron = "0 0 * * *", every_seconds = 1 }
-        [timers.late]
-        command = ["bin/a"]
-        schedule = { cron = "0 24 * * *" }
-        essential = true
-        only_if_not_empty = "x"
-        [timers.Wrong]
-        command = ["/bin/a"]
-        schedule = { at_seconds = [60] }
-        "#,
-        &[
-            "services.a.command: \"bin/a\" must be an absolute path",
-            "services.a.readiness: exactly one of http,",
-            "services.a.stop.signal: \"SEGV\" must be one of TERM,",
-            "services.a.stop.wait_for_process: must be set together with wait_seconds",
-            "services.a.stop: unknown field `x`",
-            "services.b: unknown field `afterwards`",
-            "services.b: unknown field `builtin`",
-            "services.c.command: \"\" must be an absolute path",
-            "services.c.readiness: ",
-            "services.c.logs: \"c.log\" must be an absolute path",
-            "services.c.start_within_seconds: ",
-            "services.c.role: unknown variant `follower`",
-            "services.again.command: is required",
-            "timers.twice: another section has a unit of this name",
-            "tasks.both.command: exactly one of command and builtin",
-            "tasks.neither.command: exactly one of command and builtin",
-            "tasks.neither.timeout_seconds: ",
-            "tasks.misspelt: unknown field `readiness`",
-            "timers.never.schedule: exactly one of cron",
-            "timers.always.schedule: exactly one of cron",
-            "timers.late: unknown field `essential`",
-            "timers.late.command: \"bin/a\" must be",
-            "timers.late.only_if_not_empty: \"x\" must be",
-            "timers.late.schedule: cron: \"0 24 * * *\" is not valid: ",
-            "timers.Wrong: a name can only have",
-            "timers.Wrong.schedule: at_seconds: must be one or more numbers from 0 to 59",
-        ],
-    );
+    let text = include_str!("tests/invalid.toml");
+    let errors: Vec<_> = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("# error: "))
+        .collect();
+    assert!(!errors.is_empty());
+    assert_rejected(text, &errors);
 }
 
 #[test]
 fn readiness_needs_an_address_that_can_answer() {
-    for (readiness, expected) in [
-        (
-            "{ http = \"https://127.0.0.1/\" }",
-            "must be a URL that begins with http://",
-        ),
-        (
-            "{ trace = \"http://\" }",
-            "must be a URL that begins with http://",
-        ),
-        ("{ tcp = \"127.0.0.1\" }", "must be HOST:PORT"),
-        ("{ file = \"x\" }", "must be an absolute path"),
-        ("{ connected = \"localhost:1\" }", "services.a.readiness: "),
-        ("{ listening = 0 }", "services.a.readiness: "),
-        ("{ post = \"http://127.0.0.1/\" }", "unknown variant `post`"),
-        ("true", "services.a.readiness: "),
-    ] {
+    for case in include_str!("tests/invalid_readiness.txt").lines().skip(1) {
+        let (readiness, expected) = case.split_once(" => ").unwrap();
         let text = format!("[services.a]\ncommand = [\"/bin/a\"]\nreadiness = {readiness}\n");
         assert_rejected(&text, &[expected]);
     }
