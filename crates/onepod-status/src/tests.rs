@@ -119,6 +119,17 @@ fn a_standby_that_loses_the_database_cannot_take_over() {
     );
 }
 
+fn taken_from(former: &str, reason: TakeoverReason) -> LeaseView {
+    LeaseView {
+        takeover: Some(TakeoverView {
+            reason,
+            former: former.to_owned(),
+            downtime_seconds: None,
+        }),
+        ..LeaseView::default()
+    }
+}
+
 /// Otherwise the Services would wait until all services have started, and not only for oned.
 #[test]
 fn a_restarted_container_takes_over_from_itself() {
@@ -128,18 +139,7 @@ fn a_restarted_container_takes_over_from_itself() {
     ] {
         let board = StatusBoard::new();
         board.expect_others();
-        let takeover = Some(TakeoverView {
-            reason,
-            former: String::new(),
-            downtime_seconds: None,
-        });
-        board.stage("takeover").take_over(
-            LeaseView {
-                takeover,
-                ..LeaseView::default()
-            },
-            None,
-        );
+        board.stage("takeover").take_over(taken_from("", reason), None);
         assert_eq!(board.standby(), answer);
     }
 }
@@ -148,15 +148,7 @@ fn a_restarted_container_takes_over_from_itself() {
 #[test]
 fn the_downtime_of_a_takeover_includes_that_of_the_last_front_end() {
     let board = StatusBoard::new();
-    let takeover = TakeoverView {
-        reason: TakeoverReason::Expired,
-        former: "one-1".to_owned(),
-        downtime_seconds: None,
-    };
-    let lease = LeaseView {
-        takeover: Some(takeover),
-        ..LeaseView::default()
-    };
+    let lease = taken_from("one-1", TakeoverReason::Expired);
     board
         .stage("database")
         .take_over(lease, Some(Duration::from_secs(8)));
