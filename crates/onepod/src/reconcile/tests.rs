@@ -334,17 +334,13 @@ impl Mounted {
         fs::write(self.dir.path().join(name), value).unwrap();
     }
 
-    fn reconciler(&self, front: &Front) -> Reconciler {
-        let pairs: Vec<_> = self
-            .names
-            .iter()
-            .map(|name| {
-                let path = self.dir.path().join(name);
-                (format!("{name}_FILE"), path.to_str().unwrap().to_owned())
-            })
-            .collect();
+    fn watched_by(&self, front: &Front) -> (Reconciler, Watch) {
+        let path = |name| self.dir.path().join(name).display().to_string();
+        let setting = |name| (format!("{name}_FILE"), path(name));
+        let pairs: Vec<_> = self.names.iter().map(setting).collect();
         let pairs: Vec<_> = pairs.iter().map(|(n, v)| (n.as_str(), v.as_str())).collect();
-        front.reconciler(&pairs)
+        let reconciler = front.reconciler(&pairs);
+        (reconciler.clone(), Watch::new(reconciler))
     }
 }
 
@@ -362,8 +358,7 @@ async fn applies_a_changed_secret_in_the_running_pod() {
         ("SERVERADMIN_SECRET", SECRET),
         ("FIREEDGE_KEY", &"O".repeat(32)),
     ]);
-    let reconciler = mounted.reconciler(&front);
-    let mut watch = Watch::new(reconciler.clone());
+    let (reconciler, mut watch) = mounted.watched_by(&front);
     watch.look().await;
     assert_eq!(
         front.oned.state().calls,
@@ -391,8 +386,7 @@ async fn applies_a_changed_secret_in_the_running_pod() {
 async fn reports_an_invalid_value_once_and_keeps_the_old_one() {
     let front = Front::new("old").await.with_files("old");
     let mounted = Mounted::new(&[("ONEADMIN_PASSWORD", "old")]);
-    let reconciler = mounted.reconciler(&front);
-    let mut watch = Watch::new(reconciler.clone());
+    let (reconciler, mut watch) = mounted.watched_by(&front);
     mounted.put("ONEADMIN_PASSWORD", "two words");
     for _ in 0..3 {
         watch.look().await;
@@ -414,8 +408,7 @@ async fn reports_an_invalid_value_once_and_keeps_the_old_one() {
 async fn tries_a_new_value_again_until_oned_answers() {
     let front = Front::new("old").await.with_files("old");
     let mounted = Mounted::new(&[("ONEADMIN_PASSWORD", "old")]);
-    let reconciler = mounted.reconciler(&front);
-    let mut watch = Watch::new(reconciler.clone());
+    let (reconciler, mut watch) = mounted.watched_by(&front);
     front.oned.state().breaks_connections = true;
     mounted.put("ONEADMIN_PASSWORD", "new");
     watch.look().await;
@@ -431,8 +424,7 @@ async fn never_replaces_one_key_by_a_mounted_one() {
     let (kept, other) = ("0f".repeat(32), "AB".repeat(32));
     front.put("one_key", &kept);
     let mounted = Mounted::new(&[("ONE_KEY", &kept)]);
-    let reconciler = mounted.reconciler(&front);
-    let mut watch = Watch::new(reconciler.clone());
+    let (reconciler, mut watch) = mounted.watched_by(&front);
     mounted.put("ONE_KEY", &other);
     watch.look().await;
     watch.look().await;

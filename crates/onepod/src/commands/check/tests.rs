@@ -6,23 +6,7 @@ use tempfile::TempDir;
 
 use super::*;
 
-const SERVICES: &str = r#"
-[services.oned]
-command = ["/usr/bin/oned", "-f"]
-installed = "/usr/bin/oned"
-essential = true
-readiness = { tcp = "127.0.0.1:2633" }
-
-[services.oneflow]
-command = ["/usr/bin/ruby", "/usr/lib/one/oneflow/oneflow-server.rb"]
-installed = "/usr/lib/one/oneflow/oneflow-server.rb"
-after = ["oned"]
-readiness = { tcp = "127.0.0.1:2474" }
-
-[timers.rotate-logs]
-builtin = "rotate-logs"
-schedule = { every_seconds = 60 }
-"#;
+const SERVICES: &str = include_str!("services.toml");
 
 /// A root with what the image carries for the check.
 fn root(services: &str) -> (TempDir, Paths) {

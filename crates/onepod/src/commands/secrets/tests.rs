@@ -243,77 +243,15 @@ async fn refuses_secrets_that_it_must_not_change() {
 /// Messages of the API server (Kubernetes 1.35) for each cause, and the next step that we name.
 #[tokio::test]
 async fn a_refusal_names_the_next_step() {
-    let role = "the service account's Role lacks the rule apiGroups: [\"\"], resources: [secrets]";
-    let quota = "a ResourceQuota of the namespace does not allow it; raise count/secrets";
-    let policy = "an admission policy of the cluster denies it";
-    for (method, status, message, step) in [
-        (
-            "GET",
-            403,
-            "secrets \"opennebula\" is forbidden: User \"u\" cannot get resource \"secrets\" in API group \"\"",
-            &*format!("{role}, resourceNames: [opennebula], verbs: [get]"),
-        ),
-        (
-            "POST",
-            403,
-            "secrets is forbidden: User \"u\" cannot create resource \"secrets\" in API group \"\"",
-            &format!("{role}, verbs: [create]"),
-        ),
-        (
-            "PATCH",
-            403,
-            "secrets \"opennebula\" is forbidden: User \"u\" cannot patch resource \"secrets\"",
-            &format!("{role}, resourceNames: [opennebula], verbs: [patch]"),
-        ),
-        ("GET", 401, "Unauthorized", "the credentials are not accepted"),
-        (
-            "POST",
-            403,
-            "exceeded quota: small, requested: count/secrets=1",
-            quota,
-        ),
-        (
-            "POST",
-            403,
-            "failed quota: strict: must specify count/secrets",
-            quota,
-        ),
-        (
-            "POST",
-            403,
-            "unable to create new content in namespace cloud because it is being terminated",
-            "the namespace is being deleted; wait until it is gone",
-        ),
-        (
-            "POST",
-            404,
-            "namespaces \"cloud\" not found",
-            "the namespace does not exist; create it",
-        ),
-        (
-            "POST",
-            400,
-            "admission webhook \"labels.example.org\" denied the request: owner is missing",
-            policy,
-        ),
-        (
-            "POST",
-            422,
-            "ValidatingAdmissionPolicy 'owner' with binding 'all' denied request: owner is missing",
-            policy,
-        ),
-        (
-            "POST",
-            403,
-            "no",
-            "cannot create Secret opennebula in namespace cloud: no (HTTP 403)",
-        ),
-    ] {
+    for case in include_str!("refusals.txt").lines().skip(1) {
+        let (refusal, step) = case.split_once(" => ").unwrap();
+        let (method, response) = refusal.split_once(' ').unwrap();
+        let (status, message) = response.split_once(' ').unwrap();
         let server = ApiServer::start().await;
         if method == "PATCH" {
             server.put_secret("opennebula", &[], false);
         }
-        server.fail(method, status, message, u32::MAX);
+        server.fail(method, status.parse().unwrap(), message, u32::MAX);
         let lines = lines(&server, ONE_KEY).await;
         assert!(
             lines[0].contains(step) && lines[0].contains(message),
