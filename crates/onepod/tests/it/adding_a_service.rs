@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 
 use crate::endpoint::control;
-use crate::pod::{Services, until};
+use crate::pod::{Services, assert_contains, until};
 
 fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
@@ -74,12 +74,11 @@ fn table_is_all_that_a_new_service_needs() {
         (&"onenew".into(), &"oned".into())
     );
     let (_, metrics) = pod.get("/metrics").unwrap();
-    for metric in [
+    let parts = [
         "onepod_service_state{service=\"onenew\",state=\"ready\"} 1\n",
         "onepod_probe_seconds_count{service=\"onenew\"}",
-    ] {
-        assert!(metrics.contains(metric), "{metric} is missing in {metrics}");
-    }
+    ];
+    assert_contains(&metrics, &parts);
     until("its log", || {
         control(&pod, &["logs", "onenew"])
             .1
@@ -88,5 +87,5 @@ fn table_is_all_that_a_new_service_needs() {
     });
     let (code, text) = control(&pod, &["restart", "onenew"]);
     assert_eq!(code, 0, "{text}");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }

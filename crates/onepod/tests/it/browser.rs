@@ -8,7 +8,7 @@ use onepod::health::page;
 use onepod::status::view::Status;
 use tempfile::TempDir;
 
-use crate::pod::{Process, Services, until};
+use crate::pod::{Process, Services, assert_contains, until};
 
 /// Debian has the first; GitHub's runners have the others.
 const BROWSERS: [&str; 3] = ["chromium", "google-chrome", "google-chrome-stable"];
@@ -88,15 +88,14 @@ fn the_page_loads_without_errors() {
     });
     let url = format!("http://{}/status", pod.listen);
     let (dom, console) = browser.open(&url, &["--dump-dom"]);
-    for part in [
+    let parts = [
         "<h1>OpenNebula of unknown version <span class=\"pill good\">ready</span></h1>",
         "<th scope=\"row\">first<span class=\"tag\">essential</span></th>",
         "<title id=\"graph-title\">Start order</title>",
         "broken started at",
         "exit code 3 after",
-    ] {
-        assert!(dom.contains(part), "no {part} in\n{dom}");
-    }
+    ];
+    assert_contains(&dom, &parts);
     assert!(
         !dom.contains("it broke"),
         "the page must not show the output of services:\n{dom}"
@@ -113,7 +112,7 @@ fn the_page_loads_without_errors() {
         "{} bytes",
         screenshot.len()
     );
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 /// Stores screenshots of a page with every element, for people to look at.

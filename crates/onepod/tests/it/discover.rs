@@ -9,7 +9,7 @@ use std::process::Stdio;
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::pod::{Process, in_namespace, until};
+use crate::pod::{Process, assert_contains, in_namespace, until};
 
 struct Run {
     process: Process,
@@ -94,12 +94,11 @@ fn an_api_that_never_answers_costs_the_timeout_and_leaves_an_empty_file() {
     let _unanswered = run.request();
     let (code, said, address) = run.end();
     assert_eq!((code, address.as_deref()), (0, Some("")), "{said}");
-    for part in [
+    let parts = [
         "warning: Service opennebula-monitord in namespace cloud has no address after 1s: no response from the",
         "set hypervisors.address or monitord.advertisedAddress",
-    ] {
-        assert!(said.contains(part), "{part}: {said}");
-    }
+    ];
+    assert_contains(&said, &parts);
 }
 
 #[test]
@@ -114,8 +113,8 @@ fn a_service_that_does_not_exist_is_an_argument_that_cannot_be_used() {
     stream.write_all((head + body).as_bytes()).unwrap();
     let (code, said, address) = run.end();
     assert_eq!((code, address), (64, None), "{said}");
-    assert!(
-        said.contains("Service opennebula-monitord in namespace cloud does not exist"),
-        "{said}"
+    assert_contains(
+        &said,
+        &["Service opennebula-monitord in namespace cloud does not exist"],
     );
 }

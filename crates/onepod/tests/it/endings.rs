@@ -8,7 +8,8 @@ use rustix::fs::{CWD, Mode, OFlags};
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::pod::{Process, Services, in_namespace, until};
+use crate::pod::{Process, Services, assert_contains, in_namespace, until};
+use crate::prepare::front::put;
 
 #[test]
 fn stop_request_while_the_configuration_is_read_is_not_lost() {
@@ -53,8 +54,7 @@ fn second_stop_request_kills_the_services() {
     let (status, body) = pod.get("/readyz").unwrap();
     assert_eq!((status, body.as_str()), (503, "the pod is stopping\n"));
     let again = Instant::now();
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
+    let output = pod.stop_cleanly();
     assert!(
         again.elapsed() < Duration::from_secs(30),
         "{:?}\n{output}",
@@ -88,6 +88,13 @@ fn service_that_does_not_stop_is_killed_after_its_timeout() {
     );
 }
 
+/// Creates the file for the termination message, as the kubelet does. The open file outlives the pod's directory.
+fn termination_log(services: &Services) -> fs::File {
+    let path = services.directory().join("dev/termination-log");
+    put(&path, "");
+    fs::File::open(path).unwrap()
+}
+
 #[test]
 fn failing_essential_service_ends_the_pod_with_a_message() {
     let services = Services::new().good("a", "").script(
@@ -95,10 +102,7 @@ fn failing_essential_service_ends_the_pod_with_a_message() {
         "yes wordy | head -n 200; echo first words; echo last words >&2; exit 7",
         "after = [\"a\"]\nessential = true",
     );
-    let message = services.directory().join("dev/termination-log");
-    fs::create_dir_all(message.parent().unwrap()).unwrap();
-    fs::write(&message, "").unwrap();
-    let message = fs::File::open(message).unwrap();
+    let message = termination_log(&services);
     let pod = services.start();
     let events = until("the start of a", || fs::File::open(pod.path("events")).ok());
     let (code, output) = pod.end();
@@ -127,10 +131,7 @@ fn termination_message_has_the_error_and_not_the_printed_configuration() {
     let script = "echo 'Error bootstrapping database.' >&2; printf '%s\\n' 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Configuration' \
                   $(seq -f 'KEY_%g=1' 200) 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Stopping'; exit 255";
     let services = Services::new().script("oned", script, "essential = true");
-    let message = services.directory().join("dev/termination-log");
-    fs::create_dir_all(message.parent().unwrap()).unwrap();
-    fs::write(&message, "").unwrap();
-    let message = fs::File::open(message).unwrap();
+    let message = termination_log(&services);
     let (code, output) = services.start().end();
     assert_eq!(code, 1, "{output}");
     let message = std::io::read_to_string(message).unwrap();
@@ -146,10 +147,7 @@ fn termination_message_has_the_error_and_not_the_printed_configuration() {
         message.contains("\nError bootstrapping database.") && !message.contains("KEY_"),
         "{message}"
     );
-    assert!(
-        output.contains("ERROR oned  Error bootstrapping database."),
-        "{output}"
-    );
+    assert_contains(&output, &["ERROR oned  Error bootstrapping database."]);
 }
 
 #[test]
@@ -160,11 +158,10 @@ fn service_that_is_not_ready_in_time_is_restarted() {
         .start();
     pod.until_ok("/readyz");
     assert_eq!(pod.lines("pids").len(), 2);
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
-    assert!(
-        output.contains("slow: not ready within 5 s: ") && output.contains("ready-slow: No such file"),
-        "{output}"
+    let output = pod.stop_cleanly();
+    assert_contains(
+        &output,
+        &["slow: not ready within 5 s: ", "ready-slow: No such file"],
     );
     assert!(output.contains("; starts again in 0."), "{output}");
 }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Resource, Signal, getrlimit, getuid, kill_process, setrlimit};
 
-use crate::pod::{Pod, Process, Services, TIMEOUT, until};
+use crate::pod::{Pod, Process, Services, TIMEOUT, assert_contains, until};
 
 /// A verb against a pod, its standard output and error going to one file.
 fn verb(pod: &Pod, arguments: &[&str], output: &str) -> Process {
@@ -63,9 +63,8 @@ fn verbs_ask_the_running_pod() {
     pod.until_ok("/startupz");
     let (code, table) = ask(&pod, &["status"]);
     assert_eq!(code, 0);
-    for row in ["a        ready", "slow     ready", "supervise  done"] {
-        assert!(table.contains(row), "{row:?} is missing in\n{table}");
-    }
+    let parts = ["a        ready", "slow     ready", "supervise  done"];
+    assert_contains(&table, &parts);
     let (_, json) = ask(&pod, &["status", "--json"]);
     let status: serde_json::Value = serde_json::from_str(&json).unwrap();
     assert_eq!(
@@ -78,7 +77,7 @@ fn verbs_ask_the_running_pod() {
         (&service["name"], &service["essential"], &service["last_exit"]),
         (&"a".into(), &true.into(), &().into())
     );
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 #[test]
@@ -100,10 +99,7 @@ fn the_numbers_are_there_for_whoever_scrapes() {
         "{head}"
     );
     assert!(text.ends_with("# EOF\n"), "{text}");
-    assert!(
-        text.contains("onepod_service_state{service=\"a\",state=\"ready\"} 1\n"),
-        "{text}"
-    );
+    assert_contains(text, &["onepod_service_state{service=\"a\",state=\"ready\"} 1\n"]);
     let value = |series: &str| -> Option<f64> {
         let (_, text) = pod.get("/metrics")?;
         text.lines()
@@ -117,7 +113,7 @@ fn the_numbers_are_there_for_whoever_scrapes() {
     until("more processor time", || {
         value("onepod_service_cpu_seconds_total{service=\"busy\"}").filter(|now| *now > before + 0.05)
     });
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 #[test]
@@ -160,7 +156,7 @@ fn a_service_is_restarted_and_waited_for_and_its_failure_told() {
             && text.contains("known names: first, fragile, second"),
         "{code} {text}"
     );
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 #[test]
@@ -177,7 +173,7 @@ fn status_is_watched_also_without_a_terminal() {
     assert_eq!(until("the end of the watcher", || watcher.exit()), 0);
     let text = fs::read_to_string(pod.path("watched")).unwrap();
     assert!(!text.contains('\u{1b}'), "{text:?}");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 /// A verb on a terminal, its output going to a file.
@@ -228,7 +224,7 @@ fn on_a_terminal_status_has_colours_and_is_watched_in_its_place() {
     assert!(text.starts_with("\u{1b}[?1049h\u{1b}[?25l"), "{text:?}");
     assert!(text.ends_with("\u{1b}[?25h\u{1b}[?1049l"), "{text:?}");
     assert!(!text.contains("\u{1b}[2J"), "{text:?}");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 #[test]
@@ -281,7 +277,7 @@ fn logs_are_shown_by_service_and_followed() {
             && text.contains("known names: onepod, quiet, talker"),
         "{code} {text}"
     );
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
     // It ends with the pod.
     until("the end of the follower", || follower.exit());
 }
@@ -304,7 +300,7 @@ fn however_many_ask_for_health_the_services_are_not_asked_more_often() {
     // Once in 4 s when it is essential and ready, and one may have been on its way.
     let (made, own) = (probes() - before, began.elapsed().as_secs_f64() / 4.0 + 2.0);
     assert!(made <= own, "{made} probes, {own} at most");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 /// Opens connections that say nothing, a new one for each that is closed, until it is dropped.
@@ -387,7 +383,7 @@ fn probes_are_answered_at_once_under_a_flood_of_silent_connections() {
     assert_eq!(control(&pod, &["status"]).0, 0);
     drop(flood);
     pod.until_ok("/metrics");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 /// The endpoint has a thread of its own, so it must tell when PID 1 itself is stuck; the other way round, whoever asks for
@@ -419,7 +415,7 @@ fn whoever_asks_for_pages_holds_up_no_probe() {
     }
     println!("/livez beside /metrics: {slowest:?} at most");
     assert!(slowest < Duration::from_secs(1), "{slowest:?}");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 #[test]
@@ -449,5 +445,5 @@ fn clients_that_say_nothing_or_too_much_do_not_silence_the_endpoint() {
     let answer = String::from_utf8_lossy(&answer);
     assert!(!answer.starts_with("HTTP/1.1 200"), "{answer}");
     pod.until_ok("/livez");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }

@@ -1,6 +1,6 @@
 //! The container's variables that services get.
 
-use crate::pod::Services;
+use crate::pod::{Services, assert_contains};
 
 #[test]
 fn services_get_proxies_certificates_and_time_zone() {
@@ -35,13 +35,11 @@ fn services_get_proxies_certificates_and_time_zone() {
             .any(|got| got.contains("MY_VARIABLE") || got.contains("KUBERNETES")),
         "{got:?}"
     );
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0, "{output}");
-    for part in [
+    let output = pod.stop_cleanly();
+    let parts = [
         "passed to the services: HTTPS_PROXY, NODE_EXTRA_CA_CERTS, NO_PROXY, SSL_CERT_FILE, TZ, no_proxy",
         "not passed to the services: MY_VARIABLE",
-    ] {
-        assert!(output.contains(part), "{part} is not in\n{output}");
-    }
+    ];
+    assert_contains(&output, &parts);
     assert!(!output.contains("hunter"), "{output}");
 }

@@ -19,11 +19,8 @@ fn a_reader_that_stops_blocks_no_service_and_learns_how_many_lines_it_lost() {
     pod.until_ok("/startupz");
     assert!(pod.status()["log_lines_dropped"].as_u64().unwrap() > 0);
     pod.read(stdout);
-    until("the report", || {
-        pod.output().contains("log lines were dropped").then_some(())
-    });
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
+    pod.until_output("log lines were dropped");
+    let output = pod.stop_cleanly();
     let line = format!("loud  {text}");
     let received = output.lines().filter(|found| found.ends_with(&line)).count() as u64;
     let reports = output.lines().filter_map(|line| {
@@ -114,12 +111,9 @@ fn only_regular_files_are_followed() {
         )
         .start();
     pod.until_ok("/startupz");
-    until("the file's line", || {
-        pod.output().contains("web  a line of a file").then_some(())
-    });
+    pod.until_output("web  a line of a file");
     pod.until_ok("/livez");
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0, "{output}");
+    let output = pod.stop_cleanly();
     for (name, reason) in [
         ("web1.log", "it is a FIFO, not a regular file"),
         ("web2.log", "it is a link that leads out of its directory"),
@@ -144,12 +138,7 @@ fn no_service_can_forge_a_line_or_control_the_terminal() {
             .script("evil", script, "")
             .start();
         pod.until_ok("/startupz");
-        until("the last line", || {
-            pod.output()
-                .lines()
-                .any(|line| line.contains("end"))
-                .then_some(())
-        });
+        pod.until_output("end");
         let (_, logs) = control(&pod, &["logs", "evil"]);
         let (_, output) = pod.stop();
         for text in [&output, &logs] {
@@ -188,13 +177,10 @@ fn processes_that_outlive_their_service_do_not_use_up_the_file_descriptors() {
         let _ = control(&pod, &["restart", "leaver"]);
         until("another run", || (runs() > earlier).then_some(()));
     }
-    until("the warning", || {
-        let warning = "the output of the oldest is closed";
-        pod.output().contains(warning).then_some(())
-    });
+    pod.until_output("the output of the oldest is closed");
     let after = pod.descriptors();
     assert!(after <= before + 2 * 6, "{before} descriptors became {after}");
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 #[test]
@@ -226,8 +212,7 @@ fn a_stack_trace_is_one_record_without_other_lines_in_between() {
             .script("traces", script, "after = [\"chatter\"]")
             .start();
         pod.until_ok("/startupz");
-        let (code, output) = pod.stop();
-        assert_eq!(code, 0);
+        let output = pod.stop_cleanly();
         if format == "json" {
             let records = output
                 .lines()
@@ -280,9 +265,7 @@ fn secrets_that_a_service_prints_are_replaced_everywhere() {
         answers[0].contains("exit code 3") && !answers.concat().contains("gave up"),
         "{answers:?}"
     );
-    until("the line of the file", || {
-        pod.output().contains("password (secret)").then_some(())
-    });
+    pod.until_output("password (secret)");
     let (_, output) = pod.stop();
     assert!(output.contains("as oneadmin:(secret)"), "{output}");
     assert!(!(output + &status).contains("S3cret"));

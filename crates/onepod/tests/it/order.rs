@@ -5,7 +5,7 @@ use std::fs;
 use rustix::process::Signal;
 
 use crate::endpoint::control;
-use crate::pod::{Services, until};
+use crate::pod::{Services, assert_contains, until};
 
 #[test]
 fn services_start_in_order_and_stop_in_reverse() {
@@ -21,8 +21,7 @@ fn services_start_in_order_and_stop_in_reverse() {
     assert_eq!(pod.service("absent")["state"], "absent");
     let path = pod.path("events");
     let events = fs::File::open(&path).unwrap();
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0, "{output}");
+    let output = pod.stop_cleanly();
     let all = std::io::read_to_string(events).unwrap();
     assert_eq!(
         all, "start a\nstart b\nstart c\nstop c\nstop b\nstop a\n",
@@ -55,7 +54,7 @@ fn service_waits_for_its_dependency_and_readyz_says_for_which() {
     pod.until_ok("/readyz");
     pod.until_ok("/startupz");
     assert_eq!(pod.lines("events"), ["start later"]);
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }
 
 /// oned, and a service like `OneForm` whose Terraform runs until the file `finish` exists.
@@ -77,11 +76,7 @@ fn stop_waits_for_running_work() {
     let pod = provisioning().start();
     pod.until_ok("/startupz");
     pod.signal(Signal::TERM);
-    until("the wait", || {
-        pod.output()
-            .contains("oneform: waiting for terraform to finish")
-            .then_some(())
-    });
+    pod.until_output("oneform: waiting for terraform to finish");
     let events = fs::File::open(pod.path("events")).unwrap();
     fs::write(pod.path("finish"), "").unwrap();
     let (code, output) = pod.end();
@@ -108,14 +103,10 @@ fn stop_kills_a_service_without_work_that_ignores_the_signal() {
     let pod = deaf().start();
     pod.until_ok("/startupz");
     let events = fs::File::open(pod.path("events")).unwrap();
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0, "{output}");
+    let output = pod.stop_cleanly();
     let all = std::io::read_to_string(events).unwrap();
     assert_eq!(all, "start oned\nsignal\nstop oned\n", "{output}");
-    assert!(
-        output.contains("oneform: did not stop in time, killed"),
-        "{output}"
-    );
+    assert_contains(&output, &["oneform: did not stop in time, killed"]);
 }
 
 #[test]
@@ -133,15 +124,11 @@ fn stop_interrupts_work_in_time_for_the_dependencies() {
     let pod = provisioning().environment("ONEPOD_STOP_TIMEOUT", "10").start();
     pod.until_ok("/startupz");
     let events = fs::File::open(pod.path("events")).unwrap();
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0, "{output}");
+    let output = pod.stop_cleanly();
     let all = std::io::read_to_string(events).unwrap();
     assert_eq!(
         all, "start oned\ninterrupted\nstop oneform\nstop oned\n",
         "{output}"
     );
-    assert!(
-        output.contains("oneform: terraform was still running after"),
-        "{output}"
-    );
+    assert_contains(&output, &["oneform: terraform was still running after"]);
 }

@@ -40,6 +40,14 @@ fn pause() {
     std::thread::sleep(Duration::from_millis(5));
 }
 
+/// Fails unless a text contains all parts.
+#[track_caller]
+pub(crate) fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part} is not in\n{text}");
+    }
+}
+
 /// `unshare` for the command that is added to it, which becomes PID 1 of a new PID namespace.
 pub(crate) fn in_namespace() -> Command {
     let mut command = Command::new("unshare");
@@ -286,6 +294,11 @@ impl Pod {
         until(path, || self.get(path).filter(|(status, _)| *status == 200));
     }
 
+    /// Waits until the pod's output contains a text.
+    pub(crate) fn until_output(&self, text: &str) {
+        until(text, || self.output().contains(text).then_some(()));
+    }
+
     /// The entry of a service in `/status`. Waits until there is one.
     pub(crate) fn service(&self, name: &str) -> serde_json::Value {
         until("the services", || {
@@ -302,7 +315,7 @@ impl Pod {
 
     /// Signals PID 1 of the pod from outside, as a container engine does.
     pub(crate) fn signal(&self, signal: Signal) {
-        kill_process(until("PID 1", || self.process.child()), signal).unwrap();
+        self.process.signal_only_child(signal);
     }
 
     /// The number of open file descriptors of PID 1.
@@ -333,6 +346,14 @@ impl Pod {
     pub(crate) fn stop(self) -> (i32, String) {
         self.signal(Signal::TERM);
         self.end()
+    }
+
+    /// Stops the pod, which must exit with 0. Returns its output.
+    #[track_caller]
+    pub(crate) fn stop_cleanly(self) -> String {
+        let (code, output) = self.stop();
+        assert_eq!(code, 0, "{output}");
+        output
     }
 }
 

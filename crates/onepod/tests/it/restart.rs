@@ -5,7 +5,7 @@ use std::time::Instant;
 use rustix::process::Signal;
 
 use crate::endpoint::control;
-use crate::pod::{Services, until};
+use crate::pod::{Services, assert_contains, until};
 
 #[test]
 fn killed_service_is_restarted_without_leftover_processes() {
@@ -33,8 +33,7 @@ fn killed_service_is_restarted_without_leftover_processes() {
     );
     // The helper of the first run.
     assert_eq!(pod.status()["orphans_reaped"], 1);
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
+    let output = pod.stop_cleanly();
     assert!(output.contains("a: killed by SIGKILL after"), "{output}");
 }
 
@@ -54,16 +53,9 @@ fn failures_of_an_optional_service_are_reported_and_do_not_end_the_pod() {
     assert_eq!(held, "started\n");
     // Its output is visible in the pod, and not on the port.
     let (_, inside) = control(&pod, &["status", "--json"]);
-    assert!(
-        inside.contains("\"last_lines\":[\"first words\",\"last words\"]"),
-        "{inside}"
-    );
+    assert_contains(&inside, &["\"last_lines\":[\"first words\",\"last words\"]"]);
     assert!(!pod.status().to_string().contains(" words"));
     assert_eq!(pod.service("good")["restarts"], 0);
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
-    assert!(
-        output.contains("bad: exit code 7 after") && output.contains("its last line: "),
-        "{output}"
-    );
+    let output = pod.stop_cleanly();
+    assert_contains(&output, &["bad: exit code 7 after", "its last line: "]);
 }

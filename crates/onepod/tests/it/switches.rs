@@ -1,7 +1,7 @@
 //! Services with `enabled = false`, and `ONEPOD_ENABLE`.
 
 use crate::endpoint::control;
-use crate::pod::{Services, until};
+use crate::pod::{Services, assert_contains, until};
 
 /// Logs the reason on two lines, as the vendor's servers do, and exits with 1.
 const FAILING_START: &str =
@@ -22,10 +22,7 @@ fn service_that_is_off_by_default_says_how_to_enable_it() {
         "{code} {text}"
     );
     let (_, output) = pod.stop();
-    assert!(
-        output.contains("extra: off by default; ONEPOD_ENABLE switches it on"),
-        "{output}"
-    );
+    assert_contains(&output, &["extra: off by default; ONEPOD_ENABLE switches it on"]);
 }
 
 #[test]
@@ -43,8 +40,7 @@ fn reason_of_a_failing_start_is_in_log_and_status() {
     let reason = "its last line: [E] [SRV]: Server initialization failed: requirements: - no TPROXY";
     let (_, status) = control(&pod, &["status"]);
     assert!(status.contains(reason), "{status}");
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
+    let output = pod.stop_cleanly();
     assert!(
         output.contains(&format!("{reason}; starts again in ")),
         "{output}"

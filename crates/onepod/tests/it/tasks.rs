@@ -5,7 +5,7 @@ use std::fs;
 use rustix::process::Signal;
 
 use crate::endpoint::control;
-use crate::pod::{Services, until};
+use crate::pod::{Services, assert_contains, until};
 
 #[test]
 fn dependent_of_a_task_starts_after_its_success() {
@@ -34,12 +34,13 @@ fn dependent_of_a_task_starts_after_its_success() {
     assert_eq!(code, 0, "{text}");
     assert_eq!(pod.lines("events").last().unwrap(), "run prepare");
     assert_eq!(pod.service("last")["restarts"], 0);
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
-    assert!(
-        output.contains("prepare: exit code 3 after")
-            && output.contains("its last line: not yet; starts again in"),
-        "{output}"
+    let output = pod.stop_cleanly();
+    assert_contains(
+        &output,
+        &[
+            "prepare: exit code 3 after",
+            "its last line: not yet; starts again in",
+        ],
     );
 }
 
@@ -52,14 +53,12 @@ fn task_is_stopped_after_its_timeout_and_retried() {
         .start();
     pod.until_ok("/readyz");
     assert_eq!(pod.lines("found"), ["gone"]);
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
-    for part in [
+    let output = pod.stop_cleanly();
+    let parts = [
         "slow: took longer than 1 s; stopping it",
         "slow: took longer than 1 s; killed by SIGTERM after",
-    ] {
-        assert!(output.contains(part), "{part:?} is missing in\n{output}");
-    }
+    ];
+    assert_contains(&output, &parts);
 }
 
 #[test]
@@ -101,12 +100,8 @@ fn timers_run_unless_there_is_nothing_to_do() {
         "{fails}"
     );
     pod.until_ok("/readyz");
-    let (code, output) = pod.stop();
-    assert_eq!(code, 0);
-    assert!(
-        output.contains("WARN") && output.contains("fails: exit code 4 after"),
-        "{output}"
-    );
+    let output = pod.stop_cleanly();
+    assert_contains(&output, &["WARN", "fails: exit code 4 after"]);
     assert!(output.contains("tidied"), "{output}");
 }
 
@@ -158,5 +153,5 @@ fn missed_daily_run_is_made_up_for() {
         let text = fs::read_to_string(&last_run).ok()?;
         (!text.starts_with("2026-01-01T00:00:00")).then_some(())
     });
-    assert_eq!(pod.stop().0, 0);
+    pod.stop_cleanly();
 }

@@ -5,8 +5,9 @@ use std::fs;
 use onepod::status::{StageState, StatusBoard};
 use tokio::net::TcpListener;
 
-use super::front::{Front, assert_contains, in_use, notes, settle, waits_for};
+use super::front::{Front, in_use, notes, settle, waits_for};
 use super::mariadb::{PASSWORD, Server, soon};
+use crate::pod::assert_contains;
 
 /// Waits until the stage database waits for something with all these parts. The password must never be among them.
 async fn waits(board: &StatusBoard, parts: &[&str]) {

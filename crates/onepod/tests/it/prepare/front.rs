@@ -136,6 +136,11 @@ impl Front {
         prepare::prepare(settings, &self.paths, board, &self.tools).await
     }
 
+    /// Runs all stages, which must succeed, and keeps the locks.
+    pub(crate) async fn started(&self, settings: &Settings) -> Prepared {
+        self.start(settings, &StatusBoard::new()).await.unwrap()
+    }
+
     /// Runs all stages with a board of their own, and releases the locks.
     pub(crate) async fn prepare(&self, pairs: &[(&str, &str)]) -> Result<Vec<StageView>, PrepareError> {
         let board = StatusBoard::new();
@@ -172,14 +177,6 @@ pub(crate) fn settle(pairs: &[(&str, &str)]) -> Settings {
     settings::load(environment.map(|(name, value)| (OsString::from(name), OsString::from(value)))).unwrap()
 }
 
-/// Fails unless a text contains all parts.
-#[track_caller]
-pub(crate) fn assert_contains(text: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(text.contains(part), "{part} is not in\n{text}");
-    }
-}
-
 /// What a stage waits for now.
 pub(crate) fn waits_for(board: &StatusBoard, stage: &str) -> Option<String> {
     let mut stages = board.stages().into_iter();
@@ -202,7 +199,8 @@ pub(crate) fn mode(path: &Path) -> u32 {
     fs::symlink_metadata(path).unwrap().mode() & 0o7777
 }
 
-fn put(path: &Path, content: &str) {
+/// Writes a file, and creates its directory if that is missing.
+pub(crate) fn put(path: &Path, content: &str) {
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(path, content).unwrap();
 }

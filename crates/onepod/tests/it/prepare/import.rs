@@ -7,9 +7,10 @@ use std::process::Command;
 
 use flate2::read::GzDecoder;
 
-use super::front::{Front, assert_contains};
+use super::front::Front;
 use super::mariadb::{PASSWORD, Running, Server};
 use super::program::{end, onepod, output};
+use crate::pod::assert_contains;
 
 /// Columns to which `rows.sql` gives values.
 const FILLED: [(&str, &[&str]); 5] = [

@@ -12,8 +12,9 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-use super::front::{Front, assert_contains, in_use, notes, settle, waits_for};
+use super::front::{Front, in_use, notes, settle, waits_for};
 use super::mariadb::{PASSWORD, Running, Server, soon};
+use crate::pod::assert_contains;
 
 /// A server with an empty database, and the settings for it.
 async fn server() -> (Server, Running, Settings) {
@@ -30,6 +31,17 @@ fn settings(server: &Server, changed: &[(&str, &str)]) -> Settings {
 /// With a lease that no test outlasts.
 fn with_long_lease(server: &Server) -> Settings {
     settings(server, &[("ONEPOD_LEASE_DURATION", "300")])
+}
+
+/// The login that the front-ends use.
+fn login() -> OptsBuilder {
+    let user = OptsBuilder::default().user(Some("one")).pass(Some(PASSWORD));
+    user.db_name(Some("one_test"))
+}
+
+fn login_over_tcp(server: &Server) -> OptsBuilder {
+    let host = login().ip_or_hostname("127.0.0.1").prefer_socket(false);
+    host.tcp_port(server.port.parse().unwrap())
 }
 
 fn pod() -> String {
@@ -124,7 +136,7 @@ async fn a_second_front_end_names_the_first_and_takes_over_at_once() {
     assert_eq!(notes(&board.stages()), "");
     // A front-end with another database on the same server need not wait.
     let other = self::settings(&server, &[("DB_NAME", "other")]);
-    Front::new().start(&other, &StatusBoard::new()).await.unwrap();
+    Front::new().started(&other).await;
 }
 
 #[tokio::test]
@@ -132,14 +144,9 @@ async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
     let (server, _running, settings) = server().await;
     let (front, other) = (Front::new(), Front::new());
     // Dropping it releases the lock of the volume but not the lease, like a SIGKILL.
-    drop(
-        front
-            .start(&with_long_lease(&server), &StatusBoard::new())
-            .await
-            .unwrap(),
-    );
+    drop(front.started(&with_long_lease(&server)).await);
     let began = Instant::now();
-    let second = front.start(&settings, &StatusBoard::new()).await.unwrap();
+    let second = front.started(&settings).await;
     assert!(began.elapsed() < Duration::from_mins(1), "{:?}", began.elapsed());
     let began = Instant::now();
     let valid: Vec<f64> = server
@@ -149,7 +156,7 @@ async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
         )
         .await;
     drop(second);
-    other.start(&settings, &StatusBoard::new()).await.unwrap();
+    other.started(&settings).await;
     assert!(
         began.elapsed().as_secs_f64() > valid[0] - 0.5,
         "claimed after {:?}, although the lease was valid for {} s",
@@ -195,14 +202,14 @@ async fn a_holder_without_network_stops_writing_before_another_one_begins() {
     let (front, second) = (Front::new(), Front::new());
     let proxy = Proxy::start(&server).await;
     let through_proxy = self::settings(&server, &[("DB_PORT", &proxy.port)]);
-    let first = front.start(&through_proxy, &StatusBoard::new()).await.unwrap();
+    let first = front.started(&through_proxy).await;
     proxy.frozen.send_replace(true);
     let fenced = async {
         assert_contains(&first.database.lost().await, &["could not be renewed for 10 s"]);
         Instant::now()
     };
     let begun = async {
-        let second = second.start(&settings, &StatusBoard::new()).await.unwrap();
+        let second = second.started(&settings).await;
         (second, Instant::now())
     };
     let (fenced, (_second, begun)) = tokio::join!(fenced, begun);
@@ -230,7 +237,7 @@ async fn a_holder_without_network_stops_writing_before_another_one_begins() {
 async fn a_dump_that_locks_the_tables_does_not_end_the_lease() {
     let (server, _running, settings) = server().await;
     let (front, second, board) = (Front::new(), Front::new(), StatusBoard::new());
-    let first = front.start(&settings, &StatusBoard::new()).await.unwrap();
+    let first = front.started(&settings).await;
     let mut dump = server.connect().await.unwrap();
     dump.query_drop("LOCK TABLES one_test.onepod_lease READ")
         .await
@@ -253,14 +260,7 @@ async fn waits_for_active_sessions_of_other_clients() {
     let (server, _running, settings) = server().await;
     let (front, board) = (Front::new(), StatusBoard::new());
     // A front-end that does not know the lease, such as one on a machine.
-    let options = OptsBuilder::default()
-        .ip_or_hostname("127.0.0.1")
-        .tcp_port(server.port.parse().unwrap())
-        .prefer_socket(false)
-        .user(Some("one"))
-        .pass(Some(PASSWORD))
-        .db_name(Some("one_test"));
-    let foreign = Conn::new(options).await.unwrap();
+    let foreign = Conn::new(login_over_tcp(&server)).await.unwrap();
     let story = async {
         let session = format!("number {} of one@localhost", foreign.id());
         let cause = waits(&board, &session).await;
@@ -277,24 +277,14 @@ async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
     let (front, second) = (Front::new(), Front::new());
     let proxy = Proxy::start(&server).await;
     let changed = [("DB_PORT", proxy.port.as_str()), ("ONEPOD_LEASE_DURATION", "5")];
-    let _first = front
-        .start(&self::settings(&server, &changed), &StatusBoard::new())
-        .await
-        .unwrap();
-    let options = OptsBuilder::default()
-        .user(Some("one"))
-        .pass(Some(PASSWORD))
-        .db_name(Some("one_test"));
+    let _first = front.started(&self::settings(&server, &changed)).await;
     let socket = front.paths.root().join("run/mysqld/mysqld.sock");
-    let of_first = Conn::new(options.clone().socket(socket.to_str())).await.unwrap();
+    let of_first = Conn::new(login().socket(socket.to_str())).await.unwrap();
     // The same user, from the same address.
-    let direct = options
-        .ip_or_hostname("127.0.0.1")
-        .tcp_port(server.port.parse().unwrap());
-    let monitoring = Conn::new(direct.prefer_socket(false)).await.unwrap();
+    let monitoring = Conn::new(login_over_tcp(&server)).await.unwrap();
 
     proxy.frozen.send_replace(true);
-    let _second = second.start(&settings, &StatusBoard::new()).await.unwrap();
+    let _second = second.started(&settings).await;
     let sessions: Vec<u32> = server
         .query("SELECT id FROM information_schema.processlist")
         .await;
@@ -305,7 +295,7 @@ async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
 async fn the_lease_is_renewed_while_the_main_thread_is_blocked() {
     let (server, _running, _) = server().await;
     let (front, settings) = (Front::new(), settings(&server, &[("ONEPOD_LEASE_DURATION", "5")]));
-    let _prepared = front.start(&settings, &StatusBoard::new()).await.unwrap();
+    let _prepared = front.started(&settings).await;
     // As a read of a stalled volume does.
     std::thread::scope(|scope| {
         scope.spawn(|| {
@@ -364,7 +354,7 @@ async fn the_holder_keeps_its_lease_when_the_server_restarts() {
 #[tokio::test]
 async fn a_volume_has_one_front_end_at_a_time() {
     let (front, settings) = (Front::new(), settle(&[]));
-    let holder = front.start(&settings, &StatusBoard::new()).await.unwrap();
+    let holder = front.started(&settings).await;
     let board = StatusBoard::new();
     let story = async {
         let cause = soon("the first is named", async || waits_for(&board, "layout")).await;

@@ -8,9 +8,9 @@ use std::process::{Command, Stdio};
 use mysql_async::prelude::Queryable as _;
 use rustix::process::Signal;
 
-use super::front::{Front, assert_contains, in_use, mode};
+use super::front::{Front, in_use, mode};
 use super::mariadb::{Running, Server, soon};
-use crate::pod::{Process, TIMEOUT, get, in_namespace};
+use crate::pod::{Process, TIMEOUT, assert_contains, get, in_namespace};
 
 mod stored_formats;
 
@@ -18,34 +18,7 @@ mod stored_formats;
 const PASSWORD: &str = r#"two words 'one' "two" #%+&$\;~x"#;
 
 /// The vendor's tool. The files `fail` and `hang` in the front-end's directory make it fail or hang.
-const ONEDB: &str = r#"#!/bin/sh
-root=$(dirname "$0")/../..; verb=$1; file=$2
-echo "$verb" >> "$root/calls"
-home=${RUBYOPT#-r}; home=${home%/preload.rb}
-[ -f "$home/preload.rb" ] || exit 9
-case $* in *"-t mysql"*)
-    login=$(echo "$*" | sed 's/.*-S \([^ ]*\) -P \([^ ]*\) -u \([^ ]*\) .*/-h \1 -P \2 -u \3/')
-    sql() { MYSQL_PWD=$(cat "$home/password") mysql $login -N one_test; }
-    ;;
-*)
-    base=$root/var/lib/one/one.db
-    sql() { sqlite3 "$base"; }
-    dump() { sqlite3 "$base" .dump > "$file"; }
-    ;;
-esac
-case $verb in
-backup) dump ;;
-restore) sql < "$file" ;;
-version)
-    found=$(echo "SELECT version FROM local_db_versioning ORDER BY oid DESC LIMIT 1;" | sql)
-    [ "$found" = 7.0.0 ] || exit 2 ;;
-upgrade)
-    echo "INSERT INTO db_versioning VALUES (1, '7.0.0', 0); CREATE TABLE half (x INT);" | sql
-    if [ -e "$root/hang" ]; then echo hanging; touch "$root/hangs"; sleep 1000; fi
-    if [ -e "$root/fail" ]; then echo "migrator 6.10.0_to_7.0.0 fails"; exit 255; fi
-    echo "INSERT INTO local_db_versioning VALUES (1, '7.0.0', 0);" | sql ;;
-esac
-"#;
+const ONEDB: &str = include_str!("migrate/onedb.sh");
 
 /// A front-end with an older database on a server.
 struct World {

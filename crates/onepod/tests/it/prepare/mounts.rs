@@ -9,8 +9,9 @@ use std::process::{Command, Stdio};
 
 use rustix::process::getuid;
 
-use super::front::{Front, assert_contains};
-use super::program::{ONEADMIN, in_mount_namespace, output, start_and_stop};
+use super::front::{Front, put};
+use super::program::{ONEADMIN, end, in_mount_namespace, output, start_and_stop};
+use crate::pod::assert_contains;
 
 /// Source and target of a pod's mount, both below the front-end's directory.
 type Mount<'a> = (&'a str, &'a str);
@@ -36,9 +37,7 @@ fn front() -> Front {
         ("mounted/file", "the user's\n"),
         ("mounted/folder/image", ""),
     ] {
-        let path = front.dir.path().join(path);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, content).unwrap();
+        put(&front.dir.path().join(path), content);
     }
     chown(front.dir.path().join("mounted/folder"), Some(ONEADMIN), None).unwrap();
     front
@@ -94,10 +93,7 @@ fn refused(front: &Front, mounts: &[Mount<'_>]) -> String {
 
 /// The exit code and the errors of a command.
 fn errors(front: &Front, mount: Mount<'_>, arguments: &str) -> (i32, String) {
-    let path = front.dir.path().join("stderr");
-    let (mut command, _) = pod(front, &[mount], arguments);
-    let (code, _) = output(command.stderr(fs::File::create(&path).unwrap()));
-    (code, fs::read_to_string(path).unwrap())
+    end(front, &mut pod(front, &[mount], arguments).0)
 }
 
 fn owner(path: &Path) -> u32 {

@@ -10,8 +10,8 @@ use std::process::{Command, Stdio};
 
 use rustix::process::{Signal, getuid};
 
-use super::front::{Front, assert_contains, mode};
-use crate::pod::{Process, get, until};
+use super::front::{Front, mode};
+use crate::pod::{Process, assert_contains, get, until};
 
 /// The user of the image.
 pub(super) const ONEADMIN: u32 = 9869;
@@ -71,16 +71,15 @@ fn invalid_settings_end_run_and_check_before_anything_is_written() {
         let before = front.dir.path().join("var");
         let (code, text) = end(&front, &mut onepod(&front, &[verb], &pairs));
         assert_eq!(code, 64, "{text}");
-        for part in [
+        let parts = [
             "4 errors",
             "DB_HOST",
             "DB_PASSWORD",
             "ONEPOD_LISTEN",
             "sunstone",
             "idle",
-        ] {
-            assert!(text.contains(part), "{part} is not in\n{text}");
-        }
+        ];
+        assert_contains(&text, &parts);
         assert!(!before.exists(), "{verb} has written to the volume");
         assert!(!front.paths.etc_one().exists(), "{verb} has written to /etc/one");
     }
