@@ -87,7 +87,7 @@ fn accepted(entry: &Entry, schema: &Value) -> String {
         Rule::Merged(_) => None,
     });
     match named {
-        Some(named) => named.words.to_owned(),
+        Some(named) => named.words,
         None => format!("{}{range}", of_type(schema)),
     }
 }

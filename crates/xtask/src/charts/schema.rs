@@ -115,7 +115,9 @@ impl Builder<'_> {
                 (_, None) => {
                     self.error(
                         *line,
-                        format!("@schema {name}: there is no such type in crates/xtask/src/charts/types.rs"),
+                        format!(
+                            "@schema {name}: there is no such type in crates/xtask/src/charts/types.yaml"
+                        ),
                     );
                 }
                 (Some(_), Some(_)) => {
@@ -222,4 +224,4 @@ pub(super) fn allow_null(schema: &mut Value, default: &Value) {
 }
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -184,21 +184,15 @@ fn is_in_name(letter: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::path::PathBuf;
-
     use serde_json::json;
 
     use super::*;
-    use crate::charts::{schema, values};
+    use crate::charts::schema;
 
     fn chart(name: &str, dependencies: &[&str], values: &str) -> Chart {
         Chart {
-            folder: PathBuf::new(),
-            shown: name.to_owned(),
-            name: name.to_owned(),
             dependencies: dependencies.iter().map(|&name| name.to_owned()).collect(),
-            values: values::parse(&format!("{name}/values.yaml"), values).unwrap(),
-            renamed: Vec::new(),
+            ..schema::tests::chart(name, values)
         }
     }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::*;
 use crate::charts::{renamed, values};
 
-fn chart(name: &str, text: &str) -> Chart {
+pub(crate) fn chart(name: &str, text: &str) -> Chart {
     Chart {
         folder: PathBuf::new(),
         shown: name.to_owned(),
