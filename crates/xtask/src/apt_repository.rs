@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result};
 use crate::files;
 use crate::sh::cmd;
 use crate::vendor::{COMPONENT, SUITE, VENDOR_FINGERPRINT, vendor_key};
-use crate::versions::{CORE, Version};
+use crate::versions::{Architecture, CORE, Version};
 
 /// In seconds.
 const READ_TIMEOUT: &str = "60";
@@ -31,11 +31,7 @@ impl Repository {
 
     /// The newest release in the repository.
     pub(crate) fn release(&self) -> Result<Version> {
-        let architecture = match std::env::consts::ARCH {
-            "aarch64" => "arm64",
-            _ => "amd64",
-        };
-        let list = format!("{COMPONENT}/binary-{architecture}/Packages");
+        let list = format!("{COMPONENT}/binary-{}/Packages", Architecture::THIS_MACHINE);
         let text = self
             .read(&list)
             .or_else(|_| self.read_through("gzip --decompress", &format!("{list}.gz")))?;
@@ -112,20 +108,17 @@ fn newest(list: &str) -> Option<Version> {
 mod tests {
     use super::*;
 
+    fn list_in(dir: &Path) -> std::path::PathBuf {
+        let architecture = Architecture::THIS_MACHINE;
+        dir.join(format!(
+            "repo/dists/stable/opennebula/binary-{architecture}/Packages"
+        ))
+    }
+
     /// Makes a repository with one list of packages, and a key beside it.
     fn folder(list: &str) -> (tempfile::TempDir, Repository) {
         let dir = tempfile::tempdir().unwrap();
-        let architecture = if cfg!(target_arch = "aarch64") {
-            "arm64"
-        } else {
-            "amd64"
-        };
-        let binary = dir
-            .path()
-            .join("repo/dists/stable/opennebula")
-            .join(format!("binary-{architecture}"));
-        fs::create_dir_all(&binary).unwrap();
-        fs::write(binary.join("Packages"), list).unwrap();
+        files::write(&list_in(dir.path()), list).unwrap();
         fs::write(dir.path().join("repo/dists/stable/InRelease"), "SHA256: 1\n").unwrap();
         fs::write(dir.path().join("key.asc"), "the key").unwrap();
         let repository = Repository {
@@ -150,14 +143,7 @@ mod tests {
     #[test]
     fn reads_a_compressed_list() {
         let (dir, repository) = folder(LIST);
-        let list = fs::read_dir(dir.path().join("repo/dists/stable/opennebula"))
-            .unwrap()
-            .next()
-            .unwrap()
-            .unwrap()
-            .path()
-            .join("Packages");
-        assert!(cmd("gzip").arg(&list).succeeds());
+        assert!(cmd("gzip").arg(list_in(dir.path())).succeeds());
         assert_eq!(repository.release().unwrap().to_string(), "7.0.10.1");
         fs::remove_dir_all(dir.path().join("repo/dists")).unwrap();
         let error = format!("{:#}", repository.release().unwrap_err());

@@ -164,8 +164,8 @@ impl Suite<'_> {
         let mut brief = Brief {
             shown: Instant::now(),
         };
-        let status = (self.environment.iter())
-            .fold(run, |run, (name, value)| run.env(name, value))
+        let status = run
+            .envs(self.environment.iter().copied())
             .env("TEST_CACHE", repo.cache.join("tests"))
             // Their errors say what happened; backtraces would hide them.
             .env("RUST_BACKTRACE", "0")

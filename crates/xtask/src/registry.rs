@@ -5,7 +5,7 @@
 mod local;
 mod name;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display, Formatter};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -44,6 +44,15 @@ impl Repository {
     pub(crate) fn tags(&self) -> Result<BTreeSet<String>> {
         let listed = if_found(self.crane("ls").arg(&self.name).read())?;
         Ok(listed.unwrap_or_default().lines().map(str::to_owned).collect())
+    }
+
+    /// All tags with their digests.
+    pub(crate) fn digests(&self) -> Result<BTreeMap<String, Digest>> {
+        let tags = self.tags()?.into_iter().map(|tag| {
+            let digest = self.digest(&tag)?.with_context(|| format!("{tag} is gone"))?;
+            Ok((tag, digest))
+        });
+        tags.collect()
     }
 
     /// The digest of a tag, if the tag exists.

@@ -50,6 +50,14 @@ pub(crate) enum Architecture {
     Arm64,
 }
 
+impl Architecture {
+    pub(crate) const THIS_MACHINE: Self = if cfg!(target_arch = "aarch64") {
+        Self::Arm64
+    } else {
+        Self::Amd64
+    };
+}
+
 impl FromStr for Architecture {
     type Err = Error;
 

@@ -19,7 +19,7 @@ shift; printf '%s\t' "$@" >>calls; echo >>calls"#;
 const SUDO: &str = r#"[ "$1" != --preserve-env ] || shift; exec "$@""#;
 
 /// Runs a script, and fails unless it calls xtask, and only with valid arguments.
-fn check(script: &str, environment: &[(&str, &str)]) -> Result<()> {
+fn check(script: &str, environment: &[(&str, String)]) -> Result<()> {
     let dir = tempfile::tempdir()?;
     let file = |name| dir.path().join(name);
     for (name, text) in [("cargo", CARGO), ("sudo", SUDO)] {
@@ -32,10 +32,7 @@ fn check(script: &str, environment: &[(&str, &str)]) -> Result<()> {
     fs::copy(Repo::find()?.root.join("Makefile"), file("Makefile"))?;
     let bash = cmd(file("bash")).args(["-eu", "-c", script]).dir(dir.path());
     let bash = bash.env("PATH", dir.path()).env("GITHUB_OUTPUT", "output");
-    (environment
-        .iter()
-        .fold(bash, |bash, (name, value)| bash.env(name, value)))
-    .read()?;
+    bash.envs(environment.iter().cloned()).read()?;
     for call in fs::read_to_string(file("calls"))?.lines() {
         let arguments: Vec<&str> = call.split_terminator('\t').collect();
         Command::check(&arguments)?;
@@ -72,12 +69,8 @@ fn xtask_accepts_the_command_lines_of_the_test_workflows() {
             if !script.contains("xtask") && !script.contains("make ") {
                 continue;
             }
-            let values: Vec<_> = (step["env"].as_object().into_iter().flatten())
+            let environment: Vec<_> = (step["env"].as_object().into_iter().flatten())
                 .map(|(name, value)| (name.as_str(), expand(value.as_str().unwrap())))
-                .collect();
-            let environment: Vec<_> = values
-                .iter()
-                .map(|(name, value)| (*name, value.as_str()))
                 .collect();
             if let Err(error) = check(script, &environment) {
                 panic!("{name}, step {}: {error:#}", step["name"]);
@@ -106,7 +99,7 @@ fn finds_planted_mistakes() {
         ("cargo xtask e2e --line \"$NOT_PASSED\"", "NOT_PASSED"),
         ("make test-everything", "test-everything'"),
     ] {
-        let error = check(script, &[("FROM", "a"), ("LC_ALL", "C")]).unwrap_err();
+        let error = check(script, &[("FROM", "a".into()), ("LC_ALL", "C".into())]).unwrap_err();
         assert!(format!("{error:#}").contains(named), "{script}: {error:#}");
     }
 }

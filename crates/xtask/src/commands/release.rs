@@ -18,7 +18,7 @@ use crate::release::gate::prove;
 use crate::release::report::report;
 use crate::release::repository::{Repositories, Vendor};
 use crate::repo::Repo;
-use crate::versions::{Architecture, Version, Versions};
+use crate::versions::{Version, Versions};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Release {
@@ -86,13 +86,5 @@ impl Release {
             Self::Rehearse => return rehearse::run(repo),
         }
         Ok(ExitCode::SUCCESS)
-    }
-}
-
-fn this_machine() -> Architecture {
-    if std::env::consts::ARCH == "aarch64" {
-        Architecture::Arm64
-    } else {
-        Architecture::Amd64
     }
 }

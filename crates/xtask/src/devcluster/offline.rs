@@ -49,10 +49,8 @@ impl Cluster {
     }
 
     pub(crate) fn script<T: AsRef<OsStr>>(&self, args: impl IntoIterator<Item = T>) -> Cmd {
-        (self.environment.iter())
-            .fold(cmd(script(&self.repo)), |script, (name, value)| {
-                script.env(name, value)
-            })
+        cmd(script(&self.repo))
+            .envs(self.environment.iter().copied())
             .args(args)
             .env("CLUSTER_STATE", &self.state)
             .env("CLUSTER_LINK", &self.link)

@@ -10,19 +10,7 @@ use crate::sh::{Cmd, cmd};
 use crate::versions::Version;
 
 /// Which files of this repository depend on which files of the packages, and what to check in them.
-const DEPENDENTS: &str = "\
-packages/ crates/xtask/src/versions.rs: whether a new package is installed
-packages/ image/packages: what a new dependency brings, and whether a part of it can be removed
-.service image/services.toml: command, user, order and environment
-.timer image/services.toml: schedule
-.service charts/opennebula/values.yaml: whether a new service needs a port and a switch
-.service tests/onesim/src/package/contents.rs: the simulated package
-etc/one/ crates/onepod-settings/src/vendor/keys.rs: new keys that onepod must guard; the build fails for renamed ones
-oned.conf crates/onepod-cloud/src/hosts/sync.rs: where hosts keep the drivers, and what the vendor's sync does there
-oneform image/oneform.rb: whether provisions work without ssh to the front-end, and which requests create machines
-oneform docs/oneform.md: the release and the licence of Terraform
-database_schema.rb crates/onepod-prepare/src/migrate.rs: the upgrade of a dump, and the way back
-tmpfiles.d/ crates/onepod-prepare/src/layout.rs: directories that systemd-tmpfiles would make";
+const DEPENDENTS: &str = include_str!("report/dependents.txt");
 /// The files whose content is compared. Left out: pages of the web interface, and columns of the command line.
 const TEXTS: [&str; 10] = [
     "packages",

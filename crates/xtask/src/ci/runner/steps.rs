@@ -99,8 +99,8 @@ impl Runner<'_> {
         files::write(&file, script)?;
         files::write(&output, "")?;
         let bash = cmd("bash").args(options).arg(&file).dir(&self.workspace);
-        let bash = env.iter().fold(bash, |bash, (name, value)| bash.env(name, value));
         let status = bash
+            .envs(env)
             .env("GITHUB_OUTPUT", &output)
             .env("GITHUB_STEP_SUMMARY", &summary)
             .env(

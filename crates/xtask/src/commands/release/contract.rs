@@ -4,7 +4,6 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result};
 
-use super::this_machine;
 use crate::commands::{image, suite};
 use crate::files;
 use crate::images::Unpacked;
@@ -12,7 +11,7 @@ use crate::progress::Counts;
 use crate::registry::{Digest, Repository};
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::versions::Version;
+use crate::versions::{Architecture, Version};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Contract {
@@ -41,7 +40,7 @@ impl Contract {
 
     fn unpack(&self, repo: &Repo) -> Result<Unpacked> {
         let registry = Repository::open(repo, &self.image)?;
-        let platform = format!("linux/{}", this_machine());
+        let platform = format!("linux/{}", Architecture::THIS_MACHINE);
         let images = registry.images(&self.digest)?;
         let image = images.iter().find(|image| image.platform() == platform);
         let image = image.with_context(|| {

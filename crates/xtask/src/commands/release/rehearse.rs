@@ -14,7 +14,6 @@ use anyhow::Result;
 
 use super::contract::Contract;
 use super::ignores::today;
-use super::this_machine;
 use crate::commands::{push, suite};
 use crate::images;
 use crate::lock::Lock;

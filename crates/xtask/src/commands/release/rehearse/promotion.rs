@@ -5,7 +5,7 @@ use std::fs;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-use super::{BOTH, IMAGE, newer_than, this_machine, with_architectures};
+use super::{BOTH, IMAGE, newer_than, with_architectures};
 use crate::progress::{self, Counts, Progress};
 use crate::registry::{Digest, LocalRegistry, Repository};
 use crate::release::destination::RawDestination;
@@ -24,7 +24,7 @@ pub(super) fn rehearse(
     image: &Digest,
     progress: &mut Progress,
 ) -> Result<()> {
-    let versions = with_architectures(&Versions::read(&repo.versions())?, this_machine());
+    let versions = with_architectures(&Versions::read(&repo.versions())?, Architecture::THIS_MACHINE);
     let newer = newer_than(versions.default_release()?)?;
     let entry = Entry {
         version: newer,
@@ -66,7 +66,7 @@ fn play(
         .context("versions.json has only one line")?;
     let scenes: [(&str, &dyn Fn() -> Result<()>); 9] = [
         ("the first release gets all tags", &|| {
-            let image = before.candidate(first, &[(this_machine(), image.clone())])?;
+            let image = before.candidate(first, &[(Architecture::THIS_MACHINE, image.clone())])?;
             before.expect(&format!("{first}-r1 {first} latest"), || {
                 before.promote(first, &image, NOTHING)
             })?;
@@ -75,7 +75,7 @@ fn play(
         }),
         ("a release of another line does not become latest", &|| {
             before.expect(&format!("{other}-r1 {other}"), || {
-                before.release(other, &[this_machine()], "1")
+                before.release(other, &[Architecture::THIS_MACHINE], "1")
             })
         }),
         ("a newer release becomes latest", &|| {
@@ -93,7 +93,7 @@ fn play(
         }),
         ("a rebuild of an older release does not become latest", &|| {
             after.expect(&format!("{first}-r2 {first}"), || {
-                after.release(first, &[this_machine()], "2")
+                after.release(first, &[Architecture::THIS_MACHINE], "2")
             })
         }),
         ("an interrupted promotion is completed", &|| {
@@ -126,17 +126,8 @@ struct Stage<'a> {
 impl Stage<'_> {
     /// The published tags, without those of candidates and builds.
     fn tags(&self) -> Result<BTreeMap<String, Digest>> {
-        let mut tags = BTreeMap::new();
-        for tag in self.ours.repository.tags()? {
-            if tag != "build" && !tag.starts_with("candidate-") {
-                let digest = self
-                    .ours
-                    .repository
-                    .digest(&tag)?
-                    .with_context(|| format!("{tag} is gone"))?;
-                tags.insert(tag, digest);
-            }
-        }
+        let mut tags = self.ours.repository.digests()?;
+        tags.retain(|tag, _| tag != "build" && !tag.starts_with("candidate-"));
         Ok(tags)
     }
 
@@ -245,7 +236,7 @@ fn interrupted(stage: &Stage<'_>, release: Version) -> Result<()> {
 
 /// An earlier project has images under our tags.
 fn foreign_tags(stage: &Stage<'_>, release: Version) -> Result<()> {
-    let foreign = stage.small_image(this_machine(), &["title=supervisord".to_owned()], "")?;
+    let foreign = stage.small_image(Architecture::THIS_MACHINE, &["title=supervisord".to_owned()], "")?;
     let [release_tag, latest] = [release.to_string(), "latest".to_owned()];
     for tag in [&release_tag, "7.1.80", &latest] {
         stage.ours.repository.set_tag(tag, &foreign)?;
@@ -268,7 +259,7 @@ fn unsuitable_images(stage: &Stage<'_>, release: Version, other: Version) -> Res
         .repository
         .digest(&other.to_string())?
         .context("the other line has no image")?;
-    let foreign = stage.small_image(this_machine(), &[format!("version={release}")], "")?;
+    let foreign = stage.small_image(Architecture::THIS_MACHINE, &[format!("version={release}")], "")?;
     let absent: Digest = format!("sha256:{}", "0".repeat(64)).parse()?;
     for (what, image, words) in [
         ("an image of another release", &of_other, "is an image of"),

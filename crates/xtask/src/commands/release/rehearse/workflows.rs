@@ -24,7 +24,7 @@ use crate::release::local_vendor::LocalVendor;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::versions::{Architecture, Version, Versions, packages_of};
-use expectations::{succeed, tags};
+use expectations::succeed;
 
 const BUMP: &str = "bump/opennebula";
 const CHART_IMAGE: &str = "chart/image";
@@ -280,11 +280,11 @@ impl<'a> Stage<'a> {
         )?;
         fork.copy_from(&self.github.origin)?;
         let upstream = std::mem::replace(&mut self.github, fork);
-        let before = (tags(&upstream.images)?, tags(&upstream.charts)?);
+        let before = (upstream.images.digests()?, upstream.charts.digests()?);
         self.expect_build(1, |github| succeed(&github.push()?, &["chart", "image"]))?;
         self.publish_chart(None)?;
         ensure!(
-            (tags(&upstream.images)?, tags(&upstream.charts)?) == before,
+            (upstream.images.digests()?, upstream.charts.digests()?) == before,
             "the fork changed tags of the original"
         );
         Ok(())

@@ -8,7 +8,7 @@ use super::{CHART_IMAGE, Stage};
 use crate::commands::Command;
 use crate::commands::release::rehearse::github::{GitHub, Run};
 use crate::files;
-use crate::registry::{Digest, Repository};
+use crate::registry::Digest;
 use crate::release::chart;
 use crate::release::promote::SOURCE_LABEL;
 use crate::sh::cmd;
@@ -84,9 +84,9 @@ impl Stage<'_> {
 
     /// Fails if any tag changes, even that of a candidate.
     pub(super) fn expect_no_tag<T>(&mut self, act: impl FnOnce(&mut GitHub) -> Result<T>) -> Result<T> {
-        let before = tags(&self.github.images)?;
+        let before = self.github.images.digests()?;
         let result = act(&mut self.github)?;
-        let after = tags(&self.github.images)?;
+        let after = self.github.images.digests()?;
         ensure!(
             after == before,
             "the tags must stay {before:#?}, and are {after:#?}"
@@ -145,7 +145,7 @@ impl Stage<'_> {
     }
 
     pub(super) fn release_tags(&self) -> Result<BTreeMap<String, Digest>> {
-        let mut tags = tags(&self.github.images)?;
+        let mut tags = self.github.images.digests()?;
         tags.retain(|tag, _| !tag.starts_with("candidate-"));
         Ok(tags)
     }
@@ -168,14 +168,4 @@ pub(super) fn succeed(runs: &[Run], workflows: &[&str]) -> Result<()> {
         "the push must start {workflows:?}, not {started:?}"
     );
     runs.iter().try_for_each(|run| run.expect_failures(&[]))
-}
-
-pub(super) fn tags(repository: &Repository) -> Result<BTreeMap<String, Digest>> {
-    let tags = repository.tags()?.into_iter().map(|tag| {
-        let digest = repository
-            .digest(&tag)?
-            .with_context(|| format!("{tag} is gone"))?;
-        Ok((tag, digest))
-    });
-    tags.collect()
 }
