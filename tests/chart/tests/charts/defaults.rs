@@ -31,7 +31,7 @@ pub(crate) fn chart_with_fixed_versions() -> TempDir {
     copy
 }
 
-fn copy_folder(from: &Path, to: &Path) {
+pub(crate) fn copy_folder(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
         let target = to.join(entry.file_name());
@@ -59,48 +59,7 @@ fn objects_keep_their_names() {
             *name = "ConfigMap/opennebula-preflight-…".to_owned();
         }
     }
-    let expected = "
-        ConfigMap/opennebula
-        ConfigMap/opennebula-preflight
-        ConfigMap/opennebula-preflight-…
-        Job/opennebula-preflight
-        Job/opennebula-preflight-rollback
-        Job/opennebula-quiesce
-        Job/opennebula-secrets-…
-        NetworkPolicy/opennebula
-        NetworkPolicy/opennebula-mariadb
-        NetworkPolicy/opennebula-preflight
-        NetworkPolicy/opennebula-quiesce
-        NetworkPolicy/opennebula-secrets
-        NetworkPolicy/opennebula-verify
-        PersistentVolumeClaim/opennebula-data
-        PersistentVolumeClaim/opennebula-mariadb-data
-        Pod/opennebula-verify
-        PodDisruptionBudget/opennebula
-        PodDisruptionBudget/opennebula-mariadb
-        Role/opennebula-preflight
-        Role/opennebula-secrets
-        Role/opennebula-verify
-        RoleBinding/opennebula-preflight
-        RoleBinding/opennebula-secrets
-        RoleBinding/opennebula-verify
-        Service/opennebula-api
-        Service/opennebula-fireedge
-        Service/opennebula-headless
-        Service/opennebula-mariadb
-        Service/opennebula-mariadb-headless
-        Service/opennebula-metrics
-        Service/opennebula-monitord
-        Service/opennebula-oneflow
-        Service/opennebula-onegate
-        Service/opennebula-ssh
-        ServiceAccount/opennebula
-        ServiceAccount/opennebula-preflight
-        ServiceAccount/opennebula-secrets
-        ServiceAccount/opennebula-verify
-        StatefulSet/opennebula
-        StatefulSet/opennebula-mariadb
-    ";
+    let expected = include_str!("default_objects.txt");
     assert_eq!(names, expected.split_whitespace().collect::<Vec<_>>());
 }
 

@@ -63,25 +63,12 @@ fn the_package_renders_as_the_folder_does() {
     }
 }
 
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let path = entry.unwrap().path();
-        let copied = to.join(path.file_name().unwrap());
-        if path.is_dir() {
-            copy(&path, &copied);
-        } else {
-            fs::copy(&path, &copied).unwrap();
-        }
-    }
-}
-
 /// A published chart names its image in an annotation, which the repository does not have.
 #[test]
 fn a_published_chart_pulls_its_image_by_digest() {
     let folder = tempfile::tempdir().unwrap();
     let chart = folder.path().join("opennebula");
-    copy(&helm::opennebula(), &chart);
+    crate::defaults::copy_folder(&helm::opennebula(), &chart);
     let image = format!("7.0.1-r2@sha256:{}", "0".repeat(64));
     let annotations = format!("annotations:\n  opennebula-kubernetes/image: {image}\n");
     let metadata = text("charts/opennebula/Chart.yaml").replace("annotations:\n", &annotations);
