@@ -1,61 +1,10 @@
-//! How the front-end is reached from outside: Ingress annotations, routes of the Gateway API, details of Services, and the
-//! address that hypervisors use for monitoring.
+//! How the front-end is reached from outside: host names of services, routes of the Gateway API, and the address that hypervisors use
+//! for monitoring. `fields/network.yaml` has the annotations of the Ingress and the details of Services.
 
 use chart_tests::object::{Object, items};
 use serde_json::{Value, json};
 
 use crate::{environment, find, front_end, pod, render, settings, try_find};
-
-/// The annotations of an Ingress with these values.
-fn annotations(mut ingress: Value) -> Value {
-    ingress["enabled"] = json!(true);
-    let objects = render(&json!({"ingress": ingress}));
-    find(&objects, "Ingress", "opennebula")
-        .at("/metadata/annotations")
-        .clone()
-}
-
-#[test]
-fn annotations_allow_uploads_and_idle_consoles_on_common_controllers() {
-    let defaults = annotations(json!({}));
-    let own = annotations(json!({
-        "bodySize": "10g", "timeoutSeconds": 60,
-        "annotations": {"nginx.ingress.kubernetes.io/proxy-read-timeout": "7", "mine": "x"},
-    }));
-    for (annotations, name, value) in [
-        (&defaults, "nginx.ingress.kubernetes.io/proxy-body-size", "0"),
-        (
-            &defaults,
-            "nginx.ingress.kubernetes.io/proxy-read-timeout",
-            "3600",
-        ),
-        (&defaults, "nginx.org/websocket-services", "opennebula-fireedge"),
-        (&defaults, "haproxy.org/timeout-server", "3600s"),
-        (&defaults, "projectcontour.io/websocket-routes", "/"),
-        (&defaults, "projectcontour.io/response-timeout", "3600s"),
-        (&own, "nginx.ingress.kubernetes.io/proxy-body-size", "10g"),
-        (&own, "haproxy-ingress.github.io/proxy-body-size", "10g"),
-        (&own, "nginx.ingress.kubernetes.io/proxy-send-timeout", "60"),
-        // Annotations of the user replace those of the chart.
-        (&own, "nginx.ingress.kubernetes.io/proxy-read-timeout", "7"),
-        (&own, "mine", "x"),
-    ] {
-        assert_eq!(annotations[name], value, "{name}");
-    }
-    // Consoles need these two also with the timeouts of the controller.
-    let least = json!({
-        "nginx.org/websocket-services": "opennebula-fireedge", "projectcontour.io/websocket-routes": "/",
-    });
-    assert_eq!(annotations(json!({"bodySize": "", "timeoutSeconds": 0})), least);
-}
-
-#[test]
-fn cert_manager_issues_the_certificate() {
-    let cluster = annotations(json!({"tls": {"enabled": true, "clusterIssuer": "letsencrypt"}}));
-    assert_eq!(cluster["cert-manager.io/cluster-issuer"], "letsencrypt");
-    let namespaced = annotations(json!({"tls": {"enabled": true, "issuer": "mine"}}));
-    assert_eq!(namespaced["cert-manager.io/issuer"], "mine");
-}
 
 #[test]
 fn every_service_can_have_a_host_name() {
@@ -127,17 +76,6 @@ fn backends(objects: &[Object], ingress: &Object) -> Vec<(String, String)> {
 }
 
 #[test]
-fn services_share_the_certificate_of_the_web_interface_without_an_issuer() {
-    let tls = json!({"enabled": true, "secretName": "wildcard"});
-    let api = json!({"hostname": "api.example.org"});
-    let objects = render(&json!({"ingress": {"enabled": true, "tls": tls, "api": api}}));
-    for name in ["opennebula", "opennebula-api"] {
-        let ingress = find(&objects, "Ingress", name);
-        assert_eq!(ingress.text("/spec/tls/0/secretName"), "wildcard");
-    }
-}
-
-#[test]
 fn a_route_leads_to_its_service() {
     let gateway = json!([{"name": "gateway", "namespace": "{{ .Release.Namespace }}-gateways"}]);
     let objects = render(&json!({"route": {
@@ -185,54 +123,6 @@ fn a_route_leads_to_its_service() {
             .iter()
             .any(|object| object.kind().ends_with("Route"))
     );
-}
-
-#[test]
-fn services_have_addresses_of_both_kinds_where_the_cluster_has_them() {
-    let objects = render(&json!({"service": {
-        "api": {"type": "LoadBalancer"},
-        "fireedge": {"type": "NodePort"},
-        "oneflow": {"ipFamilies": ["IPv6"]},
-        "onegate": {"ipFamilyPolicy": "SingleStack"},
-    }}));
-    for (name, policy) in [
-        ("api", Value::Null),
-        ("fireedge", json!("PreferDualStack")),
-        ("monitord", json!("PreferDualStack")),
-        ("oneflow", Value::Null),
-        ("onegate", json!("SingleStack")),
-    ] {
-        let service = find(&objects, "Service", &format!("opennebula-{name}"));
-        assert_eq!(service.at("/spec")["ipFamilyPolicy"], policy, "{name}");
-    }
-}
-
-#[test]
-fn a_service_has_the_fields_that_load_balancers_need() {
-    let fields = json!({
-        "loadBalancerClass": "mine", "loadBalancerIP": "192.0.2.7", "loadBalancerSourceRanges": ["192.0.2.0/24"],
-        "externalTrafficPolicy": "Local", "ipFamilyPolicy": "PreferDualStack",
-    });
-    let mut api = fields.clone();
-    api["type"] = json!("LoadBalancer");
-    api["labels"] = json!({"a": "b"});
-    let objects = render(&json!({"service": {
-        "api": api,
-        "fireedge": {"type": "NodePort", "nodePort": 30616},
-        "oneflow": {"clusterIP": "10.0.0.7", "nodePort": 30247, "externalTrafficPolicy": "Local"},
-    }}));
-    let api = find(&objects, "Service", "opennebula-api");
-    for (field, value) in fields.as_object().unwrap() {
-        assert_eq!(&api.at("/spec")[field], value, "{field}");
-    }
-    assert_eq!(api.text("/metadata/labels/a"), "b");
-    let web = find(&objects, "Service", "opennebula-fireedge");
-    assert_eq!(web.at("/spec/ports/0/nodePort"), 30616);
-    let inside = find(&objects, "Service", "opennebula-oneflow");
-    assert_eq!(inside.text("/spec/clusterIP"), "10.0.0.7");
-    // Kubernetes refuses both with the type ClusterIP.
-    assert!(inside.at("/spec/ports/0/nodePort").is_null());
-    assert!(inside.at("/spec/externalTrafficPolicy").is_null());
 }
 
 /// Where the front-end finds the address for hypervisors: a setting, a field of the pod, or a file.

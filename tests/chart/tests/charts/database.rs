@@ -21,29 +21,6 @@ fn server(objects: &[Object]) -> &Value {
 }
 
 #[test]
-fn the_front_end_connects_to_the_server_of_the_release() {
-    let objects = render(&json!({"mariadb": {"auth": {"database": "one", "username": "nebula"}}}));
-    let settings = settings(&objects);
-    for (name, value) in [
-        ("DB_BACKEND", "mysql"),
-        ("DB_HOST", "opennebula-mariadb"),
-        ("DB_NAME", "one"),
-        ("DB_USER", "nebula"),
-    ] {
-        assert_eq!(settings[name], value, "{name}");
-    }
-    let environment = environment(server(&objects));
-    assert!(
-        environment.contains(&("MARIADB_DATABASE", "one")),
-        "{environment:?}"
-    );
-    assert!(
-        environment.contains(&("MARIADB_USER", "nebula")),
-        "{environment:?}"
-    );
-}
-
-#[test]
 fn the_front_end_connects_to_an_external_server() {
     let objects = render(&external());
     assert!(
@@ -178,15 +155,6 @@ fn the_connection_to_the_server_of_the_release_is_encrypted_where_it_has_a_certi
 }
 
 #[test]
-fn the_exporter_logs_in_with_a_file() {
-    let objects = render(&json!({"mariadb": {"metrics": {"enabled": true}}}));
-    let pod = pod(&objects, "opennebula-mariadb");
-    let exporter = named(&pod["containers"], "metrics");
-    assert!(exporter["env"].is_null(), "{}", exporter["env"]);
-    assert_eq!(named(&pod["volumes"], "metrics")["emptyDir"]["medium"], "Memory");
-}
-
-#[test]
 fn mariadb_operator_runs_a_galera_cluster_with_secrets_of_the_job() {
     let objects = render(&json!({"mariadb": {"enabled": false}, "mariadbOperator": {
         "enabled": true, "backup": {"enabled": true}, "storage": {"size": "20Gi", "storageClass": "fast"},
@@ -238,24 +206,5 @@ fn mariadb_operator_runs_a_galera_cluster_with_secrets_of_the_job() {
     assert!(
         !names.iter().any(|name| name.contains("opennebula-mariadb")),
         "{names:?}"
-    );
-}
-
-#[test]
-fn a_single_server_of_mariadb_operator_is_not_a_cluster_and_its_spec_can_be_changed() {
-    let objects = render(&json!({"mariadb": {"enabled": false}, "mariadbOperator": {
-        "enabled": true, "replicas": 1, "existingSecret": "mine",
-        "spec": {"metrics": {"enabled": true}, "username": "oneadmin", "storage": {"size": "1Gi"}},
-    }}));
-    let server = find(&objects, "MariaDB", "opennebula-db");
-    assert!(server.at("/spec/galera").is_null());
-    assert_eq!(server.at("/spec/metrics/enabled"), true);
-    assert_eq!(server.text("/spec/storage/size"), "1Gi");
-    assert_eq!(server.text("/spec/passwordSecretKeyRef/name"), "mine");
-    assert_eq!(settings(&objects)["DB_HOST"], "opennebula-db");
-    assert!(
-        !names(&objects)
-            .iter()
-            .any(|name| name.starts_with("Backup/") || name.starts_with("User/"))
     );
 }

@@ -80,11 +80,3 @@ fn a_stated_address_is_not_discovered() {
         assert!(!pod(&objects, RELEASE).to_string().contains("_ADDRESS"));
     }
 }
-
-#[test]
-fn ssh_reaches_a_pod_that_stops() {
-    let objects = render(&json!({"hypervisors": {"address": "192.0.2.1"}}));
-    for service in [service(&objects), find(&objects, "Service", "opennebula-ssh")] {
-        assert_eq!(service.at("/spec/publishNotReadyAddresses"), true);
-    }
-}

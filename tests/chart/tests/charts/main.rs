@@ -18,6 +18,7 @@ mod database;
 mod defaults;
 mod earlier;
 mod examples;
+mod fields;
 mod flows;
 mod hypervisors;
 mod interface;

@@ -8,7 +8,7 @@ use chart_tests::promql;
 use serde_json::{Value, json};
 
 use crate::alerts::{alerts, promtool_passes};
-use crate::{find, front_end, names, of_kind, refuses, render, selects, try_find};
+use crate::{find, front_end, of_kind, refuses, render, selects};
 
 /// These values with all monitoring objects.
 fn monitored(mut values: Value) -> Value {
@@ -27,20 +27,6 @@ fn rules(objects: &[Object]) -> BTreeMap<String, Value> {
     rules
         .map(|rule| (rule["alert"].as_str().unwrap().to_owned(), rule.clone()))
         .collect()
-}
-
-#[test]
-fn the_default_is_a_service_for_metrics_without_objects_of_the_operator() {
-    let objects = render(&json!({}));
-    for kind in ["ServiceMonitor", "PodMonitor", "PrometheusRule"] {
-        assert_eq!(of_kind(&objects, kind).count(), 0, "{:?}", names(&objects));
-    }
-    assert!(try_find(&objects, "ConfigMap", "opennebula-dashboard").is_none());
-    let service = find(&objects, "Service", "opennebula-metrics");
-    assert_eq!(service.text("/spec/type"), "ClusterIP");
-    assert_eq!(service.at("/spec/publishNotReadyAddresses"), true);
-    let off = render(&json!({"metrics": {"enabled": false}}));
-    assert!(try_find(&off, "Service", "opennebula-metrics").is_none());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Services and the Ingress.
+//! Services and their ports. `fields/network.yaml` has their other fields, and the Ingress.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,46 +40,7 @@ fn every_service_leads_to_a_port_of_the_front_end() {
 }
 
 #[test]
-fn the_type_of_services_does_not_apply_to_monitord_and_ssh() {
-    let objects = render(&json!({"service": {
-        "type": "LoadBalancer", "oneflow": {"type": "ClusterIP"}, "api": {"annotations": {"a": "b"}},
-    }}));
-    for (name, kind) in [
-        ("api", "LoadBalancer"),
-        ("fireedge", "LoadBalancer"),
-        ("oneflow", "ClusterIP"),
-        ("monitord", "ClusterIP"),
-        ("ssh", "ClusterIP"),
-    ] {
-        let service = find(&objects, "Service", &format!("opennebula-{name}"));
-        assert_eq!(service.text("/spec/type"), kind, "{name}");
-    }
-    let api = find(&objects, "Service", "opennebula-api");
-    assert_eq!(api.at("/metadata/annotations"), &json!({"a": "b"}));
-    let outside = render(&json!({"service": {"ssh": {"type": "LoadBalancer"}}}));
-    let ssh = find(&outside, "Service", "opennebula-ssh");
-    assert_eq!(ssh.text("/spec/type"), "LoadBalancer");
-    let port = json!({"name": "ssh", "port": 22, "targetPort": "ssh", "protocol": "TCP"});
-    assert_eq!(ssh.at("/spec/ports"), &json!([port]));
-}
-
-/// One address for both APIs, with every type of Service.
-#[test]
-fn the_service_of_the_api_has_the_port_for_grpc() {
-    for (kind, node_port) in [
-        ("ClusterIP", Value::Null),
-        ("NodePort", json!(30634)),
-        ("LoadBalancer", json!(30634)),
-    ] {
-        let api = json!({"type": kind, "grpcNodePort": 30634});
-        let objects = render(&json!({"service": {"api": api}}));
-        let grpc = find(&objects, "Service", "opennebula-api").at("/spec/ports/1");
-        assert_eq!(
-            [&grpc["port"], &grpc["targetPort"], &grpc["nodePort"]],
-            [&json!(2634), &json!("grpc"), &node_port],
-            "{kind}"
-        );
-    }
+fn a_release_without_grpc_has_no_port_for_it() {
     let older = render(&json!({"image": {"tag": "7.0.0"}}));
     assert_eq!(
         find(&older, "Service", "opennebula-api")
@@ -168,12 +129,6 @@ fn a_disabled_service_has_no_objects_and_ports() {
 }
 
 #[test]
-fn oneform_can_be_disabled() {
-    let objects = render(&json!({"oneform": {"enabled": false}}));
-    assert_eq!(settings(&objects)["ONEPOD_DISABLE"], "oneform");
-}
-
-#[test]
 fn oneks_starts_only_when_it_is_enabled_and_opens_no_port() {
     let (off, on) = (render(&json!({})), render(&json!({"oneks": {"enabled": true}})));
     assert!(settings(&off)["ONEPOD_ENABLE"].is_null());
@@ -185,47 +140,4 @@ fn oneks_starts_only_when_it_is_enabled_and_opens_no_port() {
             assert_eq!(object.at("/spec"), with_oneks.at("/spec"), "{}", object.name());
         }
     }
-}
-
-#[test]
-fn the_ingress_leads_to_the_web_interface_by_name() {
-    assert_eq!(of_kind(&render(&json!({})), "Ingress").count(), 0);
-    let objects = render(&json!({"ingress": {
-        "enabled": true, "className": "traefik", "hostname": "cloud.example.org", "annotations": {"a": "b"},
-        "tls": {"enabled": true},
-    }}));
-    let ingress = find(&objects, "Ingress", "opennebula");
-    assert_eq!(ingress.text("/spec/ingressClassName"), "traefik");
-    assert_eq!(ingress.text("/spec/rules/0/host"), "cloud.example.org");
-    assert_eq!(ingress.at("/metadata/annotations")["a"], "b");
-    let tls = json!([{"hosts": ["cloud.example.org"], "secretName": "opennebula-tls"}]);
-    assert_eq!(ingress.at("/spec/tls"), &tls);
-    let backend = ingress.at("/spec/rules/0/http/paths/0/backend/service");
-    let service = find(&objects, "Service", backend["name"].as_str().unwrap());
-    assert_eq!(service.at("/spec/ports/0/name"), &backend["port"]["name"]);
-
-    let several = render(&json!({"ingress": {
-        "enabled": true, "hostname": "cloud.example.org", "extraHosts": ["cloud.example.net", "one.example.org"],
-        "tls": {"enabled": true}, "extraTls": [{"hosts": ["cloud.example.net"], "secretName": "net"}],
-    }}));
-    let ingress = find(&several, "Ingress", "opennebula");
-    let hosts: Vec<_> = ingress
-        .list("/spec/rules")
-        .iter()
-        .map(|rule| &rule["host"])
-        .collect();
-    assert_eq!(
-        hosts,
-        ["cloud.example.org", "cloud.example.net", "one.example.org"]
-    );
-    let tls = json!([
-        {"hosts": ["cloud.example.org", "one.example.org"], "secretName": "opennebula-tls"},
-        {"hosts": ["cloud.example.net"], "secretName": "net"},
-    ]);
-    assert_eq!(ingress.at("/spec/tls"), &tls);
-
-    let plain = render(&json!({"ingress": {"enabled": true}}));
-    let ingress = find(&plain, "Ingress", "opennebula");
-    assert_eq!(ingress.text("/spec/rules/0/host"), "opennebula.local");
-    assert!(ingress.at("/spec/tls").is_null() && ingress.at("/spec/ingressClassName").is_null());
 }

@@ -1,68 +1,9 @@
-//! Storage, disruption, placement, probes, additions and debugging.
+//! Stops, disruption, placement, mounts, maintenance and debugging. `fields/` has storage, probes and additions.
 
-use chart_tests::object::{Object, items};
+use chart_tests::object::items;
 use serde_json::{Value, json};
 
-use crate::{find, front_end, named, of_kind, overrides, pod, render, selects, settings, text, try_find};
-
-/// The name of the claim that a StatefulSet's volume `data` uses.
-fn claim<'a>(objects: &'a [Object], set: &str) -> &'a Value {
-    &named(&pod(objects, set)["volumes"], "data")["persistentVolumeClaim"]["claimName"]
-}
-
-/// Claims of a StatefulSet's template could not be changed, and Helm would delete a claim with the release.
-#[test]
-fn volume_claims_can_grow_and_survive_the_release() {
-    let objects = render(&json!({"persistence": {"size": "40Gi"}}));
-    for name in ["opennebula", "opennebula-mariadb"] {
-        let set = find(&objects, "StatefulSet", name);
-        assert!(set.at("/spec/volumeClaimTemplates").is_null(), "{name}");
-        assert_eq!(claim(&objects, name), &format!("{name}-data"));
-        let claim = find(&objects, "PersistentVolumeClaim", &format!("{name}-data"));
-        assert_eq!(
-            claim.at("/metadata/annotations")["helm.sh/resource-policy"],
-            "keep"
-        );
-    }
-    let own = find(&objects, "PersistentVolumeClaim", "opennebula-data");
-    assert_eq!(own.text("/spec/resources/requests/storage"), "40Gi");
-    let deleted = json!({"persistence": {"retain": false}});
-    let objects = render(&json!({"persistence": {"retain": false}, "mariadb": deleted}));
-    for claim in of_kind(&objects, "PersistentVolumeClaim") {
-        assert!(claim.at("/metadata/annotations").is_null(), "{}", claim.name());
-    }
-}
-
-#[test]
-fn the_storage_class_of_a_volume_replaces_the_global_one() {
-    let global = json!({"global": {"storageClass": "slow"}, "persistence": {"storageClass": "fast"}});
-    for (values, claim, class) in [
-        (global.clone(), "opennebula-data", json!("fast")),
-        (global, "opennebula-mariadb-data", json!("slow")),
-        (json!({}), "opennebula-data", Value::Null),
-        // A dash disables dynamic provisioning.
-        (
-            json!({"persistence": {"storageClass": "-"}}),
-            "opennebula-data",
-            json!(""),
-        ),
-    ] {
-        let objects = render(&values);
-        let claim = find(&objects, "PersistentVolumeClaim", claim);
-        assert_eq!(claim.at("/spec/storageClassName"), &class, "{values}");
-    }
-}
-
-#[test]
-fn existing_claims_are_used() {
-    let objects = render(&json!({
-        "persistence": {"existingClaim": "mine"},
-        "mariadb": {"persistence": {"existingClaim": "mine-too"}},
-    }));
-    assert_eq!(of_kind(&objects, "PersistentVolumeClaim").count(), 0);
-    assert_eq!(claim(&objects, "opennebula"), "mine");
-    assert_eq!(claim(&objects, "opennebula-mariadb"), "mine-too");
-}
+use crate::{find, front_end, of_kind, overrides, pod, render, selects, settings, text};
 
 /// Kubernetes waits longer than onepod does, with room for what happens before and after the services stop.
 #[test]
@@ -114,40 +55,6 @@ fn the_anti_affinity_follows_the_preset() {
 }
 
 #[test]
-fn additions_are_lists_or_text_with_templates() {
-    for extra in [
-        json!([{"name": "A", "value": "{{ .Release.Name }}"}]),
-        json!("- {name: A, value: {{ .Release.Name }}}"),
-    ] {
-        let objects = render(&json!({"extraEnv": extra}));
-        assert_eq!(named(&front_end(&objects)["env"], "A")["value"], "opennebula");
-    }
-    let container = json!({"name": "beside", "image": "{{ .Chart.Name }}"});
-    let objects = render(&json!({
-        "extraInitContainers": [container], "extraContainers": [container],
-        "extraVolumes": [{"name": "more", "emptyDir": {}}], "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
-        "extraEnvFrom": [{"secretRef": {"name": "more"}}],
-        "extraObjects": [
-            "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {{ .Release.Name }}-text\n",
-            {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "{{ .Release.Name }}-map"}},
-        ],
-    }));
-    for name in ["opennebula-text", "opennebula-map"] {
-        assert!(try_find(&objects, "ConfigMap", name).is_some(), "{name}");
-    }
-    let pod = pod(&objects, "opennebula");
-    assert_eq!(
-        pod["initContainers"],
-        json!([{"name": "beside", "image": "opennebula"}])
-    );
-    assert_eq!(pod["containers"][1]["name"], "beside");
-    assert_eq!(named(&pod["volumes"], "more")["emptyDir"], json!({}));
-    let container = front_end(&objects);
-    assert_eq!(named(&container["volumeMounts"], "more")["mountPath"], "/more");
-    assert_eq!(container["envFrom"][1]["secretRef"]["name"], "more");
-}
-
-#[test]
 fn common_labels_and_annotations_are_on_every_object() {
     let mut values = json!({
         "commonLabels": {"owner": "platform", "app.kubernetes.io/name": "other"},
@@ -184,23 +91,6 @@ fn pods_have_no_users_and_groups_on_openshift() {
         assert_eq!(ids, [&Value::Null; 3], "{}", object.name());
         assert_eq!(context["runAsNonRoot"], true);
     }
-}
-
-#[test]
-fn security_contexts_are_merged_with_the_defaults() {
-    let objects = render(&json!({
-        "podSecurityContext": {"fsGroup": 5, "supplementalGroups": [7]},
-        "securityContext": {"capabilities": {"add": ["NET_BIND_SERVICE"]}},
-    }));
-    let context = &pod(&objects, "opennebula")["securityContext"];
-    assert_eq!(context["fsGroup"], 5);
-    assert_eq!(context["supplementalGroups"], json!([7]));
-    assert_eq!(context["runAsUser"], 9869);
-    let capabilities = json!({"add": ["NET_BIND_SERVICE"], "drop": ["ALL"]});
-    assert_eq!(
-        front_end(&objects)["securityContext"]["capabilities"],
-        capabilities
-    );
 }
 
 #[test]
@@ -252,30 +142,4 @@ fn debug_sets_log_levels_that_are_not_set_otherwise() {
     let level = |level: u8| json!({"LOG/DEBUG_LEVEL": level});
     let expected = json!({"oned": level(5), "monitord": level(1), "rank": level(5)});
     assert_eq!(overrides(&objects), expected);
-}
-
-#[test]
-fn probes_are_merged_with_the_defaults() {
-    let objects = render(&json!({"probes": {"liveness": {"periodSeconds": 60}}}));
-    let probe = &front_end(&objects)["livenessProbe"];
-    assert_eq!(probe["periodSeconds"], 60);
-    assert_eq!(probe["failureThreshold"], 6);
-    assert_eq!(probe["httpGet"], json!({"path": "/livez", "port": "health"}));
-}
-
-#[test]
-fn an_existing_service_account_is_used() {
-    for (account, name, created) in [
-        (json!({}), "opennebula", true),
-        (json!({"create": false}), "default", false),
-        (json!({"create": false, "name": "mine"}), "mine", false),
-    ] {
-        let objects = render(&json!({"serviceAccount": account}));
-        assert_eq!(pod(&objects, "opennebula")["serviceAccountName"], name);
-        assert_eq!(
-            try_find(&objects, "ServiceAccount", name).is_some(),
-            created,
-            "{name}"
-        );
-    }
 }

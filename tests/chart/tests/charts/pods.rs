@@ -159,25 +159,6 @@ fn the_front_end_writes_only_to_its_volumes() {
     assert_eq!(writable.collect::<Vec<_>>(), expected);
 }
 
-#[test]
-fn probes_never_kill_a_start_that_waits_or_migrates() {
-    let objects = render(&json!({}));
-    let container = front_end(&objects);
-    // The largest number that Kubernetes accepts: more seconds than any migration needs.
-    assert_eq!(container["startupProbe"]["failureThreshold"], i32::MAX);
-    for (probe, path) in [
-        ("startup", "/startupz"),
-        ("readiness", "/readyz"),
-        ("liveness", "/livez"),
-    ] {
-        assert_eq!(container[format!("{probe}Probe")]["httpGet"]["path"], path);
-    }
-    assert_eq!(
-        find(&objects, "StatefulSet", "opennebula").at("/spec/replicas"),
-        1
-    );
-}
-
 /// Server-side apply refuses a variable that is there twice.
 #[test]
 fn another_uid_gets_a_name_unless_the_values_preload_a_library() {
@@ -189,20 +170,6 @@ fn another_uid_gets_a_name_unless_the_values_preload_a_library() {
         let found: Vec<_> = preloads.map(|variable| &variable["value"]).collect();
         assert_eq!(found, [expected]);
     }
-}
-
-#[test]
-fn a_digest_replaces_the_tag() {
-    let digest = format!("sha256:{}", "0".repeat(64));
-    let image = json!({"digest": digest, "tag": "ignored"});
-    let objects = render(&json!({"image": image, "mariadb": {"image": image}}));
-    let images =
-        ["opennebula", "opennebula-mariadb"].map(|set| &pod(&objects, set)["containers"][0]["image"]);
-    let names = ["docker.io/pablodelarco/opennebula", "docker.io/library/mariadb"];
-    assert_eq!(
-        images.map(|image| image.as_str().unwrap()),
-        names.map(|name| format!("{name}@{digest}"))
-    );
 }
 
 #[test]
@@ -229,27 +196,10 @@ fn a_new_version_of_the_chart_alone_restarts_no_pod() {
     }
 }
 
-/// A file is on the node's disk while it is uploaded: without a request for the space the pod would be evicted.
 #[test]
-fn the_front_end_requests_the_space_of_an_upload() {
-    let storage = |kind: &str, values: Value| {
-        front_end(&render(&values))["resources"][kind]["ephemeral-storage"].clone()
-    };
-    assert_eq!(storage("requests", json!({})), "10496Mi");
-    assert_eq!(
-        storage("requests", json!({"uploads": {"maxSize": "2Gi"}})),
-        "2304Mi"
-    );
-    assert_eq!(
-        storage("requests", json!({"fireedge": {"enabled": false}})),
-        "256Mi"
-    );
-    let limit = json!({"resources": {"limits": {"ephemeral-storage": "1Gi"}}});
-    assert_eq!(storage("limits", limit), "11264Mi");
-
+fn uploads_to_a_volume_need_no_space_on_the_node() {
     let volume = json!({"nfs": {"server": "nfs.example.org", "path": "/uploads"}});
-    let values = json!({"uploads": {"maxSize": "50G", "volume": volume}});
-    let objects = render(&values);
+    let objects = render(&json!({"uploads": {"maxSize": "50G", "volume": volume}}));
     assert_eq!(
         named(&pod(&objects, "opennebula")["volumes"], "var-tmp")["nfs"],
         volume["nfs"]
@@ -258,7 +208,8 @@ fn the_front_end_requests_the_space_of_an_upload() {
         crate::overrides(&objects)["sunstone"]["max_upload_file_size"],
         50_000_000_000_u64
     );
-    assert_eq!(storage("requests", values), "256Mi");
+    let requests = &front_end(&objects)["resources"]["requests"];
+    assert_eq!(requests["ephemeral-storage"], "256Mi");
 }
 
 #[test]
@@ -312,26 +263,6 @@ fn every_job_is_configurable_alike() {
                 job.name()
             );
         }
-    }
-}
-
-#[test]
-fn a_restore_keeps_the_users_memory_limit() {
-    for (resources, expected) in [
-        (json!({"limits": {"cpu": 1, "memory": "2Gi"}}), "2Gi"),
-        (json!({}), "1Gi"),
-    ] {
-        let objects = render(&json!({
-            "backup": {"repository": "s3:https://s3.example.org/b", "existingSecret": "b"}, "restore": {"snapshot": "latest"},
-            "secretsJob": {"resources": resources},
-        }));
-        let job = of_kind(&objects, "Job")
-            .find(|job| job.name().contains("-secrets-"))
-            .unwrap();
-        assert_eq!(
-            job.pod().unwrap()["containers"][0]["resources"]["limits"]["memory"],
-            expected
-        );
     }
 }
 

@@ -3,7 +3,7 @@
 use chart_tests::object::{Object, items};
 use serde_json::{Value, json};
 
-use crate::{find, front_end, named, of_kind, render, try_find};
+use crate::{find, front_end, named, of_kind, render};
 
 fn job(objects: &[Object]) -> &Value {
     find(objects, "Job", "opennebula-preflight").pod().unwrap()
@@ -58,57 +58,4 @@ fn it_gets_both_statefulsets_as_they_will_be_installed() {
         "pre-rollback"
     );
     assert_eq!(rollback.pod().unwrap(), job(&objects));
-}
-
-#[test]
-fn a_release_with_its_own_secrets_can_do_without_roles() {
-    let mine = json!({"existingSecret": "mine"});
-    let objects = render(&json!({"jobs": {"rbac": false}, "opennebula": mine, "mariadb": {"auth": mine}}));
-    assert_eq!(of_kind(&objects, "Role").count(), 0);
-    assert_eq!(job(&objects)["automountServiceAccountToken"], false);
-}
-
-#[test]
-fn it_requires_what_nothing_in_the_release_makes() {
-    let reference = |name: &str, optional: bool| json!({"secretKeyRef": {"name": name, "key": "k", "optional": optional}});
-    let variables = [("mine", false), ("optional", true), ("of-the-store", false)]
-        .map(|(name, optional)| json!({"name": name, "valueFrom": reference(name, optional)}));
-    let objects = render(&json!({
-        "ssh": {"existingSecret": "key"}, "extraEnv": variables, "files": {"/etc/one/d": {"configMapRef": {"name": "directory"}}},
-        "extraObjects": [{"apiVersion": "external-secrets.io/v1", "kind": "ExternalSecret", "metadata": {"name": "a"}, "spec": {"target": {"name": "of-the-store"}}}],
-    }));
-    assert_eq!(
-        job(&objects)["containers"][0]["args"],
-        json!([
-            "the key k of Secret mine",
-            "the key ssh-privatekey of Secret key",
-            "ConfigMap directory"
-        ])
-    );
-}
-
-#[test]
-fn it_does_not_refuse_a_driver_that_it_cannot_see() {
-    for (path, runs) in [("/usr/lib/one/mads/mine", false), ("/opt/mine", true)] {
-        let objects = render(&json!({
-            "extraVolumes": [{"name": "mine", "emptyDir": {}}], "extraVolumeMounts": [{"name": "mine", "mountPath": path}],
-        }));
-        let job = try_find(&objects, "Job", "opennebula-preflight");
-        assert_eq!(job.is_some(), runs, "{path}");
-    }
-}
-
-#[test]
-fn it_does_not_stand_in_the_way_of_a_stop_or_a_repair() {
-    for values in [
-        json!({"maintenance": {"enabled": true}}),
-        json!({"replicas": 0}),
-        json!({"upgrade": {"preflight": false}}),
-        json!({"secretsJob": {"hook": false}}),
-    ] {
-        assert!(
-            try_find(&render(&values), "Job", "opennebula-preflight").is_none(),
-            "{values}"
-        );
-    }
 }

@@ -4,8 +4,7 @@ use chart_tests::object::Object;
 use serde_json::{Value, json};
 
 use crate::{
-    environment, find, front_end, manifests, named, objects, overrides, pod, refuses, render, settings,
-    try_find,
+    environment, find, front_end, manifests, named, objects, overrides, pod, refuses, render, try_find,
 };
 
 /// The mounted file that an environment variable of the front-end names.
@@ -96,12 +95,6 @@ fn files_of_the_user_are_mounted_at_their_paths() {
         source("configMap", "mine", "a.conf", "var/lib/one/remotes/hooks/a.sh"),
     ];
     assert_eq!(*sources, expected);
-}
-
-#[test]
-fn exclusions_apply_to_a_proxy_from_a_secret() {
-    let objects = render(&json!({"proxy": {"exclude": [".example.org"]}}));
-    assert!(environment(front_end(&objects)).contains(&("NO_PROXY", ".svc,.cluster.local,.example.org")));
 }
 
 #[test]
@@ -253,13 +246,6 @@ fn only_changed_settings_restart_the_pod() {
 }
 
 #[test]
-fn the_host_name_is_the_name_of_the_pod_unless_set() {
-    assert!(settings(&render(&json!({})))["OPENNEBULA_HOSTNAME"].is_null());
-    let objects = render(&json!({"opennebula": {"hostname": "cloud.example.org"}}));
-    assert_eq!(settings(&objects)["OPENNEBULA_HOSTNAME"], "cloud.example.org");
-}
-
-#[test]
 fn names_that_yaml_reads_as_booleans_stay_strings() {
     for object in objects(&manifests("yes", &json!({"fullnameOverride": "on"}))) {
         assert_eq!(object.text("/metadata/labels/app.kubernetes.io~1instance"), "yes");
@@ -346,24 +332,6 @@ fn directories_and_images_are_mounted() {
         .at("/data")
         .to_string();
     assert!(contents.contains("\"iVBORw==\""), "{contents}");
-}
-
-#[test]
-fn purge_and_drivers_are_settings_only_when_chosen() {
-    let chosen = render(&json!({"purge": {"afterDays": 90}, "hypervisors": {"drivers": ["kvm", "qemu"]}}));
-    let unused = render(&json!({"purge": {"history": true}}));
-    for (name, value) in [
-        ("ONEPOD_PURGE_AFTER_DAYS", "90"),
-        ("ONEPOD_PURGE_HISTORY", "no"),
-        ("ONEPOD_PURGE_SCHEDULE", "0 4 * * *"),
-        ("OPENNEBULA_HYPERVISOR_DRIVERS", "kvm,qemu"),
-    ] {
-        assert_eq!(settings(&chosen)[name], value);
-        assert_eq!(settings(&unused).get(name), None);
-    }
-    let schedule = "CRON_TZ=Europe/Madrid 0 4 * * *";
-    let zoned = render(&json!({"purge": {"afterDays": 90, "schedule": schedule}}));
-    assert_eq!(settings(&zoned)["ONEPOD_PURGE_SCHEDULE"], schedule);
 }
 
 #[test]

@@ -73,29 +73,11 @@ fn numbers_that_yaml_may_have_changed_are_refused_by_name() {
 }
 
 #[test]
-fn all_spellings_get_the_same_checks() {
-    for (config, words) in [
-        (
-            json!({"monitord": {"network": {"port": 1}}}),
-            "set monitord.port instead",
-        ),
-        (
-            json!({"sunstone": {":max_upload_file_size": 1}}),
-            "set uploads.maxSize instead",
-        ),
-        (
-            json!({"fireedge": {":guacd": {":port": 2633}}}),
-            "config.fireedge.guacd.port is 2633",
-        ),
-        (json!({"oned": {"port": 1}}), "cannot be set here"),
-        (
-            json!({"oned": {"LOG/DEBUG_LEVEL": 1, "log": {"debug_level": 2}}}),
-            "has LOG/DEBUG_LEVEL twice",
-        ),
-        (json!({"oned": {"A": "a".repeat(300_000)}}), "256 KiB"),
-    ] {
-        refuses(&json!({"config": config}), &[words]);
-    }
+fn overrides_beyond_the_size_limit_are_refused() {
+    refuses(
+        &json!({"config": {"oned": {"A": "a".repeat(300_000)}}}),
+        &["256 KiB"],
+    );
 }
 
 #[test]

@@ -260,3 +260,21 @@
 - [{service: {hypervisors: {type: ClusterIP}}}, hypervisors.address is empty]
 - [{service: {hypervisors: {loadBalancerIP: 192.0.2.1}}}, Set service.hypervisors.type]
 - [{service: {hypervisors: {type: LoadBalancer}, monitord: {type: LoadBalancer}}}, Remove service.monitord.type]
+
+# All spellings of a setting get the same checks.
+- [{config: {monitord: {network: {port: 1}}}}, set monitord.port instead]
+- [{config: {sunstone: {":max_upload_file_size": 1}}}, set uploads.maxSize instead]
+- [{config: {fireedge: {":guacd": {":port": 2633}}}}, config.fireedge.guacd.port is 2633]
+- [{config: {oned: {port: 1}}}, cannot be set here]
+- [{config: {oned: {LOG/DEBUG_LEVEL: 1, log: {debug_level: 2}}}}, has LOG/DEBUG_LEVEL twice]
+
+# Several front-ends: what would lose images, keys or writes.
+- [{replicas: 2}, "persistence.accessModes={ReadWriteMany}", persistence.shared.enabled=true]
+- [{replicas: 2, persistence: {shared: {enabled: true}}}]
+- [{replicas: 2, persistence: {shared: {enabled: true}}, opennebula: {existingSecret: mine, existingSecretKeys: {oneKey: "", sshPrivateKey: ""}}}, existingSecretKeys.oneKey is empty, existingSecretKeys.sshPrivateKey is empty]
+- [{replicas: 2, persistence: {shared: {enabled: true}}, extraEnv: [{name: DB_BACKEND, value: sqlite}]}, extraEnv has DB_BACKEND]
+- [{replicas: 2, persistence: {existingClaim: a, shared: {enabled: true}}}, persistence.existingClaim is set]
+- [{replicas: 2, persistence: {shared: {existingClaim: a}}}, persistence.shared.enabled is false]
+# The proxy also works without encryption.
+- [{replicas: 2, persistence: {shared: {enabled: true}}, mariadb: {enabled: false}, externalDatabase: {host: db, existingSecret: db}}]
+- [{replicas: 2, persistence: {shared: {enabled: true}}, mariadb: {tls: {enabled: false}}}]

@@ -1,0 +1,164 @@
+# The front-end's pod and the Jobs. fields.rs explains the format.
+
+Probes never kill a start that waits or migrates:
+  - values: {}
+    StatefulSet/opennebula:
+      /spec/replicas: 1
+      # The largest number that Kubernetes accepts: more seconds than any migration needs.
+      /spec/template/spec/containers/0/startupProbe/failureThreshold: 2147483647
+      /spec/template/spec/containers/0/startupProbe/httpGet/path: /startupz
+      /spec/template/spec/containers/0/readinessProbe/httpGet/path: /readyz
+      /spec/template/spec/containers/0/livenessProbe/httpGet/path: /livez
+
+Probes are merged with the defaults:
+  - values: {probes: {liveness: {periodSeconds: 60}}}
+    StatefulSet/opennebula:
+      /spec/template/spec/containers/0/livenessProbe/periodSeconds: 60
+      /spec/template/spec/containers/0/livenessProbe/failureThreshold: 6
+      /spec/template/spec/containers/0/livenessProbe/httpGet: {path: /livez, port: health}
+
+Security contexts are merged with the defaults:
+  - values:
+      podSecurityContext: {fsGroup: 5, supplementalGroups: [7]}
+      securityContext: {capabilities: {add: [NET_BIND_SERVICE]}}
+    StatefulSet/opennebula:
+      /spec/template/spec/securityContext/fsGroup: 5
+      /spec/template/spec/securityContext/supplementalGroups: [7]
+      /spec/template/spec/securityContext/runAsUser: 9869
+      /spec/template/spec/containers/0/securityContext/capabilities: {add: [NET_BIND_SERVICE], drop: [ALL]}
+
+A digest replaces the tag:
+  - values:
+      image: &image {tag: ignored, digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000"}
+      mariadb: {image: *image}
+    StatefulSet/opennebula:
+      /spec/template/spec/containers/0/image: docker.io/pablodelarco/opennebula@sha256:0000000000000000000000000000000000000000000000000000000000000000
+    StatefulSet/opennebula-mariadb:
+      /spec/template/spec/containers/0/image: docker.io/library/mariadb@sha256:0000000000000000000000000000000000000000000000000000000000000000
+
+An existing ServiceAccount is used:
+  - values: {serviceAccount: {}}
+    StatefulSet/opennebula: {/spec/template/spec/serviceAccountName: opennebula}
+    ServiceAccount/opennebula: {}
+  - values: {serviceAccount: {create: false}}
+    StatefulSet/opennebula: {/spec/template/spec/serviceAccountName: default}
+    ServiceAccount/default: null
+  - values: {serviceAccount: {create: false, name: mine}}
+    StatefulSet/opennebula: {/spec/template/spec/serviceAccountName: mine}
+    ServiceAccount/mine: null
+
+Additions are lists or text with templates:
+  - values: {extraEnv: [{name: A, value: "{{ .Release.Name }}"}]}
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/env/A/value: opennebula}
+  - values: {extraEnv: "- {name: A, value: {{ .Release.Name }}}"}
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/env/A/value: opennebula}
+  - values:
+      extraInitContainers: [{name: beside, image: "{{ .Chart.Name }}"}]
+      extraContainers: [{name: beside, image: "{{ .Chart.Name }}"}]
+      extraVolumes: [{name: more, emptyDir: {}}]
+      extraVolumeMounts: [{name: more, mountPath: /more}]
+      extraEnvFrom: [{secretRef: {name: more}}]
+      extraObjects:
+        - |
+          apiVersion: v1
+          kind: ConfigMap
+          metadata:
+            name: {{ .Release.Name }}-text
+        - {apiVersion: v1, kind: ConfigMap, metadata: {name: "{{ .Release.Name }}-map"}}
+    ConfigMap/opennebula-text: {}
+    ConfigMap/opennebula-map: {}
+    StatefulSet/opennebula:
+      /spec/template/spec/initContainers: [{name: beside, image: opennebula}]
+      /spec/template/spec/containers/1/name: beside
+      /spec/template/spec/volumes/more/emptyDir: {}
+      /spec/template/spec/containers/0/volumeMounts/more/mountPath: /more
+      /spec/template/spec/containers/0/envFrom/1/secretRef/name: more
+
+Several front-ends are spread, and lost ones are given up early:
+  - values: &two {replicas: 2, persistence: {accessModes: [ReadWriteMany]}}
+    StatefulSet/opennebula:
+      /spec/template/spec/tolerations/0/key: node.kubernetes.io/not-ready
+      /spec/template/spec/tolerations/0/tolerationSeconds: 30
+      /spec/template/spec/tolerations/1/key: node.kubernetes.io/unreachable
+      /spec/template/spec/tolerations/1/tolerationSeconds: 30
+      /spec/template/spec/tolerations/2: null
+      /spec/template/spec/topologySpreadConstraints/0/whenUnsatisfiable: ScheduleAnyway
+  - values:
+      <<: *two
+      tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists, tolerationSeconds: 7}]
+    StatefulSet/opennebula:
+      /spec/template/spec/tolerations/0/key: node.kubernetes.io/unreachable
+      /spec/template/spec/tolerations/0/tolerationSeconds: 7
+      /spec/template/spec/tolerations/1/key: node.kubernetes.io/not-ready
+      /spec/template/spec/tolerations/1/tolerationSeconds: 30
+      /spec/template/spec/tolerations/2: null
+  - values:
+      <<: *two
+      tolerations: [{operator: Exists}]
+    StatefulSet/opennebula:
+      /spec/template/spec/tolerations: [{operator: Exists}]
+  - values:
+      <<: *two
+      topologySpreadConstraints: &ownSpread [{maxSkew: 2, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]
+    StatefulSet/opennebula:
+      /spec/template/spec/topologySpreadConstraints: *ownSpread
+  - values: {replicas: 1, persistence: {accessModes: [ReadWriteMany]}}
+    StatefulSet/opennebula:
+      /spec/template/spec/tolerations/0: null
+      /spec/template/spec/topologySpreadConstraints: null
+
+Nothing keeps tools in two pods apart, so maintenance has one:
+  - values: {replicas: 2, maintenance: {enabled: false}, persistence: {accessModes: [ReadWriteMany]}}
+    StatefulSet/opennebula: {/spec/replicas: 2}
+  - values: {replicas: 2, maintenance: {enabled: true}, persistence: {accessModes: [ReadWriteMany]}}
+    StatefulSet/opennebula: {/spec/replicas: 1}
+  - values: {replicas: 0, maintenance: {enabled: false}, persistence: {accessModes: [ReadWriteMany]}}
+    StatefulSet/opennebula: {/spec/replicas: 0}
+  - values: {replicas: 0, maintenance: {enabled: true}, persistence: {accessModes: [ReadWriteMany]}}
+    StatefulSet/opennebula: {/spec/replicas: 0}
+
+A restore keeps the user's memory limit:
+  - values:
+      backup: &backup {repository: "s3:https://s3.example.org/b", existingSecret: b}
+      restore: {snapshot: latest}
+      secretsJob: {resources: {limits: {cpu: 1, memory: 2Gi}}}
+    Job/opennebula-secrets-*: {/spec/template/spec/containers/0/resources/limits/memory: 2Gi}
+  - values: {backup: *backup, restore: {snapshot: latest}, secretsJob: {resources: {}}}
+    Job/opennebula-secrets-*: {/spec/template/spec/containers/0/resources/limits/memory: 1Gi}
+
+A release with its own Secrets can do without Roles:
+  - values: {jobs: {rbac: false}, opennebula: {existingSecret: mine}, mariadb: {auth: {existingSecret: mine}}}
+    Role/*: null
+    Job/opennebula-preflight: {/spec/template/spec/automountServiceAccountToken: false}
+
+The preflight requires what nothing in the release makes:
+  - values:
+      ssh: {existingSecret: key}
+      files: {/etc/one/d: {configMapRef: {name: directory}}}
+      extraEnv:
+        - {name: mine, valueFrom: {secretKeyRef: {name: mine, key: k, optional: false}}}
+        - {name: optional, valueFrom: {secretKeyRef: {name: optional, key: k, optional: true}}}
+        - {name: of-the-store, valueFrom: {secretKeyRef: {name: of-the-store, key: k, optional: false}}}
+      extraObjects:
+        - {apiVersion: external-secrets.io/v1, kind: ExternalSecret, metadata: {name: a}, spec: {target: {name: of-the-store}}}
+    Job/opennebula-preflight:
+      /spec/template/spec/containers/0/args:
+        - the key k of Secret mine
+        - the key ssh-privatekey of Secret key
+        - ConfigMap directory
+
+The preflight does not refuse a driver that it cannot see:
+  - values: {extraVolumes: [{name: mine, emptyDir: {}}], extraVolumeMounts: [{name: mine, mountPath: /usr/lib/one/mads/mine}]}
+    Job/opennebula-preflight: null
+  - values: {extraVolumes: [{name: mine, emptyDir: {}}], extraVolumeMounts: [{name: mine, mountPath: /opt/mine}]}
+    Job/opennebula-preflight: {}
+
+The preflight does not stand in the way of a stop or a repair:
+  - values: {maintenance: {enabled: true}}
+    Job/opennebula-preflight: null
+  - values: {replicas: 0}
+    Job/opennebula-preflight: null
+  - values: {upgrade: {preflight: false}}
+    Job/opennebula-preflight: null
+  - values: {secretsJob: {hook: false}}
+    Job/opennebula-preflight: null
