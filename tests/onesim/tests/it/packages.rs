@@ -90,37 +90,12 @@ fn the_repository_is_signed_and_has_the_vendors_names_and_paths() {
     let depends = index.lines().filter(|line| line.starts_with("Depends: "));
     assert!(!depends.collect::<String>().contains("opennebula-migration"));
 
-    // Commands of the vendor's units, files that the image needs, and files over which a user may mount its own.
-    for path in [
-        "./usr/bin/oned ",
-        "./usr/bin/onedb ",
-        "./usr/bin/oneuser ",
-        "./usr/lib/one/onehem/onehem-server.rb\n",
-        "./usr/lib/one/oneflow/oneflow-server.rb\n",
-        "./usr/lib/one/onegate/onegate-server.rb\n",
-        "./usr/lib/one/fireedge/dist/index.js\n",
-        "./usr/share/one/guacd/sbin/guacd ",
-        "./usr/lib/one/sh/override/ssh\n",
-        "./usr/lib/one/sh/ssh-socks-cleaner\n",
-        "./usr/share/one/ssh/config\n",
-        "./etc/one/oned.conf\n",
-        "./etc/one/monitord.conf\n",
-        "./etc/one/fireedge-server.conf\n",
-        "./etc/one/guacd\n",
-        "./var/lib/one/remotes/VERSION\n",
-        "./usr/lib/onesim/time-scale\n",
-        "./etc/one/auth/ldap_auth.conf\n",
-        "./etc/one/auth/certificates/\n",
-        "./etc/one/hm/hmrc\n",
-        "./etc/one/vmm_exec/vmm_execrc\n",
-        "./etc/one/cli/oneuser.yaml\n",
-        "./etc/one/fireedge/sunstone/views/sunstone-views.yaml\n",
-        "./etc/one/fireedge/sunstone/views/admin/vm-tab.yaml\n",
-        "./var/lib/one/remotes/etc/vmm/kvm/kvmrc\n",
-        "./var/lib/one/remotes/hooks/raft/vip.sh\n",
-        "./var/lib/one/remotes/tm/ssh/clone\n",
-    ] {
-        assert_eq!(all.matches(path).count(), 1, "{path:?} in\n{all}");
+    for path in include_str!("packaged_paths.txt")
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+    {
+        let count = all.lines().filter(|entry| entry.ends_with(path)).count();
+        assert_eq!(count, 1, "{path:?} in\n{all}");
     }
     assert!(!all.contains("/.one/"), "no credentials in a package");
     let migrators = |name| {
