@@ -3,8 +3,6 @@
 config:
   oned:
     VM_MAD[NAME=dummy]: {SUNSTONE_NAME: Dummy, EXECUTABLE: one_vmm_dummy, TYPE: xml}
-    # A virtual machine that is created before the host's first report would wait for 60 s.
-    SCHED_RETRY_TIME: 10
   monitord:
     IM_MAD[NAME=dummy]: {SUNSTONE_NAME: Dummy, EXECUTABLE: one_im_sh, ARGUMENTS: "-r 3 -t 15 -w 90 dummy", THREADS: 0}
 cloud:

@@ -15,6 +15,7 @@ pub mod drivers;
 pub mod join;
 mod monitor_log;
 pub mod register;
+pub(crate) mod retry;
 pub mod sync;
 
 pub const NO_ADDRESS: &str = "the front-end has no address for hypervisors: set service.hypervisors.type or \

@@ -1,4 +1,5 @@
-//! Deletes old virtual machines and history records with the vendor's `onedb`, which sends its statements through oned's API.
+//! Deletes old virtual machines and history records with the vendor's `onedb`, which sends its statements through oned's API,
+//! and finished services of OneFlow.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};
@@ -6,7 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
-use one_xmlrpc::Endpoint;
+use one_xmlrpc::Argument::Int;
+use one_xmlrpc::{Client, Element, Endpoint};
 use onepod_database::growth;
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -16,6 +18,9 @@ use tokio::sync::Mutex;
 
 /// The timer has the limit.
 const TIMEOUT: Duration = Duration::from_hours(24);
+
+/// For a call. The list of all services has no pages.
+const SERVICES_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// A virtual machine without a time of its end has the time 0, and is of any age.
 const START: &str = "1970-01-02 00:00:00 UTC";
@@ -61,6 +66,11 @@ pub async fn run(
     }
     let age = SignedDuration::from_hours(24 * i64::from(purge.after_days));
     let end = Timestamp::now().checked_sub(age)?;
+    let services = delete_finished_services(&client.with_timeout(SERVICES_TIMEOUT), end).await?;
+    tracing::info!(
+        "purge: deleted {}",
+        format::count(services, "finished service", "finished services")
+    );
     let end = end.strftime("%Y-%m-%d %H:%M:%S UTC").to_string();
 
     let before = growth::finished_vms(settings, paths).await?;
@@ -81,6 +91,33 @@ pub async fn run(
         tracing::info!("purge: the history had {before} records, and has {after} now");
     }
     Ok(())
+}
+
+/// OneFlow keeps a deleted service as a document in the state DONE, and `oneflow purge-done` deletes these whatever their age. Returns
+/// how many were deleted.
+async fn delete_finished_services(client: &Client, end: Timestamp) -> Result<usize, Error> {
+    // `Service::DOCUMENT_TYPE` and `Service::STATE` (7.0.2 to 7.4.0, `src/flow/lib/models/service.rb`).
+    const SERVICE: i32 = 100;
+    const DONE: i32 = 5;
+    let mut ids = Vec::new();
+    let visit = |document: Element| {
+        let body: serde_json::Value =
+            serde_json::from_str(document.text_at("TEMPLATE/BODY")).unwrap_or_default();
+        // The last line of its log is that of the change to DONE.
+        let finished = body["log"]
+            .as_array()
+            .and_then(|log| log.last()?["timestamp"].as_i64());
+        if body["state"] == DONE && finished.is_some_and(|time| time < end.as_second()) {
+            ids.extend(document.text_at("ID").parse::<i32>());
+        }
+    };
+    client
+        .elements("one.documentpool.info", &[-2, -1, -1, SERVICE].map(Int), visit)
+        .await?;
+    for id in &ids {
+        client.execute("one.document.delete", &[Int(*id)]).await?;
+    }
+    Ok(ids.len())
 }
 
 async fn onedb(command: &str, end: &str, paths: &Paths, tools: &Tools) -> Result<(), Error> {

@@ -14,6 +14,7 @@ use onepod_settings::{Database, Settings};
 
 pub mod bootstrap;
 mod bootstrap_mark;
+mod cache;
 pub mod charset;
 pub mod clone;
 pub mod contents;
@@ -25,6 +26,7 @@ pub mod growth;
 pub mod installation;
 pub mod lock;
 pub mod migration;
+pub mod monitoring;
 pub mod mysql;
 pub mod objects;
 mod proof;

@@ -1,9 +1,10 @@
 //! The proxy between the programs of the pod and the database server. They connect to its Unix socket.
 //!
-//! It has three jobs:
+//! It has four jobs:
 //!
 //! * It lets statements pass only while this front-end has the lease, and holds oned while that is in doubt (`hold`).
 //! * It keeps failures of the server from oned (`fail_stop`).
+//! * It answers oned's repeated lookups of users, groups and quotas itself (`cache`).
 //! * It encrypts. Neither oned nor `onedb` has options for TLS: `MySQL`'s library, with which the vendor's packages for Ubuntu are
 //!   linked, then uses it if the server offers it, and never checks who the server is.
 //!

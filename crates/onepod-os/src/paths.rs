@@ -122,6 +122,8 @@ paths! {
     synced_remotes = "var/lib/one/.onepod/synced-release"
     /// The hypervisors that did not get them.
     unsynced_hosts = "var/lib/one/.onepod/unsynced-hosts"
+    /// The id of a host that onepod has set offline, and is about to enable again.
+    restarted_host = "var/lib/one/.onepod/restarted-host"
     /// The user's files that a release replaced, one directory for each time.
     replaced = "var/lib/one/.onepod/replaced"
     /// Tells the next start about an unfinished migration.

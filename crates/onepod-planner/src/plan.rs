@@ -35,6 +35,9 @@ pub struct Plan {
     pub declared: BTreeSet<String>,
     /// What no call would change, although it may not be meant: a line each.
     pub warnings: Vec<String>,
+    /// The ids of the declared hosts that are in service and have never been monitored.
+    #[serde(skip)]
+    pub unmonitored_hosts: Vec<i32>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -204,8 +207,11 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             let declared = known.get(&(kind, object.id)).copied();
             leftovers::record(kind, object, declared, state, &mut plan);
             let is_wanted = declared.is_some_and(|declared| !declared.is_absent);
-            plan.warnings
-                .extend(is_wanted.then(|| warnings::of(kind, object, state)).flatten());
+            if is_wanted {
+                plan.warnings.extend(warnings::of(kind, object, state));
+                let is_unmonitored = kind == Kind::Host && warnings::is_unmonitored(object);
+                plan.unmonitored_hosts.extend(is_unmonitored.then_some(object.id));
+            }
         }
     }
     if problems.is_empty() {

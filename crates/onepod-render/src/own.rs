@@ -1,6 +1,7 @@
-//! The values that onepod's own settings give to OpenNebula's files: the database, the names and addresses of the front-end, and
-//! logs that the supervisor can follow.
+//! The values that onepod's own settings give to OpenNebula's files: the database, the names and addresses of the front-end,
+//! logs that the supervisor can follow, and a scheduler that does not wait.
 
+use oned_conf::Document;
 use onepod_settings::overrides::Override;
 use onepod_settings::vendor::File;
 use onepod_settings::vendor::keys::{self, Key};
@@ -40,6 +41,7 @@ pub(super) fn edits(
             .into_iter()
             .chain(listening(&keys::API_ADDRESS))
             .chain(onegate_endpoint(settings).filter(|_| !is_mounted))
+            .chain(scheduler(settings, text).into_iter().filter(|_| !is_mounted))
             .collect()),
         // monitord logs to a file, as it does by default: on stderr its lines are lost, because oned gives its drivers none
         // (seen with 7.0.2).
@@ -107,6 +109,31 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
     ];
     edits.extend(values.map(|(setting, key, value)| edit(setting, &key, value)));
     edits
+}
+
+/// The packages let a new virtual machine wait up to 15 s for six others, and one that does not fit a minute for its next attempt.
+/// oned looks at the time only every 5 s. A file with other values than the packages' keeps its own.
+fn scheduler(settings: &Settings, text: &str) -> Vec<Edit> {
+    let Ok(file) = Document::parse(text) else {
+        return Vec::new();
+    };
+    let mut given = settings
+        .overrides()
+        .section("oned")
+        .into_iter()
+        .flat_map(|section| &section.values);
+    // A window of one virtual machine would take the effect from the user's time.
+    let has_window = given.any(|value| value.place.path == keys::SCHEDULER_WINDOW_TIME.path());
+    let defaults = [
+        (keys::SCHEDULER_WINDOW_LENGTH, "7", !has_window),
+        (keys::SCHEDULER_RETRY_TIME, "60", true),
+    ];
+    let replaced = defaults
+        .iter()
+        .filter(|(key, packaged, is_wanted)| *is_wanted && key.read(&file).as_deref() == Some(packaged));
+    replaced
+        .map(|(key, ..)| edit("onepod's defaults for the scheduler", key, "1"))
+        .collect()
 }
 
 /// Without it, oned refuses virtual machines that ask for a token.

@@ -155,6 +155,8 @@ pub struct MySql {
     tls: Option<Box<Tls>>,
     /// Services use the proxy even without encryption.
     has_proxy: bool,
+    has_cache: bool,
+    has_monitoring_indexes: bool,
     address: Option<IpAddr>,
 }
 
@@ -479,6 +481,15 @@ impl MySql {
     /// Whether services connect to the proxy, and not to the server.
     pub fn is_proxied(&self) -> bool {
         self.has_proxy || self.tls.is_some()
+    }
+
+    /// Whether the proxy may answer repeated lookups itself.
+    pub fn has_cache(&self) -> bool {
+        self.has_cache
+    }
+
+    pub fn has_monitoring_indexes(&self) -> bool {
+        self.has_monitoring_indexes
     }
 
     /// The host to which the services connect.

@@ -296,6 +296,8 @@ impl Resolver<'_> {
         let password = self.secret("DB_PASSWORD", values::database_password);
         let name = self.value_or_default("DB_NAME", values::database_name);
         let tls = self.database_tls();
+        let has_cache = self.value_or_default("DB_CACHE", values::yes_or_no);
+        let has_monitoring_indexes = self.value_or_default("DB_MONITORING_INDEXES", values::yes_or_no);
         if backend? == Backend::Sqlite {
             let names = TABLE.iter().map(|setting| setting.name);
             for name in names.filter(|name| name.starts_with("DB_") && *name != "DB_BACKEND") {
@@ -330,6 +332,8 @@ impl Resolver<'_> {
             name: name?,
             tls: tls.map(Box::new),
             has_proxy: false,
+            has_cache: has_cache?,
+            has_monitoring_indexes: has_monitoring_indexes?,
             address: None,
         }))
     }

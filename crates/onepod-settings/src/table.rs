@@ -109,6 +109,18 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Plain,
     },
     Setting {
+        name: "DB_CACHE",
+        default: "yes",
+        description: "Whether onepod's proxy answers oned's repeated lookups of users, groups and quotas itself. oned then sees a change that another client makes directly in the database up to a second later.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "DB_MONITORING_INDEXES",
+        default: "yes",
+        description: "Whether onepod adds an index on the time to each of the two tables of the monitoring history, so that their expiry need not read all rows. With no, it drops these indexes.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "DB_TLS",
         default: "disabled",
         description: "Encryption of all connections to the database. verify: the server's certificate must be valid for DB_HOST. verify-ca: only its certificate authority is checked. require: encrypted without a check, so somebody who can redirect the connection can read it.",

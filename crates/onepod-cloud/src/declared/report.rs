@@ -19,6 +19,8 @@ pub struct Report {
     pub(super) view: DeclaredView,
     #[serde(default)]
     pub(super) warnings: Vec<String>,
+    #[serde(default)]
+    pub(super) unmonitored_hosts: Vec<i32>,
 }
 
 impl Report {
@@ -27,6 +29,10 @@ impl Report {
         Self {
             view: view(result),
             warnings: warnings.take(MAX_LISTED).cloned().collect(),
+            unmonitored_hosts: result
+                .as_ref()
+                .map(|plan| plan.unmonitored_hosts.clone())
+                .unwrap_or_default(),
         }
     }
 }

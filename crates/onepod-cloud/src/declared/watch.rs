@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::report::{self, Report};
 use super::{DeclaredError, Source, probe};
+use crate::hosts::retry::Retry;
 
 const DRIFT_INTERVAL: Duration = Duration::from_mins(5);
 const PENDING_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
@@ -52,7 +53,7 @@ impl Watch {
     /// Runs until it is dropped.
     pub async fn run(mut self) {
         let (mut fingerprint, mut schedule) = (None, Schedule::new(Instant::now()));
-        let mut last = None;
+        let (mut last, mut retry) = (None, Retry::new());
         self.tools
             .inherited
             .extend(probe::variables_of_oned().map(|(name, _, value)| (name, value)));
@@ -73,12 +74,23 @@ impl Watch {
             if self.source.is_empty() {
                 self.board.set_declared(None);
                 self.board.set_declared_warnings(Vec::new());
+                retry.set_hosts(&[]);
             } else if let Some(report) = self.result(&schedule, &now).await {
                 schedule.follow(report.view.state, Instant::now());
                 log(&report, last.as_ref());
                 self.board.set_declared(Some(report.view.clone()));
                 self.board.set_declared_warnings(report.warnings.clone());
+                retry.set_hosts(&report.unmonitored_hosts);
                 last = Some(report);
+            }
+            match Box::pin(retry.run(&self.oned, &self.paths, &self.tools)).await {
+                // The warning about that host is out of date.
+                Ok(true) if schedule.pass == Pass::Check => schedule.due = Instant::now(),
+                Ok(_) => {}
+                // The probes report an oned that does not answer, and a quiesced one refuses changes.
+                Err(error) => {
+                    tracing::debug!("hosts: cannot try those that have never been monitored: {error}");
+                }
             }
             sleep_until(wakeups::next(wakeups::BEAT)).await;
         }
@@ -139,7 +151,7 @@ impl Watch {
 }
 
 /// Logs what is new.
-fn log(Report { view, warnings }: &Report, last: Option<&Report>) {
+fn log(Report { view, warnings, .. }: &Report, last: Option<&Report>) {
     if view.state == DeclaredState::InSync && last.is_none_or(|last| last.view.state != view.state) {
         tracing::info!("cloud: all objects are as declared");
     }

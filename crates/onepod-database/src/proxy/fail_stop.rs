@@ -31,6 +31,7 @@ use super::link::Link;
 use super::pool::Pool;
 use super::socket::Socket;
 use super::statement::Kind;
+use crate::cache::Tables;
 use crate::lock::Proof;
 use crate::mysql::{self, MySqlError, code};
 use crate::wire::packet::{self, Answer, Packet, QUIT, error_packet, read};
@@ -166,6 +167,8 @@ impl FailStop {
 
     /// Reports an obstacle, and returns the delay before the next attempt.
     pub(super) fn report(&self, obstacle: &MySqlError, attempt: &mut u32) -> Duration {
+        // The server that answers next may be another one, with other data.
+        self.relay.cache.clear(Tables::ALL);
         let text = obstacle.describe(&self.relay.upstream.server);
         if self.replace_obstacle(Some(text.clone())).as_ref() != Some(&text) {
             tracing::warn!("{SERVICE}: statements wait: {text}");
@@ -226,7 +229,7 @@ impl Request {
         vec![Packet { number, payload }]
     }
 
-    /// Returns the first packet of the answer. For a lookup it returns all, because the server can fail after the first rows.
+    /// Returns the first packet of the answer. For a lookup it returns all.
     pub(super) async fn send(&self, session: &mut Session, kind: Kind) -> io::Result<Vec<Packet>> {
         if self.payload().len() >= session.max_request {
             // The server would close the connection, possibly before its error can be read.
@@ -240,7 +243,7 @@ impl Request {
             let packet = read(&mut session.stream).await?;
             answer.next(&packet.payload);
             packets.push(packet);
-            if answer.is_complete() || !matches!(kind, Kind::Lookup | Kind::Search) {
+            if answer.is_complete() || !kind.is_read_whole() {
                 return Ok(packets);
             }
         }

@@ -13,6 +13,7 @@ use super::fail_stop::{End, FailStop, Request};
 use super::insert;
 use super::pool::{Connection, Profile};
 use super::statement::{Attempts, Failure, Kind, Verdict, is_passing};
+use crate::cache::{Access, Lookup};
 use crate::mysql::{self, MySqlError};
 use crate::server::session_mark;
 use crate::wire::handshake::Login;
@@ -70,8 +71,19 @@ impl<'a> Link<'a> {
     ) -> Result<(), End> {
         let kind = Kind::of(request.payload());
         let (mut attempts, mut delay) = (Attempts::new(kind), 0);
+        let (cache, access) = (&self.shared.relay.cache, Access::of(request.payload()));
+        let _change = cache.begin_change(access.changes());
         loop {
+            // The cache answers only if the server could be asked instead: with the lease, and on a connection that is open.
             let mut connection = self.usable(kind).await?;
+            let ticket = match self.look_up(access, request) {
+                Some(Lookup::Hit(answer)) => {
+                    self.give_back(connection);
+                    return Ok(client.write_all(&answer).await?);
+                }
+                Some(Lookup::Miss(ticket)) => Some(ticket),
+                None => None,
+            };
             let mut sent = request.send(&mut connection.session, kind).await;
             let mut verdict = match sent.as_deref().map(error_in) {
                 Ok(None) => Verdict::Report,
@@ -86,6 +98,12 @@ impl<'a> Link<'a> {
                     let packets = sent?;
                     if error_in(&packets).is_none() {
                         self.remember(kind, request, &mut connection);
+                        if let Some(ticket) = ticket.filter(|_| kind.is_read_whole()) {
+                            let encoded = packets
+                                .iter()
+                                .flat_map(|packet| packet::encode(packet.number, &packet.payload));
+                            cache.insert(ticket, &encoded.collect::<Vec<_>>());
+                        }
                         if delay > 0 {
                             self.shared.report_success();
                         }
@@ -109,6 +127,20 @@ impl<'a> Link<'a> {
             drop(connection.session);
             time::sleep(self.shared.report(&obstacle, &mut delay)).await;
         }
+    }
+
+    /// `None` unless the cache may have the answer. A transaction sees changes that other sessions do not.
+    fn look_up(&self, access: Access, request: &Request) -> Option<Lookup> {
+        let Access::Lookup(table) = access else {
+            return None;
+        };
+        if self.has_transaction || !self.account.has_cache() {
+            return None;
+        }
+        // The settings of a session choose the database and the character set of an answer.
+        let mut key = self.profile.settings.join(&0);
+        key.extend(request.payload());
+        Some(self.shared.relay.cache.look_up(table, key))
     }
 
     fn remember(&mut self, kind: Kind, request: &Request, connection: &mut Connection) {

@@ -106,6 +106,11 @@ impl Kind {
         }
     }
 
+    /// Whether the whole answer is read before oned gets a part of it, because the server can fail after the first rows.
+    pub(super) fn is_read_whole(self) -> bool {
+        matches!(self, Self::Lookup | Self::Search)
+    }
+
     pub(super) fn writes(self) -> bool {
         matches!(self, Self::Transaction | Self::Schema | Self::Write)
     }

@@ -17,6 +17,7 @@ pub(crate) const ERROR: u8 = 0xff;
 pub(crate) const QUIT: u8 = 0x01;
 pub(crate) const INIT_DB: u8 = 0x02;
 pub(crate) const QUERY: u8 = 0x03;
+pub(crate) const PING: u8 = 0x0e;
 
 /// `CR_CONN_HOST_ERROR`: clients report errors of a connection with it.
 pub(crate) const CONNECTION_ERROR: u16 = 2003;

@@ -12,6 +12,7 @@ use super::auth::{CACHING_SHA2, FAST_SUCCESS};
 use super::handshake::{Greeting, Login};
 use super::packet::{CONNECTION_ERROR, ERROR, OK, error_packet, read, write};
 use super::upstream::{BUFFER_SIZE, Stream, Upstream, UpstreamError};
+use crate::cache::{Access, Cache, Tables};
 use crate::proof::Proof;
 use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 
@@ -20,6 +21,8 @@ use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 pub(crate) struct Relay {
     pub(crate) upstream: Upstream,
     pub(crate) activity: Activity,
+    /// Only oned gets answers from it, and the statements of all programs empty it.
+    pub(crate) cache: Cache,
     /// That of this front-end's lease, if programs may write.
     proof: Option<Proof>,
 }
@@ -29,6 +32,7 @@ impl Relay {
         Self {
             upstream: Upstream::new(server),
             activity: Activity::default(),
+            cache: Cache::default(),
             proof,
         }
     }
@@ -42,7 +46,7 @@ impl Relay {
         match self.log_in(&mut client, &mut number).await {
             Ok(server) => {
                 // Either side may close the connection at any time.
-                let _ = copy(client, server, self.proof.as_ref(), &self.activity).await;
+                let _ = copy(client, server, self.proof.as_ref(), &self.activity, &self.cache).await;
                 Ok(())
             }
             Err(error) => {
@@ -128,15 +132,26 @@ async fn copy(
     server: impl AsyncRead + AsyncWrite,
     proof: Option<&Proof>,
     activity: &Activity,
+    cache: &Cache,
 ) -> io::Result<()> {
     let (mut from_client, mut to_client) = tokio::io::split(client);
     let (mut from_server, mut to_server) = tokio::io::split(server);
-    let unanswered = Mutex::new(None);
-    let set_unanswered = |request| *unanswered.lock().unwrap_or_else(PoisonError::into_inner) = request;
+    // The tables that the last request may change, and what marks the request as in flight until its answer begins.
+    let last_request = Mutex::new((Tables::NONE, None));
+    let last_request = || last_request.lock().unwrap_or_else(PoisonError::into_inner);
     let requests = async {
         let (mut buffer, mut is_first) = (Vec::with_capacity(2 * BUFFER_SIZE), true);
         while from_client.read_buf(&mut buffer).await? > 0 {
-            set_unanswered(Some(activity.begin()));
+            {
+                let (tables, unanswered) = &mut *last_request();
+                // What follows an unanswered part may continue that part, whatever it looks like.
+                *tables = if unanswered.is_none() {
+                    Access::of_bytes(&buffer).changes()
+                } else {
+                    Tables::ALL
+                };
+                *unanswered = Some((activity.begin(), cache.begin_change(*tables)));
+            }
             let may_send = match proof {
                 None => true,
                 Some(proof) if is_first => proof.renewed().await,
@@ -156,7 +171,12 @@ async fn copy(
     let answers = async {
         let mut buffer = Vec::with_capacity(2 * BUFFER_SIZE);
         while from_server.read_buf(&mut buffer).await? > 0 {
-            set_unanswered(None);
+            {
+                let (tables, unanswered) = &mut *last_request();
+                // A request with several results still runs after the first one.
+                cache.clear(*tables);
+                *unanswered = None;
+            }
             to_client.write_all(&buffer).await?;
             to_client.flush().await?;
             buffer.clear();
@@ -189,8 +209,16 @@ mod tests {
             });
             let proof = Proof::new(receiver);
             let wanted = std::sync::Arc::clone(&proof.wanted);
-            let copying =
-                tokio::spawn(async move { copy(client, server, Some(&proof), &Activity::default()).await });
+            let copying = tokio::spawn(async move {
+                copy(
+                    client,
+                    server,
+                    Some(&proof),
+                    &Activity::default(),
+                    &Cache::default(),
+                )
+                .await
+            });
             write(&mut program, 0, b"\x03DELETE").await.unwrap();
             wanted.notified().await;
             if has_lease {

@@ -10,7 +10,7 @@ pub(crate) const HOST_OFF: [i32; 3] = [4, 7, 8];
 
 pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
     let warning = match kind {
-        Kind::Host if object.field("HOST_SHARE/TOTAL_CPU") == "0" && !HOST_OFF.contains(&object.state) => {
+        Kind::Host if is_unmonitored(object) => {
             format!(
                 "has never been monitored, and gets no guests. `onepod host check {}` says why",
                 object.name
@@ -36,6 +36,10 @@ pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
         _ => return None,
     };
     Some(format!("{} {warning}", kind.path(&object.name)))
+}
+
+pub(super) fn is_unmonitored(host: &Object) -> bool {
+    host.field("HOST_SHARE/TOTAL_CPU") == "0" && !HOST_OFF.contains(&host.state)
 }
 
 /// As `VirtualMachineDisks::check_tm_mad` of 7.4.0: oned describes each other driver that fits in attributes such as `CLONE_TARGET_SSH`.

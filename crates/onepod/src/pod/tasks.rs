@@ -8,7 +8,7 @@ use onepod_backup::memory;
 use onepod_cloud::exporter::Exporter;
 use onepod_cloud::{datastores, hosts, leader, purge, raft, recover, uploads};
 use onepod_database::proxy::Traffic;
-use onepod_database::{counters, growth};
+use onepod_database::{counters, growth, monitoring};
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
 use onepod_settings::federation;
@@ -45,6 +45,7 @@ const TASKS: &[Task] = &[
     Background(|cx| Box::pin(async move { growth::watch(&cx.settings, &cx.paths, &cx.board).await })),
     Background(|cx| Box::pin(async move { counters::watch(&cx.settings, &cx.paths, &cx.board).await })),
     Background(|cx| Box::pin(report_missing_drivers(cx))),
+    Background(|cx| Box::pin(maintain_indexes(cx))),
     Builtin("backup", |cx, trigger| Box::pin(back_up(cx, trigger))),
     Builtin("backup-check", |cx, _| Box::pin(async move { cx.backups().check().await })),
     Builtin("bootstrap", |cx, _| Box::pin(async move { cx.confirm_bootstrap().await })),
@@ -133,6 +134,12 @@ async fn purge(cx: Arc<Context>) -> Result<(), String> {
 async fn report_missing_drivers(cx: Arc<Context>) {
     if !cx.settings.hypervisor_drivers().is_empty() && cx.is_ready().await {
         hosts::drivers::report_missing(&cx.oned, &cx.paths, &cx.board).await;
+    }
+}
+
+async fn maintain_indexes(cx: Arc<Context>) {
+    if cx.is_ready().await {
+        monitoring::maintain_indexes(&cx.settings).await;
     }
 }
 

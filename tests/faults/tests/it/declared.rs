@@ -21,6 +21,7 @@ use crate::fault;
 
 mod deletion;
 mod downloads;
+mod hosts;
 mod meaning;
 mod tenants;
 

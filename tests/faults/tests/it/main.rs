@@ -17,6 +17,7 @@
 mod archive;
 mod backup;
 mod bytecode;
+mod cache;
 mod clock;
 mod credentials;
 mod dashboards;
@@ -38,6 +39,7 @@ mod lease;
 mod logs;
 mod metrics;
 mod migration;
+mod monitoring;
 mod mysql;
 mod network;
 mod operations;

@@ -1,7 +1,11 @@
-//! The timer that deletes finished virtual machines.
+//! The timer that deletes finished virtual machines and services.
+
+use std::time::SystemTime;
 
 use anyhow::{Result, ensure};
+use serde_json::json;
 use support::container::Container;
+use support::opennebula::Value::{Int, Text};
 use support::opennebula::allocate_vm;
 use support::testbed::TestBed;
 
@@ -70,6 +74,15 @@ pub(crate) fn purge(front_end: &Container) -> Result<String> {
     front_end.exec(&[], &["onepod", "restart", "purge"])?.success()
 }
 
+/// Creates the document of a service in this state of OneFlow, whose last change was so many days ago.
+fn add_service(bed: &TestBed, name: &str, state: u8, days: u64) -> Result<()> {
+    let time = SystemTime::UNIX_EPOCH.elapsed()?.as_secs() - days * 86400;
+    let body = json!({"state": state, "roles": [], "log": [{"timestamp": 1}, {"timestamp": time}]});
+    let document = format!("<TEMPLATE><NAME>{name}</NAME><BODY><![CDATA[{body}]]></BODY></TEMPLATE>");
+    bed.call("one.document.allocate", &[Text(&document), Int(100)])
+        .map(drop)
+}
+
 #[fault]
 fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
@@ -77,6 +90,9 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     add_finished(bed, "recent", &days_ago(29))?;
     add_finished(bed, "undated", "0")?;
     add_history(bed, allocate_vm(&bed.session(), "NAME = migrated")?)?;
+    for (name, state, days) in [("old", 5, 31), ("recent", 5, 29), ("failed", 7, 31)] {
+        add_service(bed, name, state, days)?;
+    }
     ensure!(purge(&front_end).is_err() && finished(bed)? == "old recent undated");
 
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
@@ -95,6 +111,10 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
         front_end.wait_output(deleted)?;
         ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
     }
+    let services = bed
+        .database
+        .query("SELECT name FROM opennebula.document_pool WHERE body LIKE '%roles%' ORDER BY oid")?;
+    ensure!(services.split_whitespace().eq(["recent", "failed"]), "{services}");
     front_end.wait_output("the history had 6 records, and has 4 now")?;
     front_end.wait_output("the history had 4 records, and has 4 now")?;
     let records = bed.database.query("SELECT COUNT(*) FROM opennebula.history")?;

@@ -1,9 +1,10 @@
 //! docs/tutorial.md on real OpenNebula. The commands are those of the page; only its variables have other values.
 
 use std::os::unix::fs::symlink;
-use std::time::Duration;
+use std::thread;
+use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use support::wait::until_every;
 
 use super::guest::{FIRST_GUEST, GUEST_TIMEOUT, NETWORK, first_guest_url, show, wait_for_guest};
@@ -26,7 +27,7 @@ fn tutorial() -> Result<()> {
         let shell = reader_shell(release, &hosts)?;
         release.step("from nothing to a qcow2 guest that calls OneGate", |release| {
             shell.play(PAGE, "## 1. Describe your lab")?;
-            shell.play(PAGE, INSTALL)?;
+            install(release, &hosts, &shell)?;
             let vm = wait_for_guest(release, "first")?;
             ensure!(vm["TEMPLATE"]["DISK"][0]["FORMAT"] == "qcow2", "{vm}");
             Ok(())
@@ -59,6 +60,29 @@ fn tutorial() -> Result<()> {
         })?;
         drivers::check(release, &hosts, &shell)?;
         ensure!(boot_id(&hosts.first)? == booted, "the first guest rebooted");
+        Ok(())
+    })
+}
+
+/// Runs the commands of the page, and prints how long the host waits for monitord after its join script.
+fn install(release: &Release, hosts: &Hosts, shell: &Shell) -> Result<()> {
+    let blocks = blocks(PAGE, INSTALL)?;
+    let (join, instantiate) = blocks[0].1.rsplit_once('\n').context("no commands")?;
+    shell.run(join)?;
+    let joined = Instant::now();
+    shell.run(instantiate)?;
+    thread::scope(|scope| {
+        let waiting = scope.spawn(|| shell.run(&blocks[1].1));
+        // Less than the three minutes after which monitord tries again by itself.
+        until("the monitored host", Duration::from_mins(1), || {
+            ensure!(show(release, "host", &hosts.first.address)?["STATE"] == "2");
+            Ok(())
+        })?;
+        println!(
+            "the host is monitored {:.1?} after its join script",
+            joined.elapsed()
+        );
+        println!("{}", waiting.join().ok().context("the loop has panicked")??);
         Ok(())
     })
 }

@@ -17,7 +17,7 @@ pub(super) fn find(name: &str) -> Option<Method> {
         ("acl", "info") => return Some(Box::new(rules)),
         ("acl", "addrule") => return Some(Box::new(add_rule)),
         ("acl", "delrule") => return Some(Box::new(delete_rule)),
-        ("group" | "cluster" | "template" | "vdc" | "secgroup", "allocate") => {
+        ("group" | "cluster" | "template" | "vdc" | "secgroup" | "document", "allocate") => {
             let kind = *ALL.iter().find(|kind| kind.call == object)?;
             return Some(Box::new(move |c| allocate(c, kind)));
         }

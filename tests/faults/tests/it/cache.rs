@@ -1,0 +1,98 @@
+//! The proxy's cache spares the server most lookups, and no client can tell that it exists.
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use support::opennebula::Value::{Bool, Empty, Int, Text};
+use support::opennebula::call;
+use support::testbed::TestBed;
+use support::wait::until;
+
+use crate::backup::restart;
+use crate::fault;
+
+fn log_in(secret: &str) -> Result<String> {
+    call(&format!("alice:{secret}"), "one.user.info", &[Int(-1)])
+}
+
+/// The statements that reach the server for a hundred calls.
+fn statements(bed: &TestBed, secret: &str) -> Result<u32> {
+    let count = || -> Result<u32> {
+        let row = bed.database.query("SHOW GLOBAL STATUS LIKE 'Com_select'")?;
+        Ok(row.trim_start_matches("Com_select").trim().parse()?)
+    };
+    let before = count()?;
+    (0..100).try_for_each(|_| log_in(secret).map(drop))?;
+    Ok(count()? - before)
+}
+
+#[fault]
+fn changes_of_a_login_count_at_the_next_call(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    let id = bed
+        .call(
+            "one.user.allocate",
+            &[Text("alice"), Text("0"), Text("core"), Empty],
+        )?
+        .parse()?;
+    for round in 0..20 {
+        let (old, new) = (round.to_string(), (round + 1).to_string());
+        log_in(&old)?;
+        bed.call("one.user.passwd", &[Int(id), Text(&new)])?;
+        ensure!(log_in(&old).is_err(), "the old password works");
+    }
+    if bed.has_real_packages_for("a revoked token and a disabled user") {
+        let token = |token, seconds| {
+            call(
+                "alice:20",
+                "one.user.login",
+                &[Text("alice"), Text(token), Int(seconds), Int(-1)],
+            )
+        };
+        let issued = token("", 600)?;
+        log_in(&issued)?;
+        token(&issued, 0)?;
+        ensure!(log_in(&issued).is_err(), "the revoked token works");
+        log_in("20")?;
+        bed.call("one.user.enable", &[Int(id), Bool(false)])?;
+        ensure!(log_in("20").is_err(), "the disabled user is let in");
+        bed.call("one.user.enable", &[Int(id), Bool(true)])?;
+    }
+
+    let rename = |old: &str, new: &str| {
+        format!("UPDATE opennebula.user_pool SET body = REPLACE(body, '{old}', '{new}') WHERE oid = {id}")
+    };
+    let through_proxy = r#"printf '[client]\npassword="%s"\n' "$(cat "$DB_PASSWORD_FILE")" >/tmp/login.cnf &&
+        mysql --defaults-file=/tmp/login.cnf --socket /run/mysqld/mysqld.sock --user oneadmin --execute "$0" && rm /tmp/login.cnf"#;
+    log_in("20")?;
+    front_end
+        .exec(
+            &[],
+            &[
+                "sh",
+                "-c",
+                through_proxy,
+                &rename("<GNAME>users", "<GNAME>inside"),
+            ],
+        )?
+        .success()?;
+    ensure!(
+        log_in("20")?.contains("inside"),
+        "a statement of another program in the pod is missed"
+    );
+    bed.database.query(&rename("inside", "outside"))?;
+    until("the change of an outside writer", Duration::from_secs(1), || {
+        ensure!(log_in("20")?.contains("outside"));
+        Ok(())
+    })?;
+
+    let cached = statements(bed, "20")?;
+    bed.pod.set("DB_CACHE", "no");
+    let _front_end = restart(bed, front_end)?;
+    let uncached = statements(bed, "20")?;
+    ensure!(
+        cached * 2 < uncached,
+        "{cached} statements with the cache, {uncached} without"
+    );
+    Ok(())
+}
