@@ -46,6 +46,9 @@ enum Verb {
     /// The image beside its oned alone, in namespaces of their own
     #[command(hide = true)]
     Plain(front_end::Args),
+    /// The scheduler and the expiry of monitoring data beside plain oned, in namespaces of their own
+    #[command(hide = true)]
+    Waits(front_end::Args),
     /// Clouds of growing size, in namespaces of their own
     #[command(hide = true)]
     Scale(front_end::Args),
@@ -87,6 +90,7 @@ fn main() -> ExitCode {
         Verb::Metrics(args) => measure::metrics::read(&args),
         Verb::Backups(args) => measure::backup::back_up(&args),
         Verb::Plain(args) => measure::plain::compare(&args),
+        Verb::Waits(args) => measure::waits::compare(&args),
         Verb::Scale(args) => measure::scale::grow(&args),
         Verb::Declared(args) => measure::declared::apply(&args),
     };

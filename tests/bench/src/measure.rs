@@ -10,6 +10,7 @@ use crate::machine;
 use crate::table::{Table, print};
 
 pub(crate) mod backup;
+mod cloud;
 pub(crate) mod declared;
 pub(crate) mod front_end;
 pub(crate) mod idle;
@@ -18,13 +19,15 @@ pub(crate) mod plain;
 mod probe;
 pub(crate) mod scale;
 pub(crate) mod start;
+pub(crate) mod waits;
 mod weight;
 
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 9] = [
+const MEASUREMENTS: [Measurement; 10] = [
     ("plain", plain::measure),
+    ("waits", waits::measure),
     ("scale", scale::measure),
     ("weight", weight::measure),
     ("start", start::measure),

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::io::Write as _;
 
+use crate::stats::{median, percentile};
+
 /// The same quantity of several programs.
 #[derive(Debug)]
 pub(crate) struct Table {
@@ -23,6 +25,13 @@ pub(crate) struct Line {
 }
 
 impl Line {
+    /// The median, with the spread as its remark.
+    pub(crate) fn of_sample(program: &str, sample: Option<&Vec<f64>>) -> Self {
+        let sample = sample.map(Vec::as_slice).unwrap_or_default();
+        let spread = format!("{:.2} to {:.2}", percentile(sample, 0), percentile(sample, 100));
+        Self::new(program, median(sample), spread)
+    }
+
     pub(crate) fn new(program: impl Into<String>, figure: f64, remark: impl Into<String>) -> Self {
         Self {
             program: program.into(),

@@ -1,5 +1,5 @@
-//! Clients that write and read through the Service, and record what they learn. The objects are users, whose attribute `VALUE` is a
-//! register.
+//! Clients that write and read through the Service, and record what they learn. The objects are users. Each has one register: an
+//! attribute, the password or a quota. The proxy's cache has the last two in different tables.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -55,6 +55,19 @@ struct Shared<S> {
 struct Object {
     id: String,
     calls: u32,
+}
+
+#[derive(Clone, Copy)]
+enum Register {
+    Attribute,
+    Password,
+    Quota,
+}
+
+impl Register {
+    fn of(id: &str) -> Self {
+        [Self::Attribute, Self::Password, Self::Quota][id.parse().unwrap_or(0_usize) % 3]
+    }
 }
 
 /// What a client knows after a call.
@@ -134,11 +147,12 @@ impl<S: Service> Shared<S> {
     }
 
     fn create(&self, client: usize, slot: usize) {
-        let (name, password, call) = (word(16), word(16), self.history.now());
+        let (name, call) = (word(16), self.history.now());
+        // This driver stores a password as it is given.
         let arguments = [
             Value::Text(&name),
-            Value::Text(&password),
-            Value::Text("core"),
+            Value::Text(CREATED),
+            Value::Text("public"),
             Value::Empty,
         ];
         let mut record = Record {
@@ -167,14 +181,20 @@ impl<S: Service> Shared<S> {
 
     /// Returns whether the client knows the outcome.
     fn write(&self, client: usize, object: String) -> bool {
-        let (value, call) = (word(8), self.history.now());
-        let attribute = format!("VALUE = \"{value}\"");
-        let arguments = [
-            Value::Int(object.parse().unwrap_or(-1)),
-            Value::Text(&attribute),
-            Value::Int(1),
-        ];
-        let outcome = self.ask("one.user.update", &arguments);
+        // oned prints a limit with six digits.
+        let (value, call) = (rand::random_range(1..1_000_000).to_string(), self.history.now());
+        let id = Value::Int(object.parse().unwrap_or(-1));
+        let outcome = match Register::of(&object) {
+            Register::Attribute => self.ask(
+                "one.user.update",
+                &[id, Value::Text(&format!("VALUE = {value}")), Value::Int(1)],
+            ),
+            Register::Password => self.ask("one.user.passwd", &[id, Value::Text(&value)]),
+            Register::Quota => self.ask(
+                "one.user.quota",
+                &[id, Value::Text(&format!("VM = [VMS = {value}]"))],
+            ),
+        };
         let answer = match &outcome {
             Outcome::NotDone => return true,
             Outcome::Done(_) => Some(self.history.now()),
@@ -273,8 +293,15 @@ fn id_of(user: &str) -> &str {
 }
 
 fn value_of(user: &str) -> String {
-    between(user, "<VALUE><![CDATA[", "]]>")
-        .unwrap_or(CREATED)
+    let (start, end) = match Register::of(id_of(user)) {
+        Register::Attribute => ("<VALUE>", "</VALUE>"),
+        Register::Password => ("<PASSWORD>", "</PASSWORD>"),
+        Register::Quota => ("<VMS>", "</VMS>"),
+    };
+    let value = between(user, start, end).unwrap_or(CREATED);
+    value
+        .trim_start_matches("<![CDATA[")
+        .trim_end_matches("]]>")
         .to_owned()
 }
 

@@ -211,8 +211,12 @@ impl Database {
     }
 
     fn signal(&self, signal: Signal) -> Result<()> {
-        let server = self.server.as_ref().context("MariaDB is not running")?;
-        process::signal(server.pid(), signal)
+        process::signal(self.pid()?, signal)
+    }
+
+    /// The process of the server.
+    pub fn pid(&self) -> Result<u32> {
+        Ok(self.server.as_ref().context("MariaDB is not running")?.pid())
     }
 
     /// The socket of the server. Its administrator is `root`, without a password.

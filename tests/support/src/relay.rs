@@ -1,5 +1,6 @@
 //! TCP relays, which put faults between a client and a real server.
 
+use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,6 +18,30 @@ pub fn join(client: TcpStream, server: TcpStream) -> Result<()> {
         thread::spawn(move || io::copy(&mut from, &mut to).and(to.shutdown(Shutdown::Both)));
     }
     Ok(())
+}
+
+/// An address that leads to `server` with this delay in each direction. It ends with the test's process.
+pub fn delayed(server: SocketAddr, delay: Duration) -> Result<SocketAddr> {
+    let listener = TcpListener::bind((server.ip(), 0))?;
+    let address = listener.local_addr()?;
+    let copy = move |mut from: TcpStream, mut to: TcpStream| -> io::Result<()> {
+        let mut buffer = vec![0; 1 << 16];
+        to.set_nodelay(true)?;
+        while let Ok(length @ 1..) = from.read(&mut buffer) {
+            wait::pause(delay);
+            to.write_all(&buffer[..length])?;
+        }
+        to.shutdown(Shutdown::Both)
+    };
+    thread::spawn(move || -> Result<()> {
+        loop {
+            let (client, server) = (listener.accept()?.0, TcpStream::connect(server)?);
+            for (from, to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
+                thread::spawn(move || copy(from, to));
+            }
+        }
+    });
+    Ok(address)
 }
 
 /// An address whose new connections can be dropped, as by a firewall, while the established ones live.

@@ -102,7 +102,7 @@ impl FrontEnd {
     pub(super) fn new(args: &Args) -> Result<Self> {
         let dir = args.work.join("inside");
         fs::create_dir_all(&dir)?;
-        namespaces::mount_memory(&dir, "size=10g,mode=755")?;
+        namespaces::mount_memory(&dir, "size=14g,mode=755")?;
         namespaces::loopback()?;
         let bed = TestBed::new(&args.rootfs.canonicalize()?, &dir, &args.work.join("mariadb"))?;
         bed.image.scale_time("1.0")?;

@@ -6,13 +6,14 @@ use anyhow::Result;
 use rustix::process::Signal;
 use support::container::Container;
 use support::opennebula::Value::{Empty, Text};
+use support::relay;
 use support::testbed::TestBed;
 use support::wait::pause;
 
 use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
 use crate::load::{self, CLIENTS};
-use crate::stats::{median, percentile};
+use crate::stats::median;
 use crate::table::{Line, Table, print};
 use crate::usage::{cpu_seconds, cpu_seconds_of_family, mebibytes_of_family};
 
@@ -25,6 +26,8 @@ const DRIVERS: &str = "OPENNEBULA_HYPERVISOR_DRIVERS";
 const PLAIN: (&str, &str) = ("plain oned", "plain");
 const DEFAULT: (&str, &str) = ("onepod", "default");
 const KVM: (&str, &str) = ("onepod, only KVM", "kvm");
+const PLAIN_FAR: (&str, &str) = (PLAIN.0, "plain-far");
+const DEFAULT_FAR: (&str, &str) = (DEFAULT.0, "default-far");
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     let Some(rootfs) = &bench.real_rootfs else {
@@ -32,11 +35,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         return Ok(Vec::new());
     };
     let figures = isolated("plain", rootfs, bench)?;
-    let line = |program: &str, name: &str| {
-        let sample = figures.get(name).map(Vec::as_slice).unwrap_or_default();
-        let spread = format!("{:.2} to {:.2}", percentile(sample, 0), percentile(sample, 100));
-        Line::new(program, median(sample), spread)
-    };
+    let line = |program: &str, name: &str| Line::of_sample(program, figures.get(name));
     let lines = |name: &str, setups: &[(&str, &str)]| {
         let of = |(program, setup): &(&str, &str)| line(program, &format!("{name}-{setup}"));
         setups.iter().map(of).collect()
@@ -50,8 +49,20 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         goal: goal.map(str::to_owned),
         lines,
     };
-    let calls = |method| {
-        format!("{CLIENTS} clients repeat `{method}`, on the same cores as oned and MariaDB; no TLS.")
+    let calls = |name: &str, method: &str, goal, is_far: bool| {
+        let (title, place, setups) = if is_far {
+            (
+                format!("{name} with a distant database"),
+                "A relay adds 1 ms to each statement.",
+                [PLAIN_FAR, DEFAULT_FAR],
+            )
+        } else {
+            (name.to_owned(), "", [PLAIN, DEFAULT])
+        };
+        let method = format!(
+            "{CLIENTS} clients repeat `{method}`, on the same cores as oned and MariaDB; no TLS. {place}"
+        );
+        table(&title, method.trim_end(), "1/s", Some(goal), lines(name, &setups))
     };
     let all = [PLAIN, DEFAULT, KVM];
     let start = "From runc's start to the first authenticated call that succeeds, with an existing database.";
@@ -71,20 +82,10 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         line("PID 1, for the proxy and the log", "onepod-default"),
     ];
     Ok(vec![
-        table(
-            "reads",
-            &calls("one.user.info"),
-            "1/s",
-            Some("≥ 0.95 ×"),
-            lines("reads", &[PLAIN, DEFAULT]),
-        ),
-        table(
-            "writes",
-            &calls("one.user.update"),
-            "1/s",
-            Some("≥ 0.95 ×"),
-            lines("writes", &[PLAIN, DEFAULT]),
-        ),
+        calls("reads", "one.user.info", "≥ 1.3 ×", false),
+        calls("writes", "one.user.update", "≥ 1.0 ×", false),
+        calls("reads", "one.user.info", "≥ 1.3 ×", true),
+        calls("writes", "one.user.update", "≥ 1.0 ×", true),
         table("processor time of a read", &statements, "ms", None, read),
         table(
             "time of a start",
@@ -139,6 +140,15 @@ pub(crate) fn compare(args: &Args) -> Result<()> {
             run(&mut front_end, setup, &users)?;
         }
     }
+    let server = format!("{}:3306", front_end.bed.database.address()).parse()?;
+    let distant = relay::delayed(server, Duration::from_micros(500))?;
+    front_end.bed.pod.set("DB_PORT", &distant.port().to_string());
+    for _ in 0..RUNS {
+        for (_, setup) in [DEFAULT_FAR, PLAIN_FAR] {
+            run(&mut front_end, setup, &users)?;
+        }
+    }
+    front_end.bed.pod.set("DB_PORT", "3306");
     fail_over(&mut front_end)
 }
 
@@ -148,7 +158,7 @@ fn run(front_end: &mut FrontEnd, setup: &str, users: &[i64]) -> Result<()> {
         .bed
         .pod
         .set(DRIVERS, if setup == KVM.1 { "kvm" } else { "" });
-    let is_plain = setup == PLAIN.1;
+    let is_plain = setup.starts_with(PLAIN.1);
     // A machine starts programs faster right after other work, so each start follows the same load and the same rest.
     pause(SETTLE_TIME);
     let (mut container, seconds) = if is_plain {

@@ -1,6 +1,6 @@
 //! Real OpenNebula with a hundredth, a tenth and all of the cloud that the vendor reports for one front-end.
 
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 use std::{fs, thread};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
@@ -12,32 +12,32 @@ use support::testbed::TestBed;
 use support::wait::until_every;
 
 use super::Bench;
+use super::cloud::{self, Cloud, VMS_PER_HOST};
 use super::front_end::{Args, FrontEnd, figure, isolated};
 use crate::stats::{median, percentile};
 use crate::table::{Line, Table, print};
-use crate::usage::{cost_of_process, cpu_seconds_of_family, mebibytes_of_family, peak_kb};
-
-mod cloud;
-
-use cloud::{Cloud, VMS_PER_HOST};
+use crate::usage::{cost_of_process, cpu_seconds, cpu_seconds_of_family, mebibytes_of_family, peak_kb};
 
 pub(crate) const VENDORS_VMS: u32 = 20_000;
 const TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Name of the figure, title, unit and method.
 #[rustfmt::skip]
-const TABLES: [(&str, &str, &str, &str); 14] = [
+const TABLES: [(&str, &str, &str, &str); 17] = [
     ("stored", "monitoring data that is stored in time", "%", "Hosts report each guest once in 30 s, by UDP; the rows at the end of this period."),
     ("cores", "processor time of the pod while hosts report", "cores", "Over the same period, with the calls of the next three tables; without MariaDB."),
+    ("server", "processor time of the database while hosts report", "cores", "Over the same period, with a full history: 12 hours, and 2 at the largest size."),
     ("call", "one.vm.info", "ms", "99 in 100 of 300 calls take less."),
     ("page", "the last page of the virtual machines", "ms", "200 of them, by `one.vmpool.info`; median of 5."),
     ("hosts", "the list of all hosts", "ms", "`one.hostpool.info`; median of 5."),
+    ("latest", "the latest monitoring data of all virtual machines", "ms", "`one.vmpool.monitoring` with a full history, as OneFlow calls it every 90 s; median of 5."),
     ("exporter", "a reading of the exporter", "s", "From a ready API to the first complete metrics."),
     ("memory", "memory of the pod", "MiB", "PSS of all processes, after these calls."),
     ("onepod", "memory of PID 1", "MiB", "Its largest resident set, with the exporter."),
     ("database", "the database without monitoring data", "MiB", "Tables and indexes."),
+    ("history", "the full monitoring history", "MiB", "With its indexes. Its rows were inserted in the order of their keys, so their pages are fuller than those of a real history."),
     ("row", "a virtual machine's row of monitoring data", "bytes", "With its indexes."),
-    ("backup", "a backup", "s", "`onepod backup now`, into a repository in memory."),
+    ("backup", "a backup", "s", "`onepod backup now`, into a repository in memory, without the monitoring history."),
     ("handover", "a planned handover", "s", "From SIGTERM to the standby's first write."),
     ("start", "a start", "s", "From runc's start to the first call that succeeds."),
     ("drill", "a drill", "s", "It restores the backup, runs `onedb fsck` and starts oned."),
@@ -87,9 +87,14 @@ pub(crate) fn grow(args: &Args) -> Result<()> {
     for vms in sizes(args.vms) {
         let record = |name: &str, value: f64| figure(&format!("{name}-{vms}"), value);
         cloud.grow(&front_end.bed, vms)?;
+        cloud.report()?;
+        // As in examples/large.yaml.
+        cloud::fill_history(&front_end.bed, if vms < VENDORS_VMS { 12 } else { 2 })?;
         monitor(&front_end.bed, &container, &cloud, vms, &record)?;
         database(&front_end.bed, &record)?;
         memory(&container, &record)?;
+        // The machine has no room for a drill's copy of it.
+        cloud::clear_history(&front_end.bed)?;
         record(
             "backup",
             seconds(|| container.exec(&[], &["onepod", "backup", "now"])?.success())?,
@@ -145,8 +150,11 @@ fn monitor(
     vms: u32,
     record: &impl Fn(&str, f64),
 ) -> Result<()> {
-    let rows = || cloud::count(bed, "vm_monitoring");
-    let (before, cpu) = (rows()?, cpu_seconds_of_family(container.pid()?));
+    let start = SystemTime::UNIX_EPOCH.elapsed()?.as_secs();
+    let (server, cpu) = (
+        cpu_seconds(bed.database.pid()?),
+        cpu_seconds_of_family(container.pid()?),
+    );
     thread::scope(|scope| {
         let hosts = scope.spawn(|| cloud.report());
         calls(bed, vms, record)?;
@@ -154,7 +162,14 @@ fn monitor(
     })?;
     let cpu = cpu_seconds_of_family(container.pid()?) - cpu;
     record("cores", cpu / cloud::PERIOD.as_secs_f64());
-    record("stored", f64::from(rows()? - before) / f64::from(vms) * 100.0);
+    record(
+        "server",
+        (cpu_seconds(bed.database.pid()?) - server) / cloud::PERIOD.as_secs_f64(),
+    );
+    let stored = cloud::count(bed, &format!("vm_monitoring WHERE last_poll >= {start}"))?;
+    record("stored", f64::from(stored) / f64::from(vms) * 100.0);
+    let latest = (0..5).map(|_| Ok(seconds(|| bed.call("one.vmpool.monitoring", &[Int(-2), Int(0)]))? * 1e3));
+    record("latest", median(&latest.collect::<Result<Vec<_>>>()?));
     Ok(())
 }
 
@@ -193,8 +208,7 @@ fn memory(container: &Container, record: &impl Fn(&str, f64)) -> Result<()> {
 
 fn database(bed: &TestBed, record: &impl Fn(&str, f64)) -> Result<()> {
     let value = |query: &str| -> Result<f64> {
-        let analyze =
-            "USE opennebula; ANALYZE TABLE vm_pool, history, host_pool, network_pool, vm_monitoring";
+        let analyze = "USE opennebula; ANALYZE TABLE vm_pool, history, host_pool, network_pool, vm_monitoring, host_monitoring";
         let output = bed.database.query(&format!("{analyze}; {query}"))?;
         Ok(output.lines().last().context("no result")?.parse()?)
     };
@@ -202,6 +216,10 @@ fn database(bed: &TestBed, record: &impl Fn(&str, f64)) -> Result<()> {
     record(
         "database",
         value(&format!("{size} NOT LIKE '%monitoring'"))? / 1024.0 / 1024.0,
+    );
+    record(
+        "history",
+        value(&format!("{size} LIKE '%monitoring'"))? / 1024.0 / 1024.0,
     );
     record(
         "row",

@@ -54,7 +54,7 @@ const VM: &str = "CPU = 1\nMEMORY = 1024\nDISK = [TYPE = fs, SIZE = 1, FORMAT = 
 pub(super) struct Cloud {
     hosts: u32,
     vms: u32,
-    datastore: i64,
+    pub(super) datastore: i64,
 }
 
 impl Cloud {
@@ -70,8 +70,8 @@ impl Cloud {
         })
     }
 
-    pub(super) fn grow(&mut self, bed: &TestBed, vms: u32) -> Result<()> {
-        let (session, hosts) = (bed.session(), vms.div_ceil(VMS_PER_HOST));
+    /// Adds monitored hosts until there are so many.
+    pub(super) fn add_hosts(&mut self, bed: &TestBed, hosts: u32) -> Result<()> {
         for host in self.hosts..hosts {
             let name = format!("host-{host}");
             bed.call(
@@ -79,6 +79,21 @@ impl Cloud {
                 &[Text(&name), Text("dummy"), Text("dummy"), Int(-1)],
             )?;
         }
+        // monitord learns of a host a moment after oned has answered.
+        pause(Duration::from_secs(1));
+        for host in self.hosts..hosts {
+            // By TCP, because these come all at once and none may be lost.
+            for (kind, text) in [("SYSTEM_HOST", SYSTEM), ("BEACON_HOST", "1")] {
+                TcpStream::connect(MONITORD)?.write_all(message(kind, host, text)?.as_bytes())?;
+            }
+        }
+        self.hosts = hosts;
+        wait_for(bed, "host_pool WHERE state = 2", hosts)
+    }
+
+    pub(super) fn grow(&mut self, bed: &TestBed, vms: u32) -> Result<()> {
+        let session = bed.session();
+        self.add_hosts(bed, vms.div_ceil(VMS_PER_HOST))?;
         for network in self.vms.div_ceil(250)..vms.div_ceil(250) {
             let template = format!(
                 "NAME = net-{network}\nVN_MAD = dummy\nBRIDGE = br0\nAR = [TYPE = IP4, IP = 10.{network}.0.1, SIZE = 250]"
@@ -90,14 +105,6 @@ impl Cloud {
             "network_pool WHERE body RLIKE '<STATE>[^0-9]*1'",
             vms.div_ceil(250),
         )?;
-        for host in self.hosts..hosts {
-            // By TCP, because these come all at once and none may be lost.
-            for (kind, text) in [("SYSTEM_HOST", SYSTEM), ("BEACON_HOST", "1")] {
-                TcpStream::connect(MONITORD)?.write_all(message(kind, host, text)?.as_bytes())?;
-            }
-        }
-        wait_for(bed, "host_pool WHERE state = 2", hosts)?;
-        self.hosts = hosts;
         while self.vms < vms {
             let end = vms.min(self.vms + BATCH);
             load::each_client(|client| {
@@ -159,6 +166,36 @@ fn message(kind: &str, host: u32, text: &str) -> Result<String> {
     Ok(format!("{kind} SUCCESS {host} {} {payload}", now.as_secs()))
 }
 
+/// Repeats each row of the monitoring history for every period of the hours before it.
+pub(super) fn fill_history(bed: &TestBed, hours: u32) -> Result<()> {
+    const OBJECTS_AT_ONCE: u32 = 100;
+    for (table, id, time, period) in [
+        ("vm_monitoring", "vmid", "last_poll", 30),
+        ("host_monitoring", "hid", "last_mon_time", 120),
+    ] {
+        let objects: u32 = bed
+            .database
+            .query(&format!("SELECT MAX({id}) + 1 FROM opennebula.{table}"))?
+            .trim()
+            .parse()?;
+        let periods = hours * 3600 / period - 1;
+        for first in (0..objects).step_by(OBJECTS_AT_ONCE as usize) {
+            bed.database.query(&format!(
+                "USE opennebula; INSERT IGNORE INTO {table} SELECT {id}, {time} - seq * {period}, body FROM {table} \
+                 STRAIGHT_JOIN seq_{periods}_to_1 WHERE {id} >= {first} AND {id} < {first} + {OBJECTS_AT_ONCE}"
+            ))?;
+        }
+        print(&format!("  {table} has {} rows", count(bed, table)?));
+    }
+    Ok(())
+}
+
+pub(super) fn clear_history(bed: &TestBed) -> Result<()> {
+    bed.database
+        .query("USE opennebula; TRUNCATE vm_monitoring; TRUNCATE host_monitoring")
+        .map(drop)
+}
+
 pub(super) fn count(bed: &TestBed, rows: &str) -> Result<u32> {
     let count = bed
         .database
@@ -166,7 +203,7 @@ pub(super) fn count(bed: &TestBed, rows: &str) -> Result<u32> {
     Ok(count.trim().parse()?)
 }
 
-fn wait_for(bed: &TestBed, rows: &str, expected: u32) -> Result<()> {
+pub(super) fn wait_for(bed: &TestBed, rows: &str, expected: u32) -> Result<()> {
     until_every(Duration::from_millis(250), rows, TIMEOUT, || {
         let found = count(bed, rows).map_err(|error| GiveUp(error.to_string()))?;
         ensure!(found >= expected, "{found} of {expected}");

@@ -1,0 +1,173 @@
+//! What users and the database wait for, beside oned with the packages' defaults: the scheduler, and the expiry of monitoring data.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+use rustix::process::Signal;
+use support::container::Container;
+use support::opennebula::Value::{Bool, Int, Text};
+use support::testbed::TestBed;
+use support::wait::{pause, until_every};
+
+use super::Bench;
+use super::cloud::{self, Cloud};
+use super::front_end::{Args, FrontEnd, figure, isolated};
+use crate::table::{Line, Table, print};
+use crate::usage::cpu_seconds;
+
+const RUNS: u32 = 3;
+const HOSTS: u32 = 20;
+const BURST: u32 = 200;
+
+/// monitord's `MANAGER_TIMER`.
+const EXPIRY_PERIOD: Duration = Duration::from_secs(15);
+
+const PLAIN: &str = "plain";
+const SETUPS: [(&str, &str); 2] = [("plain oned", PLAIN), ("onepod", "onepod")];
+
+/// Name of the figure, title, unit, goal and method.
+#[rustfmt::skip]
+const TABLES: [(&str, &str, &str, &str, &str); 4] = [
+    ("one", "a new virtual machine", "s", "≤ 0.1 ×", "From `one.vm.allocate` to RUNNING."),
+    ("burst", "200 new virtual machines", "s", "≤ 1 ×", "From the first call until all run, on 20 hosts."),
+    ("host", "a pending virtual machine whose host becomes ready", "s", "≤ 5 s", "The host is enabled 0, 1.5 and 3 s after the scheduler has found none; until RUNNING."),
+    ("expiry", "an idle database with a monitoring history", "ms/s", "≤ 0.1 ×", "MariaDB's processor time, with 12 hours of 333 virtual machines: 480,000 rows."),
+];
+
+pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
+    let Some(rootfs) = &bench.real_rootfs else {
+        print("bench: skips the scheduler and the expiry, which need ONE_REPOSITORY");
+        return Ok(Vec::new());
+    };
+    let figures = isolated("waits", rootfs, bench)?;
+    let table = |(name, title, unit, goal, method): (&str, &str, &'static str, &str, &str)| Table {
+        title: format!("Beside plain oned: {title}"),
+        method: format!(
+            "Real OpenNebula with dummy drivers; plain oned has the packages' defaults; median of {RUNS}. {method}"
+        ),
+        unit,
+        goal: Some(goal.to_owned()),
+        lines: SETUPS
+            .map(|(program, setup)| Line::of_sample(program, figures.get(&format!("{name}-{setup}"))))
+            .into(),
+    };
+    Ok(TABLES.map(table).into())
+}
+
+/// Runs in the namespaces, and records figures.
+pub(crate) fn compare(args: &Args) -> Result<()> {
+    let mut front_end = FrontEnd::new(args)?;
+    let packaged = cloud::CONFIGURATION.replace(
+        "oned:\n",
+        "oned:\n  SCHED_MAX_WND_LENGTH: 7\n  SCHED_RETRY_TIME: 60\n",
+    );
+    front_end.bed.image.write("etc/plain.yaml", &packaged, 0o644)?;
+    front_end
+        .bed
+        .image
+        .write("etc/onepod.yaml", cloud::CONFIGURATION, 0o644)?;
+    let datastore = with(&mut front_end, "onepod", |bed| {
+        let mut cloud = Cloud::new(bed)?;
+        cloud.add_hosts(bed, HOSTS)?;
+        cloud::wait_for(
+            bed,
+            "datastore_pool WHERE oid = 100 AND body NOT LIKE '%<TOTAL_MB>0<%'",
+            1,
+        )?;
+        Ok(cloud.datastore)
+    })?;
+    let template = format!("CPU = 0.1\nMEMORY = 64\nSCHED_DS_REQUIREMENTS = \"ID = {datastore}\"\n");
+    for run in 0..RUNS {
+        for (_, setup) in SETUPS {
+            with(&mut front_end, setup, |bed| schedule(bed, setup, &template, run))?;
+        }
+    }
+    let rows = "INSERT INTO opennebula.vm_monitoring SELECT seq DIV 1440, UNIX_TIMESTAMP() - (1439 - seq MOD 1440) * 30, \
+                CONCAT('<MONITORING><X>', REPEAT('x', 700), '</X></MONITORING>') FROM opennebula.seq_0_to_479999";
+    front_end.bed.database.query(rows)?;
+    with(&mut front_end, "onepod", |bed| expire(bed, "onepod"))?;
+    let tables =
+        ["vm", "host"].map(|kind| format!("DROP INDEX onepod_expiry ON opennebula.{kind}_monitoring;"));
+    front_end.bed.database.query(&tables.concat())?;
+    with(&mut front_end, PLAIN, |bed| expire(bed, PLAIN))
+}
+
+/// Does `work` while plain oned or the front-end runs.
+fn with<T>(front_end: &mut FrontEnd, setup: &str, work: impl FnOnce(&TestBed) -> Result<T>) -> Result<T> {
+    front_end
+        .bed
+        .pod
+        .set("ONEPOD_CONFIG", &format!("/etc/{setup}.yaml"));
+    let mut container: Container = if setup == PLAIN {
+        front_end.start_plain()?.0
+    } else {
+        front_end.bed.pod.replace_empty_dirs()?;
+        let (mut container, _) = front_end.start()?;
+        container.wait_started()?;
+        container
+    };
+    let result = work(&front_end.bed)?;
+    container.signal(if setup == PLAIN {
+        Signal::KILL
+    } else {
+        Signal::TERM
+    })?;
+    container.wait()?;
+    Ok(result)
+}
+
+fn schedule(bed: &TestBed, setup: &str, template: &str, run: u32) -> Result<()> {
+    /// The operation of `one.vm.recover`.
+    const DELETE: i64 = 3;
+    const RUNNING: &str = "<LCM_STATE>3<";
+    let allocate = |template: &str| -> Result<i64> {
+        Ok(bed
+            .call("one.vm.allocate", &[Text(template), Bool(false)])?
+            .parse()?)
+    };
+    let wait_for = |id: i64, text: &str| {
+        until_every(Duration::from_millis(20), text, Duration::from_mins(3), || {
+            ensure!(bed.call("one.vm.info", &[Int(id)])?.contains(text));
+            Ok(())
+        })
+    };
+    let time = |name: &str, work: &dyn Fn() -> Result<()>| {
+        let start = Instant::now();
+        work().map(|()| figure(&format!("{name}-{setup}"), start.elapsed().as_secs_f64()))
+    };
+    time("one", &|| wait_for(allocate(template)?, RUNNING))?;
+
+    bed.call("one.host.status", &[Int(0), Int(1)])?;
+    let pending = allocate(&format!("{template}SCHED_REQUIREMENTS = \"ID = 0\""))?;
+    wait_for(pending, "SCHED_MESSAGE")?;
+    pause(Duration::from_millis(1500) * run);
+    time("host", &|| {
+        bed.call("one.host.status", &[Int(0), Int(0)])?;
+        wait_for(pending, RUNNING)
+    })?;
+
+    let running = "vm_pool WHERE state = 3 AND lcm_state = 3";
+    let before = cloud::count(bed, running)?;
+    time("burst", &|| {
+        (0..BURST).try_for_each(|_| allocate(template).map(drop))?;
+        cloud::wait_for(bed, running, before + BURST)
+    })?;
+    // Each run has as few virtual machines as the first.
+    (pending - 1..=pending + i64::from(BURST))
+        .try_for_each(|id| bed.call("one.vm.recover", &[Int(id), Int(DELETE)]).map(drop))
+}
+
+fn expire(bed: &TestBed, setup: &str) -> Result<()> {
+    // The first period has the start, and the rows that have expired since they were inserted.
+    pause(EXPIRY_PERIOD);
+    for _ in 0..RUNS {
+        let before = cpu_seconds(bed.database.pid()?);
+        pause(EXPIRY_PERIOD);
+        let seconds = cpu_seconds(bed.database.pid()?) - before;
+        figure(
+            &format!("expiry-{setup}"),
+            seconds * 1e3 / EXPIRY_PERIOD.as_secs_f64(),
+        );
+    }
+    Ok(())
+}
