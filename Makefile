@@ -9,7 +9,7 @@ help:
 	@echo "make test         the same with the integration tests; installs its tools, and needs no root and no cluster"
 	@echo "make test-system  faults, image contract, Docker and the scenarios on a cluster; needs root, Go and micromamba"
 	@echo "make test-all     both, and all release lines, reproducibility, a rehearsed release and series of failovers"
-	@echo "make bench        compares onepod with other supervisors, and with ONE_REPOSITORY with plain oned; needs an idle machine"
+	@echo "make bench        measures onepod, and with ONE_REPOSITORY compares it with plain oned; needs an idle machine"
 
 XTASK = $@
 test: XTASK = test --scope quick

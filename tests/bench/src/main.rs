@@ -11,6 +11,7 @@ mod fake_oned;
 mod load;
 mod machine;
 mod measure;
+mod plot;
 mod process;
 mod stats;
 mod table;
@@ -74,7 +75,7 @@ pub(crate) struct Run {
     /// A Python with the packages of tests/bench/exporter/requirements.txt, for the peer of the metrics
     #[arg(long)]
     python: Option<PathBuf>,
-    /// Also writes the tables of a whole run to this file
+    /// Also writes the tables of a whole run to this file, and a plot beside it
     #[arg(long)]
     report: Option<PathBuf>,
     /// Only measurements whose name contains one of these words, separated by commas
@@ -104,9 +105,14 @@ fn main() -> ExitCode {
 }
 
 fn measure(run: &Run) -> anyhow::Result<()> {
-    let text = measure::all(run)?;
-    if let Some(path) = run.report.as_ref().filter(|_| run.only.is_none()) {
-        std::fs::write(path, text).with_context(|| path.display().to_string())?;
+    let tables = measure::all(run)?;
+    if let Some(page) = run.report.as_ref().filter(|_| run.only.is_none()) {
+        for (path, text) in [
+            (page, measure::page(run, &tables)),
+            (&page.with_extension("svg"), plot::svg(&tables)),
+        ] {
+            std::fs::write(path, text).with_context(|| path.display().to_string())?;
+        }
     }
     Ok(())
 }

@@ -1,6 +1,5 @@
 //! The measurements in their order, and the page with their tables. One file per measurement.
 
-use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
@@ -59,8 +58,7 @@ impl Bench {
     }
 }
 
-/// Returns the page.
-pub(crate) fn all(run: &Run) -> Result<String> {
+pub(crate) fn all(run: &Run) -> Result<Vec<Table>> {
     let onepod = run
         .onepod
         .canonicalize()
@@ -73,7 +71,7 @@ pub(crate) fn all(run: &Run) -> Result<String> {
         vms: run.vms,
         python: run.python.clone(),
     };
-    let mut sections = Vec::new();
+    let mut all = Vec::new();
     // The page starts with the longest ones. They run last, so that a failure of another one shows early.
     for (name, measure) in MEASUREMENTS.into_iter().rev() {
         if run
@@ -84,14 +82,19 @@ pub(crate) fn all(run: &Run) -> Result<String> {
             continue;
         }
         print(&format!("bench: {name}"));
-        let mut section = String::new();
-        for table in measure(&bench).with_context(|| name.to_owned())? {
-            write!(section, "\n{table}")?;
-        }
-        print(&section);
-        sections.insert(0, section);
+        let tables = measure(&bench).with_context(|| name.to_owned())?;
+        print(&as_text(&tables));
+        all.splice(..0, tables);
     }
-    Ok(introduction(run) + &sections.concat())
+    Ok(all)
+}
+
+pub(crate) fn page(run: &Run, tables: &[Table]) -> String {
+    introduction(run) + &as_text(tables)
+}
+
+fn as_text(tables: &[Table]) -> String {
+    tables.iter().map(|table| format!("\n{table}")).collect()
 }
 
 fn introduction(run: &Run) -> String {

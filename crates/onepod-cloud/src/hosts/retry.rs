@@ -113,8 +113,8 @@ impl Waiting {
             MAX_INTERVAL
         };
         self.due = now + wait.min(MAX_INTERVAL);
-        // In its first state, a host may be in the middle of an attempt that will succeed.
-        has_joined && (state == HostState::Error || self.logins > 1)
+        // In its first state, a host may be in the middle of an attempt that will succeed. That attempt gets half a minute.
+        has_joined && (state == HostState::Error || self.logins > 2)
     }
 }
 

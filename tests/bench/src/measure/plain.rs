@@ -13,6 +13,7 @@ use support::wait::pause;
 use super::Bench;
 use super::front_end::{Args, FrontEnd, figure, isolated};
 use crate::load::{self, CLIENTS};
+use crate::plot::PREFIX;
 use crate::stats::median;
 use crate::table::{Line, Table, print};
 use crate::usage::{cpu_seconds, cpu_seconds_of_family, mebibytes_of_family};
@@ -41,7 +42,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         setups.iter().map(of).collect()
     };
     let table = |title: &str, method: &str, unit, goal: Option<&str>, lines| Table {
-        title: format!("Beside plain oned: {title}"),
+        title: format!("{PREFIX}{title}"),
         method: format!(
             "Real OpenNebula, with all services under onepod; median of {RUNS} runs in turn. {method}"
         ),

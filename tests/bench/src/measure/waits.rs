@@ -12,6 +12,7 @@ use support::wait::{pause, until_every};
 use super::Bench;
 use super::cloud::{self, Cloud};
 use super::front_end::{Args, FrontEnd, figure, isolated};
+use crate::plot::PREFIX;
 use crate::table::{Line, Table, print};
 use crate::usage::cpu_seconds;
 
@@ -41,7 +42,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     };
     let figures = isolated("waits", rootfs, bench)?;
     let table = |(name, title, unit, goal, method): (&str, &str, &'static str, &str, &str)| Table {
-        title: format!("Beside plain oned: {title}"),
+        title: format!("{PREFIX}{title}"),
         method: format!(
             "Real OpenNebula with dummy drivers; plain oned has the packages' defaults; median of {RUNS}. {method}"
         ),

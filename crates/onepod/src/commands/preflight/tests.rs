@@ -71,7 +71,7 @@ async fn only_a_lowered_memory_limit_is_judged() {
 
 #[test]
 fn a_trial_requests_the_growth_and_never_mounts_the_data() {
-    let new = spec(&json!({"requests": {"cpu": 2, "memory": "1Gi"}}));
+    let new = spec(&json!({"requests": {"cpu": 2, "memory": "1Gi", "ephemeral-storage": 0}}));
     let replacement = replacement(&json!({"requests": {"cpu": "500m", "memory": "2Gi"}}));
     for (place, starts, cpu) in [(Place::SameNode, false, "1.500"), (Place::AnyNode, true, "2.000")] {
         let trial = TrialPod {
@@ -85,6 +85,7 @@ fn a_trial_requests_the_growth_and_never_mounts_the_data() {
         }
         .spec();
         assert_eq!(trial["containers"][0]["resources"]["requests"]["cpu"], cpu);
+        assert!(trial["containers"][0]["resources"]["limits"]["ephemeral-storage"].is_null());
         assert_eq!(
             trial["affinity"].to_string().contains("metadata.name"),
             place == Place::SameNode

@@ -182,6 +182,8 @@ impl TrialPod<'_> {
                 };
             }
         }
+        // The kubelet evicts a pod whose logs exceed a limit of 0.
+        limits.remove("ephemeral-storage");
         container["resources"] = json!({"requests": requests, "limits": limits});
         container
     }
