@@ -15,7 +15,7 @@ use onepod_os::process::tool::{self, Ended, Tool, Tools};
 use onepod_settings::auth;
 use tokio::time::Instant;
 
-use super::{API_TIMEOUT, Host, HostName, HostState, register, registered};
+use super::{API_TIMEOUT, Host, HostName, HostState, register, registered, sync};
 
 /// Between two logins. OpenSSH blocks a client whose logins fail more often than every 5 s (`PerSourcePenalties`).
 const INTERVAL: Duration = Duration::from_secs(6);
@@ -96,7 +96,7 @@ impl Retry {
             let waiting = self.hosts.get_mut(&host.id);
             if waiting.is_some_and(|waiting| waiting.needs_restart(has_joined, host.state, now)) {
                 self.may_be_interrupted = true;
-                restart(&client, host, paths).await?;
+                restart(&client, host, paths, tools).await?;
             }
         }
         Ok(self.hosts.len() < before)
@@ -139,8 +139,10 @@ async fn has_joined(host: &Host, tools: &Tools) -> bool {
     host.driver_name != "dummy" && tool::run(tools, ssh).await.and_then(Ended::success).is_ok()
 }
 
-async fn restart(client: &Client, host: &Host, paths: &Paths) -> Result<(), RetryError> {
-    // An operator may have disabled the host during the login.
+async fn restart(client: &Client, host: &Host, paths: &Paths, tools: &Tools) -> Result<(), RetryError> {
+    // After a failed copy, monitord's own attempt fails too, and reports the cause.
+    let _ = sync::copy_remotes(&host.name.parse()?, paths, tools).await;
+    // An operator may have disabled the host meanwhile.
     let hosts = registered(client).await?;
     if hosts
         .iter()

@@ -135,7 +135,7 @@ impl HostSync {
 
     async fn update(&self, host: &Host, directory: &str) -> Result<(), SyncError> {
         let name: HostName = host.name.parse()?;
-        self.rsync(&name, directory).await?;
+        rsync(&name, directory, &self.paths, &self.tools).await?;
         let script = with_variables(
             include_str!("sync/stop-old-clients.sh"),
             &[("directory", directory), ("id", &host.id.to_string())],
@@ -146,31 +146,37 @@ impl HostSync {
         ssh.stdin = Some(as_input(&script)?);
         Ok(tool::run(&self.tools, ssh).await?.success()?)
     }
+}
 
-    /// The same copy as that of `onehost sync --force` (`HostSyncManager.rb`), which refuses to run in group 0, as on `OpenShift`.
-    async fn rsync(&self, name: &HostName, directory: &str) -> Result<(), SyncError> {
-        let (source, target) = (
-            format!("{}/", self.paths.remotes().display()),
-            format!("{name}:{directory}/"),
-        );
-        let mut rsync = Tool::new("rsync", "/usr/bin/rsync", COPY_TIMEOUT);
-        let ssh = &format!("--rsh=ssh {}", SSH_OPTIONS.join(" "));
-        let create = with_variables(
-            "--rsync-path=# VARIABLES\nmkdir -p -- \"$directory\" && rsync",
-            &[("directory", directory)],
-        );
-        rsync.arguments = [
-            "--archive",
-            "--copy-links",
-            "--compress",
-            "--delete",
-            ssh,
-            &create,
-            &source,
-            &target,
-        ]
-        .map(Into::into)
-        .into();
-        Ok(tool::run(&self.tools, rsync).await?.success()?)
-    }
+/// Must precede [`super::register::restart_monitoring`] for a host that may have no remotes yet. Otherwise the driver's stop finds no
+/// script there, and replaces the remotes while the start runs them. The host then stays in its first state for five minutes (seen with 7.4.0).
+pub async fn copy_remotes(name: &HostName, paths: &Paths, tools: &Tools) -> Result<(), SyncError> {
+    rsync(name, Directories::read(paths)?.drivers(), paths, tools).await
+}
+
+/// The same copy as that of `onehost sync --force` (`HostSyncManager.rb`), which refuses to run in group 0, as on `OpenShift`.
+async fn rsync(name: &HostName, directory: &str, paths: &Paths, tools: &Tools) -> Result<(), SyncError> {
+    let (source, target) = (
+        format!("{}/", paths.remotes().display()),
+        format!("{name}:{directory}/"),
+    );
+    let mut rsync = Tool::new("rsync", "/usr/bin/rsync", COPY_TIMEOUT);
+    let ssh = &format!("--rsh=ssh {}", SSH_OPTIONS.join(" "));
+    let create = with_variables(
+        "--rsync-path=# VARIABLES\nmkdir -p -- \"$directory\" && rsync",
+        &[("directory", directory)],
+    );
+    rsync.arguments = [
+        "--archive",
+        "--copy-links",
+        "--compress",
+        "--delete",
+        ssh,
+        &create,
+        &source,
+        &target,
+    ]
+    .map(Into::into)
+    .into();
+    Ok(tool::run(tools, rsync).await?.success()?)
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use onepod_cloud::hosts::check::{Check, Outcome, Target};
 use onepod_cloud::hosts::register::{self, RegisterError};
-use onepod_cloud::hosts::{Host, HostName, HostState, NO_ADDRESS};
+use onepod_cloud::hosts::{Host, HostName, HostState, NO_ADDRESS, sync};
 use onepod_os::format;
 use onepod_os::paths::Paths;
 
@@ -80,9 +80,12 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
                 return Ok(ExitCode::SUCCESS);
             }
             // A host whose probes fail can also stay in its first state.
-            HostState::Init | HostState::Error => register::restart_monitoring(client, host.id)
-                .await
-                .map(|()| host.id)?,
+            HostState::Init | HostState::Error => {
+                // After a failed copy, monitord's own attempt fails too, and reports the cause.
+                let _ = sync::copy_remotes(name, paths, &cloud.command.tools).await;
+                register::restart_monitoring(client, host.id).await?;
+                host.id
+            }
         },
     };
     print(&format!(
