@@ -31,3 +31,6 @@ end
 
 $LOAD_PATH.reject! { |directory| File.identical?(directory, __dir__) }
 require 'rubygems'
+
+# Ruby sets the name of the program only after it has loaded this file.
+require '/usr/share/onepod/scheduler_input' if File.binread('/proc/self/cmdline').include?("/mads/one_sched.rb\0")

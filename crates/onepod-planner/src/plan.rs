@@ -186,6 +186,7 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             None => create::plan(&mut draft),
         }
         draft.refuse_unknown_ids();
+        draft.refuse_unknown_limits();
         problems.append(&mut draft.problems);
         plan.deleted.append(&mut draft.deleted);
         if !declared.is_absent {

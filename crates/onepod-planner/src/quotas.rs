@@ -3,7 +3,7 @@
 use crate::Kind;
 use crate::attributes::{Attributes, Item, Vector, get};
 
-const ATTRIBUTES: [&str; 4] = ["VM_QUOTA", "DATASTORE_QUOTA", "NETWORK_QUOTA", "IMAGE_QUOTA"];
+pub(crate) const ATTRIBUTES: [&str; 4] = ["VM_QUOTA", "DATASTORE_QUOTA", "NETWORK_QUOTA", "IMAGE_QUOTA"];
 
 /// oned has a quota for each set of clusters beside `VM_QUOTA`. These cannot be declared.
 pub(crate) const OF_CLUSTERS: &str = "CLUSTER_QUOTA";
@@ -20,6 +20,15 @@ pub(crate) fn keys(attribute: &str) -> Option<&'static [&'static str]> {
         "IMAGE_QUOTA" => Some(&["RVMS"]),
         _ => None,
     }
+}
+
+/// The limits of `VM_QUOTA` (7.4.0, `QuotaVirtualMachine::VM_METRICS`). `added` are the values of `QUOTA_VM_ATTRIBUTE`.
+pub(crate) fn keys_of_vms(added: &[String]) -> Vec<String> {
+    let counted = ["VMS", "CPU", "MEMORY", "PCI_DEV", "PCI_NIC"]
+        .into_iter()
+        .chain(added.iter().map(String::as_str));
+    let counted = counted.flat_map(|key| [key.to_owned(), format!("RUNNING_{key}")]);
+    counted.chain(["SYSTEM_DISK_SIZE".to_owned()]).collect()
 }
 
 /// Whether a limit counts objects or megabytes. oned cuts off the fraction of such a limit.

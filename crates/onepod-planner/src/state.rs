@@ -45,6 +45,8 @@ pub struct State {
     last: Option<(Kind, i32)>,
     /// Whether users or groups without a quota of their own have limits.
     pub(crate) has_default_quotas: bool,
+    /// The values of `QUOTA_VM_ATTRIBUTE` in oned's configuration.
+    pub(crate) quota_attributes: Vec<String>,
     /// The id of this zone, which must be set before a VDC is added.
     pub zone: i32,
     /// See [`crate::Plan::declared`].
@@ -86,10 +88,14 @@ pub(crate) struct App {
 }
 
 impl State {
-    /// Adds a child of a pool's document, and ignores those that are not needed. VDCs must come before groups.
+    /// Adds a child of a pool's document or of oned's configuration, and ignores those that are not needed. VDCs must come before groups.
     pub fn add(&mut self, element: &Element) {
         let has_limits = element.children.iter().any(|quota| !quota.children.is_empty());
         self.has_default_quotas |= element.name.starts_with("DEFAULT_") && has_limits;
+        if element.name == "QUOTA_VM_ATTRIBUTE" {
+            self.quota_attributes
+                .push(element.text.trim().to_ascii_uppercase());
+        }
         let Some(id) = number(element, "ID") else {
             return;
         };

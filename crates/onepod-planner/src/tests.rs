@@ -180,8 +180,13 @@ fn aliases_and_lists_keep_their_meaning() {
 
 #[test]
 fn what_contradicts_the_cloud_is_refused() {
-    let state = state("<CLUSTER><ID>1</ID><NAME>old</NAME></CLUSTER>");
+    let state =
+        state("<CLUSTER><ID>1</ID><NAME>old</NAME></CLUSTER><QUOTA_VM_ATTRIBUTE>VCPU</QUOTA_VM_ATTRIBUTE>");
     for (cloud, path) in [
+        (
+            "{groups: {g: {VM_QUOTA: {MEMROY: 1, VCPU: 1}}}}",
+            "cloud.groups.g.VM_QUOTA.MEMROY",
+        ),
         (
             "{clusters: {default: {renamedFrom: old}}}",
             "cloud.clusters.default.renamedFrom",
@@ -200,7 +205,10 @@ fn what_contradicts_the_cloud_is_refused() {
             &state,
             Options::default(),
         );
-        assert!(result.is_err_and(|error| error.0[0].path == path), "{cloud}");
+        assert!(
+            result.is_err_and(|error| error.0.len() == 1 && error.0[0].path == path),
+            "{cloud}"
+        );
     }
 }
 

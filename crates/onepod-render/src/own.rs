@@ -1,6 +1,8 @@
 //! The values that onepod's own settings give to OpenNebula's files: the database, the names and addresses of the front-end,
 //! logs that the supervisor can follow, and a scheduler that does not wait.
 
+use std::env;
+
 use oned_conf::Document;
 use onepod_settings::overrides::Override;
 use onepod_settings::vendor::File;
@@ -114,7 +116,9 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
 /// The packages let a new virtual machine wait up to 15 s for six others, and one that does not fit a minute for its next attempt.
 /// oned looks at the time only every 5 s. A file with other values than the packages' keeps its own.
 fn scheduler(settings: &Settings, text: &str) -> Vec<Edit> {
-    let Ok(file) = Document::parse(text) else {
+    // More requests to the scheduler make a deadlock of oned more likely, which image/scheduler_input.rb prevents.
+    let lacks_buffer = env::var("RUBYLIB").is_ok_and(|path| !path.contains("/usr/share/onepod/ruby"));
+    let (Ok(file), false) = (Document::parse(text), lacks_buffer) else {
         return Vec::new();
     };
     let mut given = settings

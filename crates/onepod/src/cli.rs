@@ -321,6 +321,9 @@ Exit codes:
 Examples:
   onepod preflight release.json --installed /run/preflight/installed")]
     Preflight(preflight::Args),
+    /// Occupy the ports of the front-end in a trial pod
+    #[command(hide = true)]
+    StandIn { ports: Vec<u16> },
     /// Create missing Secrets and keys (the chart's Job)
     #[command(after_help = "\
 Requires a service account that may read and write Secrets. With ONEPOD_RESTORE_SNAPSHOT it checks that request first. Existing
@@ -452,6 +455,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Cloud { command } => block_on(cloud::run(command, &paths)),
         Command::SshKey(args) => ssh_key::run(&args, &paths),
         Command::Preflight(args) => block_on(preflight::run(&args, &paths)),
+        Command::StandIn { ports } => block_on(preflight::stand_in::run(&ports)),
         Command::Secrets(args) => block_on(secrets::run(args, &paths)),
         Command::Discover(args) => block_on(discover::run(args)),
         Command::Route(args) => block_on(route::run(args)),

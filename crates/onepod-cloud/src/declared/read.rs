@@ -62,8 +62,9 @@ pub(super) async fn state(
 async fn pools(client: &Client, zone: &Zone) -> Result<State, Error> {
     let mut state = State::default();
     state.zone = zone.id;
-    let acls = client.elements("one.acl.info", &[], |acl| state.add(&acl));
-    acls.await?;
+    for method in ["one.system.config", "one.acl.info"] {
+        client.elements(method, &[], |child| state.add(&child)).await?;
+    }
     for kind in Kind::IN_ORDER {
         let filter = if kind.is_named_by_owner() { &ALL[..] } else { &[] };
         client

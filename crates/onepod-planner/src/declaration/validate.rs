@@ -282,13 +282,23 @@ fn of_access(kind: Kind, declared: &Declared) -> Vec<Finding> {
     for (path, text) in declared.texts() {
         let name = path.split(['[', '.']).next().unwrap_or_default();
         let key = path.rsplit('.').next();
+        // oned would store it as an attribute like any other, and limit nothing.
+        if let Some(meant) =
+            nearest_of(name, quotas::ATTRIBUTES).filter(|meant| *meant != name && name != path)
+        {
+            add(
+                quotas::is_quota(kind, meant) && !text.is_empty(),
+                &path,
+                &format!("is no quota: did you mean {meant}?"),
+            );
+        }
         if quotas::is_quota(kind, name) && key != Some("ID") && !text.is_empty() {
             let limit = text.parse().unwrap_or(f64::NAN);
             let is_limit = limit >= 0.0 && limit.is_finite() || text == "-1" || text == "-2";
             add(
                 !is_limit || name == path,
                 &path,
-                "must be a limit such as {VMS: 4}: a number, or -2 for none",
+                "must be a limit such as {VMS: 4}: a number, with sizes in MiB, or -2 for none",
             );
             add(
                 is_limit && limit.fract() > 0.0 && key.is_some_and(quotas::is_count),
@@ -345,7 +355,7 @@ fn of_access(kind: Kind, declared: &Declared) -> Vec<Finding> {
                 add(
                     !is_valid,
                     &path("RANGE"),
-                    "must have up to 15 ports of TCP or UDP, such as \"22,8000:8080\"",
+                    "must have up to 15 ports of TCP or UDP without blanks, such as \"22,8000:8080\"",
                 );
             }
         }

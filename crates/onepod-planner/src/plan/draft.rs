@@ -217,6 +217,24 @@ impl<'a> Draft<'a> {
         }
     }
 
+    /// Refuses a limit that oned would accept and drop.
+    pub(super) fn refuse_unknown_limits(&mut self) {
+        for Difference { key, to, .. } in &self.change.differences {
+            let Some(limit) = key
+                .strip_prefix("VM_QUOTA.")
+                .filter(|_| to.is_some() && quotas::is_quota(self.kind, "VM_QUOTA"))
+            else {
+                continue;
+            };
+            let known = quotas::keys_of_vms(&self.state.quota_attributes);
+            if !known.iter().any(|other| other == limit) {
+                let message = format!("must be one of {}", known.join(", "));
+                self.problems
+                    .push(Problem::new(format!("{}.{key}", self.change.path), message));
+            }
+        }
+    }
+
     /// The declared attributes for an object that has `existing`. References get their owners, because oned would look for the names
     /// among the objects of the user who instantiates the template.
     pub(super) fn wanted(&mut self, existing: &Attributes) -> Attributes {

@@ -26,6 +26,7 @@ mod extra_containers;
 mod outcome;
 mod replacement;
 mod resources;
+pub(crate) mod stand_in;
 #[cfg(test)]
 mod tests;
 mod trial;

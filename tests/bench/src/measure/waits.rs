@@ -20,6 +20,13 @@ const RUNS: u32 = 3;
 const HOSTS: u32 = 20;
 const BURST: u32 = 200;
 
+/// Plain oned can deadlock in a burst: see `image/scheduler_input.rb`.
+const BURST_LIMIT: Duration = Duration::from_secs(90);
+
+/// Lets each run begin like the first, also after a deadlock.
+const FORGET_VMS: &str = "USE opennebula; DELETE FROM vm_pool; DELETE FROM history;
+    UPDATE plan_pool SET state = -1, body = '<PLAN><ID>-1</ID><STATE>-1</STATE></PLAN>' WHERE cid = -1";
+
 /// monitord's `MANAGER_TIMER`.
 const EXPIRY_PERIOD: Duration = Duration::from_secs(15);
 
@@ -30,7 +37,7 @@ const SETUPS: [(&str, &str); 2] = [("plain oned", PLAIN), ("onepod", "onepod")];
 #[rustfmt::skip]
 const TABLES: [(&str, &str, &str, &str, &str); 4] = [
     ("one", "a new virtual machine", "s", "≤ 0.1 ×", "From `one.vm.allocate` to RUNNING."),
-    ("burst", "200 new virtual machines", "s", "≤ 1 ×", "From the first call until all run, on 20 hosts."),
+    ("burst", "200 new virtual machines", "s", "≤ 1 ×", "From the first call until all run, on 20 hosts. A burst that has not ended after 90 s counts as 90 s."),
     ("host", "a pending virtual machine whose host becomes ready", "s", "≤ 5 s", "The host is enabled 0, 1.5 and 3 s after the scheduler has found none; until RUNNING."),
     ("expiry", "an idle database with a monitoring history", "ms/s", "≤ 0.1 ×", "MariaDB's processor time, with 12 hours of 333 virtual machines: 480,000 rows."),
 ];
@@ -81,6 +88,7 @@ pub(crate) fn compare(args: &Args) -> Result<()> {
     for run in 0..RUNS {
         for (_, setup) in SETUPS {
             with(&mut front_end, setup, |bed| schedule(bed, setup, &template, run))?;
+            front_end.bed.database.query(FORGET_VMS)?;
         }
     }
     let rows = "INSERT INTO opennebula.vm_monitoring SELECT seq DIV 1440, UNIX_TIMESTAMP() - (1439 - seq MOD 1440) * 30, \
@@ -118,8 +126,6 @@ fn with<T>(front_end: &mut FrontEnd, setup: &str, work: impl FnOnce(&TestBed) ->
 }
 
 fn schedule(bed: &TestBed, setup: &str, template: &str, run: u32) -> Result<()> {
-    /// The operation of `one.vm.recover`.
-    const DELETE: i64 = 3;
     const RUNNING: &str = "<LCM_STATE>3<";
     let allocate = |template: &str| -> Result<i64> {
         Ok(bed
@@ -147,15 +153,15 @@ fn schedule(bed: &TestBed, setup: &str, template: &str, run: u32) -> Result<()> 
         wait_for(pending, RUNNING)
     })?;
 
-    let running = "vm_pool WHERE state = 3 AND lcm_state = 3";
-    let before = cloud::count(bed, running)?;
-    time("burst", &|| {
-        (0..BURST).try_for_each(|_| allocate(template).map(drop))?;
-        cloud::wait_for(bed, running, before + BURST)
-    })?;
-    // Each run has as few virtual machines as the first.
-    (pending - 1..=pending + i64::from(BURST))
-        .try_for_each(|id| bed.call("one.vm.recover", &[Int(id), Int(DELETE)]).map(drop))
+    let start = Instant::now();
+    (0..BURST).try_for_each(|_| allocate(template).map(drop))?;
+    let all_run = until_every(Duration::from_millis(250), "the burst", BURST_LIMIT, || {
+        ensure!(cloud::count(bed, "vm_pool WHERE lcm_state <> 3")? == 0);
+        Ok(())
+    });
+    let seconds = all_run.map_or(BURST_LIMIT, |()| start.elapsed()).as_secs_f64();
+    figure(&format!("burst-{setup}"), seconds);
+    Ok(())
 }
 
 fn expire(bed: &TestBed, setup: &str) -> Result<()> {

@@ -190,7 +190,7 @@ fn addons(release: &mut Release) -> Result<()> {
             "extraVolumes": [{"name": "empty", "configMap": {"name": "empty"}}],
             "extraInitContainers": [container("prepare", "true")],
             // The second one runs only in the real pod.
-            "extraContainers": [container("side", "sleep infinity"), container("own", "hostname | grep -v trial && sleep infinity")],
+            "extraContainers": [container("side", "trap exit TERM; sleep infinity & wait"), container("own", "hostname | grep -v trial || exit; trap exit TERM; sleep infinity & wait")],
             "podAnnotations": {"opennebula-skip-trial": "own"},
             // As OpenShift assigns them.
             "podSecurityContext": {"runAsUser": 1_000_690_000, "runAsGroup": 0, "fsGroup": 1_000_690_000},

@@ -37,6 +37,10 @@
         command: [/no/such]
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 - {words: "exit code 3): no licence", values: {extraInitContainers: [{<<: *side, command: [sh, -c, "echo no licence; exit 3"]}]}}
+- words: Address already in use
+  values:
+    extraContainers:
+      - {<<: *side, command: [perl, -MIO::Socket, -e, "$port = IO::Socket::INET->new(LocalPort => 2633, Listen => 1) or die $!; sleep"]}
 - {words: exit code 0, long: true, values: {extraContainers: [{<<: *side, command: [sleep, "2"]}]}}
 - {words: exit code 1, long: true, values: {extraInitContainers: [{<<: *side, command: ["false"], restartPolicy: Always}]}}
 - {words: Readiness probe failed, long: true, values: {extraContainers: [{<<: *side, command: [sleep, infinity], readinessProbe: {tcpSocket: {port: 9}}}]}}

@@ -1,4 +1,4 @@
-//! The image's cache of Ruby bytecode.
+//! What the image loads into Ruby: the cache of bytecode, and the buffer of the scheduler's driver.
 
 use std::fs::{self, File};
 
@@ -38,5 +38,23 @@ fn replaced_files_win(bed: &mut TestBed) -> Result<()> {
         .open(bed.image.root().join(&entry[1..]))?;
     entry.set_len(u64::try_from(old.len())? + 8)?;
     ensure!(ruby(LOOK_UP)?.starts_with("false"), "a damaged entry is used");
+    Ok(())
+}
+
+/// The driver here is busy until oned has sent all its requests, which are far more than a pipe holds.
+#[fault]
+fn oned_never_waits_for_the_scheduler(bed: &mut TestBed) -> Result<()> {
+    const DRIVER: &str =
+        "sleep 0.05 until File.exist?('/tmp/sent'); print $stdin.map { |line| line[/\\w+ \\d+/] }.join(' ')";
+    const ONED: &str = "9.times { |number| puts \"PLACE #{number} #{'x' * 1e6}\" }; puts 'FINALIZE 0'; $stdout.flush; File.write('/tmp/sent', '')";
+    let front_end = bed.start_with_data()?;
+    let script = r#"ruby -e "$0" | timeout 60 ruby -e "$1" /usr/lib/one/mads/one_sched.rb"#;
+    let received = front_end
+        .exec(&[], &["sh", "-c", script, ONED, DRIVER])?
+        .success()?;
+    ensure!(
+        received.ends_with("PLACE 8 FINALIZE 0") && received.matches("PLACE").count() < 9,
+        "{received}"
+    );
     Ok(())
 }

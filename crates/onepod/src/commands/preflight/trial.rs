@@ -28,6 +28,8 @@ const START_TIMEOUT: Duration = Duration::from_mins(2);
 /// A container without a probe is ready as soon as it runs, also if it is about to reject its arguments.
 const SETTLE_TIME: Duration = Duration::from_secs(5);
 
+const STOP_TIME: Duration = Duration::from_secs(10);
+
 pub(super) struct Trial<'a> {
     pub(super) preflight: &'a Preflight<'a>,
     pub(super) replacement: &'a Replacement,
@@ -116,10 +118,16 @@ impl Trial<'_> {
                 if !existed
                     || !matches!(self.attempt(&control, no_check).await?, Outcome::ExtraFailed(same, _) if same == name)
                 {
-                    return Ok(Some(format!(
-                        "container {name}: {reason}. If it needs OpenNebula, the data or the network of the real pod, \
-                         give the pod the annotation {SKIP_ANNOTATION}: {name}"
-                    )));
+                    let advice = format!(
+                        ". If it needs OpenNebula, the data or the network of the real pod, add {SKIP_ANNOTATION}: {name} to podAnnotations"
+                    );
+                    // A program that cannot be executed fails in the real pod too.
+                    let advice = if reason.contains("StartError") {
+                        ""
+                    } else {
+                        &advice
+                    };
+                    return Ok(Some(format!("container {name}: {reason}{advice}")));
                 }
                 format!("the installed container {name} fails in a trial too: {reason}")
             }
@@ -195,10 +203,33 @@ impl Trial<'_> {
         {
             outcome = check(address).await.map_or(Outcome::Passed, Outcome::Failed);
         }
-        namespace
+        if outcome == Outcome::Passed && !trial.extra.is_empty() && !self.stops(name).await? {
+            warn(&format!(
+                "one of the containers {} has not stopped {} s after SIGTERM. Every later replacement of the pod will wait for its whole \
+                 grace period, and the cloud is down meanwhile: see \"Your own containers\" in docs/upgrading.md",
+                trial.extra.join(", "),
+                STOP_TIME.as_secs()
+            ));
+        }
+        // The pod may be gone already.
+        let _ = namespace
             .call(Method::DELETE, &format!("pods/{name}"), None)
-            .await?;
+            .await;
         Ok(outcome)
+    }
+
+    /// Whether the containers of a trial pod end in time when they are asked to. A program that is PID 1 ignores SIGTERM unless it has a handler.
+    async fn stops(&self, name: &str) -> Result<bool, RequestError> {
+        let (namespace, deadline) = (&self.preflight.namespace, Instant::now() + STOP_TIME);
+        let delete = format!("pods/{name}?gracePeriodSeconds={}", 2 * STOP_TIME.as_secs());
+        namespace.call(Method::DELETE, &delete, None).await?;
+        while namespace.find(&format!("pods/{name}")).await?["status"]["phase"] == "Running" {
+            if Instant::now() >= deadline {
+                return Ok(false);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(true)
     }
 
     async fn wait(&self, name: &str, trial: &TrialPod<'_>) -> Result<(Outcome, Value), RequestError> {
@@ -217,7 +248,7 @@ impl Trial<'_> {
             {
                 return Ok((Outcome::ExtraFailed(name, failure), pod));
             }
-            match outcome(&pod, &events["items"], trial.starts) {
+            match outcome(&pod, &events["items"], trial.starts || !trial.extra.is_empty()) {
                 Some(Outcome::NoNode(_))
                     if trial.place == Place::AnyNode && began.elapsed() < AUTOSCALER_TIME => {}
                 Some(Outcome::Passed) if unready.is_some() => ready_since = None,

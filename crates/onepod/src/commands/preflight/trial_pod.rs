@@ -129,7 +129,7 @@ impl TrialPod<'_> {
         let mut container = json!({"command": ["true"], "terminationMessagePolicy": "FallbackToLogsOnError"});
         if is_first && !self.extra.is_empty() {
             // The kubelet stops the sidecars of a pod whose other containers have ended.
-            container["command"] = json!(["sleep", "infinity"]);
+            container["command"] = stand_in(new);
         }
         let runs = self.starts && is_first || self.is_extra(new);
         let mut fields = vec!["name", "image", "imagePullPolicy", "securityContext"];
@@ -187,6 +187,20 @@ impl TrialPod<'_> {
         container["resources"] = json!({"requests": requests, "limits": limits});
         container
     }
+}
+
+/// The command in place of the first container's own. It runs until it gets SIGTERM.
+fn stand_in(first: &Value) -> Value {
+    if first["name"] != "opennebula" {
+        return json!(["sh", "-c", "trap exit TERM; sleep infinity & wait"]);
+    }
+    let ports = items(&first["ports"]).filter(|port| port["protocol"] != "UDP");
+    let ports = ports.map(|port| port["containerPort"].to_string());
+    ["/usr/local/bin/onepod", "stand-in"]
+        .map(str::to_owned)
+        .into_iter()
+        .chain(ports)
+        .collect()
 }
 
 fn push(list: &mut Value, item: &Value) {
