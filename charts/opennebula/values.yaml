@@ -292,7 +292,8 @@ maintenance:
 
 # OpenNebula keeps terminated virtual machines for ever. See docs/housekeeping.md.
 purge:
-  # Delete those that were terminated more than this many days ago, with their accounting records. 0: none.
+  # Delete those that were terminated more than this many days ago, with their accounting records, and finished services of
+  # OneFlow of the same age. 0: none.
   # @schema {"minimum": 0, "maximum": 10000}
   afterDays: 0
   # Virtual machines that still exist, and were created before that age, lose all but their last two accounting records, which can
@@ -840,6 +841,7 @@ extraVolumes: []
 extraVolumeMounts: []
 # @schema tplObjects
 extraInitContainers: []
+# A sidecar must end on SIGTERM: see "Your own containers" in docs/upgrading.md.
 # @schema tplObjects
 extraContainers: []
 # Additional objects of the release.

@@ -357,7 +357,7 @@ pub(crate) const TABLE: &[Setting] = &[
     Setting {
         name: "ONEPOD_PURGE_AFTER_DAYS",
         default: "none: nothing is purged",
-        description: "Virtual machines that were terminated more than this many days ago are deleted from the database, with their accounting records.",
+        description: "Virtual machines that were terminated more than this many days ago are deleted from the database, with their accounting records. So are finished services of OneFlow.",
         form: Form::Plain,
     },
     Setting {

@@ -31,7 +31,13 @@ const FORGET_VMS: &str = "USE opennebula; DELETE FROM vm_pool; DELETE FROM histo
 const EXPIRY_PERIOD: Duration = Duration::from_secs(15);
 
 const PLAIN: &str = "plain";
-const SETUPS: [(&str, &str); 2] = [("plain oned", PLAIN), ("onepod", "onepod")];
+/// It shows what onepod's defaults cost in a burst, because it does not deadlock.
+const PACKAGED: &str = "packaged";
+const SETUPS: [(&str, &str); 3] = [
+    ("plain oned", PLAIN),
+    ("onepod", "onepod"),
+    ("onepod with the packages' defaults", PACKAGED),
+];
 
 /// Name of the figure, title, unit, goal and method.
 #[rustfmt::skip]
@@ -56,8 +62,14 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         unit,
         goal: Some(goal.to_owned()),
         lines: SETUPS
-            .map(|(program, setup)| Line::of_sample(program, figures.get(&format!("{name}-{setup}"))))
-            .into(),
+            .iter()
+            .filter_map(|(program, setup)| {
+                Some(Line::of_sample(
+                    program,
+                    Some(figures.get(&format!("{name}-{setup}"))?),
+                ))
+            })
+            .collect(),
     };
     Ok(TABLES.map(table).into())
 }
@@ -69,7 +81,12 @@ pub(crate) fn compare(args: &Args) -> Result<()> {
         "oned:\n",
         "oned:\n  SCHED_MAX_WND_LENGTH: 7\n  SCHED_RETRY_TIME: 60\n",
     );
-    front_end.bed.image.write("etc/plain.yaml", &packaged, 0o644)?;
+    for setup in [PLAIN, PACKAGED] {
+        front_end
+            .bed
+            .image
+            .write(&format!("etc/{setup}.yaml"), &packaged, 0o644)?;
+    }
     front_end
         .bed
         .image
@@ -87,7 +104,12 @@ pub(crate) fn compare(args: &Args) -> Result<()> {
     let template = format!("CPU = 0.1\nMEMORY = 64\nSCHED_DS_REQUIREMENTS = \"ID = {datastore}\"\n");
     for run in 0..RUNS {
         for (_, setup) in SETUPS {
-            with(&mut front_end, setup, |bed| schedule(bed, setup, &template, run))?;
+            with(&mut front_end, setup, |bed| {
+                if setup != PACKAGED {
+                    schedule(bed, setup, &template, run)?;
+                }
+                burst(bed, setup, &template)
+            })?;
             front_end.bed.database.query(FORGET_VMS)?;
         }
     }
@@ -125,13 +147,14 @@ fn with<T>(front_end: &mut FrontEnd, setup: &str, work: impl FnOnce(&TestBed) ->
     Ok(result)
 }
 
+fn allocate(bed: &TestBed, template: &str) -> Result<i64> {
+    Ok(bed
+        .call("one.vm.allocate", &[Text(template), Bool(false)])?
+        .parse()?)
+}
+
 fn schedule(bed: &TestBed, setup: &str, template: &str, run: u32) -> Result<()> {
     const RUNNING: &str = "<LCM_STATE>3<";
-    let allocate = |template: &str| -> Result<i64> {
-        Ok(bed
-            .call("one.vm.allocate", &[Text(template), Bool(false)])?
-            .parse()?)
-    };
     let wait_for = |id: i64, text: &str| {
         until_every(Duration::from_millis(20), text, Duration::from_mins(3), || {
             ensure!(bed.call("one.vm.info", &[Int(id)])?.contains(text));
@@ -142,19 +165,21 @@ fn schedule(bed: &TestBed, setup: &str, template: &str, run: u32) -> Result<()> 
         let start = Instant::now();
         work().map(|()| figure(&format!("{name}-{setup}"), start.elapsed().as_secs_f64()))
     };
-    time("one", &|| wait_for(allocate(template)?, RUNNING))?;
+    time("one", &|| wait_for(allocate(bed, template)?, RUNNING))?;
 
     bed.call("one.host.status", &[Int(0), Int(1)])?;
-    let pending = allocate(&format!("{template}SCHED_REQUIREMENTS = \"ID = 0\""))?;
+    let pending = allocate(bed, &format!("{template}SCHED_REQUIREMENTS = \"ID = 0\""))?;
     wait_for(pending, "SCHED_MESSAGE")?;
     pause(Duration::from_millis(1500) * run);
     time("host", &|| {
         bed.call("one.host.status", &[Int(0), Int(0)])?;
         wait_for(pending, RUNNING)
-    })?;
+    })
+}
 
+fn burst(bed: &TestBed, setup: &str, template: &str) -> Result<()> {
     let start = Instant::now();
-    (0..BURST).try_for_each(|_| allocate(template).map(drop))?;
+    (0..BURST).try_for_each(|_| allocate(bed, template).map(drop))?;
     let all_run = until_every(Duration::from_millis(250), "the burst", BURST_LIMIT, || {
         ensure!(cloud::count(bed, "vm_pool WHERE lcm_state <> 3")? == 0);
         Ok(())
