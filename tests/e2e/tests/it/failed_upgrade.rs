@@ -81,7 +81,10 @@ fn timeout(release: &mut Release, older: &str) -> Result<()> {
     let written = write(release)?;
     let mut container = container(release, "trap 'exit 0' TERM; sleep infinity & wait")?;
     container["readinessProbe"] = json!({"tcpSocket": {"port": 9}});
-    let values = newer("extraContainers", json!([container]));
+    // The preflight would refuse this container.
+    let annotations = json!({"opennebula-skip-trial": container["name"]});
+    let mut values = newer("extraContainers", json!([container]));
+    values["podAnnotations"] = annotations;
     // The old pod must stop and the new one must migrate in this time.
     let seconds = if env::var_os("TEST_REAL_PACKAGES").is_some() {
         150
