@@ -65,13 +65,8 @@ pub async fn run(
         return Err("nothing was purged, because the zone is quiesced or disabled".into());
     }
     let age = SignedDuration::from_hours(24 * i64::from(purge.after_days));
-    let end = Timestamp::now().checked_sub(age)?;
-    let services = delete_finished_services(&client.with_timeout(SERVICES_TIMEOUT), end).await?;
-    tracing::info!(
-        "purge: deleted {}",
-        format::count(services, "finished service", "finished services")
-    );
-    let end = end.strftime("%Y-%m-%d %H:%M:%S UTC").to_string();
+    let cutoff = Timestamp::now().checked_sub(age)?;
+    let end = cutoff.strftime("%Y-%m-%d %H:%M:%S UTC").to_string();
 
     let before = growth::finished_vms(settings, paths).await?;
     tracing::info!("purge: looking at {before} terminated virtual machines for those from before {end}");
@@ -90,6 +85,12 @@ pub async fn run(
         let after = growth::history_records(settings, paths).await?;
         tracing::info!("purge: the history had {before} records, and has {after} now");
     }
+    // Last, so that a service that cannot be deleted does not keep the virtual machines from being purged.
+    let services = delete_finished_services(&client.with_timeout(SERVICES_TIMEOUT), cutoff).await?;
+    tracing::info!(
+        "purge: deleted {}",
+        format::count(services, "finished service", "finished services")
+    );
     Ok(())
 }
 
