@@ -32,7 +32,7 @@ module OnepodSchedulerInput
     lines.close
   end
 
-  # Each request to place has all pending virtual machines, so only the newest of those that wait is of use.
+  # Each request to place has all pending virtual machines, so only the newest waiting request is of use.
   def self.pass_on(lines, driver)
     while (first = lines.pop)
       waiting = [first] + Array.new(lines.size) { lines.pop }

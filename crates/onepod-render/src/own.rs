@@ -113,8 +113,8 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
     edits
 }
 
-/// The packages let a new virtual machine wait up to 15 s for six others, and one that does not fit a minute for its next attempt.
-/// oned looks at the time only every 5 s. A file with other values than the packages' keeps its own.
+/// With the packages' values, a new virtual machine waits up to 15 s for six others, and a machine that fits on no host waits a minute for
+/// its next attempt. oned looks at the time only every 5 s. A value that differs from the packages' stays as the file has it.
 fn scheduler(settings: &Settings, text: &str) -> Vec<Edit> {
     // More requests to the scheduler make a deadlock of oned more likely, which image/scheduler_input.rb prevents.
     let lacks_buffer = env::var("RUBYLIB").is_ok_and(|path| !path.contains("/usr/share/onepod/ruby"));

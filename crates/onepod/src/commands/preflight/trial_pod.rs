@@ -44,7 +44,7 @@ impl TrialPod<'_> {
     pub(super) fn spec(&self) -> Value {
         let (mut spec, old) = (self.new.clone(), &self.replacement.running["spec"]);
         let (volumes, new_mounts) = self.volumes();
-        // Init containers run one after another, which only those need that run their programs.
+        // Only an init container that runs its own program needs its place in the order. The others become ordinary containers.
         let init = items(&self.new["initContainers"]).filter(|init| self.is_extra(init));
         let init: Vec<_> = init.collect();
         let mut containers: Vec<Value> = containers(self.new)
