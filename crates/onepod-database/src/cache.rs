@@ -2,9 +2,9 @@
 //!
 //! The cache is sound because only the holder of the lease writes, and all its statements pass one proxy:
 //!
-//! * A statement that may change a table empties that table's answers before it is sent.
-//! * No answer is stored if such a statement was in flight at any time between the question and the answer. The server may have
-//!   answered before that change, or after it.
+//! * A statement that may change some rows makes the answers from those rows invalid before the statement is sent.
+//! * An answer is also invalid if such a statement was in flight at any time since its question was sent. The server may have answered
+//!   before that change, or after it.
 //! * An answer expires a second after its question was sent. That bounds how long oned misses a change that has not passed the proxy.
 //!
 //! `access` says what a statement may do, and `store` keeps the answers. Both are pure.
@@ -13,12 +13,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::time::Instant;
 
+use crate::wire::packet::{self, Answer, Packet, Part};
+
 mod access;
 mod store;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use access::{Access, Table, Tables};
+pub(crate) use access::{Access, Source, Table, Tables};
 use store::{Store, Ticket};
 
 /// The store of one proxy, for all its sessions.
@@ -46,12 +48,28 @@ pub(crate) struct Change<'a> {
 }
 
 impl Cache {
-    pub(crate) fn look_up(&self, table: Table, key: Vec<u8>) -> Lookup {
-        self.lock().look_up(table, key, Instant::now())
+    pub(crate) fn look_up(&self, table: Table, source: Source, key: Vec<u8>) -> Lookup {
+        self.lock().look_up(table, source, key, Instant::now())
     }
 
-    pub(crate) fn insert(&self, ticket: Ticket, answer: &[u8]) {
-        self.lock().insert(ticket, answer);
+    pub(crate) fn insert(&self, ticket: Ticket, packets: &[Packet]) {
+        let mut progress = Answer::default();
+        let mut rows = packets
+            .iter()
+            .filter(|packet| progress.next(&packet.payload) == Part::Row);
+        // A short value follows one byte with its length.
+        let only_value = rows
+            .next()
+            .filter(|_| rows.next().is_none())
+            .and_then(|row| row.payload.get(1..));
+        let encoded = packets
+            .iter()
+            .flat_map(|packet| packet::encode(packet.number, &packet.payload));
+        self.lock().insert(
+            ticket,
+            &encoded.collect::<Vec<_>>(),
+            only_value.unwrap_or_default(),
+        );
     }
 
     pub(crate) fn begin_change(&self, tables: Tables) -> Change<'_> {

@@ -7,84 +7,120 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::Lookup;
-use super::access::{TABLES, Table, Tables};
+use super::access::{Rows, Source, TABLES, Table, Tables};
 
 pub(super) const LIFETIME: Duration = Duration::from_secs(1);
 
 /// For the statements and answers of one table. A user's answer has about 1 kB, and only those of the last second are of use.
 pub(super) const MAX_BYTES: usize = 256 << 10;
 
-#[derive(Default)]
-pub(super) struct Store(pub(super) [Answers; TABLES.len()]);
+pub(super) struct Store {
+    pub(super) answers: [Answers; TABLES.len()],
+    changes: [[Changes; Rows::BUCKETS]; TABLES.len()],
+    /// Counts the ends of changes.
+    version: u64,
+}
 
 #[derive(Default)]
 pub(super) struct Answers {
-    /// Each with the time at which its question was sent.
-    pub(super) by_key: HashMap<Vec<u8>, (Instant, Arc<[u8]>)>,
-    /// Stored since the table was last emptied, also those that have been replaced.
+    pub(super) by_key: HashMap<Vec<u8>, Entry>,
+    /// Stored since the table was last emptied, including answers that have been replaced.
     bytes: usize,
-    changes_in_flight: usize,
-    /// Counts the ends of changes.
+}
+
+pub(super) struct Entry {
+    pub(super) answer: Arc<[u8]>,
+    rows: Rows,
+    asked: Moment,
+}
+
+/// The changes of one bucket of [`Rows`].
+#[derive(Clone, Copy, Default)]
+struct Changes {
+    in_flight: usize,
+    /// The store's version when the last change had ended.
+    ended: u64,
+}
+
+#[derive(Clone, Copy)]
+struct Moment {
+    time: Instant,
     version: u64,
 }
 
 /// Allows storing the answer to a question that is about to be sent.
 pub(crate) struct Ticket {
     table: Table,
+    source: Source,
     key: Vec<u8>,
-    version: u64,
-    sent: Instant,
+    asked: Moment,
+}
+
+impl Default for Store {
+    fn default() -> Self {
+        Self {
+            answers: Default::default(),
+            changes: [[Changes::default(); Rows::BUCKETS]; TABLES.len()],
+            version: 0,
+        }
+    }
 }
 
 impl Store {
-    pub(super) fn look_up(&self, table: Table, key: Vec<u8>, now: Instant) -> Lookup {
-        let answers = &self.0[table];
-        match answers.by_key.get(&key) {
-            Some((sent, answer)) if now < *sent + LIFETIME => Lookup::Hit(Arc::clone(answer)),
+    pub(super) fn look_up(&self, table: Table, source: Source, key: Vec<u8>, time: Instant) -> Lookup {
+        let is_valid = |entry: &Entry| {
+            let mut changes = entry.rows.buckets().map(|bucket| self.changes[table][bucket]);
+            time < entry.asked.time + LIFETIME
+                && changes.all(|changes| changes.in_flight == 0 && changes.ended <= entry.asked.version)
+        };
+        let version = self.version;
+        match self.answers[table].by_key.get(&key) {
+            Some(entry) if is_valid(entry) => Lookup::Hit(Arc::clone(&entry.answer)),
             _ => Lookup::Miss(Ticket {
                 table,
+                source,
                 key,
-                version: answers.version,
-                sent: now,
+                asked: Moment { time, version },
             }),
         }
     }
 
-    pub(super) fn insert(&mut self, ticket: Ticket, answer: &[u8]) {
-        let (answers, size) = (&mut self.0[ticket.table], ticket.key.len() + answer.len());
-        if answers.changes_in_flight > 0 || answers.version != ticket.version || size > MAX_BYTES {
+    /// `only_value` is the value of an answer with exactly one row, and is empty for any other answer.
+    pub(super) fn insert(&mut self, ticket: Ticket, answer: &[u8], only_value: &[u8]) {
+        let (answers, size) = (&mut self.answers[ticket.table], ticket.key.len() + answer.len());
+        if size > MAX_BYTES {
             return;
         }
         if answers.bytes + size > MAX_BYTES {
-            answers.clear();
+            *answers = Answers::default();
         }
         answers.bytes += size;
-        answers.by_key.insert(ticket.key, (ticket.sent, answer.into()));
+        let rows = match ticket.source {
+            Source::Rows(rows) => rows,
+            Source::AnsweredId => Rows::with_id(only_value),
+        };
+        let (answer, asked) = (answer.into(), ticket.asked);
+        answers.by_key.insert(ticket.key, Entry { answer, rows, asked });
     }
 
     pub(super) fn begin_change(&mut self, tables: Tables) {
-        for answers in self.of(tables) {
-            answers.changes_in_flight += 1;
-            answers.clear();
-        }
+        self.update(tables, |changes| changes.in_flight += 1);
     }
 
     pub(super) fn end_change(&mut self, tables: Tables) {
-        for answers in self.of(tables) {
-            answers.changes_in_flight -= 1;
-            answers.version += 1;
+        self.version += 1;
+        let ended = self.version;
+        self.update(tables, |changes| {
+            *changes = Changes {
+                in_flight: changes.in_flight - 1,
+                ended,
+            }
+        });
+    }
+
+    fn update(&mut self, tables: Tables, update: impl Fn(&mut Changes)) {
+        for (changes, rows) in self.changes.iter_mut().zip(tables.0) {
+            rows.buckets().for_each(|bucket| update(&mut changes[bucket]));
         }
-    }
-
-    fn of(&mut self, tables: Tables) -> impl Iterator<Item = &mut Answers> {
-        let all = self.0.iter_mut().zip(tables.0);
-        all.filter_map(|(answers, is_meant)| is_meant.then_some(answers))
-    }
-}
-
-impl Answers {
-    fn clear(&mut self) {
-        self.by_key.clear();
-        self.bytes = 0;
     }
 }

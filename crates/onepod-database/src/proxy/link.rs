@@ -99,10 +99,7 @@ impl<'a> Link<'a> {
                     if error_in(&packets).is_none() {
                         self.remember(kind, request, &mut connection);
                         if let Some(ticket) = ticket.filter(|_| kind.is_read_whole()) {
-                            let encoded = packets
-                                .iter()
-                                .flat_map(|packet| packet::encode(packet.number, &packet.payload));
-                            cache.insert(ticket, &encoded.collect::<Vec<_>>());
+                            cache.insert(ticket, &packets);
                         }
                         if delay > 0 {
                             self.shared.report_success();
@@ -131,7 +128,7 @@ impl<'a> Link<'a> {
 
     /// `None` unless the cache may have the answer. A transaction sees changes that other sessions do not.
     fn look_up(&self, access: Access, request: &Request) -> Option<Lookup> {
-        let Access::Lookup(table) = access else {
+        let Access::Lookup(table, source) = access else {
             return None;
         };
         if self.has_transaction || !self.account.has_cache() {
@@ -140,7 +137,7 @@ impl<'a> Link<'a> {
         // The settings of a session choose the database and the character set of an answer.
         let mut key = self.profile.settings.join(&0);
         key.extend(request.payload());
-        Some(self.shared.relay.cache.look_up(table, key))
+        Some(self.shared.relay.cache.look_up(table, source, key))
     }
 
     fn remember(&mut self, kind: Kind, request: &Request, connection: &mut Connection) {
