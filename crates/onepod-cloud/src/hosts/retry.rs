@@ -15,6 +15,7 @@ use onepod_os::process::tool::{self, Ended, Tool, Tools};
 use onepod_settings::auth;
 use tokio::time::Instant;
 
+use super::sync::CONCURRENT_HOSTS;
 use super::{API_TIMEOUT, Host, HostName, HostState, register, registered, sync};
 
 /// Between two logins. OpenSSH blocks a client whose logins fail more often than every 5 s (`PerSourcePenalties`).
@@ -27,8 +28,8 @@ const MAX_INTERVAL: Duration = Duration::from_mins(1);
 
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// As in the vendor's monitoring driver.
-const CONCURRENT_HOSTS: usize = 15;
+/// An older note of a restart is ignored: another front-end may have been active meanwhile, and an operator may have taken the host offline.
+const MAX_NOTE_AGE: Duration = Duration::from_mins(5);
 
 type RetryError = Box<dyn Error + Send + Sync>;
 
@@ -161,7 +162,10 @@ async fn restart(client: &Client, host: &Host, paths: &Paths, tools: &Tools) -> 
 
 /// Enables a host that an interrupted [`restart`] has left offline, where it would look like the choice of an operator.
 async fn finish_restart(client: &Client, hosts: &[Host], paths: &Paths) -> Result<(), RetryError> {
-    let id = files::read_text(&paths.restarted_host())?.and_then(|text| text.parse().ok());
+    let note = paths.restarted_host();
+    let written = note.metadata().and_then(|note| note.modified());
+    let is_recent = written.is_ok_and(|time| time.elapsed().is_ok_and(|age| age < MAX_NOTE_AGE));
+    let id = files::read_text(&note)?.and_then(|text| text.parse().ok().filter(|_| is_recent));
     if let Some(host) = hosts
         .iter()
         .find(|host| Some(host.id) == id && host.state == HostState::Offline)

@@ -27,8 +27,8 @@ const COPY_TIMEOUT: Duration = Duration::from_mins(5);
 
 const SSH_OPTIONS: [&str; 2] = ["-oBatchMode=yes", "-oConnectTimeout=10"];
 
-/// As in the vendor's tool.
-const CONCURRENT_HOSTS: usize = 15;
+/// As in the vendor's `onehost sync` and monitoring driver.
+pub(super) const CONCURRENT_HOSTS: usize = 15;
 
 type SyncError = Box<dyn Error + Send + Sync>;
 

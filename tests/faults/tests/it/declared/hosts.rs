@@ -46,8 +46,19 @@ fn joined_ones_are_tried_at_once(bed: &mut TestBed) -> Result<()> {
     // As a kill between the two calls of the retry leaves a host.
     let late = id(bed, "host", "late")?;
     bed.call("one.host.status", &[Int(late), Int(2)])?;
-    fs::write(bed.pod.volume().join(".onepod/restarted-host"), late.to_string())?;
-    let _front_end = crate::backup::restart(bed, front_end)?;
+    let note = bed.pod.volume().join(".onepod/restarted-host");
+    fs::write(&note, late.to_string())?;
+    let front_end = crate::backup::restart(bed, front_end)?;
     wait_for_state(bed, "late", |state| state != OFFLINE)?;
-    wait_for_state(bed, "resting", |state| state == DISABLED)
+
+    // An old note must not undo what an operator has done since.
+    bed.call("one.host.status", &[Int(id(bed, "host", "resting")?), Int(2)])?;
+    fs::write(&note, id(bed, "host", "resting")?.to_string())?;
+    fs::File::open(&note)?.set_modified(std::time::UNIX_EPOCH)?;
+    let _front_end = crate::backup::restart(bed, front_end)?;
+    until("the removal of the note", Duration::from_secs(20), || {
+        ensure!(!note.exists(), "it is still there");
+        Ok(())
+    })?;
+    wait_for_state(bed, "resting", |state| state == OFFLINE)
 }
