@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 
 use crate::Run;
 use crate::machine;
@@ -71,7 +71,7 @@ pub(crate) fn all(run: &Run) -> Result<Vec<Table>> {
         vms: run.vms,
         python: run.python.clone(),
     };
-    let mut all = Vec::new();
+    let (mut all, mut failed) = (Vec::new(), Vec::new());
     // The page starts with the longest ones. They run last, so that a failure of another one shows early.
     for (name, measure) in MEASUREMENTS.into_iter().rev() {
         if run
@@ -82,10 +82,20 @@ pub(crate) fn all(run: &Run) -> Result<Vec<Table>> {
             continue;
         }
         print(&format!("bench: {name}"));
-        let tables = measure(&bench).with_context(|| name.to_owned())?;
+        // A whole run takes an hour, so the other measurements still print their tables.
+        let tables = measure(&bench).unwrap_or_else(|error| {
+            print(&format!("bench: {name}: {error:#}"));
+            failed.push(name);
+            Vec::new()
+        });
         print(&as_text(&tables));
         all.splice(..0, tables);
     }
+    ensure!(
+        failed.is_empty(),
+        "these measurements failed: {}",
+        failed.join(", ")
+    );
     Ok(all)
 }
 

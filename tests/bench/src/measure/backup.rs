@@ -163,8 +163,8 @@ pub(crate) fn back_up(args: &Args) -> Result<()> {
 
 /// Adds virtual machines until the dump has this size in MB.
 fn fill(bed: &TestBed, from: u32, to: u32) -> Result<()> {
-    let rows = |size: u32| 1_000_000 + size * 100;
-    let (first, last) = (rows(from) + 1, rows(to));
+    // Each size has its own range of ids, because a restore makes oned continue after the highest id.
+    let (first, last) = (to * 1_000_000 + 1, to * 1_000_000 + (to - from) * 100);
     let statement = format!(
         "USE opennebula; SET group_concat_max_len = 100000; {FILL} seq_{first}_to_{last}, (SELECT seq AS part FROM seq_1_to_155) AS parts GROUP BY seq"
     );
