@@ -11,20 +11,6 @@ app.kubernetes.io/name: {{ ternary (printf "%s-mariadb" (trunc 55 $alias)) "mari
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
-{{/* As YAML: the secret and key with the certificate that the front-end trusts; empty if the server has none. */}}
-{{- define "opennebula.mariadb.authority" -}}
-{{- with .Values.mariadb -}}
-{{- if and .tls.enabled .tls.existingSecret -}}
-secret: {{ .tls.existingSecret | quote }}
-key: ca.crt
-{{- else if and .tls.enabled (not .auth.existingSecret) -}}
-{{/* The certificate has signed itself. */ -}}
-secret: {{ include "opennebula.mariadb.name" $ | quote }}
-key: tls.crt
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
 {{/* The MariaDB resource of mariadb-operator. */}}
 {{- define "opennebula.mariadbOperator.name" -}}
 {{- printf "%s-db" (include "opennebula.shortened" (dict "name" (include "opennebula.releaseName" .) "most" 42)) -}}
@@ -43,15 +29,18 @@ host: {{ include "opennebula.mariadb.name" . | quote }}
 port: 3306
 name: {{ .Values.mariadb.auth.database | quote }}
 user: {{ .Values.mariadb.auth.username | quote }}
-{{- $authority := include "opennebula.mariadb.authority" . }}
-tls: {{ ternary "verify" "disabled" (ne $authority "") }}
+{{- /* The server has the user's certificate, or a self-signed one that the Secrets Job generates together with the passwords. */}}
+{{- $tls := .Values.mariadb.tls }}
+{{- $hasCertificate := and $tls.enabled (or $tls.existingSecret (not .Values.mariadb.auth.existingSecret)) }}
+tls: {{ ternary "disabled" "verify" (not $hasCertificate) }}
 files:
   - path: password
     secret: {{ .Values.mariadb.auth.existingSecret | default (include "opennebula.mariadb.name" .) | quote }}
     key: {{ .Values.mariadb.auth.existingSecretKeys.password | quote }}
-  {{- with $authority }}
+  {{- if $hasCertificate }}
   - path: ca.crt
-    {{- . | nindent 4 }}
+    secret: {{ $tls.existingSecret | default (include "opennebula.mariadb.name" .) | quote }}
+    key: {{ ternary "tls.crt" "ca.crt" (empty $tls.existingSecret) }}
   {{- end }}
 {{- else if .Values.mariadbOperator.enabled -}}
 {{- with .Values.mariadbOperator -}}

@@ -55,36 +55,3 @@ port: {{ regexFind ":[0-9]+$" $authority | trimPrefix ":" | default (ternary "44
 {{- define "opennebula.isWebsite" -}}
 {{- if and (has (int .port) (list 80 443)) (not (regexMatch ":|^[0-9.]+$" .host)) }}yes{{ end -}}
 {{- end -}}
-
-{{/* The ports in an ssh configuration in files, with blanks between them. */}}
-{{- define "opennebula.sshPorts" -}}
-{{- $ports := list 22 -}}
-{{- range regexFindAll "(?im)^\\s*(port[ \\t=]+|proxyjump.*:)[0-9]+" (dig "/var/lib/one/.ssh/config" "content" "" .Values.files) -1 -}}
-{{- $ports = append $ports (regexFind "[0-9]+$" . | atoi) -}}
-{{- end -}}
-{{- uniq $ports | join " " -}}
-{{- end -}}
-
-{{/* What the front-end connects to and the policy cannot open, a line each. */}}
-{{- define "opennebula.closedDestinations" -}}
-{{- $mode := dig "oned" "FEDERATION/MODE" "" .Values.config | toString | upper -}}
-{{- if has $mode (list "MASTER" "SLAVE") }}
-the other zones of the federation{{ if eq $mode "SLAVE" }}, for the web interface{{ end }}: {to: [{ipBlock: {cidr: ADDRESS/32}}], ports: [{port: 2633}]}
-{{- end -}}
-{{- range $path, $what := dict "/etc/one/auth/ldap_auth.conf" (list "the LDAP servers" 636) "/var/lib/one/.ssh/config" (list "other ports than 22" 2222) -}}
-{{- $file := get $.Values.files $path | default (get $.Values.files (dir $path)) -}}
-{{- if and $file (not (hasKey $file "content")) }}
-{{ first $what }} in {{ $path }}, such as: {to: [{ipBlock: {cidr: ADDRESS/32}}], ports: [{port: {{ last $what }}}]}
-{{- end -}}
-{{- end -}}
-{{- range include "opennebula.proxyVariables" . | fromYamlArray -}}
-{{- if .valueFrom }}
-the proxy in {{ .name }}, such as: {to: [{ipBlock: {cidr: ADDRESS/32}}], ports: [{port: 3128}]}
-{{- end -}}
-{{- end -}}
-{{- range include "opennebula.destinations" . | fromYamlArray -}}
-{{- if and (include "opennebula.isWebsite" .) (not (has "0.0.0.0/0" $.Values.networkPolicy.web)) }}
-{{ .host }} ({{ .name }}), unless it is in networkPolicy.web: {to: [{ipBlock: {cidr: ADDRESS/32}}], ports: [{port: {{ .port }}}]}
-{{- end -}}
-{{- end -}}
-{{- end -}}

@@ -1,15 +1,6 @@
 {{/* Environment and configuration file of the front-end, without secrets. */}}
 
-{{/* Disabled services, comma-separated. */}}
-{{- define "opennebula.disabledServices" -}}
-{{- $off := list -}}
-{{- if not .Values.oneflow.enabled }}{{ $off = append $off "oneflow" }}{{ end -}}
-{{- if not .Values.onegate.enabled }}{{ $off = append $off "onegate" }}{{ end -}}
-{{- if not .Values.oneform.enabled }}{{ $off = append $off "oneform" }}{{ end -}}
-{{- if not .Values.fireedge.enabled }}{{ $off = concat $off (list "fireedge" "guacd") }}{{ end -}}
-{{- join "," $off -}}
-{{- end -}}
-
+{{/* The data of configmap.yaml. The StatefulSet has a checksum of this text, so any change of it, even a YAML comment, restarts the pods. */}}
 {{- define "opennebula.environment" -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
 DB_BACKEND: mysql
@@ -45,8 +36,13 @@ ONEPOD_METRICS_VM_LABELS: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- with include "opennebula.disabledServices" . }}
-ONEPOD_DISABLE: {{ . | quote }}
+{{- $disabled := list }}
+{{- if not .Values.oneflow.enabled }}{{ $disabled = append $disabled "oneflow" }}{{ end }}
+{{- if not .Values.onegate.enabled }}{{ $disabled = append $disabled "onegate" }}{{ end }}
+{{- if not .Values.oneform.enabled }}{{ $disabled = append $disabled "oneform" }}{{ end }}
+{{- if not .Values.fireedge.enabled }}{{ $disabled = concat $disabled (list "fireedge" "guacd") }}{{ end }}
+{{- with $disabled }}
+ONEPOD_DISABLE: {{ join "," . | quote }}
 {{- end }}
 {{- if .Values.oneks.enabled }}
 ONEPOD_ENABLE: oneks
@@ -112,18 +108,13 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- range $name, $values := omit .Values.config "oned" "monitord" "rank" "sunstone" -}}
 {{- with $values }}{{ $_ := set $file $name . }}{{ end -}}
 {{- end -}}
-{{- with include "opennebula.auth" . | fromYaml }}{{ $_ := set $file "auth" . }}{{ end -}}
-{{- with $file }}{{ toYaml . }}{{ end -}}
-{{- end -}}
-
-{{/* Logins by LDAP and SAML for this file; empty without servers and providers. */}}
-{{- define "opennebula.auth" -}}
+{{- /* Logins by LDAP and SAML. The file names the path of an LDAP password, and does not contain the password. */ -}}
 {{- $auth := dict -}}
 {{- with .Values.auth -}}
 {{- $servers := dict -}}
 {{- range $name, $server := .ldap.servers -}}
-{{- $file := ternary (dict "password_file" (printf "/run/secrets/ldap/%s" $name)) dict (hasKey $server "password") -}}
-{{- $_ := set $servers $name (merge $file (omit $server "password")) -}}
+{{- $password := ternary (dict "password_file" (printf "/run/secrets/ldap/%s" $name)) dict (hasKey $server "password") -}}
+{{- $_ := set $servers $name (merge $password (omit $server "password")) -}}
 {{- end -}}
 {{- if $servers }}{{ $_ := set $auth "ldap" (dict "servers" $servers "order" .ldap.order "match_user_regex" .ldap.match_user_regex) }}{{ end -}}
 {{- if .saml.providers -}}
@@ -132,7 +123,8 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- end -}}
 {{- if and $auth .default }}{{ $_ := set $auth "default" .default }}{{ end -}}
 {{- end -}}
-{{- with $auth }}{{ toYaml . }}{{ end -}}
+{{- with $auth }}{{ $_ := set $file "auth" . }}{{ end -}}
+{{- with $file }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
 {{/* The Secrets with the passwords for LDAP, as a projected volume with a file for each server. Empty without passwords. */}}
@@ -146,7 +138,7 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- with $files }}{{ include "opennebula.projected" . }}{{ end -}}
 {{- end -}}
 
-{{/* The mounts of the file, and of the passwords that it names. */}}
+{{/* The mounts of the file of overrides, and of the LDAP passwords that it names. */}}
 {{- define "opennebula.config.mounts" -}}
 - name: overrides
   mountPath: /etc/onepod
@@ -158,7 +150,7 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- end }}
 {{- end -}}
 
-{{/* Their volumes. Call with a dict: root, name of the object that contains the file. */}}
+{{/* The volumes for opennebula.config.mounts. Call with a dict: root, name (of the ConfigMap or Secret with the overrides). */}}
 {{- define "opennebula.config.volumes" -}}
 - name: overrides
   {{- if include "opennebula.configIsSecret" .root }}
@@ -176,7 +168,7 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- end }}
 {{- end -}}
 
-{{/* Not empty if this file contains a secret. */}}
+{{/* Not empty if the overrides contain a password or token. They are then stored in a Secret instead of a ConfigMap. */}}
 {{- define "opennebula.configIsSecret" -}}
 {{- include "opennebula.soundsSecret" (dict "name" "" "value" (include "opennebula.configFile" . | fromYaml)) -}}
 {{- end -}}

@@ -101,40 +101,18 @@ a text whatever it contains. Only a template that indents its result is rendered
 {{- $yaml -}}
 {{- end -}}
 
-{{/* The image that this chart was released with, X.Y.Z-rN@sha256:…, where image.tag and image.digest do not name another and
-the repository is ours, under whatever mirror. Empty before the first release. */}}
-{{- define "opennebula.releasedImage" -}}
-{{- if not (or .Values.image.tag .Values.image.digest) -}}
-{{- if hasSuffix "pablodelarco/opennebula" .Values.image.repository -}}
-{{- with .Chart.Annotations }}{{ index . "opennebula-kubernetes/image" }}{{ end -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
+{{/*
+The image of the front-end. A published chart names its build, X.Y.Z-rN@sha256:…, in an annotation. That build is the default only for our
+own repository, under any mirror: another repository would not have its digest.
+*/}}
 {{- define "opennebula.image" -}}
-{{- $registry := (.Values.global | default dict).imageRegistry | default .Values.image.registry -}}
+{{- $registry := .Values.global.imageRegistry | default .Values.image.registry -}}
 {{- $name := ternary (printf "%s/%s" $registry .Values.image.repository) .Values.image.repository (not (empty $registry)) -}}
 {{- if .Values.image.digest -}}
 {{- printf "%s@%s" $name .Values.image.digest -}}
 {{- else -}}
-{{- printf "%s:%s" $name (.Values.image.tag | default (include "opennebula.releasedImage" .) | default .Chart.AppVersion) -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Not empty if there is a mount below a volume that onepod fills. */}}
-{{- define "opennebula.innerMounts" -}}
-{{- if .Values.persistence.shared.enabled }}yes{{ end -}}
-{{- range include "opennebula.tpl" (dict "root" . "value" (.Values.extraVolumeMounts | default list)) | fromYamlArray -}}
-{{- if regexMatch "^/+(var/+lib|etc)/+one/+[^/]" (toString .mountPath) }}yes{{ end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* OpenNebula version of the image, for the notes. */}}
-{{- define "opennebula.version" -}}
-{{- if .Values.image.digest -}}
-OpenNebula of the image {{ include "opennebula.image" . }}
-{{- else -}}
-OpenNebula {{ .Values.image.tag | default .Chart.AppVersion }}
+{{- $released := and (hasSuffix "pablodelarco/opennebula" .Values.image.repository) (index .Chart.Annotations "opennebula-kubernetes/image") -}}
+{{- printf "%s:%s" $name (.Values.image.tag | default $released | default .Chart.AppVersion) -}}
 {{- end -}}
 {{- end -}}
 
@@ -143,33 +121,6 @@ OpenNebula {{ .Values.image.tag | default .Chart.AppVersion }}
 {{- $unit := ternary (regexFind "[A-Za-z]*$" (toString .)) "" (kindIs "string" .) -}}
 {{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 1024 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 -}}
 {{- mulf (toString . | trimSuffix $unit | float64) (get $factors $unit) | ceil | int64 -}}
-{{- end -}}
-
-{{/* Resources of the front-end, plus the disk space for uploads, without which the kubelet could evict the pod. */}}
-{{- define "opennebula.resources" -}}
-{{- $resources := deepCopy (.Values.resources | default dict) -}}
-{{- $uploads := and .Values.fireedge.enabled (not .Values.uploads.volume) -}}
-{{- range $kind := list "requests" "limits" -}}
-{{- $amounts := get $resources $kind | default dict -}}
-{{- if and $uploads (hasKey $amounts "ephemeral-storage") -}}
-{{- $all := add (include "opennebula.bytes" (get $amounts "ephemeral-storage")) (include "opennebula.bytes" $.Values.uploads.maxSize) -}}
-{{- $_ := set $amounts "ephemeral-storage" (printf "%dMi" (divf $all 1048576 | ceil | int64)) -}}
-{{- end -}}
-{{- end -}}
-{{- with $resources }}{{ toYaml . }}{{ end -}}
-{{- end -}}
-
-{{/* nodeSelector, with the image's architecture in place of "auto". A tag that names no known line counts as the chart's line. */}}
-{{- define "opennebula.nodeSelector" -}}
-{{- $selector := deepCopy .Values.nodeSelector -}}
-{{- if eq (get $selector "kubernetes.io/arch") "auto" -}}
-{{- $lines := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJson -}}
-{{- $line := "^[0-9]+\\.[0-9]+" -}}
-{{- $architectures := get $lines (regexFind $line (toString .Values.image.tag)) | default (get $lines (regexFind $line .Chart.AppVersion)) -}}
-{{- $_ := unset $selector "kubernetes.io/arch" -}}
-{{- if eq (len $architectures) 1 }}{{ $_ = set $selector "kubernetes.io/arch" (first $architectures) }}{{ end -}}
-{{- end -}}
-{{- toYaml $selector -}}
 {{- end -}}
 
 {{/* Security context, scheduling, name resolution and pull secrets of all pods. */}}
@@ -181,11 +132,29 @@ imagePullSecrets:
   - name: {{ ternary . (get (ternary dict . (kindIs "string" .)) "name") (kindIs "string" .) | quote }}
   {{- end }}
 {{- end }}
-{{- with include "opennebula.nodeSelector" . | fromYaml }}
+{{- /* "auto" is the architecture of the image, if it has only one. A tag that names no known line counts as the chart's line. */}}
+{{- $nodeSelector := deepCopy .Values.nodeSelector }}
+{{- if eq (get $nodeSelector "kubernetes.io/arch") "auto" }}
+{{- $lines := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJson }}
+{{- $line := "^[0-9]+\\.[0-9]+" }}
+{{- $architectures := get $lines (regexFind $line (toString .Values.image.tag)) | default (get $lines (regexFind $line .Chart.AppVersion)) }}
+{{- $_ := unset $nodeSelector "kubernetes.io/arch" }}
+{{- if eq (len $architectures) 1 }}{{ $_ = set $nodeSelector "kubernetes.io/arch" (first $architectures) }}{{ end }}
+{{- end }}
+{{- with $nodeSelector }}
 nodeSelector:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with include "opennebula.tolerations" . | fromYamlArray }}
+{{- /* A standby takes over from a lost node within seconds. The short tolerations only let Kubernetes replace the lost pod earlier. */}}
+{{- $tolerations := .Values.tolerations }}
+{{- if include "opennebula.hasStandby" . }}
+{{- range $taint := list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+{{- $isSet := false }}
+{{- range $.Values.tolerations }}{{ if has .key (list $taint nil "") }}{{ $isSet = true }}{{ end }}{{ end }}
+{{- if not $isSet }}{{ $tolerations = append $tolerations (dict "key" $taint "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 30) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- with $tolerations }}
 tolerations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -210,38 +179,12 @@ dnsConfig:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 securityContext:
-  {{- include "opennebula.podSecurityContext" . | nindent 2 }}
-{{- end -}}
-
-{{/*
-Tolerations of all pods, as YAML list. Another front-end takes over within seconds; a short toleration only lets Kubernetes replace the lost
-pod earlier.
-*/}}
-{{- define "opennebula.tolerations" -}}
-{{- $all := .Values.tolerations | default list -}}
-{{- if include "opennebula.hasStandby" . -}}
-{{- range $taint := list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" -}}
-{{- $isSet := false -}}
-{{- range $.Values.tolerations }}{{ if has .key (list $taint nil "") }}{{ $isSet = true }}{{ end }}{{ end -}}
-{{- if not $isSet }}{{ $all = append $all (dict "key" $taint "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 30) }}{{ end -}}
-{{- end -}}
-{{- end -}}
-{{- toYaml $all -}}
-{{- end -}}
-
-{{/* How the front-ends are spread, as YAML list. Those on one node are the affinity's matter. */}}
-{{- define "opennebula.topologySpread" -}}
-{{- $zones := dict "maxSkew" 1 "topologyKey" "topology.kubernetes.io/zone" "whenUnsatisfiable" "ScheduleAnyway" "labelSelector" (dict "matchLabels" (include "opennebula.selectorLabels" . | fromYaml)) -}}
-{{- .Values.topologySpreadConstraints | default (ternary (list $zones) list (ne (include "opennebula.hasStandby" .) "")) | toYaml -}}
-{{- end -}}
-
-{{/* 9869 is oneadmin in the vendor's packages. OpenShift assigns ids by namespace. */}}
-{{- define "opennebula.podSecurityContext" -}}
-{{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
-{{- if not ((.Values.global | default dict).openshift | default dict).enabled -}}
-{{- $own = merge $own (dict "runAsUser" 9869 "runAsGroup" 9869 "fsGroup" 9869) -}}
-{{- end -}}
-{{- include "opennebula.overridden" (dict "own" $own "values" .Values.podSecurityContext) -}}
+  {{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+  {{- /* 9869 is oneadmin in the vendor's packages. OpenShift assigns the ids by namespace, and would refuse these. */}}
+  {{- if not .Values.global.openshift.enabled }}
+  {{- $own = merge $own (dict "runAsUser" 9869 "runAsGroup" 9869 "fsGroup" 9869) }}
+  {{- end }}
+  {{- include "opennebula.overridden" (dict "own" $own "values" .Values.podSecurityContext) | nindent 2 }}
 {{- end -}}
 
 {{- define "opennebula.containerSecurityContext" -}}
@@ -280,25 +223,6 @@ subjects:
   - kind: ServiceAccount
     name: {{ .account | quote }}
     namespace: {{ .root.Release.Namespace | quote }}
-{{- end -}}
-
-{{/* The affinity of the front-end's pod. */}}
-{{- define "opennebula.affinity" -}}
-{{- if .Values.affinity -}}
-{{- toYaml .Values.affinity -}}
-{{- else if .Values.podAntiAffinityPreset -}}
-{{- $others := dict "topologyKey" "kubernetes.io/hostname" "namespaceSelector" (dict) "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (include "opennebula.name" .) "app.kubernetes.io/component" "front-end")) -}}
-podAntiAffinity:
-  {{- if eq .Values.podAntiAffinityPreset "hard" }}
-  requiredDuringSchedulingIgnoredDuringExecution:
-    - {{- toYaml $others | nindent 6 }}
-  {{- else }}
-  preferredDuringSchedulingIgnoredDuringExecution:
-    - weight: 100
-      podAffinityTerm:
-        {{- toYaml $others | nindent 8 }}
-  {{- end }}
-{{- end -}}
 {{- end -}}
 
 {{/*

@@ -17,50 +17,30 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The endpoints, as YAML list. Call with a dict: root, port, values. */}}
+{{/* The endpoints of a ServiceMonitor or a PodMonitor, as YAML list. Call with a dict: root, port (its name), values (of the monitor). */}}
 {{- define "opennebula.metricsEndpoints" -}}
-- {{ include "opennebula.metricsEndpoint" (dict "port" .port "values" .values "path" "/metrics") | nindent 2 | trim }}
-{{- if .root.Values.metrics.opennebula.enabled }}
-{{- $port := ternary "object-metrics" .port (not (empty (include "opennebula.objectMetricsPort" .root))) }}
-- {{ include "opennebula.metricsEndpoint" (dict "port" $port "values" .values "path" "/metrics/opennebula") | nindent 2 | trim }}
-{{- end }}
+{{- $ports := dict "/metrics" .port -}}
+{{- if .root.Values.metrics.opennebula.enabled -}}
+{{- $_ := set $ports "/metrics/opennebula" (ternary .port "object-metrics" (empty (include "opennebula.objectMetricsPort" .root))) -}}
 {{- end -}}
-
-{{/* One endpoint. Call with a dict: port, path, values. */}}
-{{- define "opennebula.metricsEndpoint" -}}
-port: {{ .port }}
-path: {{ .path }}
-interval: {{ .values.interval }}
-{{- with .values.scrapeTimeout }}
-scrapeTimeout: {{ . }}
-{{- end }}
-relabelings:
-  # The operator calls a label after the Service, and onepod one after oned and the others: without this theirs would be
-  # renamed to exported_service, and no alert and no graph would find them.
-  - action: labeldrop
-    regex: service
-  {{- with .values.relabelings }}
-  {{- toYaml . | nindent 2 }}
+{{- range $path, $port := $ports }}
+- port: {{ $port }}
+  path: {{ $path }}
+  interval: {{ $.values.interval }}
+  {{- with $.values.scrapeTimeout }}
+  scrapeTimeout: {{ . }}
   {{- end }}
-{{- with .values.metricRelabelings }}
-metricRelabelings:
-  {{- toYaml . | nindent 2 }}
+  relabelings:
+    # The operator calls a label after the Service, and onepod one after oned and the others: without this theirs would be
+    # renamed to exported_service, and no alert and no graph would find them.
+    - action: labeldrop
+      regex: service
+    {{- with $.values.relabelings }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- with $.values.metricRelabelings }}
+  metricRelabelings:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 {{- end }}
-{{- end -}}
-
-{{/* The names of the volumes of the release, with | between them; of mariadb-operator's as patterns. */}}
-{{- define "opennebula.claims" -}}
-{{- $claims := list -}}
-{{- $shared := .Values.persistence.shared.enabled -}}
-{{- if .Values.persistence.enabled -}}
-{{- $claims = append $claims (ternary (printf "data-%s-[0-9]+" (include "opennebula.fullname" .)) (include "opennebula.claimName" .) $shared) -}}
-{{- end -}}
-{{- if $shared }}{{ $claims = append $claims (include "opennebula.sharedClaimName" .) }}{{ end -}}
-{{- if .Values.mariadb.enabled -}}
-{{- $claims = append $claims (.Values.mariadb.persistence.existingClaim | default (printf "%s-data" (include "opennebula.mariadb.name" .))) -}}
-{{- end -}}
-{{- if .Values.mariadbOperator.enabled -}}
-{{- $claims = append $claims (printf "(storage|galera)-%s-[0-9]+" (include "opennebula.mariadbOperator.name" .)) -}}
-{{- end -}}
-{{- join "|" $claims -}}
 {{- end -}}

@@ -122,7 +122,12 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 - to:
     {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
   ports:
-    {{- range splitList " " (include "opennebula.sshPorts" $) }}
+    {{- /* The user's ssh configuration in files may name other ports than 22. */}}
+    {{- $sshPorts := list 22 }}
+    {{- range regexFindAll "(?im)^\\s*(port[ \\t=]+|proxyjump.*:)[0-9]+" (dig "/var/lib/one/.ssh/config" "content" "" $.Values.files) -1 }}
+    {{- $sshPorts = append $sshPorts (regexFind "[0-9]+$" . | atoi) }}
+    {{- end }}
+    {{- range uniq $sshPorts }}
     - port: {{ . }}
       protocol: TCP
     {{- end }}
@@ -171,14 +176,10 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 - ports:
     - port: {{ int .port }}
       protocol: TCP
-  {{- /* Policies do not support host names, so the port is open to all addresses. */}}
-  {{- if contains ":" .host }}
+  {{- /* A NetworkPolicy cannot name a host. For a host name, the port is therefore open to all addresses. */}}
+  {{- if regexMatch ":|^[0-9]+(\\.[0-9]+){3}$" .host }}
   to:
     - ipBlock:
-        cidr: {{ printf "%s/128" .host | quote }}
-  {{- else if regexMatch "^[0-9]+(\\.[0-9]+){3}$" .host }}
-  to:
-    - ipBlock:
-        cidr: {{ printf "%s/32" .host | quote }}
+        cidr: {{ printf "%s/%d" .host (ternary 128 32 (contains ":" .host)) | quote }}
   {{- end }}
 {{- end -}}

@@ -78,22 +78,6 @@ What the Job makes, as YAML: Secret: {key: kind}. Empty when every Secret comes 
 {{- end -}}
 {{- end -}}
 
-{{/* The files of the front-end below /run/secrets/opennebula, as YAML: list of {secret, key, path}. */}}
-{{- define "opennebula.secretFiles" -}}
-{{- $secret := include "opennebula.secretName" . -}}
-{{- $keys := .Values.opennebula.existingSecretKeys -}}
-{{- $files := list (merge (dict "path" "oneadmin-password") (include "opennebula.password" . | fromYaml)) -}}
-{{- range $path, $key := dict "one-key" $keys.oneKey "fireedge-key" $keys.fireedgeKey "serveradmin-secret" $keys.serveradminSecret -}}
-{{- if $key }}{{ $files = append $files (dict "path" $path "secret" $secret "key" $key) }}{{ end -}}
-{{- end -}}
-{{- if .Values.ssh.existingSecret -}}
-{{- $files = append $files (dict "path" "ssh-private-key" "secret" .Values.ssh.existingSecret "key" .Values.ssh.existingSecretKeys.privateKey) -}}
-{{- else if $keys.sshPrivateKey -}}
-{{- $files = append $files (dict "path" "ssh-private-key" "secret" $secret "key" $keys.sshPrivateKey) -}}
-{{- end -}}
-{{- toYaml $files -}}
-{{- end -}}
-
 {{/* Sources of a projected volume, one for each Secret. Call with a list of {secret, key, path}. */}}
 {{- define "opennebula.projected" -}}
 {{- $sources := dict -}}

@@ -6,15 +6,11 @@
 {{- (get .root.Values.service .name | default dict).type | default $common -}}
 {{- end -}}
 
+{{/* A change of monitord's ports must make a new Service, so the name contains them: service-monitord.yaml explains why. */}}
 {{- define "opennebula.monitord.serviceName" -}}
-{{- $name := printf "%s-monitord" (include "opennebula.fullname" .) -}}
-{{- if eq (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "NodePort" -}}
-{{- printf "%s-node-%d" $name (int (include "opennebula.monitord.port" .)) -}}
-{{- else if ne (int (include "opennebula.monitord.port" .)) 4124 -}}
-{{- printf "%s-%d" $name (int (include "opennebula.monitord.port" .)) -}}
-{{- else -}}
-{{- $name -}}
-{{- end -}}
+{{- $port := include "opennebula.monitord.port" . -}}
+{{- include "opennebula.fullname" . }}-monitord
+{{- if eq (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "NodePort" }}-node-{{ $port }}{{ else if ne $port "4124" }}-{{ $port }}{{ end -}}
 {{- end -}}
 
 {{/* Not empty with several front-ends. */}}
@@ -29,14 +25,24 @@
 {{- join "," $names -}}
 {{- end -}}
 
-{{/* One Service. Call with a dict: root, name (in the values), fullname, ports, and optionally type. */}}
+{{/*
+One Service. Call with a dict: root, name (below service in the values), and port (the number of the container's port of that name) or ports
+(entries of spec.ports) or both. fullname and type replace the name and the type that follow from the values.
+*/}}
 {{- define "opennebula.service" -}}
-{{- $values := get .root.Values.service .name | default dict -}}
+{{- $values := get .root.Values.service .name -}}
 {{- $type := .type | default (include "opennebula.serviceType" .) -}}
+{{- $fullname := .fullname | default (printf "%s-%s" (include "opennebula.fullname" .root) .name) -}}
+{{- $ports := .ports | default list -}}
+{{- if .port -}}
+{{- $port := dict "name" .name "port" .port "targetPort" .name "protocol" "TCP" -}}
+{{- if and $values.nodePort (ne $type "ClusterIP") }}{{ $_ := set $port "nodePort" (int $values.nodePort) }}{{ end -}}
+{{- $ports = prepend $ports $port -}}
+{{- end -}}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "opennebula.metadata" (dict "root" .root "name" .fullname "component" .name "labels" $values.labels "annotations" $values.annotations) | nindent 2 }}
+  {{- include "opennebula.metadata" (dict "root" .root "name" $fullname "component" .name "labels" $values.labels "annotations" $values.annotations) | nindent 2 }}
 spec:
   type: {{ $type }}
   {{- with $values.clusterIP }}
@@ -78,7 +84,7 @@ spec:
     opennebula-role: active
     {{- end }}
   ports:
-    {{- range .ports }}
+    {{- range $ports }}
     - {{- toYaml . | nindent 6 }}
     {{- end }}
 {{- end -}}
@@ -93,13 +99,4 @@ Not empty if the release has oned's gRPC API, which came with 7.2. Only the tag 
 */}}
 {{- define "opennebula.hasGrpc" -}}
 {{- if not (regexMatch "^([0-6][.]|7[.]0([.-]|$))" (.Values.image.tag | default .Chart.AppVersion)) }}yes{{ end -}}
-{{- end -}}
-
-{{/* One port of such a Service, as a list. Call with a dict: root, name, port. */}}
-{{- define "opennebula.servicePort" -}}
-{{- $port := dict "name" .name "port" .port "targetPort" .name "protocol" "TCP" -}}
-{{- if ne (include "opennebula.serviceType" .) "ClusterIP" -}}
-{{- with (get .root.Values.service .name | default dict).nodePort }}{{ $_ := set $port "nodePort" (int .) }}{{ end -}}
-{{- end -}}
-{{- toYaml (list $port) -}}
 {{- end -}}

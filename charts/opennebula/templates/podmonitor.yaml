@@ -13,6 +13,6 @@ spec:
     matchLabels:
       {{- include "opennebula.selectorLabels" $ | nindent 6 }}
   podMetricsEndpoints:
-    {{- include "opennebula.metricsEndpoints" (dict "root" $ "port" "health" "values" .) | nindent 4 }}
+    {{- include "opennebula.metricsEndpoints" (dict "root" $ "port" "health" "values" .) | trim | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -2,14 +2,26 @@
 {{- with .Values.metrics.prometheusRule }}
 {{- if .enabled }}
 {{- $values := . -}}
-{{- $claims := include "opennebula.claims" $ -}}
+{{- /* The claims that the alerts about volumes watch, each as a regular expression. */ -}}
+{{- $claims := list -}}
+{{- $shared := $.Values.persistence.shared.enabled -}}
+{{- if $.Values.persistence.enabled -}}
+{{- $claims = append $claims (ternary (printf "data-%s-[0-9]+" (include "opennebula.fullname" $)) (include "opennebula.claimName" $) $shared) -}}
+{{- end -}}
+{{- if $shared }}{{ $claims = append $claims (include "opennebula.sharedClaimName" $) }}{{ end -}}
+{{- if $.Values.mariadb.enabled -}}
+{{- $claims = append $claims ($.Values.mariadb.persistence.existingClaim | default (printf "%s-data" (include "opennebula.mariadb.name" $))) -}}
+{{- end -}}
+{{- if $.Values.mariadbOperator.enabled -}}
+{{- $claims = append $claims (printf "(storage|galera)-%s-[0-9]+" (include "opennebula.mariadbOperator.name" $)) -}}
+{{- end -}}
 {{- /* Matches no pod: without the dependency, the alerts only cover the front-end. */ -}}
 {{- $database := ternary (include "opennebula.mariadb.name" $) (include "opennebula.fullname" $) $.Values.mariadb.enabled -}}
 {{- $file := $.Files.Get "files/alerts.yaml"
       | replace "NAMESPACE" $.Release.Namespace
       | replace "FULLNAME" (include "opennebula.fullname" $)
       | replace "DATABASE" $database
-      | replace "CLAIMS" $claims
+      | replace "CLAIMS" (join "|" $claims)
       | fromYaml -}}
 {{- /* Omit groups without a target; their alerts may still be listed in "disabled". */ -}}
 {{- $absent := list -}}

@@ -1,6 +1,6 @@
 {{- include "opennebula.defaults" . -}}
 {{/* Both APIs of oned at one address: clients and other zones choose by the port. */}}
-{{- $ports := include "opennebula.servicePort" (dict "root" . "name" "api" "port" 2633) | fromYamlArray -}}
+{{- $ports := list -}}
 {{- if include "opennebula.hasGrpc" . -}}
 {{- /* The protocol tells gateways to use HTTP/2 without TLS. */ -}}
 {{- $grpc := dict "name" "grpc" "port" 2634 "targetPort" "grpc" "protocol" "TCP" "appProtocol" "kubernetes.io/h2c" -}}
@@ -9,4 +9,4 @@
 {{- end -}}
 {{- $ports = append $ports $grpc -}}
 {{- end -}}
-{{ include "opennebula.service" (dict "root" . "name" "api" "fullname" (printf "%s-api" (include "opennebula.fullname" .)) "ports" $ports) }}
+{{ include "opennebula.service" (dict "root" . "name" "api" "port" 2633 "ports" $ports) }}

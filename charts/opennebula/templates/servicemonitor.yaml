@@ -13,6 +13,6 @@ spec:
     matchLabels:
       {{- include "opennebula.componentLabels" (dict "root" $ "component" "metrics") | nindent 6 }}
   endpoints:
-    {{- include "opennebula.metricsEndpoints" (dict "root" $ "port" "metrics" "values" .) | nindent 4 }}
+    {{- include "opennebula.metricsEndpoints" (dict "root" $ "port" "metrics" "values" .) | trim | nindent 4 }}
 {{- end }}
 {{- end }}

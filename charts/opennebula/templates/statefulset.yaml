@@ -1,15 +1,32 @@
 {{- include "opennebula.defaults" . -}}
 {{- $fullname := include "opennebula.fullname" . -}}
-{{- $files := include "opennebula.secretFiles" . | fromYamlArray -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
 {{- $overrides := include "opennebula.configFile" . -}}
 {{- $ownFiles := include "opennebula.files.access" (dict "root" . "name" "files") | fromYaml -}}
 {{- $cloud := include "opennebula.cloud.access" . | fromYaml -}}
 {{- $address := include "opennebula.address" . | fromYaml -}}
 {{- $hasStandby := not (empty (include "opennebula.hasStandby" .)) -}}
-{{- $innerMounts := include "opennebula.innerMounts" . -}}
 {{- $shared := .Values.persistence.shared.enabled -}}
 {{- $hasOwnVolumes := and $shared .Values.persistence.enabled -}}
+
+{{- /* Whether a volume is mounted below /var/lib/one or /etc/one. The init container "layout" prepares such mounts. */ -}}
+{{- $innerMounts := $shared -}}
+{{- range include "opennebula.tpl" (dict "root" . "value" .Values.extraVolumeMounts) | fromYamlArray -}}
+{{- if regexMatch "^/+(var/+lib|etc)/+one/+[^/]" (toString .mountPath) }}{{ $innerMounts = true }}{{ end -}}
+{{- end -}}
+
+{{- /* The files below /run/secrets/opennebula, each with the Secret and the key that it comes from. */ -}}
+{{- $secret := include "opennebula.secretName" . -}}
+{{- $keys := .Values.opennebula.existingSecretKeys -}}
+{{- $files := list (merge (dict "path" "oneadmin-password") (include "opennebula.password" . | fromYaml)) -}}
+{{- range $path, $key := dict "one-key" $keys.oneKey "fireedge-key" $keys.fireedgeKey "serveradmin-secret" $keys.serveradminSecret -}}
+{{- if $key }}{{ $files = append $files (dict "path" $path "secret" $secret "key" $key) }}{{ end -}}
+{{- end -}}
+{{- if .Values.ssh.existingSecret -}}
+{{- $files = append $files (dict "path" "ssh-private-key" "secret" .Values.ssh.existingSecret "key" .Values.ssh.existingSecretKeys.privateKey) -}}
+{{- else if $keys.sshPrivateKey -}}
+{{- $files = append $files (dict "path" "ssh-private-key" "secret" $secret "key" $keys.sshPrivateKey) -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -20,7 +37,7 @@ spec:
   serviceName: {{ $fullname }}-headless
   # With the default, OrderedReady, a pod that never becomes ready also blocks the update that would repair it.
   podManagementPolicy: Parallel
-  {{- if include "opennebula.hasStandby" . }}
+  {{- if $hasStandby }}
   # One that takes over counts as ready too. An update must not replace it before its API answers.
   minReadySeconds: 15
   {{- end }}
@@ -48,13 +65,36 @@ spec:
       serviceAccountName: {{ include "opennebula.serviceAccountName" . | quote }}
       automountServiceAccountToken: false
       {{- include "opennebula.podBasics" . | nindent 6 }}
-      {{- with include "opennebula.affinity" . }}
+      {{- if .Values.affinity }}
       affinity:
-        {{- . | nindent 8 }}
+        {{- toYaml .Values.affinity | nindent 8 }}
+      {{- else if .Values.podAntiAffinityPreset }}
+      {{- $frontEnds := dict "app.kubernetes.io/name" (include "opennebula.name" .) "app.kubernetes.io/component" "front-end" }}
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "namespaceSelector" (dict) "labelSelector" (dict "matchLabels" $frontEnds) }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.podAntiAffinityPreset "hard" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {{- toYaml $term | nindent 14 }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                {{- toYaml $term | nindent 16 }}
+          {{- end }}
       {{- end }}
-      {{- with include "opennebula.topologySpread" . | fromYamlArray }}
+      {{- if .Values.topologySpreadConstraints }}
       topologySpreadConstraints:
-        {{- toYaml . | nindent 8 }}
+        {{- toYaml .Values.topologySpreadConstraints | nindent 8 }}
+      {{- else if $hasStandby }}
+      {{- /* Spreads the front-ends over zones. The affinity above spreads them over nodes. */}}
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              {{- include "opennebula.selectorLabels" . | fromYaml | toYaml | nindent 14 }}
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
       {{- end }}
       # Running operations may use this time; an idle front-end stops in about 8 s.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
@@ -236,9 +276,18 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           {{- end }}
-          {{- with include "opennebula.resources" . }}
+          {{- with deepCopy .Values.resources }}
+          {{- /* Uploads are stored on the node's disk. Without that space in its resources, the kubelet could evict the pod during an upload. */}}
+          {{- if and $.Values.fireedge.enabled (not $.Values.uploads.volume) }}
+          {{- range $amounts := compact (list .requests .limits) }}
+          {{- if hasKey $amounts "ephemeral-storage" }}
+          {{- $bytes := add (include "opennebula.bytes" (get $amounts "ephemeral-storage")) (include "opennebula.bytes" $.Values.uploads.maxSize) }}
+          {{- $_ := set $amounts "ephemeral-storage" (printf "%dMi" (divf $bytes 1048576 | ceil | int64)) }}
+          {{- end }}
+          {{- end }}
+          {{- end }}
           resources:
-            {{- . | nindent 12 }}
+            {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
             {{- include "opennebula.containerSecurityContext" . | nindent 12 }}

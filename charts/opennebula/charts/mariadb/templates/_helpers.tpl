@@ -79,41 +79,6 @@ a text whatever it contains. Only a template that indents its result is rendered
 {{- end -}}
 {{- end -}}
 
-{{/* nodeSelector, with the architecture of the front-end's default image in place of "auto". */}}
-{{- define "mariadb.nodeSelector" -}}
-{{- $selector := deepCopy .Values.nodeSelector -}}
-{{- if eq (get $selector "kubernetes.io/arch") "auto" -}}
-{{- $architectures := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJsonArray -}}
-{{- $_ := unset $selector "kubernetes.io/arch" -}}
-{{- if eq (len $architectures) 1 }}{{ $_ = set $selector "kubernetes.io/arch" (first $architectures) }}{{ end -}}
-{{- end -}}
-{{- toYaml $selector -}}
-{{- end -}}
-
-{{/* global.imagePullSecrets: names, or objects with a name. */}}
-{{- define "mariadb.imagePullSecrets" -}}
-{{- with (.Values.global | default dict).imagePullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ ternary . (get (ternary dict . (kindIs "string" .)) "name") (kindIs "string" .) | quote }}
-  {{- end }}
-{{- end }}
-{{- end -}}
-
-{{/* 999 is the mysql user of the official image. OpenShift assigns ids by namespace. */}}
-{{- define "mariadb.podSecurityContext" -}}
-{{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
-{{- if not ((.Values.global | default dict).openshift | default dict).enabled -}}
-{{- $own = merge $own (dict "runAsUser" 999 "runAsGroup" 999 "fsGroup" 999) -}}
-{{- end -}}
-{{- include "mariadb.overridden" (dict "own" $own "values" .Values.podSecurityContext) -}}
-{{- end -}}
-
-{{- define "mariadb.containerSecurityContext" -}}
-{{- $own := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
-{{- include "mariadb.overridden" (dict "own" $own "values" .Values.securityContext) -}}
-{{- end -}}
-
 {{/* Merges values over a map; null removes a field. Call with a dict: own, values. */}}
 {{- define "mariadb.overridden" -}}
 {{- $all := mergeOverwrite (deepCopy .own) (deepCopy (.values | default dict)) -}}
@@ -133,15 +98,4 @@ storageClass: {{ $old.storageClass | default .Values.persistence.storageClass | 
 
 {{- define "mariadb.claimName" -}}
 {{- .Values.persistence.existingClaim | default (printf "%s-data" (include "mariadb.name" .)) -}}
-{{- end -}}
-
-{{- define "mariadb.secretName" -}}
-{{- .Values.auth.existingSecret | default (include "mariadb.name" .) -}}
-{{- end -}}
-
-{{/* The Secret with the server's certificate; empty without one. Must match opennebula.mariadb.authority of the chart above. */}}
-{{- define "mariadb.certificateSecret" -}}
-{{- if .Values.tls.enabled -}}
-{{- .Values.tls.existingSecret | default (ternary (include "mariadb.name" .) "" (empty .Values.auth.existingSecret)) -}}
-{{- end -}}
 {{- end -}}

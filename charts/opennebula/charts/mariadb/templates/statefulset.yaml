@@ -1,5 +1,11 @@
 {{- include "mariadb.defaults" . -}}
-{{- $certificate := include "mariadb.certificateSecret" . -}}
+{{- /* The Secret with the server's certificate, if it has one. opennebula.database of the parent chart must agree, or the front-end cannot connect. */ -}}
+{{- $certificate := "" -}}
+{{- if .Values.tls.enabled -}}
+{{- $certificate = .Values.tls.existingSecret | default (ternary (include "mariadb.name" .) "" (empty .Values.auth.existingSecret)) -}}
+{{- end -}}
+{{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
+{{- $securityContext := include "mariadb.overridden" (dict "own" $restricted "values" .Values.securityContext) -}}
 {{- $persistence := include "mariadb.persistence" . | fromYaml -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -31,10 +37,21 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      {{- with include "mariadb.imagePullSecrets" . }}
-      {{- trim . | nindent 6 }}
+      {{- with .Values.global.imagePullSecrets }}
+      imagePullSecrets:
+        {{- /* An entry is a name, or an object with a name. */}}
+        {{- range . }}
+        - name: {{ if kindIs "string" . }}{{ quote . }}{{ else }}{{ get . "name" | quote }}{{ end }}
+        {{- end }}
       {{- end }}
-      {{- with include "mariadb.nodeSelector" . | fromYaml }}
+      {{- /* "auto" is the architecture of the front-end's default image, if that has only one. */}}
+      {{- $nodeSelector := deepCopy .Values.nodeSelector }}
+      {{- if eq (get $nodeSelector "kubernetes.io/arch") "auto" }}
+      {{- $architectures := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJsonArray }}
+      {{- $_ := unset $nodeSelector "kubernetes.io/arch" }}
+      {{- if eq (len $architectures) 1 }}{{ $_ = set $nodeSelector "kubernetes.io/arch" (first $architectures) }}{{ end }}
+      {{- end }}
+      {{- with $nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -62,7 +79,12 @@ spec:
       {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext:
-        {{- include "mariadb.podSecurityContext" . | nindent 8 }}
+        {{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+        {{- /* 999 is the mysql user of the official image. OpenShift assigns the ids by namespace, and would refuse these. */}}
+        {{- if not .Values.global.openshift.enabled }}
+        {{- $own = merge $own (dict "runAsUser" 999 "runAsGroup" 999 "fsGroup" 999) }}
+        {{- end }}
+        {{- include "mariadb.overridden" (dict "own" $own "values" .Values.podSecurityContext) | nindent 8 }}
       {{- if .Values.metrics.enabled }}
       initContainers:
         # The exporter's login as a file instead of an environment variable.
@@ -84,7 +106,7 @@ spec:
           resources:
             {{- toYaml .Values.metrics.resources | nindent 12 }}
           securityContext:
-            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
+            {{- $securityContext | nindent 12 }}
           volumeMounts:
             - name: secrets
               mountPath: /run/secrets/mariadb
@@ -166,7 +188,7 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
-            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
+            {{- $securityContext | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/mysql
@@ -205,7 +227,7 @@ spec:
           resources:
             {{- toYaml .Values.metrics.resources | nindent 12 }}
           securityContext:
-            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
+            {{- $securityContext | nindent 12 }}
           volumeMounts:
             - name: run
               mountPath: /run/mysqld
@@ -242,7 +264,7 @@ spec:
           resources:
             {{- toYaml .Values.metrics.resources | nindent 12 }}
           securityContext:
-            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
+            {{- $securityContext | nindent 12 }}
           volumeMounts:
             - name: metrics
               mountPath: /run/metrics
@@ -272,7 +294,7 @@ spec:
         {{- end }}
         - name: secrets
           secret:
-            secretName: {{ include "mariadb.secretName" . | quote }}
+            secretName: {{ .Values.auth.existingSecret | default (include "mariadb.name" .) | quote }}
             defaultMode: 288 # 0440, in decimal: YAML 1.2 has no such octal numbers
             items:
               - key: {{ .Values.auth.existingSecretKeys.password | quote }}
