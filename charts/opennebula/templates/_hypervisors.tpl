@@ -50,24 +50,3 @@ setting: OPENNEBULA_MONITOR_ADDRESS
 given: {{ $given | quote }}
 from: {{ if $given }}set{{ else }}{{ get (dict "NodePort" "node" "LoadBalancer" "loadBalancer") $type | default "connection" }}{{ end }}
 {{- end -}}
-
-{{- define "opennebula.checks.hypervisors" -}}
-{{- $type := include "opennebula.hypervisors.type" . -}}
-{{- $address := .Values.hypervisors.address -}}
-{{- if and $type (ne (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "ClusterIP") (not .Values.monitord.advertisedAddress) }}
-service.monitord.type is {{ .Values.service.monitord.type }}, but hypervisors send their monitoring data to the Service of service.hypervisors. Remove service.monitord.type, or set its address in monitord.advertisedAddress.
-{{- end -}}
-{{- if and (eq $type "ClusterIP") (not $address) }}
-service.hypervisors.type is ClusterIP, but hypervisors.address is empty. Set the address that leads to this Service, or use LoadBalancer or NodePort.
-{{- end -}}
-{{- if and (not $type) (omit (.Values.service.hypervisors | default dict) "type") }}
-service.hypervisors has values, but no type: there is no such Service. Set service.hypervisors.type.
-{{- end -}}
-{{- $isName := regexMatch "^([[:alnum:]]([-[:alnum:]]*[[:alnum:]])?[.]?)+$" $address | and (not (regexMatch "(^|[.])[0-9]+[.]?$" $address)) -}}
-{{- if and $address (not $isName) (include "opennebula.badNetwork" (printf "%s/32" $address)) }}
-hypervisors.address is {{ $address | quote }}: must be a DNS name or an IP address, without a port. The ports are in hypervisors.nodePorts.
-{{- end -}}
-{{- if and .Values.hypervisors.onegateProxy (or (not $type) (not .Values.onegate.enabled) (contains ":" $address)) }}
-hypervisors.onegateProxy is true, but the proxy has no OneGate at an IPv4 address to connect to. Set service.hypervisors.type or hypervisors.address, and onegate.enabled.
-{{- end -}}
-{{- end -}}
