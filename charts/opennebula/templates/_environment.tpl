@@ -170,5 +170,5 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 
 {{/* Not empty if the overrides contain a password or token. They are then stored in a Secret instead of a ConfigMap. */}}
 {{- define "opennebula.configIsSecret" -}}
-{{- include "opennebula.soundsSecret" (dict "name" "" "value" (include "opennebula.configFile" . | fromYaml)) -}}
+{{- include "opennebula.isSensitive" (dict "name" "" "value" (include "opennebula.configFile" . | fromYaml)) -}}
 {{- end -}}

@@ -22,16 +22,16 @@ key: {{ .Values.opennebula.existingSecretKeys.password | quote }}
 {{- end -}}
 
 {{/*
-What the Job makes, as YAML: Secret: {key: kind}. Empty when every Secret comes from the user.
+The Secrets that the Secrets Job generates, as YAML map: name of the Secret, key, kind of value. Empty when every Secret comes from the user.
 */}}
-{{- define "opennebula.made" -}}
-{{- $made := dict -}}
+{{- define "opennebula.generatedSecrets" -}}
+{{- $generated := dict -}}
 {{- if not .Values.opennebula.existingSecret -}}
 {{- $keys := .Values.opennebula.existingSecretKeys -}}
 {{- $own := dict ($keys.oneKey | default "") "hex64:one-key" ($keys.fireedgeKey | default "") "alphanumeric32" ($keys.serveradminSecret | default "") "hex64" -}}
 {{- if not .Values.opennebula.adminPassword }}{{ $_ := set $own ($keys.password | default "") "password:oneadmin-password" }}{{ end -}}
 {{- if not .Values.ssh.existingSecret }}{{ $_ := set $own ($keys.sshPrivateKey | default "") "ed25519:ssh-private-key" }}{{ end -}}
-{{- $_ := set $made (include "opennebula.secretName" .) $own -}}
+{{- $_ := set $generated (include "opennebula.secretName" .) $own -}}
 {{- end -}}
 {{- if and .Values.mariadb.enabled (not .Values.mariadb.auth.existingSecret) -}}
 {{- $keys := .Values.mariadb.auth.existingSecretKeys -}}
@@ -39,22 +39,22 @@ What the Job makes, as YAML: Secret: {key: kind}. Empty when every Secret comes 
 {{- if and .Values.mariadb.tls.enabled (not .Values.mariadb.tls.existingSecret) -}}
 {{- $own = merge $own (dict "tls.crt" "tls-certificate" "tls.key" "tls-key") -}}
 {{- end -}}
-{{- $_ := set $made (include "opennebula.mariadb.name" .) $own -}}
+{{- $_ := set $generated (include "opennebula.mariadb.name" .) $own -}}
 {{- end -}}
 {{- if and .Values.mariadbOperator.enabled (not .Values.mariadbOperator.existingSecret) -}}
 {{- $keys := .Values.mariadbOperator.existingSecretKeys -}}
-{{- $_ := set $made (include "opennebula.mariadbOperator.name" .) (dict $keys.password "password" $keys.rootPassword "password") -}}
+{{- $_ := set $generated (include "opennebula.mariadbOperator.name" .) (dict $keys.password "password" $keys.rootPassword "password") -}}
 {{- end -}}
 {{- if and (include "opennebula.backup.enabled" .) (not .Values.backup.existingSecret) -}}
-{{- $_ := set $made (include "opennebula.backup.secretName" .) (dict .Values.backup.existingSecretKeys.password "password") -}}
+{{- $_ := set $generated (include "opennebula.backup.secretName" .) (dict .Values.backup.existingSecretKeys.password "password") -}}
 {{- end -}}
-{{- with $made }}{{ toYaml . }}{{ end -}}
+{{- with $generated }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
 {{/* The objects whose existence shows that a generated Secret has been in use, as SECRET=RESOURCE/NAME with blanks between them. */}}
 {{- define "opennebula.secrets.dependents" -}}
 {{- $database := include "opennebula.mariadb.name" . -}}
-{{- range $secret, $_ := include "opennebula.made" . | fromYaml }} {{ $secret }}=pods/{{ include "opennebula.fullname" $ }}-0
+{{- range $secret, $_ := include "opennebula.generatedSecrets" . | fromYaml }} {{ $secret }}=pods/{{ include "opennebula.fullname" $ }}-0
 {{- $isOwn := eq $secret (include "opennebula.secretName" $) -}}
 {{- if and $isOwn (not $.Values.persistence.existingClaim) }} {{ $secret }}=persistentvolumeclaims/{{ include "opennebula.claimName" $ }}{{ end -}}
 {{- if and $.Values.mariadb.enabled (or $isOwn (eq $secret $database)) }} {{ $secret }}=persistentvolumeclaims/{{ $database }}-data{{ end -}}
@@ -63,7 +63,7 @@ What the Job makes, as YAML: Secret: {key: kind}. Empty when every Secret comes 
 
 {{/* Not empty if the Job has keys to make, or a request to restore to check before the front-end is touched. */}}
 {{- define "opennebula.hasSecretsJob" -}}
-{{- if or (include "opennebula.made" .) (and .Values.restore.snapshot .Values.secretsJob.hook) }}yes{{ end -}}
+{{- if or (include "opennebula.generatedSecrets" .) (and .Values.restore.snapshot .Values.secretsJob.hook) }}yes{{ end -}}
 {{- end -}}
 
 {{/* The Job's account. An account of the user has the identity for the repository, and exists before the hook; the chart's own does not. */}}
@@ -104,12 +104,12 @@ sources:
 Not empty when a value is a secret by its name or its form; in a list or a map, when one of its values is. The names are those that onepod
 hides in its log (sounds_secret in vendor.rs), and more. Call with a dict: name, value.
 */}}
-{{- define "opennebula.soundsSecret" -}}
+{{- define "opennebula.isSensitive" -}}
 {{- if kindIs "map" .value -}}
-{{- range $name, $value := .value }}{{ include "opennebula.soundsSecret" (dict "name" $name "value" $value) }}{{ end -}}
+{{- range $name, $value := .value }}{{ include "opennebula.isSensitive" (dict "name" $name "value" $value) }}{{ end -}}
 {{- else if kindIs "slice" .value -}}
 {{- $name := .name -}}
-{{- range .value }}{{ include "opennebula.soundsSecret" (dict "name" $name "value" .) }}{{ end -}}
+{{- range .value }}{{ include "opennebula.isSensitive" (dict "name" $name "value" .) }}{{ end -}}
 {{- else if kindIs "string" .value -}}
 {{- $named := regexMatch "(?i)PASSW|PASSPHRASE|SECRET|TOKEN|CREDENTIAL|PRIVATE|API_?KEY|ACCESS_?KEY|(^|_|/)(KEY|PWD|PASS)$" .name -}}
 {{- $elsewhere := or (regexMatch "(?i)_(FILE|PATH|DIR|NAME|ATTR)$" .name) (regexMatch "^(/.*|[0-9]+|true|false|yes|no|)$" .value) -}}

@@ -152,7 +152,7 @@ Do not add checks here: ARCHITECTURE.md ("Where a check belongs") names the bett
 {{- range $service, $list := .Values.services.environment }}{{ $_ := set $variables (print "services.environment." $service) $list }}{{ end -}}
 {{- range $name, $list := $variables -}}
 {{- range $list -}}
-{{- if include "opennebula.soundsSecret" (dict "name" (toString .name) "value" .value) -}}
+{{- if include "opennebula.isSensitive" (dict "name" (toString .name) "value" .value) -}}
 {{- $errors = append $errors (printf "%s has a password, key or token in clear text: %v. Put it into a Secret and use valueFrom: {secretKeyRef: {name: …, key: …}}." $name (.name | default "")) -}}
 {{- end -}}
 {{- end -}}
@@ -209,7 +209,7 @@ Do not add checks here: ARCHITECTURE.md ("Where a check belongs") names the bett
 {{- if and .repository .existingSecretKeys.repository -}}
 {{- $errors = append $errors "backup.repository and backup.existingSecretKeys.repository are both set. Remove one of them." -}}
 {{- end -}}
-{{- if include "opennebula.soundsSecret" (dict "name" "" "value" .repository) -}}
+{{- if include "opennebula.isSensitive" (dict "name" "" "value" .repository) -}}
 {{- $errors = append $errors "backup.repository contains a password in clear text. Put the address into the Secret and name its key in backup.existingSecretKeys.repository." -}}
 {{- end -}}
 {{- if and $.Values.restore.snapshot (not .existingSecret) -}}

@@ -21,7 +21,7 @@ Job or a controller creates, and that may therefore be missing while the preflig
 */}}
 {{- $rendered := dict }}
 {{- $later := dict "kube-root-ca.crt" true (printf "%s-ca-bundle" (include "opennebula.mariadbOperator.name" .)) true }}
-{{- range $secret, $_ := include "opennebula.made" . | fromYaml }}{{ $_ := set $later $secret true }}{{ end }}
+{{- range $secret, $_ := include "opennebula.generatedSecrets" . | fromYaml }}{{ $_ := set $later $secret true }}{{ end }}
 {{- range list "cloud" "configmap" "configmap-known-hosts" "files" "overrides" "secret-passwords" "extra-objects" }}
 {{- range regexSplit "(?m)^---" (include (printf "%s/%s.yaml" $.Template.BasePath .) $) -1 }}
 {{- $object := fromYaml . }}

@@ -5,7 +5,7 @@
 {{- range $label, $value := dict "name" (include "opennebula.name" $) "instance" $.Release.Name "part-of" "opennebula" }}
 {{- $arguments = append $arguments (printf "--label=app.kubernetes.io/%s=%s" $label $value) }}
 {{- end }}
-{{- range $secret, $keys := include "opennebula.made" . | fromYaml }}
+{{- range $secret, $keys := include "opennebula.generatedSecrets" . | fromYaml }}
 {{- range $key, $kind := $keys }}
 {{- /* What follows the colon is for a restore, and the first images refuse it. */}}
 {{- if not $.Values.restore.snapshot }}{{ $kind = splitList ":" $kind | first }}{{ end }}
@@ -56,7 +56,7 @@ serviceAccountName: {{ include "opennebula.secretsAccount" . | quote }}
 automountServiceAccountToken: true
 containers:
   - name: secrets
-    {{- if not (include "opennebula.made" .) }}
+    {{- if not (include "opennebula.generatedSecrets" .) }}
     # It only checks the request to restore. An image that cannot do that rejects the arguments (64).
     command: [/bin/sh, -c, '/usr/local/bin/onepod "$@" || test $? = 64', onepod]
     {{- end }}

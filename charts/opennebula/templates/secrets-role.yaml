@@ -1,5 +1,5 @@
 {{- include "opennebula.defaults" . -}}
-{{- with include "opennebula.made" . | fromYaml }}
+{{- with include "opennebula.generatedSecrets" . | fromYaml }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
