@@ -12,7 +12,7 @@
 {{- /* Whether a volume is mounted below /var/lib/one or /etc/one. The init container "layout" prepares such mounts. */ -}}
 {{- $innerMounts := $shared -}}
 {{- range include "opennebula.tpl" (dict "root" . "value" .Values.extraVolumeMounts) | fromYamlArray -}}
-{{- if regexMatch "^/+(var/+lib|etc)/+one/+[^/]" (toString .mountPath) }}{{ $innerMounts = true }}{{ end -}}
+{{- if and (kindIs "map" .) (regexMatch "^/+(var/+lib|etc)/+one/+[^/]" (toString .mountPath)) }}{{ $innerMounts = true }}{{ end -}}
 {{- end -}}
 
 {{- /* The files below /run/secrets/opennebula, each with the Secret and the key that it comes from. */ -}}

@@ -36,6 +36,7 @@
 - [{fullnameOverride: My_Cloud}, /fullnameOverride]
 - [{extraEnv: {TZ: UTC}}, /extraEnv]
 - [{extraEnv: "TZ: Europe/Madrid"}, extraEnv must be a list of maps]
+- [{extraVolumeMounts: "- a"}, "extraVolumeMounts must be a list of maps, and has: a"]
 - [{extraVolumes: ["- name: a"]}, "extraVolumes must be a list of maps, and has: - name: a"]
 - [{config: {fireedge: {port: 80}}}, /config/fireedge/port]
 - [{config: {oned: {DB: five}}}, /config/oned/DB]
