@@ -112,7 +112,7 @@ options:
   # Fixed, so that the defaults of a newer MariaDB do not change an existing database.
   character-set-server: utf8mb4
   collation-server: utf8mb4_general_ci
-  # oned and monitord keep 42 connections open.
+  # Enough for the front-end's connections, which docs/databases.md counts.
   max-connections: 200
   # Avoids a DNS query for every login.
   skip-name-resolve: "ON"
