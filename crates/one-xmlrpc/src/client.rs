@@ -10,6 +10,7 @@ use crate::error::Refusal;
 use crate::stream::{self, Events, Streamed};
 use crate::transport::{self, TransportError};
 use crate::wire::{self, Answer, Argument, Value};
+use crate::xml::ReadError;
 use crate::{
     Credentials, Element, Endpoint, Error, Host, Object, Pool, RaftState, RaftStatus, User, Zone, document,
 };
@@ -281,16 +282,16 @@ impl Client {
         &self,
         method: &'static str,
         arguments: &[Argument<'_>],
-        read: impl AsyncFnOnce(Events) -> Result<T, String>,
+        read: impl AsyncFnOnce(Events) -> Result<T, ReadError>,
     ) -> Result<T, Error> {
         let read = async |body| stream::document(body, read).await;
         let answer = self.post(method, arguments, read).await?;
-        let malformed = |reason| Error::Malformed { method, reason };
+        let malformed = |cause: ReadError| Error::malformed(method, cause);
         match answer.map_err(malformed)? {
             Streamed::Document(value) => Ok(value),
             Streamed::Other(text) => match value_of(method, &text)? {
-                Value::Text(_) => Err(malformed("the document is not in a <string>".to_owned())),
-                _ => Err(malformed("the value is not a string".to_owned())),
+                Value::Text(_) => Err(malformed("the document is not in a <string>".into())),
+                _ => Err(malformed("the value is not a string".into())),
             },
         }
     }
@@ -305,10 +306,7 @@ impl Client {
         let arguments = [&[Argument::Int(object)], arguments].concat();
         match self.call(method, &arguments).await? {
             Value::Int(changed) if changed == i64::from(object) => Ok(()),
-            _ => Err(Error::Malformed {
-                method,
-                reason: "the value is not the object's number".to_owned(),
-            }),
+            _ => Err(Error::malformed(method, "the value is not the object's number")),
         }
     }
 
@@ -317,22 +315,19 @@ impl Client {
         &self,
         method: &'static str,
         arguments: &[Argument<'_>],
-        read: fn(&str) -> Result<T, String>,
+        read: fn(&str) -> Result<T, ReadError>,
     ) -> Result<T, Error> {
         match self.call(method, arguments).await? {
             Value::Text(text) => read(&text),
-            _ => Err("the value is not a string".to_owned()),
+            _ => Err("the value is not a string".into()),
         }
-        .map_err(|reason| Error::Malformed { method, reason })
+        .map_err(|cause| Error::malformed(method, cause))
     }
 
     async fn call(&self, method: &'static str, arguments: &[Argument<'_>]) -> Result<Value, Error> {
         let read = async |body| transport::whole(body, self.response_limit).await;
         let body = self.post(method, arguments, read).await?;
-        let xml = std::str::from_utf8(&body).map_err(|_| Error::Malformed {
-            method,
-            reason: "it is not UTF-8".to_owned(),
-        })?;
+        let xml = std::str::from_utf8(&body).map_err(|_| Error::malformed(method, "it is not UTF-8"))?;
         value_of(method, xml)
     }
 
@@ -358,7 +353,7 @@ impl Client {
 
 /// The value in an answer, if oned did what was asked.
 fn value_of(method: &'static str, xml: &str) -> Result<Value, Error> {
-    match wire::answer(xml).map_err(|reason| Error::Malformed { method, reason })? {
+    match wire::answer(xml).map_err(|cause| Error::malformed(method, cause))? {
         Answer::Done(value) => Ok(value),
         Answer::Refused { message, code } => Err(Error::refused(method, &message, code)),
         Answer::Fault { message, code } => Err(Error::Fault {

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use crate::xml::{self, Element, is_space, shorten};
+use crate::xml::{self, Element, ReadError, is_space, shorten};
 
 /// A user, as `one.user.info` describes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -155,7 +155,7 @@ impl Zone {
 }
 
 /// Reads a `<USER>` document.
-pub(crate) fn user(xml: &str) -> Result<User, String> {
+pub(crate) fn user(xml: &str) -> Result<User, ReadError> {
     let user = xml::parse(xml)?.named("USER")?;
     Ok(User {
         id: number(&user, "ID")?,
@@ -168,7 +168,7 @@ pub(crate) fn user(xml: &str) -> Result<User, String> {
 }
 
 /// Reads a `<RAFT>` document.
-pub(crate) fn raft(xml: &str) -> Result<RaftStatus, String> {
+pub(crate) fn raft(xml: &str) -> Result<RaftStatus, ReadError> {
     let raft = xml::parse(xml)?.named("RAFT")?;
     Ok(RaftStatus {
         server_id: number(&raft, "SERVER_ID")?,
@@ -177,7 +177,7 @@ pub(crate) fn raft(xml: &str) -> Result<RaftStatus, String> {
 }
 
 /// Reads a `<HOST_POOL>` document.
-pub(crate) fn hosts(xml: &str) -> Result<Vec<Host>, String> {
+pub(crate) fn hosts(xml: &str) -> Result<Vec<Host>, ReadError> {
     let pool = xml::parse(xml)?.named("HOST_POOL")?;
     let host = |host: &Element| {
         Ok(Host {
@@ -194,7 +194,7 @@ pub(crate) fn hosts(xml: &str) -> Result<Vec<Host>, String> {
 }
 
 /// Reads the number of oned's own zone from its configuration. It is 0 without a federation.
-pub(crate) fn own_zone(xml: &str) -> Result<i32, String> {
+pub(crate) fn own_zone(xml: &str) -> Result<i32, ReadError> {
     let configuration = xml::parse(xml)?.named("OPENNEBULA_CONFIGURATION")?;
     let federation = configuration
         .children
@@ -209,7 +209,7 @@ pub(crate) fn own_zone(xml: &str) -> Result<i32, String> {
 }
 
 /// Reads a `<ZONE>` document. 0 is `ENABLED` in `enum ZoneState` of OpenNebula 7.0.2's `include/Zone.h`.
-pub(crate) fn zone(xml: &str) -> Result<Zone, String> {
+pub(crate) fn zone(xml: &str) -> Result<Zone, ReadError> {
     let zone = xml::parse(xml)?.named("ZONE")?;
     let template = zone.children.iter().find(|child| child.name == "TEMPLATE");
     let attributes = template.iter().flat_map(|template| &template.children);
@@ -223,19 +223,18 @@ pub(crate) fn zone(xml: &str) -> Result<Zone, String> {
 }
 
 /// The text of the first child of this name.
-fn text<'a>(element: &'a Element, name: &str) -> Result<&'a str, String> {
+fn text<'a>(element: &'a Element, name: &str) -> Result<&'a str, ReadError> {
     match element.children.iter().find(|child| child.name == name) {
         Some(child) if child.children.is_empty() => Ok(&child.text),
-        Some(_) => Err(format!("<{name}> has elements instead of a text")),
-        None => Err(format!("no <{name}>")),
+        Some(_) => Err(ReadError::NotText(name.to_owned())),
+        None => Err(ReadError::Missing(name.to_owned())),
     }
 }
 
-fn number(element: &Element, name: &str) -> Result<i32, String> {
+fn number(element: &Element, name: &str) -> Result<i32, ReadError> {
     let text = text(element, name)?;
-    text.trim_matches(is_space)
-        .parse()
-        .map_err(|_| format!("{}/{name} is not a whole number: {}", element.name, shorten(text)))
+    let invalid = |_| ReadError::InvalidField(format!("{}/{name}", element.name), shorten(text));
+    text.trim_matches(is_space).parse().map_err(invalid)
 }
 
 #[cfg(test)]
@@ -268,10 +267,8 @@ mod tests {
             .map(|number| state(number).unwrap().state.leads())
             .collect();
         assert_eq!(states, [true, false, false, true]);
-        assert_eq!(
-            state(4).map(|status| (status.server_id, status.state)),
-            Ok((1, RaftState::Unknown(4)))
-        );
+        let unknown = state(4).unwrap();
+        assert_eq!((unknown.server_id, unknown.state), (1, RaftState::Unknown(4)));
     }
 
     #[test]
@@ -298,9 +295,9 @@ mod tests {
         assert_eq!((zone.attribute("A"), zone.attribute("C")), (Some("b"), None));
         let configuration =
             |federation| format!("<OPENNEBULA_CONFIGURATION>{federation}</OPENNEBULA_CONFIGURATION>");
-        assert_eq!(own_zone(&configuration("")), Ok(0));
+        assert_eq!(own_zone(&configuration("")).unwrap(), 0);
         let federation = "<FEDERATION><ZONE_ID><![CDATA[7]]></ZONE_ID></FEDERATION>";
-        assert_eq!(own_zone(&configuration(federation)), Ok(7));
+        assert_eq!(own_zone(&configuration(federation)).unwrap(), 7);
     }
 
     #[test]
@@ -311,7 +308,7 @@ mod tests {
             ("<USER/>", "<USER> instead of <ZONE>"),
             ("7.0.2", "text outside the root element"),
         ] {
-            assert_eq!(zone(xml), Err(reason.to_owned()));
+            assert_eq!(zone(xml).unwrap_err().to_string(), reason);
         }
     }
 }

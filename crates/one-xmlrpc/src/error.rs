@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::transport::TransportError;
+use crate::xml::ReadError;
 
 /// Why a call gave no value.
 ///
@@ -91,6 +92,11 @@ impl Error {
     #[must_use]
     pub fn is_transport(&self) -> bool {
         matches!(self, Self::Transport { .. })
+    }
+
+    pub(crate) fn malformed(method: &'static str, cause: impl Into<ReadError>) -> Self {
+        let reason = cause.into().to_string();
+        Self::Malformed { method, reason }
     }
 
     /// The error for oned's `code` and `message`.

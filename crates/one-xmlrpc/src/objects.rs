@@ -5,6 +5,7 @@ use std::str::FromStr;
 use quick_xml::events::Event;
 
 use crate::stream::{Events, text};
+use crate::xml::ReadError;
 
 /// A pool that oned answers a call with.
 #[derive(Clone, Copy, Debug)]
@@ -66,7 +67,7 @@ impl Pool {
         &self,
         mut document: Events,
         mut visit: impl FnMut(&Object),
-    ) -> Result<usize, String> {
+    ) -> Result<usize, ReadError> {
         let mut object = Object::default();
         let (mut path, mut count) = (String::new(), 0);
         // The value that gets the text, while its element is open.
@@ -74,7 +75,7 @@ impl Pool {
         loop {
             match document.next().await? {
                 (2, Event::Start(start)) if start.name().as_ref() != self.element => {
-                    return Err(format!("another element than <{}> in the pool", self.element));
+                    return Err(ReadError::ExtraInPool(self.element));
                 }
                 (3.., Event::Start(start)) => {
                     path.push('/');
@@ -121,7 +122,7 @@ mod tests {
         ],
     };
 
-    async fn all(xml: &str) -> Result<Vec<Object>, String> {
+    async fn all(xml: &str) -> Result<Vec<Object>, ReadError> {
         let mut found = Vec::new();
         let add = |vm: &Object| {
             found.push(Object {
@@ -158,7 +159,7 @@ mod tests {
             ("<VM_POOL><VM><ID>&x;</ID></VM></VM_POOL>", "does not define"),
             ("<VM_POOL><VM></ID></VM></VM_POOL>", "not well-formed"),
         ] {
-            let error = all(xml).await.unwrap_err();
+            let error = all(xml).await.unwrap_err().to_string();
             assert!(error.contains(reason), "{xml}: {error}");
         }
         assert!(all("<VM_POOL/>").await.unwrap().is_empty());

@@ -11,7 +11,7 @@ use quick_xml::{Reader, escape};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader, DuplexStream, Take, duplex};
 
 use crate::transport::TransportError;
-use crate::xml::{DEPTH_LIMIT, Element, describe, resolve};
+use crate::xml::{DEPTH_LIMIT, Element, ReadError, resolve};
 
 /// Bytes between two steps.
 const BUFFER: usize = 64 * 1024;
@@ -33,14 +33,14 @@ pub(crate) enum Streamed<T> {
 /// Reads an answer with a document for `read`. The inner error says what is wrong with the answer.
 pub(crate) async fn document<T>(
     body: Incoming,
-    read: impl AsyncFnOnce(Events) -> Result<T, String>,
-) -> Result<Result<Streamed<T>, String>, TransportError> {
+    read: impl AsyncFnOnce(Events) -> Result<T, ReadError>,
+) -> Result<Result<Streamed<T>, ReadError>, TransportError> {
     let (to_document, document) = duplex(BUFFER);
     let (answer, document) = tokio::join!(extract(body, to_document), read(Events::new(document)));
     let Answer { beginning, place } = answer?;
     Ok(match place {
         Place::Before => Ok(Streamed::Other(beginning)),
-        Place::Inside => Err("it ends inside the document".to_owned()),
+        Place::Inside => Err("it ends inside the document".into()),
         Place::Behind => document.map(Streamed::Document),
     })
 }
@@ -145,12 +145,12 @@ fn take_text(bytes: &mut Vec<u8>) -> String {
 }
 
 /// The text that an event stands for.
-pub(crate) fn text<'a>(event: &'a Event<'_>) -> Result<Cow<'a, str>, String> {
+pub(crate) fn text<'a>(event: &'a Event<'_>) -> Result<Cow<'a, str>, ReadError> {
     Ok(match event {
         Event::Text(text) => text.xml10_content(),
         Event::CData(data) => data.xml10_content(),
         Event::GeneralRef(reference) => resolve(reference)?.into(),
-        Event::DocType(_) => return Err("a document type, which oned never sends".to_owned()),
+        Event::DocType(_) => return Err("a document type, which oned never sends".into()),
         _ => Cow::default(),
     })
 }
@@ -187,7 +187,7 @@ impl Events {
     }
 
     /// Calls `visit` for each child of the root element, which is in memory only until then.
-    pub(crate) async fn children(mut self, mut visit: impl FnMut(Element)) -> Result<(), String> {
+    pub(crate) async fn children(mut self, mut visit: impl FnMut(Element)) -> Result<(), ReadError> {
         let mut open: Vec<Element> = Vec::new();
         loop {
             match self.next().await? {
@@ -214,20 +214,17 @@ impl Events {
     }
 
     /// The next event, and how many elements are open after it.
-    pub(crate) async fn next(&mut self) -> Result<(usize, Event<'_>), String> {
+    pub(crate) async fn next(&mut self) -> Result<(usize, Event<'_>), ReadError> {
         self.buffer.clear();
-        let event = self.reader.read_event_into_async(&mut self.buffer).await;
-        let event = event.map_err(|error| format!("not well-formed XML: {}", describe(&error)))?;
+        let event = self.reader.read_event_into_async(&mut self.buffer).await?;
         if self.reader.get_ref().limit() == 0 {
-            return Err(format!("an object or a text longer than {LIMIT} bytes"));
+            return Err(ReadError::TooLong(LIMIT));
         }
         match event {
-            Event::Start(_) if self.depth == DEPTH_LIMIT => {
-                return Err(format!("elements nested deeper than {DEPTH_LIMIT}"));
-            }
+            Event::Start(_) if self.depth == DEPTH_LIMIT => return Err(ReadError::TooDeep),
             Event::Start(_) => self.depth += 1,
             Event::End(_) => self.depth = self.depth.saturating_sub(1),
-            Event::Eof if self.depth > 0 => return Err("it ends inside an element".to_owned()),
+            Event::Eof if self.depth > 0 => return Err("it ends inside an element".into()),
             _ => {}
         }
         Ok((self.depth, event))

@@ -2,7 +2,7 @@
 //!
 //! The value types that oned neither takes nor sends (double, date, base64, nil) are refused by name.
 
-use crate::xml::{self, Element, escape_into, is_space, shorten};
+use crate::xml::{self, Element, ReadError, escape_into, is_space, shorten};
 
 /// A parameter of a call. It has no `Debug`, because it can be a password.
 #[derive(Clone, Copy)]
@@ -76,7 +76,7 @@ pub(crate) fn request(method: &str, arguments: &[Argument<'_>]) -> String {
 }
 
 /// Reads an answer. The error says what is wrong with it, without quoting values.
-pub(crate) fn answer(xml: &str) -> Result<Answer, String> {
+pub(crate) fn answer(xml: &str) -> Result<Answer, ReadError> {
     let response = xml::parse(xml)?.named("methodResponse")?;
     if response
         .children
@@ -90,9 +90,9 @@ pub(crate) fn answer(xml: &str) -> Result<Answer, String> {
 }
 
 /// oned's convention inside a successful XML-RPC answer: `[true, value, …]` or `[false, message, code, …]`.
-fn outcome(value: Value) -> Result<Answer, String> {
+fn outcome(value: Value) -> Result<Answer, ReadError> {
     let Value::Array(items) = value else {
-        return Err("the value is not an array".to_owned());
+        return Err("the value is not an array".into());
     };
     let mut items = items.into_iter();
     match (items.next(), items.next(), items.next()) {
@@ -100,14 +100,14 @@ fn outcome(value: Value) -> Result<Answer, String> {
         (Some(Value::Bool(false)), Some(Value::Text(message)), Some(Value::Int(code))) => {
             Ok(Answer::Refused { message, code })
         }
-        (Some(Value::Bool(false)), ..) => Err("a refusal without message and code".to_owned()),
-        _ => Err("the array is not a boolean followed by a value".to_owned()),
+        (Some(Value::Bool(false)), ..) => Err("a refusal without message and code".into()),
+        _ => Err("the array is not a boolean followed by a value".into()),
     }
 }
 
-fn fault(value: Value) -> Result<Answer, String> {
+fn fault(value: Value) -> Result<Answer, ReadError> {
     let Value::Struct(members) = value else {
-        return Err("the fault is not a struct".to_owned());
+        return Err("the fault is not a struct".into());
     };
     let (mut message, mut code) = (None, None);
     for member in members {
@@ -119,12 +119,12 @@ fn fault(value: Value) -> Result<Answer, String> {
     }
     match (message, code) {
         (Some(message), Some(code)) => Ok(Answer::Fault { message, code }),
-        _ => Err("a fault without faultCode and faultString".to_owned()),
+        _ => Err("a fault without faultCode and faultString".into()),
     }
 }
 
 /// Reads a `<value>`.
-fn value(element: Element) -> Result<Value, String> {
+fn value(element: Element) -> Result<Value, ReadError> {
     let Some(kind) = element.children.first().map(|typed| typed.name.clone()) else {
         // A value without a type is a string, white space included.
         return Ok(Value::Text(element.text));
@@ -134,12 +134,12 @@ fn value(element: Element) -> Result<Value, String> {
         "string" => Ok(Value::Text(typed.into_text()?)),
         "i4" | "int" | "i8" => match typed.into_text()?.trim_matches(is_space).parse() {
             Ok(number) => Ok(Value::Int(number)),
-            Err(_) => Err(format!("an <{kind}> that is not a whole number")),
+            Err(_) => Err(ReadError::InvalidInteger(kind)),
         },
         "boolean" => match typed.into_text()?.trim_matches(is_space) {
             "1" => Ok(Value::Bool(true)),
             "0" => Ok(Value::Bool(false)),
-            _ => Err("a <boolean> that is neither 0 nor 1".to_owned()),
+            _ => Err("a <boolean> that is neither 0 nor 1".into()),
         },
         "array" => {
             let items = typed.into_child("data")?.into_children()?.into_iter();
@@ -150,24 +150,21 @@ fn value(element: Element) -> Result<Value, String> {
             let members = typed.into_children()?.into_iter().map(member);
             Ok(Value::Struct(members.collect::<Result<_, _>>()?))
         }
-        other => Err(format!(
-            "a value of the type <{}>, which oned does not send",
-            shorten(other)
-        )),
+        other => Err(ReadError::UnknownType(shorten(other))),
     }
 }
 
-fn member(member: Element) -> Result<(String, Value), String> {
+fn member(member: Element) -> Result<(String, Value), ReadError> {
     let (mut name, mut content) = (None, None);
     for child in member.named("member")?.into_children()? {
         match child.name.as_str() {
             "name" if name.is_none() => name = Some(child.into_text()?),
             "value" if content.is_none() => content = Some(value(child)?),
-            other => return Err(format!("an unexpected <{}> in a member", shorten(other))),
+            other => return Err(ReadError::ExtraInMember(shorten(other))),
         }
     }
     name.zip(content)
-        .ok_or_else(|| "a member without name and value".to_owned())
+        .ok_or(ReadError::Unexpected("a member without name and value"))
 }
 
 #[cfg(test)]
@@ -218,7 +215,7 @@ mod tests {
                 Answer::Fault { message, code },
             ),
         ] {
-            assert_eq!(answer(&xml), Ok(expected));
+            assert_eq!(answer(&xml).unwrap(), expected);
         }
     }
 
@@ -248,7 +245,7 @@ mod tests {
             (params("<array></array>"), "no <data>"),
             (format!("{}<more/>", params("<i4>1</i4>")), "more than one root"),
         ] {
-            let found = answer(&xml).map_or_else(|e| e, |a| format!("{a:?}"));
+            let found = answer(&xml).map_or_else(|e| e.to_string(), |a| format!("{a:?}"));
             assert!(found.contains(reason), "{xml}: {found}");
         }
     }

@@ -11,6 +11,49 @@ use quick_xml::{Error, Reader};
 /// oned's deepest answers have about 12 levels.
 pub(crate) const DEPTH_LIMIT: usize = 64;
 
+/// Why the XML of an answer cannot be read. Names of elements in it are shortened.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ReadError {
+    #[error("not well-formed XML: {}", describe(.0))]
+    Syntax(#[from] Error),
+    #[error("{0}")]
+    Unexpected(&'static str),
+    #[error("elements nested deeper than {DEPTH_LIMIT}")]
+    TooDeep,
+    #[error("an object or a text longer than {0} bytes")]
+    TooLong(u64),
+    #[error("&{0};, which XML does not define")]
+    UnknownReference(String),
+    #[error("no <{0}>")]
+    Missing(String),
+    #[error("<{0}> instead of <{1}>")]
+    WrongElement(String, String),
+    #[error("an unexpected <{0}>")]
+    ExtraElement(String),
+    #[error("an unexpected <{0}> in a member")]
+    ExtraInMember(String),
+    #[error("another element than <{0}> in the pool")]
+    ExtraInPool(&'static str),
+    #[error("<{0}> inside a plain value")]
+    ElementInValue(String),
+    #[error("text directly in <{0}>")]
+    TextAmongElements(String),
+    #[error("<{0}> has elements instead of a text")]
+    NotText(String),
+    #[error("{0} is not a whole number: {1}")]
+    InvalidField(String, String),
+    #[error("an <{0}> that is not a whole number")]
+    InvalidInteger(String),
+    #[error("a value of the type <{0}>, which oned does not send")]
+    UnknownType(String),
+}
+
+impl From<&'static str> for ReadError {
+    fn from(finding: &'static str) -> Self {
+        Self::Unexpected(finding)
+    }
+}
+
 /// The first character of `text` that XML 1.0 cannot carry, not even as a character reference (production `Char`,
 /// section 2.2).
 pub(crate) fn inexpressible(text: &str) -> Option<char> {
@@ -49,7 +92,7 @@ impl std::str::FromStr for Element {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        parse(text)
+        parse(text).map_err(|error| error.to_string())
     }
 }
 
@@ -76,61 +119,54 @@ impl Element {
     }
 
     /// The element itself, if it has this name.
-    pub(crate) fn named(self, name: &str) -> Result<Self, String> {
+    pub(crate) fn named(self, name: &str) -> Result<Self, ReadError> {
         if self.name == name {
             Ok(self)
         } else {
-            Err(format!("<{}> instead of <{name}>", shorten(&self.name)))
+            Err(ReadError::WrongElement(shorten(&self.name), name.to_owned()))
         }
     }
 
     /// The child elements, between which only white space is allowed.
-    pub(crate) fn into_children(self) -> Result<Vec<Self>, String> {
+    pub(crate) fn into_children(self) -> Result<Vec<Self>, ReadError> {
         if self.text.trim_matches(is_space).is_empty() {
             Ok(self.children)
         } else {
-            Err(format!("text directly in <{}>", shorten(&self.name)))
+            Err(ReadError::TextAmongElements(shorten(&self.name)))
         }
     }
 
     /// The only child, which must have this name.
-    pub(crate) fn into_child(self, name: &str) -> Result<Self, String> {
+    pub(crate) fn into_child(self, name: &str) -> Result<Self, ReadError> {
         let mut children = self.into_children()?.into_iter();
-        let child = children
-            .next()
-            .ok_or_else(|| format!("no <{name}>"))?
-            .named(name)?;
+        let missing = || ReadError::Missing(name.to_owned());
+        let child = children.next().ok_or_else(missing)?.named(name)?;
         match children.next() {
             None => Ok(child),
-            Some(other) => Err(format!("an unexpected <{}>", shorten(&other.name))),
+            Some(other) => Err(ReadError::ExtraElement(shorten(&other.name))),
         }
     }
 
     /// The text, if there are no children.
-    pub(crate) fn into_text(self) -> Result<String, String> {
+    pub(crate) fn into_text(self) -> Result<String, ReadError> {
         match self.children.first() {
             None => Ok(self.text),
-            Some(child) => Err(format!("<{}> inside a plain value", shorten(&child.name))),
+            Some(child) => Err(ReadError::ElementInValue(shorten(&child.name))),
         }
     }
 }
 
 /// Reads a document: exactly one root element, every element closed.
-pub(crate) fn parse(text: &str) -> Result<Element, String> {
+pub(crate) fn parse(text: &str) -> Result<Element, ReadError> {
     let mut reader = Reader::from_str(text);
     // `<a/>` then reads as `<a></a>`.
     reader.config_mut().expand_empty_elements = true;
     let mut open: Vec<Element> = Vec::new();
     let mut root = None;
     loop {
-        let event = reader
-            .read_event()
-            .map_err(|error| format!("not well-formed XML: {}", describe(&error)))?;
-        let text = match event {
-            Event::Start(_) if root.is_some() => return Err("more than one root element".to_owned()),
-            Event::Start(_) if open.len() == DEPTH_LIMIT => {
-                return Err(format!("elements nested deeper than {DEPTH_LIMIT}"));
-            }
+        let text = match reader.read_event()? {
+            Event::Start(_) if root.is_some() => return Err("more than one root element".into()),
+            Event::Start(_) if open.len() == DEPTH_LIMIT => return Err(ReadError::TooDeep),
             Event::Start(start) => {
                 let name = start.name().as_ref().to_owned();
                 open.push(Element {
@@ -150,16 +186,16 @@ pub(crate) fn parse(text: &str) -> Result<Element, String> {
             Event::Text(text) => text.xml10_content(),
             Event::CData(data) => data.xml10_content(),
             Event::GeneralRef(reference) => resolve(&reference)?.into(),
-            Event::DocType(_) => return Err("a document type, which oned never sends".to_owned()),
-            Event::Eof if !open.is_empty() => return Err("it ends inside an element".to_owned()),
-            Event::Eof => return root.ok_or_else(|| "no element in it".to_owned()),
+            Event::DocType(_) => return Err("a document type, which oned never sends".into()),
+            Event::Eof if !open.is_empty() => return Err("it ends inside an element".into()),
+            Event::Eof => return root.ok_or(ReadError::Unexpected("no element in it")),
             // `Empty` does not occur: such elements are expanded.
             Event::Empty(_) | Event::Comment(_) | Event::Decl(_) | Event::PI(_) => continue,
         };
         match open.last_mut() {
             Some(element) => element.text.push_str(&text),
             None if text.trim_matches(is_space).is_empty() => {}
-            None => return Err("text outside the root element".to_owned()),
+            None => return Err("text outside the root element".into()),
         }
     }
 }
@@ -179,7 +215,7 @@ pub(crate) fn shorten(name: &str) -> String {
 }
 
 /// quick-xml's own messages quote the names of elements in full.
-pub(crate) fn describe(error: &Error) -> String {
+fn describe(error: &Error) -> String {
     match error {
         Error::IllFormed(IllFormedError::MissingEndTag(name)) => format!("<{}> is not closed", shorten(name)),
         Error::IllFormed(IllFormedError::UnmatchedEndTag(name)) => {
@@ -194,13 +230,13 @@ pub(crate) fn describe(error: &Error) -> String {
 }
 
 /// The text behind `&name;`.
-pub(crate) fn resolve(reference: &BytesRef<'_>) -> Result<String, String> {
+pub(crate) fn resolve(reference: &BytesRef<'_>) -> Result<String, ReadError> {
     let text = match reference.resolve_char_ref() {
         Ok(Some(character)) => Some(character.to_string()).filter(|text| inexpressible(text).is_none()),
         Ok(None) => resolve_xml_entity(reference).map(str::to_owned),
         Err(_) => None,
     };
-    text.ok_or_else(|| format!("&{};, which XML does not define", shorten(reference)))
+    text.ok_or_else(|| ReadError::UnknownReference(shorten(reference)))
 }
 
 #[cfg(test)]
@@ -209,7 +245,7 @@ mod tests {
 
     use super::*;
 
-    fn root_text(xml: &str) -> Result<String, String> {
+    fn root_text(xml: &str) -> Result<String, ReadError> {
         parse(xml)?.named("a")?.into_text()
     }
 
@@ -219,7 +255,7 @@ mod tests {
             ("<a>x &lt;&#65;&#x42;&amp; <![CDATA[<b>]]>y</a>", "x <AB& <b>y"),
             ("<?xml version=\"1.0\"?>\r\n<!-- c --><a\tz='1'/>\n", ""),
         ] {
-            assert_eq!(root_text(xml).as_deref(), Ok(text));
+            assert_eq!(root_text(xml).unwrap(), text);
         }
     }
 
@@ -242,7 +278,7 @@ mod tests {
             ("<!DOCTYPE a [<!ENTITY b \"c\">]><a>&b;</a>", "document type"),
             (&nested(DEPTH_LIMIT + 1), "deeper"),
         ] {
-            let found = root_text(xml).unwrap_err();
+            let found = root_text(xml).unwrap_err().to_string();
             assert!(found.contains(reason), "{xml}: {found}");
         }
     }
@@ -264,7 +300,7 @@ mod tests {
             format!("<{long}/>"),
             format!("<a><{long}/></a>"),
         ] {
-            let error = root_text(&text).err().unwrap_or_default();
+            let error = root_text(&text).map_or_else(|error| error.to_string(), |_| String::new());
             assert!(error.len() < 200, "{error}");
         }
     }

@@ -1,4 +1,4 @@
-//! Makes a backup, and keeps the repository in order.
+//! Makes a backup, removes expired backups, and checks the repository for damage.
 
 use std::path::PathBuf;
 
@@ -15,23 +15,29 @@ use onepod_settings::backup::OPTIONAL_DIRECTORIES;
 use onepod_settings::{Backup, Database, Settings};
 use onepod_status::StatusBoard;
 
-use super::installation::Installation;
-use super::list::{DUMP_TAG, Entry, MANUAL_TAG, TAG};
-use super::manifest::{self, Manifest};
-use super::restic::{Restic, Snapshot};
-use super::{BackupError, cloud_id, configured, dump, memory, report, results, retention, volume};
+use crate::installation::Installation;
+use crate::installation::store;
+use crate::manifest::{self, Manifest};
+use crate::repository::drill_results;
+use crate::repository::list::{DUMP_TAG, Entry, MANUAL_TAG, TAG};
+use crate::repository::restic::{Restic, Snapshot};
+use crate::{BackupError, cloud_id, configured, dump, volume};
 
-/// Who has asked for a backup. A manual one has its own protection from pruning.
+pub(crate) mod retention;
+pub mod status;
+
+/// Whether the schedule or a person has asked for a backup. Manual backups are protected from removal longer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
     Schedule,
     Manual,
 }
 
-/// The part of the data that the weekly check reads. All of it is read in about half a year.
+/// The share of the stored data that each weekly check reads. About half a year of checks reads as much data
+/// as the repository has.
 const CHECKED_PART: &str = "5%";
 
-/// What the timers `backup` and `backup-check` need.
+/// Makes backups and checks the repository, for the timers `backup` and `backup-check`.
 #[derive(Debug, Clone)]
 pub struct Backups {
     pub settings: Settings,
@@ -41,43 +47,42 @@ pub struct Backups {
 }
 
 impl Backups {
-    /// Makes a backup. It can be cancelled at any point: what is unfinished then is removed by the next one.
+    #[doc(hidden)]
     pub async fn create(&self, origin: Origin) -> Result<(), String> {
-        self.try_to_create(origin)
-            .await
-            .map_err(|error| error.to_string())
+        self.back_up(origin).await.map_err(|error| error.to_string())
     }
 
-    /// Removes unused data from the repository and checks the rest.
+    #[doc(hidden)]
     pub async fn check(&self) -> Result<(), String> {
-        let check = async {
-            let settings = self.settings.reload()?;
-            let backup = configured(&settings)?;
-            let restic = Restic::new(backup, &self.paths, &self.tools)?;
-            self.open(&restic, backup).await?;
-            restic.prune().await?;
-            restic.check(CHECKED_PART).await?;
-            report::update(backup, &self.paths, &self.board, |view| {
-                view.last_check = Some(Timestamp::now());
-            })?;
-            Ok::<_, BackupError>(())
-        };
-        check.await.map_err(|error| error.to_string())
+        self.prune_and_check().await.map_err(|error| error.to_string())
     }
 
-    async fn try_to_create(&self, origin: Origin) -> Result<(), BackupError> {
+    /// Removes unused data from the repository, and checks the remaining data for damage.
+    pub async fn prune_and_check(&self) -> Result<(), BackupError> {
+        let settings = self.settings.reload()?;
+        let backup = configured(&settings)?;
+        let restic = Restic::new(backup, &self.paths, &self.tools)?;
+        self.open(&restic, backup).await?;
+        restic.prune().await?;
+        restic.check(CHECKED_PART).await?;
+        Ok(status::update(backup, &self.paths, &self.board, |view| {
+            view.last_check = Some(Timestamp::now());
+        })?)
+    }
+
+    /// Makes a backup. Cancelling is safe at any point, because the next backup removes unfinished parts.
+    pub async fn back_up(&self, origin: Origin) -> Result<(), BackupError> {
         let started = Timestamp::now();
         let is_manual = origin == Origin::Manual;
-        // Keys of the repository can have changed.
+        // Read the settings again, because the repository's credentials may have changed since the start.
         let settings = self.settings.reload()?;
         let backup = configured(&settings)?;
         let restic = Restic::new(backup, &self.paths, &self.tools)?;
         let running = Running(&self.board);
         running.step("waiting for the repository");
         self.open(&restic, backup).await?;
-        let installation = memory::current(&settings, &self.paths).await?;
-        if matches!(settings.database(), Database::MySql(_))
-            && memory::in_database(&settings).await?.is_none()
+        let installation = store::current(&settings, &self.paths).await?;
+        if matches!(settings.database(), Database::MySql(_)) && store::in_database(&settings).await?.is_none()
         {
             return Err(BackupError::new(
                 "the database was emptied or replaced while this front-end ran, so it is not backed up. Restart the pod",
@@ -88,7 +93,7 @@ impl Backups {
         let cloud = cloud_id(one_key.expose());
 
         running.step("saving the database");
-        let before = self.count(&settings).await?;
+        let before = objects::count(&settings, &self.paths).await?;
         let dump_tags = format!("{DUMP_TAG},cloud={cloud},installation={}", installation.id);
         let dump = dump::save(
             &restic,
@@ -99,7 +104,7 @@ impl Backups {
             &running.progress(),
         )
         .await?;
-        let after = self.count(&settings).await?;
+        let after = objects::count(&settings, &self.paths).await?;
         tracing::info!(
             "backup: saved a dump of {}, {} of it new",
             bytes(dump.total_bytes_processed),
@@ -109,11 +114,8 @@ impl Backups {
         let release = files::read_text(&self.paths.release())?.unwrap_or_default();
         let manifest = Manifest {
             release: release.trim().to_owned(),
-            // oned only runs on a database with this schema.
-            schema: Schema::installed(&self.paths)
-                .map_err(BackupError::new)?
-                .local
-                .to_string(),
+            // The database has the schema of this image, because oned runs on no other schema.
+            schema: Schema::installed(&self.paths)?.local.to_string(),
             backend: settings.database().backend().to_owned(),
             cloud,
             dump: dump.snapshot_id,
@@ -135,7 +137,7 @@ impl Backups {
         let save = || restic.save_directory(&data, &excluded, &tags, &progress);
         let files = match save().await {
             Ok(files) => files,
-            // A file can disappear while it is read.
+            // restic fails if a file disappears while restic reads the volume, so try a second time.
             Err(error) => {
                 tracing::warn!("backup: trying the files once more: {error}");
                 save().await?
@@ -148,7 +150,7 @@ impl Backups {
             files.snapshot_id,
             bytes(added)
         );
-        report::update(backup, &self.paths, &self.board, |view| {
+        status::update(backup, &self.paths, &self.board, |view| {
             view.last_success = Some(started);
             view.snapshot = Some(files.snapshot_id);
             view.seconds = seconds;
@@ -156,31 +158,34 @@ impl Backups {
             view.total_bytes = dump.total_bytes_processed + files.total_bytes_processed;
         })?;
         running.step("removing old backups");
-        // The backup is complete, whatever happens to them.
-        if let Err(error) = self.tidy(&restic, backup, &manifest.cloud, &installation).await {
+        // The new backup is already complete, so a failure to remove old backups is only a warning.
+        let removal = self.apply_retention(&restic, backup, &manifest.cloud, &installation);
+        if let Err(error) = removal.await {
             tracing::warn!("backup: cannot remove old backups, the next one tries again: {error}");
         }
         Ok(())
     }
 
-    /// Creates the repository at its first use, and waits until it can be written. Later a missing one is an error: somebody has deleted it.
+    /// Creates the repository at its first use, and waits until the repository can be written. After a first
+    /// successful backup, a missing repository is an error, because somebody has deleted the backups.
     async fn open(&self, restic: &Restic<'_>, backup: &Backup) -> Result<(), BackupError> {
-        // The address can be in a Secret that has changed.
+        // The repository's address may have changed in a Secret. The status must show the new repository.
         if self
             .board
             .backup()
             .is_none_or(|view| view.repository != backup.repository.location())
         {
-            report::publish(backup, &self.paths, &self.board);
+            status::publish(backup, &self.paths, &self.board);
         }
-        if !report::has_success_in(backup, &self.paths) {
+        if !status::has_success_in(backup, &self.paths) {
             restic.create_if_missing().await?;
         }
         restic.unlock().await
     }
 
-    /// Reads the result of the last drill, and removes expired backups and the dumps of interrupted ones.
-    async fn tidy(
+    /// Removes expired backups, and the database dumps that no remaining backup needs. Also copies the result
+    /// of the last restore test (a drill) from the repository to the status.
+    async fn apply_retention(
         &self,
         restic: &Restic<'_>,
         backup: &Backup,
@@ -188,8 +193,8 @@ impl Backups {
         installation: &Installation,
     ) -> Result<(), BackupError> {
         let snapshots = restic.snapshots(&[&format!("cloud={cloud}")]).await?;
-        match results::last(restic, &snapshots, installation.name.as_deref()).await {
-            Ok(drill) => report::update(backup, &self.paths, &self.board, |view| view.last_drill = drill)?,
+        match drill_results::last(restic, &snapshots, installation.name.as_deref()).await {
+            Ok(drill) => status::update(backup, &self.paths, &self.board, |view| view.last_drill = drill)?,
             Err(error) => tracing::warn!("backup: cannot read the result of the last drill: {error}"),
         }
         let backups: Vec<Entry> = snapshots.iter().filter_map(Snapshot::entry).collect();
@@ -207,7 +212,7 @@ impl Backups {
                 && installation.owns(&written)
                 && !needed.iter().any(|needed| dump.id.starts_with(needed))
         };
-        // The backups first: one without its dump could not be restored.
+        // Remove backups before their dumps: an interruption must not leave a backup that lacks its dump.
         let ids: Vec<String> = expired.iter().map(|entry| entry.id.clone()).collect();
         restic.forget(&ids).await?;
         for entry in &expired {
@@ -221,13 +226,7 @@ impl Backups {
         restic.forget(&dumps).await
     }
 
-    async fn count(&self, settings: &Settings) -> Result<objects::Objects, BackupError> {
-        objects::count(settings, &self.paths)
-            .await
-            .map_err(BackupError::new)
-    }
-
-    /// Writes the manifest and the overrides in force where the snapshot includes them.
+    /// Writes the manifest and the user's configuration overrides to the volume, so that the backup has both.
     fn write_notes(&self, settings: &Settings, manifest: &Manifest) -> Result<(), BackupError> {
         files::private_directory(&self.paths.backup_notes())?;
         versioned::save(&self.paths.data().join(manifest::PATH), manifest, 0o600)?;
@@ -241,7 +240,8 @@ impl Backups {
         Ok(())
     }
 
-    /// What is not saved: the database, which has a snapshot of its own, its dumps, and what only this volume needs.
+    /// The paths that the backup of the volume leaves out: the database, which is saved separately, old dumps
+    /// of the database, and state that is only valid on this volume.
     fn excluded(&self, backup: &Backup) -> Vec<PathBuf> {
         let paths = &self.paths;
         let mut excluded = vec![
@@ -250,7 +250,7 @@ impl Backups {
             paths.restore_record(),
             paths.installation(),
             paths.timers(),
-            // At any depth.
+            // This name is not a path, so restic excludes directories of that name at any depth.
             volume::STAGING.into(),
             paths.backup_report(),
             paths.backup_known_hosts(),
@@ -261,7 +261,8 @@ impl Backups {
             paths.data().join("one.db*"),
             paths.data().join("lost+found"),
         ];
-        // What a restore has replaced. It would double with each further one, and give a clone the original's keys.
+        // Leave out the old files that earlier restores have moved aside. Otherwise the backups would double
+        // in size with each restore, and a clone would get the keys of its original.
         let roots = OPTIONAL_DIRECTORIES.iter().chain([&""]);
         excluded.extend(roots.map(|root| paths.data().join(root).join("stale-*")));
         let left_out = OPTIONAL_DIRECTORIES
@@ -272,7 +273,7 @@ impl Backups {
     }
 }
 
-/// Shows in `/status` what a backup is doing, until it is dropped.
+/// Shows the current step of a backup in `/status`. Dropping this value clears the step.
 struct Running<'a>(&'a StatusBoard);
 
 impl Running<'_> {

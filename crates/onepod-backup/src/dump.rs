@@ -1,4 +1,4 @@
-//! The database in a backup: streams a consistent dump into the repository, and back.
+//! Streams a consistent dump of the database into the backup repository, and loads such a dump in a restore.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -11,13 +11,13 @@ use onepod_os::process::tool::{Tools, pipe};
 use onepod_settings::{Database, Settings};
 use tempfile::NamedTempFile;
 
-use super::BackupError;
-use super::restic::{Progress, Restic, Summary};
+use crate::BackupError;
+use crate::repository::restic::{Progress, Restic, Summary};
 
-/// Names a database that a restore has replaced.
+/// A part of the file name under which a restore keeps the database that it has replaced.
 const OLD_SUFFIX: &str = "before-restore";
 
-/// The name of the dump in its snapshot.
+/// The file name of the database dump inside a restic snapshot.
 fn file_name(database: &Database) -> &'static str {
     match database {
         Database::Sqlite => "one.db",
@@ -25,7 +25,9 @@ fn file_name(database: &Database) -> &'static str {
     }
 }
 
-/// Makes sure that a dump can be read to its end, and keeps the database that it will replace. Returns where that is.
+/// Prepares a restore over a database in use: checks that the backup's dump can be read to its end, and keeps
+/// the present database in a file. Returns the path of that file. A sqlite database is only moved to that
+/// path later, by [`restore`].
 pub(super) async fn keep_old(
     restic: &Restic<'_>,
     settings: &Settings,
@@ -43,11 +45,11 @@ pub(super) async fn keep_old(
     };
     let path = paths.dumps().join(format!("{OLD_SUFFIX}-{}.sql", files::stamp()));
     let programs = ClientPrograms::new(server, paths, tools)?;
-    programs.dump_to(&path).await.map_err(BackupError::new)?;
+    programs.dump_to(&path).await?;
     Ok(path)
 }
 
-/// Saves the database as it is at one moment, while oned writes.
+/// Saves a consistent dump of the database in the repository, while oned continues to write.
 pub(super) async fn save(
     restic: &Restic<'_>,
     settings: &Settings,
@@ -62,9 +64,7 @@ pub(super) async fn save(
         Database::Sqlite => {
             let copy = temporary_file(paths)?;
             let (from, to) = (paths.sqlite(), copy.path().to_owned());
-            tokio::task::spawn_blocking(move || sqlite::copy(&from, &to))
-                .await?
-                .map_err(BackupError::new)?;
+            tokio::task::spawn_blocking(move || sqlite::copy(&from, &to)).await??;
             return restic
                 .save_stream(name, tags, copy.reopen()?.into(), progress)
                 .await;
@@ -76,7 +76,8 @@ pub(super) async fn save(
         programs.dump(dump),
         restic.save_stream(name, tags, output, progress)
     );
-    // If restic fails, mysqldump fails too, because nobody reads its output.
+    // Report restic's error first: if restic fails, mysqldump fails too, only because nobody reads its
+    // output.
     let summary = saved?;
     if let Err(error) = dumped {
         restic.forget(&[summary.snapshot_id]).await?;
@@ -85,7 +86,7 @@ pub(super) async fn save(
     Ok(summary)
 }
 
-/// Replaces the content of the database by a dump. `old` is what [`keep_old`] has returned.
+/// Replaces the content of the database by the dump in a snapshot. `old` is the path from [`keep_old`].
 pub(super) async fn restore(
     restic: &Restic<'_>,
     settings: &Settings,
@@ -102,9 +103,10 @@ pub(super) async fn restore(
             restic.read_into(snapshot, &name, file.reopen()?.into()).await?;
             file.as_file().sync_all()?;
             let suffix = old.and_then(Path::extension).and_then(|suffix| suffix.to_str());
-            // An interrupted restore can have left the database that was in use.
+            // Without `old`, keep the present file anyway: after an interrupted restore, that file may still
+            // be the database that was in use.
             let suffix = suffix.map_or_else(|| format!("{OLD_SUFFIX}-{}", files::stamp()), str::to_owned);
-            sqlite::set_aside(&paths.sqlite(), &suffix).map_err(BackupError::new)?;
+            sqlite::set_aside(&paths.sqlite(), &suffix)?;
             file.persist(paths.sqlite())?;
             return Ok(());
         }
@@ -112,11 +114,13 @@ pub(super) async fn restore(
     let (dump, output) = pipe()?;
     let programs = ClientPrograms::new(server, paths, tools)?;
     let (read, written) = tokio::join!(restic.read_into(snapshot, &name, output), programs.load(dump));
-    // If mysql fails, restic fails too, because nobody reads its output.
-    written.map_err(BackupError::new).and(read)
+    // Report mysql's error first: if mysql fails, restic fails too, only because nobody reads its output.
+    written?;
+    read
 }
 
-/// A file for a whole database. If the pod is killed, the next start removes it.
+/// A temporary file on the volume, large enough for a copy of the database. If the pod is killed, the next
+/// start removes the file.
 fn temporary_file(paths: &Paths) -> Result<NamedTempFile, BackupError> {
     Ok(tempfile::Builder::new()
         .prefix(files::TEMPORARY_PREFIX)

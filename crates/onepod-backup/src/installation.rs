@@ -1,7 +1,9 @@
-//! An installation: the history of one database from its bootstrap, import or restore on. Pure; `memory.rs` stores it.
+//! An installation is the history of one database since its creation, import or restore. This file has the
+//! rules, without side effects, and [`store`] saves and loads an installation.
 //!
-//! `one_key` cannot tell a cloud from its copy, so each backup names the installation that wrote it. A restore begins a new one, as
-//! recovery begins a new cluster in `CloudNativePG`.
+//! A cloud and a copy of that cloud have the same encryption key (`one_key`), so the key cannot tell their
+//! backups apart. Each backup therefore names the installation that wrote it. A restore begins a new
+//! installation, as a recovery begins a new cluster in `CloudNativePG`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,25 +13,35 @@ use onepod_os::format;
 use onepod_status::InstallationView;
 use serde::{Deserialize, Serialize};
 
-use super::list::{CLONE_TAG, Entry};
-use super::requests::Requests;
+use crate::repository::list::{CLONE_TAG, Entry};
+
+pub mod replacement;
+pub mod requests;
+pub mod restore_marker;
+pub mod store;
+
+use requests::Requests;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Installation {
     pub id: String,
-    /// Where it runs, such as namespace and release. Copied volumes show by it.
+    /// Where the installation runs, such as its namespace and Helm release. If the stored name differs from
+    /// the name in the settings, the volume was copied or moved.
     pub(crate) name: Option<String>,
-    /// It never acts on the hosts and datastores of its original.
+    /// A clone was restored beside its original, and never acts on the original's hosts and datastores.
     pub is_clone: bool,
-    /// The id of the backup that it began with.
+    /// The id of the backup from which this installation was restored.
     pub(crate) restored_from: Option<String>,
-    /// Other installations, whose backups up to this second count as its own.
+    /// The ids of other installations, each with a Unix time. The backups that such an installation made up
+    /// to that time count as backups of this installation.
     pub(crate) adopted: BTreeMap<String, i64>,
     pub requests: Requests,
-    /// What is being loaded into the database, which nobody can use until that is complete.
+    /// The backup or import that is being loaded into the database. No front-end may use the database
+    /// meanwhile.
     pub loading: Option<String>,
-    /// Restores and imports that have begun. The record of one on a volume is out of date when `loading` is over.
+    /// The ids of all restores and imports that have begun. Once nothing is `loading`, a volume's marker of
+    /// an unfinished attempt with one of these ids is out of date, and is ignored.
     pub(crate) attempts: BTreeSet<String>,
 }
 
@@ -43,7 +55,7 @@ pub fn new_id() -> String {
 }
 
 impl Installation {
-    /// The installation that follows this one in the same place, and has nothing to do with its backups.
+    /// A new installation that takes the place of this installation, but adopts none of its backups.
     pub(crate) fn afresh(&self, id: String) -> Self {
         Self {
             id,
@@ -54,7 +66,7 @@ impl Installation {
         }
     }
 
-    /// The installation that a restore of `backup`, or an import, makes of this one.
+    /// The installation that replaces this installation after a restore of `backup`, or after an import.
     pub(crate) fn successor(
         &self,
         id: String,
@@ -68,7 +80,7 @@ impl Installation {
             next.restored_from = Some(backup.id.clone());
             next.requests.extend(&backup.requests);
         }
-        // It has replaced this one, which therefore makes no more backups.
+        // The replaced installation makes no more backups, so its successor adopts the existing ones.
         if self.is_clone == is_clone {
             next.adopted.clone_from(&self.adopted);
             next.adopt(&self.id, now);
@@ -76,7 +88,8 @@ impl Installation {
         next
     }
 
-    /// The same under this name. Under another name than before it is a copy, or has moved: it may not have the backups to itself.
+    /// This installation with the name from the settings. If the name has changed, the installation was
+    /// copied or moved. It then gets the new `id`, because the original may still need the earlier backups.
     pub(crate) fn named(mut self, name: Option<&str>, id: String) -> Self {
         let Some(name) = name else { return self };
         if self.name.as_deref().is_some_and(|own| own != name) {
@@ -87,18 +100,18 @@ impl Installation {
         self
     }
 
-    /// Takes over the backups that another installation has made until now.
+    /// Makes the backups that the installation `other` has made until now count as this installation's own.
     pub(crate) fn adopt(&mut self, other: &str, now: Timestamp) {
         self.adopted.insert(other.to_owned(), now.as_second());
     }
 
-    /// Takes over this backup, and all that its installation had then.
+    /// Adopts the backup `last`, and all earlier backups that the installation which wrote `last` owned.
     pub fn adopt_until(&mut self, last: &Entry) {
         self.adopted.extend(last.adopted.clone());
         self.adopt(&last.installation, last.time);
     }
 
-    /// Whether it has written the backup, or adopted it.
+    /// Whether this installation has written or adopted the backup.
     pub(crate) fn owns(&self, backup: &Entry) -> bool {
         backup.installation == self.id || backup.is_in(&self.adopted)
     }
@@ -112,7 +125,7 @@ impl Installation {
     }
 }
 
-/// The tags that say who has written a backup.
+/// The restic tags that tell which installation has written a backup.
 pub(super) fn tags_of(installation: &Installation) -> Vec<String> {
     let mut tags = vec![format!("installation={}", installation.id)];
     tags.extend(installation.name.iter().map(|name| format!("name={name}")));

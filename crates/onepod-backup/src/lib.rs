@@ -1,9 +1,14 @@
 //! Backups with restic: making, listing, checking and restoring them.
 //!
-//! A backup consists of two snapshots. The first one is a dump of the database, which is streamed into the repository. The
-//! second one has the files of the volume with a manifest, and names the first one in a tag: without it, a backup is not
-//! complete. Encryption, deduplication and transport are restic's. What is restored and what is removed is decided by pure functions:
-//! `decision.rs`, `select.rs` and `retention.rs`.
+//! A backup consists of two restic snapshots. The first snapshot is a dump of the database (`dump`). The
+//! second snapshot has the files of the volume (`volume`) and a `manifest`, and names the first snapshot in a
+//! tag. A backup is complete only when the second snapshot exists. restic does the encryption, the
+//! deduplication and the transport.
+//!
+//! * [`create`] makes backups and removes expired backups.
+//! * [`restore`] decides whether a start restores a backup, and carries the restore out.
+//! * [`repository`] runs restic, and lists and selects backups.
+//! * [`installation`] records whose backups they are, and which restore requests are already handled.
 
 #![expect(
     missing_docs,
@@ -11,89 +16,41 @@
     reason = "public only for the other crates of onepod"
 )]
 
-use std::fmt;
-
-use onepod_database::mysql::MySqlError;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
-use onepod_settings::{Backup, MySql, Secret, Settings};
+use onepod_settings::{Backup, Secret, Settings};
 use sha2::{Digest as _, Sha256};
 
 pub mod create;
-pub mod decision;
-pub mod directory;
 mod dump;
-mod findings;
+mod error;
 pub mod installation;
-#[cfg(test)]
-mod journeys;
-pub mod list;
 mod manifest;
-pub mod memory;
-pub mod place;
-pub(crate) mod preflight;
-pub mod record;
-pub mod replacement;
-pub mod report;
-pub mod requests;
-mod restic;
+#[cfg(test)]
+mod property_tests;
+pub mod repository;
 pub mod restore;
-pub mod results;
-mod retention;
-pub mod secrets;
-pub mod select;
 mod volume;
 
-pub use restic::Restic;
+pub use error::BackupError;
+pub use repository::restic::Restic;
+#[doc(hidden)]
+pub use {
+    create::status as report,
+    installation::{replacement, requests, restore_marker as record, store as memory},
+    repository::{drill_results as results, list, select},
+    restore::{decision, install_files as place, secrets},
+};
 
-/// Why a backup or a restore failed, for people. It implements no `Error`, so that every error converts to it.
-#[derive(Debug)]
-pub struct BackupError {
-    text: String,
-    is_of_server: bool,
-}
-
-impl BackupError {
-    pub fn new(text: impl Into<String>) -> Self {
-        Self {
-            text: text.into(),
-            is_of_server: false,
-        }
-    }
-
-    pub(crate) fn of_server(error: &MySqlError, server: &MySql) -> Self {
-        Self {
-            text: error.describe(server),
-            is_of_server: true,
-        }
-    }
-
-    /// Whether a request to the database server has failed, which may succeed later.
-    pub fn is_of_server(&self) -> bool {
-        self.is_of_server
-    }
-}
-
-impl fmt::Display for BackupError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
-}
-
-impl<E: std::error::Error> From<E> for BackupError {
-    fn from(error: E) -> Self {
-        Self::new(error.to_string())
-    }
-}
-
-/// The settings of the repository, which everything here needs.
+/// The settings of the backup repository. Fails if no repository is configured.
 pub fn configured(settings: &Settings) -> Result<&Backup, BackupError> {
     let backup = settings.backup();
     backup.ok_or_else(|| BackupError::new("ONEPOD_BACKUP_REPOSITORY is not set"))
 }
 
-/// The `one_key` of this cloud: of the settings, or else the one on the volume. A new installation has none.
+/// This cloud's encryption key (`one_key`), from the settings or else from the volume. A new installation has
+/// no key yet.
 pub fn own_key(settings: &Settings, paths: &Paths) -> Result<Option<Secret>, BackupError> {
     match settings.one_key() {
         Some(key) => Ok(Some(key.clone())),
@@ -101,8 +58,8 @@ pub fn own_key(settings: &Settings, paths: &Paths) -> Result<Option<Secret>, Bac
     }
 }
 
-/// Tells clouds apart that use the same repository, and keys that cannot read the same database: a part of the digest of
-/// `one_key`, which a cloud never changes.
+/// A short digest of a cloud's encryption key (`one_key`), which never changes. The digest tells apart clouds
+/// that share a repository, and shows whether a key can decrypt a backup's database.
 pub fn cloud_id(one_key: &str) -> String {
     let digest = Sha256::digest(format!("opennebula {}", one_key.trim()));
     format::hexadecimal(digest.get(..4).unwrap_or_default())

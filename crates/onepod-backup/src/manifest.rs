@@ -1,4 +1,5 @@
-//! What a backup says about itself: enough to judge it before anything is restored, and to check the result.
+//! The manifest describes a backup. A restore reads the manifest to refuse an unusable backup before anything
+//! is changed, and to check the restored database afterwards.
 
 use std::collections::BTreeMap;
 
@@ -7,23 +8,24 @@ use onepod_database::objects::Objects;
 use onepod_os::files::versioned::Versioned;
 use serde::{Deserialize, Serialize};
 
-/// Its path in the snapshot, and below the volume.
+/// The path of the manifest, relative to the root of the snapshot and to the root of the volume.
 pub(super) const PATH: &str = ".onepod/backup/manifest.json";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Manifest {
-    /// The release of OpenNebula.
+    /// The release of OpenNebula that was running when the backup was made.
     pub(super) release: String,
     /// Version of the database's schema.
     pub(super) schema: String,
-    /// `mysql` or `sqlite`. One cannot read the other's dump.
+    /// The kind of database, `mysql` or `sqlite`. Neither kind can load a dump of the other kind.
     pub(super) backend: String,
-    /// See [`super::cloud_id`].
+    /// The id of the cloud that was backed up, from [`crate::cloud_id`].
     pub(super) cloud: String,
-    /// The snapshot with the dump.
+    /// The id of the restic snapshot that contains the database dump.
     pub(super) dump: String,
     pub(super) started: Timestamp,
-    /// Objects of each pool: the smaller and the larger number of those before and after the dump.
+    /// The lowest and the highest expected number of objects in each table, counted before and after the
+    /// dump.
     pub(super) objects: BTreeMap<String, (i64, i64)>,
 }
 
@@ -32,7 +34,8 @@ impl Versioned for Manifest {
     const VERSION: u32 = 1;
 }
 
-/// Numbers from before and after the dump. The dump has one in between.
+/// Orders each table's counts from before and after the dump into a range. oned writes during the dump, so
+/// the dump may have any number of objects in that range.
 pub(super) fn ranges(before: &Objects, after: &Objects) -> BTreeMap<String, (i64, i64)> {
     let range = |(pool, before): (&String, &i64)| {
         let after = after.get(pool).unwrap_or(before);
@@ -42,7 +45,7 @@ pub(super) fn ranges(before: &Objects, after: &Objects) -> BTreeMap<String, (i64
 }
 
 impl Manifest {
-    /// Pools of a restored database that have another number of objects, for people.
+    /// Describes each table of the restored database whose number of objects is outside the expected range.
     pub(super) fn differences(&self, found: &Objects) -> Vec<String> {
         let pools = self.objects.iter();
         pools

@@ -1,6 +1,5 @@
-//! Restores a backup: judges it and fetches its files first, then writes the volume and the database.
-//!
-//! `decision.rs` says whether that may happen.
+//! Restores a backup. The backup is validated and its files are fetched first. Only then are the volume and
+//! the database overwritten. [`decision`] decides whether a start restores at all.
 
 use std::path::PathBuf;
 
@@ -12,27 +11,37 @@ use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::{Restore, Settings};
 
-use super::decision::{Content, Facts, Plan};
-pub use super::findings::Findings;
-use super::installation::Installation;
-use super::list::Entry;
-use super::manifest::{self, Manifest};
-use super::replacement::Replacement;
-use super::volume::{Existing, Staged};
-use super::{BackupError, Restic, cloud_id, dump};
+use crate::installation::Installation;
+use crate::installation::replacement::Replacement;
+use crate::manifest::{self, Manifest};
+use crate::repository::list::Entry;
+use crate::volume::{Existing, Staged};
+use crate::{BackupError, Restic, cloud_id, dump};
 
-/// A backup that can be restored here. Nothing that the front-end uses was changed yet.
+pub mod decision;
+pub mod install_files;
+mod preflight;
+mod restore_report;
+pub mod secrets;
+
+use decision::{Content, Facts, Plan};
+pub use restore_report::RestoreReport;
+#[doc(hidden)]
+pub use restore_report::RestoreReport as Findings;
+
+/// A backup that is validated and fetched, and ready to be restored. The front-end's data is still unchanged.
 pub struct Candidate<'a> {
     restic: &'a Restic<'a>,
     plan: &'a Plan,
     request: &'a Restore,
     manifest: Manifest,
     files: Staged,
-    /// Where the database of now is kept, if it is in use.
+    /// The file that keeps the database which the restore will replace. `None` if no database in use is
+    /// replaced.
     old: Option<PathBuf>,
 }
 
-/// Reads the manifest, and refuses a backup that this image cannot use.
+/// Reads the backup's manifest, and refuses a backup whose database schema is too new for this image.
 pub(crate) async fn manifest(
     restic: &Restic<'_>,
     backup: &Entry,
@@ -40,7 +49,7 @@ pub(crate) async fn manifest(
 ) -> Result<Manifest, BackupError> {
     let text = restic.read(&backup.id, &format!("/{}", manifest::PATH)).await?;
     let manifest: Manifest = versioned::parse(text.as_bytes())?;
-    let needed = Schema::installed(paths).map_err(BackupError::new)?;
+    let needed = Schema::installed(paths)?;
     if Schema::parse(&manifest.schema, &manifest.schema).local > needed.local {
         return Err(BackupError::new(format!(
             "backup {} is of OpenNebula {}, whose schema {} is newer than {needed} of this image. Use an image of that release or a \
@@ -52,7 +61,8 @@ pub(crate) async fn manifest(
 }
 
 impl<'a> Candidate<'a> {
-    /// Refuses a backup that these settings cannot use, or that cannot be read to its end.
+    /// Validates the backup and fetches its files. Fails if the backup does not fit the settings, or cannot
+    /// be read to its end.
     pub async fn fetch(
         (restic, plan, request): (&'a Restic<'a>, &'a Plan, &'a Restore),
         facts: &Facts<'_>,
@@ -105,7 +115,7 @@ impl<'a> Candidate<'a> {
         })
     }
 
-    /// For people: which backup it is, and what it is restored as.
+    /// Describes for the log which backup is restored, and whether as a clone, a replacement or files only.
     pub fn describe(&self) -> String {
         let role = match (self.request.is_volume_only, self.plan.is_clone) {
             (true, _) => "only the files of the volume",
@@ -124,69 +134,67 @@ impl<'a> Candidate<'a> {
         )
     }
 
-    /// Replaces the files on the volume, and unless only they are wanted, the database. Returns the installation afterwards.
+    /// Replaces the files on the volume, and also the database unless the request is for the volume only.
+    /// Returns the resulting installation, and a report for the operator.
     pub async fn restore(
         self,
         installation: Option<Installation>,
         settings: &Settings,
         paths: &Paths,
         tools: &Tools,
-    ) -> Result<(Option<Installation>, Findings), BackupError> {
+    ) -> Result<(Option<Installation>, RestoreReport), BackupError> {
         let Plan {
             backup,
             is_clone,
             newer,
         } = self.plan;
         if self.request.is_volume_only {
-            let mut findings = self.files.place(paths)?;
-            findings.warnings.extend(absent_images(settings, paths).await?);
-            return Ok((installation, findings));
+            let mut report = self.files.place(paths)?;
+            report.warnings.extend(absent_images(settings, paths).await?);
+            return Ok((installation, report));
         }
         let replacement =
             Replacement::begin((&self.request.token, &backup.id), installation, settings, paths).await?;
-        let mut findings = self.files.place(paths)?;
+        let mut report = self.files.place(paths)?;
         let old = self.old.as_deref();
-        findings
+        report
             .warnings
             .extend(old.map(|old| format!("the database that was replaced is in {}", old.display())));
         dump::restore(self.restic, settings, paths, tools, &self.manifest.dump, old).await?;
-        let found = objects::count(settings, paths).await.map_err(BackupError::new)?;
+        let found = objects::count(settings, paths).await?;
         let differences = self.manifest.differences(&found);
         if !differences.is_empty() {
-            findings.problems.push(format!(
+            report.problems.push(format!(
                 "the restored database has other numbers of objects than the original: {}",
                 differences.join(", ")
             ));
         }
-        findings.warnings.extend(absent_images(settings, paths).await?);
-        findings.warnings.extend(newer.clone());
+        report.warnings.extend(absent_images(settings, paths).await?);
+        report.warnings.extend(newer.clone());
         if newer.is_some() && !is_clone {
-            findings.warnings.push(
+            report.warnings.push(
                 "`latest` means that one until the next backup: run `onepod backup now` to keep this state"
                     .to_owned(),
             );
         }
         if *is_clone {
-            clone::disconnect(settings, paths)
-                .await
-                .map_err(BackupError::new)?;
+            clone::disconnect(settings, paths).await?;
         } else if let (Some(there), Some(here)) = (&backup.name, settings.installation_name())
             && there != here
         {
-            findings.warnings.push(format!(
+            report.warnings.push(format!(
                 "{here} now manages the hosts of {there}. If that front-end still runs, stop this one, and restore as a clone"
             ));
         }
         let installation = replacement.finish(Some(backup), *is_clone).await?;
-        Ok((Some(installation), findings))
+        Ok((Some(installation), report))
     }
 }
 
-/// OpenNebula shows an image as ready whether or not its file is there. The log has all, and the warning the first ones.
+/// A warning about disk images whose files are missing, which OpenNebula would still show as ready. The
+/// warning names the first few images, and the log names all of them.
 async fn absent_images(settings: &Settings, paths: &Paths) -> Result<Option<String>, BackupError> {
-    let images = objects::local_images(settings, paths)
-        .await
-        .map_err(BackupError::new)?;
+    let images = objects::local_images(settings, paths).await?;
     let is_absent = |source: &str| !paths.root().join(source.trim_start_matches('/')).exists();
     let mut absent = Vec::new();
     for image in images.iter().filter(|image| is_absent(&image.source)) {

@@ -1,7 +1,7 @@
-//! Fetches the files of a backup next to where they belong, and moves them there when all have arrived.
+//! Fetches the files of a backup into temporary directories, and moves them into place when all have arrived.
 //!
-//! A volume that is mounted below the front-end's own, such as shared datastores, gets its part directly: the front-end's may be too
-//! small for it.
+//! Another volume may be mounted inside the front-end's volume, for example for shared datastores. Its files
+//! are fetched directly onto that other volume, because the front-end's volume may be too small for them.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -12,35 +12,38 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::ssh_key::KEY_FILES;
 
-use super::findings::Findings;
-use super::{BackupError, Restic, place};
+use crate::restore::RestoreReport;
+use crate::restore::install_files;
+use crate::{BackupError, Restic};
 
-/// The directory for fetched files on a mounted volume.
+/// The name of the temporary directory for fetched files on each additionally mounted volume.
 pub(super) const STAGING: &str = ".onepod-restored";
 
-/// What the database refers to.
+/// The directories of the volume whose files belong to objects in the database, such as disk images.
 const OBJECT_DIRECTORIES: [&str; 4] = ["datastores", "vms", "oneform", "oneks"];
 
-/// They are about the front-end that made the backup. With its timers, the first start would make up for runs that it has not missed.
+/// These files describe the front-end that made the backup, and are not restored. With that front-end's timer
+/// records, the next start would catch up on scheduled runs that were never missed.
 const NOT_RESTORED: [&str; 2] = ["/.onepod/timers", "/.onepod/installation.json"];
 
-/// What the files are that a volume has already.
+/// What the files that already exist on the volume belong to. This decides whether a restore replaces them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Existing {
-    /// They belong to the database that is replaced.
+    /// The existing files belong to the database that the restore replaces, so they are moved aside.
     Replaced,
-    /// They belong to the database, which stays.
+    /// The existing files belong to a database that is kept, and which may still need them.
     Newer,
-    /// A clone can have the original's storage mounted, and must not have its ssh key.
+    /// A clone is restored. Mounted files may be the original's, and must stay. An ssh key is moved aside, so
+    /// that the clone cannot log in to the original's hosts.
     OfOriginal,
 }
 
-/// Fetched files. They are removed on drop.
+/// The fetched files of a backup in their temporary directories. Dropping this value removes the directories.
 pub(super) struct Staged {
     existing: Existing,
     own: PathBuf,
     mounts: Vec<PathBuf>,
-    /// Mounts that a clone leaves alone.
+    /// Mounted volumes that a clone does not restore into, because their files may be the original's.
     foreign: Vec<PathBuf>,
 }
 
@@ -98,13 +101,13 @@ impl Staged {
         Ok(staged)
     }
 
-    pub(super) fn place(&self, paths: &Paths) -> Result<Findings, FileError> {
+    pub(super) fn place(&self, paths: &Paths) -> Result<RestoreReport, FileError> {
         let mut asides = Vec::new();
         let mut kept = 0;
         let mut merge = |from: &Path, to: &Path| {
             let aside = to.join(format!("stale-{}", files::stamp()));
             let replaced = (self.existing == Existing::Replaced).then_some(aside.as_path());
-            kept += place::merge_files(from, to, replaced)?;
+            kept += install_files::merge_files(from, to, replaced)?;
             asides.extend(aside.exists().then_some(aside));
             Ok::<_, FileError>(())
         };
@@ -128,29 +131,29 @@ impl Staged {
                 asides.push(files::set_aside(&paths.ssh_dir(), &keys)?);
             }
         }
-        let placed = place::place(&self.own, paths)?;
+        let placed = install_files::place(&self.own, paths)?;
         asides.extend(placed.aside);
-        let mut findings = Findings::default();
+        let mut report = RestoreReport::default();
         let asides = asides
             .iter()
             .map(|aside| format!("files that were on the volume are in {}", aside.display()));
-        findings.warnings.extend(asides);
+        report.warnings.extend(asides);
         if kept > 0 {
             let files = format::count(kept, "file differs", "files differ");
-            findings.warnings.push(format!(
+            report.warnings.push(format!(
                 "{files} from the backup and were kept, because the database may need them"
             ));
         }
         let foreign = self.foreign.iter().map(|path| {
             format!("{} has files that may be the original's, and was not restored: give a clone storage of its own", path.display())
         });
-        findings.warnings.extend(foreign);
+        report.warnings.extend(foreign);
         let mounted = placed
             .mounted
             .iter()
             .map(|path| format!("{} is mounted and was not restored", path.display()));
-        findings.problems.extend(mounted);
-        Ok(findings)
+        report.problems.extend(mounted);
+        Ok(report)
     }
 
     fn remove(&self) -> Result<(), FileError> {
@@ -169,11 +172,11 @@ impl Drop for Staged {
     }
 }
 
-/// Whether there are files besides those of the image and of an interrupted restore.
+/// Whether a mounted volume has files other than the image's files and the leftovers of a restore.
 fn has_files(mount: &Path, original: &Path) -> bool {
     let names = files::names(mount).unwrap_or_default();
     let mut names = names.iter().filter(|name| *name != STAGING);
-    names.any(|name| place::has_other_files(&mount.join(name), &original.join(name)))
+    names.any(|name| install_files::has_other_files(&mount.join(name), &original.join(name)))
 }
 
 fn remove_directory(path: &Path) -> Result<(), FileError> {

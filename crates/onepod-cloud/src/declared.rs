@@ -1,5 +1,6 @@
 //! The declared cloud: its files, and the calls that `onepod-planner` plans for it.
 
+use std::convert::Infallible;
 use std::fs;
 use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
@@ -52,7 +53,7 @@ pub struct Source {
 
 /// As for every setting, an empty variable is not set.
 #[expect(clippy::unnecessary_wraps, reason = "a parser for clap")]
-fn or_default(path: &str, default: &str) -> Result<PathBuf, String> {
+fn or_default(path: &str, default: &str) -> Result<PathBuf, Infallible> {
     Ok(Some(path.trim())
         .filter(|path| !path.is_empty())
         .unwrap_or(default)

@@ -11,6 +11,7 @@ use axum::body::Bytes;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use one_xmlrpc::{Client, Endpoint};
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::ObjectMetrics;
@@ -108,10 +109,10 @@ impl Exporter {
         backups.update(match (has_backups, expected) {
             (Some(false), _) => Ok(Vec::new()),
             (_, Some(expected)) => read_backups(client, expected).await,
-            _ => Err("datastores and virtual machines are needed first".to_owned()),
+            _ => Err("datastores and virtual machines are needed first".into()),
         });
         let found = raft::metrics(client, &self.hostname).await;
-        zones.update(found.map_err(|error| error.to_string()));
+        zones.update(found.map_err(Into::into));
     }
 
     fn text(&self, readings: &[Reading]) -> Vec<Bytes> {
@@ -162,7 +163,7 @@ impl Reading {
         }
     }
 
-    fn update(&mut self, result: Result<Vec<Gauge>, String>) {
+    fn update(&mut self, result: Result<Vec<Gauge>, BoxError>) {
         match result {
             Ok(metrics) => {
                 self.text = texts(metrics).collect();
@@ -194,13 +195,12 @@ fn texts(metrics: Vec<Gauge>) -> impl Iterator<Item = Bytes> {
     texts.filter(|text| !text.is_empty()).map(Bytes::from)
 }
 
-async fn read<M: PoolMetrics>(client: &Client, mut metrics: M) -> Result<M, String> {
-    let read = client.objects(&M::POOL, |object| metrics.add(object)).await;
-    read.map_err(|error| error.to_string())?;
+async fn read<M: PoolMetrics>(client: &Client, mut metrics: M) -> Result<M, BoxError> {
+    client.objects(&M::POOL, |object| metrics.add(object)).await?;
     Ok(metrics)
 }
 
-async fn read_backups(client: &Client, expected: Backups) -> Result<Vec<Gauge>, String> {
+async fn read_backups(client: &Client, expected: Backups) -> Result<Vec<Gauge>, BoxError> {
     let Jobs(backups) = read(client, Jobs(read(client, expected).await?)).await?;
     Ok(backups.end())
 }

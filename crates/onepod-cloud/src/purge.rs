@@ -10,6 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use one_xmlrpc::Argument::Int;
 use one_xmlrpc::{Client, Element, Endpoint};
 use onepod_database::growth;
+use onepod_os::error::BoxError;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Tool, Tools};
@@ -25,8 +26,6 @@ const SERVICES_TIMEOUT: Duration = Duration::from_mins(5);
 /// A virtual machine without a time of its end has the time 0, and is of any age.
 const START: &str = "1970-01-02 00:00:00 UTC";
 
-type Error = Box<dyn std::error::Error + Send + Sync>;
-
 /// `purge-history` changes a virtual machine with several calls, and oned cannot load one that it has left half-way. So it is not
 /// cancelled with its timer, and a stop waits for it.
 #[derive(Debug, Default)]
@@ -40,7 +39,10 @@ impl HistoryPurge {
         }
     }
 
-    async fn run(&self, work: impl Future<Output = Result<(), Error>> + Send + 'static) -> Result<(), Error> {
+    async fn run(
+        &self,
+        work: impl Future<Output = Result<(), BoxError>> + Send + 'static,
+    ) -> Result<(), BoxError> {
         let running = Arc::clone(&self.0).lock_owned().await;
         let finish = async move {
             let _running = running;
@@ -56,7 +58,7 @@ pub async fn run(
     paths: &Paths,
     tools: &Tools,
     history: &HistoryPurge,
-) -> Result<(), Error> {
+) -> Result<(), BoxError> {
     let Some(purge) = settings.purge() else {
         return Ok(());
     };
@@ -96,7 +98,7 @@ pub async fn run(
 
 /// OneFlow keeps a deleted service as a document in the state DONE, and `oneflow purge-done` deletes these whatever their age. Returns
 /// how many were deleted.
-async fn delete_finished_services(client: &Client, end: Timestamp) -> Result<usize, Error> {
+async fn delete_finished_services(client: &Client, end: Timestamp) -> Result<usize, BoxError> {
     // `Service::DOCUMENT_TYPE` and `Service::STATE` (7.0.2 to 7.4.0, `src/flow/lib/models/service.rb`).
     const SERVICE: i32 = 100;
     const DONE: i32 = 5;
@@ -121,7 +123,7 @@ async fn delete_finished_services(client: &Client, end: Timestamp) -> Result<usi
     Ok(ids.len())
 }
 
-async fn onedb(command: &str, end: &str, paths: &Paths, tools: &Tools) -> Result<(), Error> {
+async fn onedb(command: &str, end: &str, paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
     // Its progress is one endless line.
     let mut output = tempfile::tempfile()?;
     let tool = Tool {

@@ -7,9 +7,11 @@ use std::path::{Path, PathBuf};
 
 use jiff::{SignedDuration, Timestamp};
 use one_xmlrpc::{Endpoint, Object, Pool};
+use onepod_os::error::BoxError;
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
+use tokio::task::spawn_blocking;
 
 use crate::operations;
 
@@ -66,9 +68,16 @@ impl Upload {
     }
 }
 
+#[doc(hidden)]
 pub async fn clean(oned: &Endpoint, paths: &Paths) -> Result<(), String> {
+    let removed = remove_unused(oned, paths).await;
+    removed.map_err(|error| error.to_string())
+}
+
+pub async fn remove_unused(oned: &Endpoint, paths: &Paths) -> Result<(), BoxError> {
     let directory = paths.uploads();
-    let mut uploads = blocking(move || find(&directory)).await?;
+    // The directory may be on a network, and removing a large file takes seconds.
+    let mut uploads = spawn_blocking(move || find(&directory)).await??;
     if uploads.is_empty() {
         return Ok(());
     }
@@ -82,27 +91,14 @@ pub async fn clean(oned: &Endpoint, paths: &Paths) -> Result<(), String> {
         }
     };
     let client = auth::log_in(oned, None, paths).await?;
-    client
-        .objects(&IMAGES, visit)
-        .await
-        .map_err(|error| error.to_string())?;
+    client.objects(&IMAGES, visit).await?;
     for (path, upload) in uploads {
         if let Some(reason) = upload.reason_to_remove(Timestamp::now().as_second()) {
             tracing::info!("uploads: removing {}: {reason}", path.display());
-            blocking(move || files::remove(&path)).await?;
+            spawn_blocking(move || files::remove(&path)).await??;
         }
     }
     Ok(())
-}
-
-/// The directory may be on a network, and removing a large file takes seconds.
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, FileError> + Send + 'static,
-) -> Result<T, String> {
-    let result = tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| error.to_string())?;
-    result.map_err(|error| error.to_string())
 }
 
 /// The files with a name as `FireEdge` gives it: 32 hexadecimal digits.

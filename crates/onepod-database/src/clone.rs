@@ -31,7 +31,7 @@ pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String
         }
     }
     let statements: Vec<&str> = statements.iter().map(String::as_str).collect();
-    query::execute(&statements, settings, paths).await
+    Ok(query::execute(&statements, settings, paths).await?)
 }
 
 /// oned neither monitors nor uses a host in this state, which is in a column and in the XML.

@@ -10,7 +10,7 @@ use onepod_settings::Settings;
 use onepod_status::StatusBoard;
 use tokio::time::sleep_until;
 
-use super::query;
+use super::query::{self, QueryError};
 
 /// Repairs the counters every minute, until it is dropped.
 pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
@@ -29,7 +29,7 @@ pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
 
 /// Raises each counter that is below the highest id of its pool, as `onedb fsck` does, and describes each repair. oned may run meanwhile,
 /// because it raises a counter before it uses the id.
-pub async fn repair(settings: &Settings, paths: &Paths) -> Result<Vec<String>, String> {
+pub async fn repair(settings: &Settings, paths: &Paths) -> Result<Vec<String>, QueryError> {
     let mut pools = query::tables(settings, paths).await?;
     if !pools.iter().any(|table| table == "pool_control") {
         return Ok(Vec::new());
@@ -82,7 +82,7 @@ mod tests {
         let paths = &scratch.paths;
         fs::create_dir_all(paths.data()).unwrap();
         fs::write(paths.sqlite(), "").unwrap();
-        assert_eq!(repair(&settings, paths).await, Ok(Vec::new()));
+        assert_eq!(repair(&settings, paths).await.unwrap(), Vec::<String>::new());
         let tables = "CREATE TABLE pool_control (tablename, last_oid);
             INSERT INTO pool_control VALUES ('acl', 3), ('gone', 0), ('host_pool', 9), ('vm_pool', 0), ('zone_pool', 99);
             CREATE TABLE acl (oid); INSERT INTO acl VALUES (2147483647);

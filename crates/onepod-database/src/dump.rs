@@ -9,10 +9,10 @@ use std::time::Duration;
 use onepod_os::files::secrets::SecretFiles;
 use onepod_os::files::{FileError, failed};
 use onepod_os::paths::Paths;
-use onepod_os::process::tool::{self, Ended, Tool, Tools};
+use onepod_os::process::tool::{self, Tool, ToolError, Tools};
 use onepod_settings::MySql;
 
-use super::proof::Proof;
+use super::lease_handle::LeaseHandle;
 use super::proxy::Proxy;
 use super::{mysql, tables};
 
@@ -34,15 +34,15 @@ impl<'a> ClientPrograms<'a> {
         Self::with_proof(server, paths, tools, None)
     }
 
-    /// `proof` as in [`Proxy::start`].
+    /// `lease_handle` as in [`Proxy::start`].
     pub fn with_proof(
         server: &'a MySql,
         paths: &Paths,
         tools: &'a Tools,
-        proof: Option<Proof>,
+        lease_handle: Option<LeaseHandle>,
     ) -> Result<Self, FileError> {
         let files = SecretFiles::new(paths)?;
-        let proxy = Proxy::start(server, files.path().join("mysql.sock"), proof)?;
+        let proxy = Proxy::start(server, files.path().join("mysql.sock"), lease_handle)?;
         let socket = proxy.as_ref().map(Proxy::socket);
         Ok(Self {
             server,
@@ -75,7 +75,7 @@ impl<'a> ClientPrograms<'a> {
             .map(Into::into),
         );
         tool.stdout = Some(output);
-        self.run(tool).await
+        self.run(tool).await.map_err(|error| error.to_string())
     }
 
     /// The same into a new file.
@@ -98,7 +98,7 @@ impl<'a> ClientPrograms<'a> {
         tool.arguments
             .extend(["--default-character-set=utf8mb4", server.name()].map(Into::into));
         tool.stdin = Some(dump);
-        self.run(tool).await?;
+        self.run(tool).await.map_err(|error| error.to_string())?;
         // A dump has the character sets of the tables, and not that of the database. oned needs them to be the same.
         mysql::with_connection(server, async |connection| {
             crate::charset::adopt_charset(connection, server).await
@@ -128,8 +128,7 @@ impl<'a> ClientPrograms<'a> {
         tool
     }
 
-    async fn run(&self, tool: Tool) -> Result<(), String> {
-        let ended = tool::run(self.tools, tool).await;
-        ended.and_then(Ended::success).map_err(|error| error.to_string())
+    async fn run(&self, tool: Tool) -> Result<(), ToolError> {
+        tool::run(self.tools, tool).await?.success()
     }
 }

@@ -9,7 +9,7 @@ use onepod_status::StatusBoard;
 use onepod_status::growth::GrowthView;
 use tokio::time::{sleep, sleep_until};
 
-use super::query;
+use super::query::{self, QueryError};
 
 /// The tables that grow with time. All others are counted together.
 const GROWING_TABLES: [&str; 6] = [
@@ -20,6 +20,8 @@ const GROWING_TABLES: [&str; 6] = [
     "vm_pool",
     "vm_showback",
 ];
+
+const FINISHED_VMS: &str = "vm_pool WHERE state = 6";
 
 /// Measures every ten minutes, until it is dropped.
 pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
@@ -33,7 +35,8 @@ pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
 
 /// The last values stay if the database cannot be read, which the lease and the probes report.
 pub async fn measure(settings: &Settings, paths: &Paths, board: &StatusBoard) {
-    match (bytes(settings, paths).await, finished_vms(settings, paths).await) {
+    let sizes = bytes(settings, paths).await;
+    match (sizes, count(FINISHED_VMS, settings, paths).await) {
         (Ok(bytes), Ok(finished_vms)) => board.set_growth(GrowthView { bytes, finished_vms }),
         (Err(error), _) | (_, Err(error)) => tracing::debug!("database: cannot read its size: {error}"),
     }
@@ -41,15 +44,15 @@ pub async fn measure(settings: &Settings, paths: &Paths, board: &StatusBoard) {
 
 /// The number of virtual machines in the state DONE.
 pub async fn finished_vms(settings: &Settings, paths: &Paths) -> Result<u64, String> {
-    count("vm_pool WHERE state = 6", settings, paths).await
+    Ok(count(FINISHED_VMS, settings, paths).await?)
 }
 
 /// The number of records of all virtual machines' history.
 pub async fn history_records(settings: &Settings, paths: &Paths) -> Result<u64, String> {
-    count("history", settings, paths).await
+    Ok(count("history", settings, paths).await?)
 }
 
-async fn count(rows: &str, settings: &Settings, paths: &Paths) -> Result<u64, String> {
+async fn count(rows: &str, settings: &Settings, paths: &Paths) -> Result<u64, QueryError> {
     let count = format!("SELECT '', CAST(COUNT(*) AS CHAR) FROM {rows}");
     Ok(numbers(&count, settings, paths)
         .await?
@@ -58,7 +61,7 @@ async fn count(rows: &str, settings: &Settings, paths: &Paths) -> Result<u64, St
 }
 
 /// By the server's estimate, which needs no look at the rows.
-async fn bytes(settings: &Settings, paths: &Paths) -> Result<BTreeMap<String, u64>, String> {
+async fn bytes(settings: &Settings, paths: &Paths) -> Result<BTreeMap<String, u64>, QueryError> {
     let sizes = match settings.database() {
         Database::Sqlite => {
             "SELECT '', CAST(page_count * page_size AS CHAR) FROM pragma_page_count, pragma_page_size"
@@ -80,7 +83,7 @@ async fn numbers(
     query: &str,
     settings: &Settings,
     paths: &Paths,
-) -> Result<impl Iterator<Item = (String, u64)>, String> {
+) -> Result<impl Iterator<Item = (String, u64)>, QueryError> {
     let rows = query::pairs(query, settings, paths).await?;
     Ok(rows
         .into_iter()
@@ -106,10 +109,8 @@ mod tests {
         query::execute(&rows, &settings, paths).await.unwrap();
 
         let file = fs::metadata(paths.sqlite()).unwrap().len();
-        assert_eq!(
-            bytes(&settings, paths).await,
-            Ok([("other".to_owned(), file)].into())
-        );
+        let sizes = bytes(&settings, paths).await.unwrap();
+        assert_eq!(sizes, [("other".to_owned(), file)].into());
         assert_eq!(finished_vms(&settings, paths).await, Ok(2));
     }
 }

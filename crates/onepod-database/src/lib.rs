@@ -24,12 +24,12 @@ pub mod encoded_twice;
 pub mod encryption;
 pub mod growth;
 pub mod installation;
-pub mod lock;
+pub mod lease;
+mod lease_handle;
 pub mod migration;
 pub mod monitoring;
 pub mod mysql;
 pub mod objects;
-mod proof;
 pub mod proxy;
 mod query;
 pub mod raft_log;
@@ -43,6 +43,10 @@ mod thread;
 mod tls;
 mod wire;
 pub mod zone;
+
+#[doc(hidden)]
+pub use lease as lock;
+pub use query::QueryError;
 
 /// The database as messages name it.
 pub fn describe(settings: &Settings, paths: &Paths) -> String {

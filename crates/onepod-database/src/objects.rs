@@ -7,7 +7,7 @@ use onepod_os::paths::Paths;
 use onepod_settings::{MySql, Settings};
 
 use super::mysql::{self, MySqlError};
-use super::query;
+use super::query::{self, QueryError};
 
 /// Rows by table, such as `vm_pool`. Deleted virtual machines count too.
 pub type Objects = BTreeMap<String, i64>;
@@ -68,7 +68,7 @@ pub async fn local_images(settings: &Settings, paths: &Paths) -> Result<Vec<Loca
 }
 
 /// Id and XML of each datastore.
-pub(super) async fn datastores(settings: &Settings, paths: &Paths) -> Result<Vec<(i64, String)>, String> {
+pub(super) async fn datastores(settings: &Settings, paths: &Paths) -> Result<Vec<(i64, String)>, QueryError> {
     let rows = query::pairs(
         "SELECT CAST(oid AS CHAR), body FROM datastore_pool",
         settings,

@@ -2,7 +2,7 @@
 //!
 //! It has four jobs:
 //!
-//! * It lets statements pass only while this front-end has the lease, and holds oned while that is in doubt (`hold`).
+//! * It lets statements pass only while this front-end has the lease, and pauses oned while that is in doubt (`pause`).
 //! * It keeps failures of the server from oned (`fail_stop`).
 //! * It answers oned's repeated lookups of users, groups and quotas itself (`cache`).
 //! * It encrypts. Neither oned nor `onedb` has options for TLS: `MySQL`'s library, with which the vendor's packages for Ubuntu are
@@ -36,20 +36,20 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time;
 
-use super::lock::{LeaseState, Proof};
+use super::lease::{LeaseHandle, LeaseState};
 use super::wire::relay::Relay;
 use super::{server, thread};
 
 mod fail_stop;
-mod hold;
 mod insert;
 mod link;
+mod pause;
 mod pool;
 mod socket;
 mod statement;
 
 use fail_stop::FailStop;
-use hold::Hold;
+use pause::Pause;
 
 /// Where the client libraries connect when the server is [`MySql::SOCKET_HOST`], unless this variable names another socket.
 pub const SOCKET_VARIABLE: &str = "MYSQL_UNIX_PORT";
@@ -59,7 +59,7 @@ const QUIET_TIME: Duration = Duration::from_millis(250);
 /// What the proxy of a pod that runs oned needs to recognize it, to let it wait, and to kill it.
 #[derive(Debug)]
 pub struct Supervision {
-    pub proof: Proof,
+    pub proof: LeaseHandle,
     /// Part of the released interface. The proxy follows the lease through `proof`.
     pub lease: watch::Receiver<LeaseState>,
     pub board: StatusBoard,
@@ -86,16 +86,20 @@ impl Traffic {
 }
 
 impl Proxy {
-    /// For one program, on a socket that only this user can use. One that writes while a front-end runs needs the `proof` of its
+    /// For one program, on a socket that only this user can use. One that writes while a front-end runs needs the `lease_handle` of its
     /// lease. `None` if there is nothing to encrypt and no lease to follow.
-    pub fn start(server: &MySql, socket: PathBuf, proof: Option<Proof>) -> Result<Option<Self>, FileError> {
-        if server.tls().is_none() && proof.is_none() {
+    pub fn start(
+        server: &MySql,
+        socket: PathBuf,
+        lease_handle: Option<LeaseHandle>,
+    ) -> Result<Option<Self>, FileError> {
+        if server.tls().is_none() && lease_handle.is_none() {
             return Ok(None);
         }
         let acceptor = Acceptor {
             listener: listen(&socket)?,
             port: None,
-            relay: Arc::new(Relay::new(server, proof)),
+            relay: Arc::new(Relay::new(server, lease_handle)),
             oned: None,
         };
         let traffic = Traffic(Arc::clone(&acceptor.relay));
@@ -122,8 +126,8 @@ impl Proxy {
         if supervision.is_some() {
             fail_stop::share_with_children(&listener).map_err(failed("listen on", &socket))?;
         }
-        let proof = supervision.as_ref().map(|supervision| supervision.proof.clone());
-        let relay = Arc::new(Relay::new(server, proof));
+        let lease_handle = supervision.as_ref().map(|supervision| supervision.proof.clone());
+        let relay = Arc::new(Relay::new(server, lease_handle));
         let acceptor = Acceptor {
             listener,
             // Another container of the pod may have the port. Then only `onedb backup` by hand does not work.
@@ -191,37 +195,37 @@ impl Acceptor {
 
 struct Oned {
     fail_stop: Arc<FailStop>,
-    hold: Hold,
+    pause: Pause,
 }
 
 impl Oned {
     fn new(supervision: Supervision, relay: &Arc<Relay>) -> Self {
         Self {
-            hold: Hold::new(supervision.reaper.clone()),
+            pause: Pause::new(supervision.reaper.clone()),
             fail_stop: Arc::new(FailStop::new(Arc::clone(relay), supervision)),
         }
     }
 
-    /// `None` unless the client is oned itself. monitord, which is in its process group, is held too, but gets its errors.
+    /// `None` unless the client is oned itself. monitord, which is in its process group, is paused too, but gets its errors.
     fn recognize(&mut self, client: &UnixStream) -> Option<(Arc<FailStop>, Pid)> {
         let pid = Pid::from_raw(client.peer_cred().ok()?.pid()?)?;
         let group = getpgid(Some(pid)).ok()?;
         if !self.fail_stop.reaper.has_name(group, fail_stop::SERVICE) {
             return None;
         }
-        self.hold.add(group, pid);
+        self.pause.add(group, pid);
         (pid == group).then(|| (Arc::clone(&self.fail_stop), pid))
     }
 
     /// Waits for one change.
     async fn follow_lease(&mut self) -> Option<()> {
-        let (proof, is_held) = (&self.fail_stop.proof, self.hold.is_on());
-        if is_held {
-            proof.readable().await.then_some(())?;
+        let (lease_handle, is_paused) = (&self.fail_stop.lease_handle, self.pause.is_on());
+        if is_paused {
+            lease_handle.readable().await.then_some(())?;
         } else {
-            proof.unreadable().await;
+            lease_handle.unreadable().await;
         }
-        self.hold.set(!is_held);
+        self.pause.set(!is_paused);
         Some(())
     }
 }

@@ -1,33 +1,66 @@
 //! Short statements on `OpenNebula`'s database, in words that `MariaDB`, `MySQL` and sqlite understand.
 
-use onepod_os::paths::Paths;
-use onepod_settings::{Database, Settings};
+use std::path::PathBuf;
 
-use super::{mysql, sqlite};
+use onepod_os::paths::Paths;
+use onepod_settings::{Database, MySql, Settings};
+
+use super::mysql::{self, MySqlError};
+use super::sqlite;
+
+/// Why a statement has failed, on a database server or in the file of sqlite.
+#[derive(Debug, thiserror::Error)]
+pub enum QueryError {
+    #[error("{message}")]
+    Server { message: String, cause: MySqlError },
+    /// `cause` is not a `source`, because its own source only repeats the message as an error code.
+    #[error("{}: {cause}", path.display())]
+    File { path: PathBuf, cause: rusqlite::Error },
+    #[error(transparent)]
+    Task(#[from] tokio::task::JoinError),
+}
+
+impl MySqlError {
+    /// Adds the server's address and the advice of [`Self::describe`].
+    pub fn with_server(self, server: &MySql) -> QueryError {
+        let message = self.describe(server);
+        QueryError::Server { message, cause: self }
+    }
+}
+
+/// For the public functions that must keep returning their error as text.
+impl From<QueryError> for String {
+    fn from(error: QueryError) -> Self {
+        error.to_string()
+    }
+}
 
 /// The rows of a query with two columns of text.
 pub(super) async fn pairs(
     query: &str,
     settings: &Settings,
     paths: &Paths,
-) -> Result<Vec<(String, String)>, String> {
+) -> Result<Vec<(String, String)>, QueryError> {
     match settings.database() {
         Database::Sqlite => {
             // It waits for oned's lock.
             let (file, query) = (paths.sqlite(), query.to_owned());
-            let rows = tokio::task::spawn_blocking(move || sqlite::pairs(&file, &query)).await;
-            rows.map_err(|error| error.to_string())?
+            tokio::task::spawn_blocking(move || sqlite::pairs(&file, &query)).await?
         }
         Database::MySql(server) => mysql::with_connection(server, async |connection| {
             mysql::pairs(connection, server, query).await
         })
         .await
-        .map_err(|error| error.describe(server)),
+        .map_err(|error| error.with_server(server)),
     }
 }
 
 /// Executes statements that return nothing.
-pub(super) async fn execute(statements: &[&str], settings: &Settings, paths: &Paths) -> Result<(), String> {
+pub(super) async fn execute(
+    statements: &[&str],
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), QueryError> {
     match settings.database() {
         Database::Sqlite => sqlite::execute(&paths.sqlite(), statements),
         Database::MySql(server) => mysql::with_connection(server, async |connection| {
@@ -35,12 +68,12 @@ pub(super) async fn execute(statements: &[&str], settings: &Settings, paths: &Pa
             mysql::execute(connection, statements).await
         })
         .await
-        .map_err(|error| error.describe(server)),
+        .map_err(|error| error.with_server(server)),
     }
 }
 
 /// The names of all tables.
-pub(super) async fn tables(settings: &Settings, paths: &Paths) -> Result<Vec<String>, String> {
+pub(super) async fn tables(settings: &Settings, paths: &Paths) -> Result<Vec<String>, QueryError> {
     let query = match settings.database() {
         Database::Sqlite => "SELECT name, '' FROM sqlite_master WHERE type = 'table' ORDER BY name",
         Database::MySql(_) => {

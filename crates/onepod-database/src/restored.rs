@@ -25,7 +25,7 @@ pub async fn record(token: &str, settings: &Settings, paths: &Paths) -> Result<(
             Timestamp::now()
         ),
     ];
-    query::execute(&statements.each_ref().map(String::as_str), settings, paths).await
+    Ok(query::execute(&statements.each_ref().map(String::as_str), settings, paths).await?)
 }
 
 /// The SHA-256 of the token of the restore that has made the content, if one has.

@@ -15,6 +15,7 @@ use std::time::Duration;
 use rusqlite::backup::Backup;
 use rusqlite::{Connection, OpenFlags};
 
+use super::QueryError;
 use super::bootstrap::Mark;
 use super::contents::{Charsets, Contents};
 
@@ -61,14 +62,14 @@ fn read(path: &Path, bytes: u64) -> rusqlite::Result<Contents> {
     Ok(contents)
 }
 
-pub(super) fn execute(path: &Path, statements: &[&str]) -> Result<(), String> {
+pub(super) fn execute(path: &Path, statements: &[&str]) -> Result<(), QueryError> {
     Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_WRITE)
         .and_then(|connection| connection.execute_batch(&statements.join(";")))
-        .map_err(|error| format!("{}: {error}", path.display()))
+        .map_err(failed(path))
 }
 
 /// The rows of a query with two columns of text.
-pub(super) fn pairs(path: &Path, query: &str) -> Result<Vec<(String, String)>, String> {
+pub(super) fn pairs(path: &Path, query: &str) -> Result<Vec<(String, String)>, QueryError> {
     let read = || -> rusqlite::Result<_> {
         let connection = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
         connection.busy_timeout(BUSY_TIMEOUT_BESIDE_ONED)?;
@@ -77,7 +78,12 @@ pub(super) fn pairs(path: &Path, query: &str) -> Result<Vec<(String, String)>, S
             .query_map([], |row| Ok((row.get(0)?, row.get(1)?)))?
             .collect()
     };
-    read().map_err(|error| format!("{}: {error}", path.display()))
+    read().map_err(failed(path))
+}
+
+fn failed(path: &Path) -> impl FnOnce(rusqlite::Error) -> QueryError {
+    let path = path.to_owned();
+    |cause| QueryError::File { path, cause }
 }
 
 /// Copies the database while oned uses it. Between its steps, oned can write; the copy then begins again.

@@ -4,6 +4,7 @@ use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use jiff::Timestamp;
+use onepod_os::error::{BoxError, Explain as _};
 use onepod_settings::tls::{Pem, Verification};
 use onepod_settings::{MySql, Tls};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -33,7 +34,7 @@ impl Configurations {
     }
 
     /// The configuration for a new connection. While a file is invalid, the last valid ones stay in force.
-    pub(super) fn current(&self) -> Result<Arc<ClientConfig>, String> {
+    pub(super) fn current(&self) -> Result<Arc<ClientConfig>, BoxError> {
         let files = read(&self.tls);
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         if let (Ok(files), Some((known, config))) = (&files, &*last)
@@ -54,17 +55,17 @@ impl Configurations {
     }
 
     /// Without a look at the files.
-    pub(super) fn last(&self) -> Result<Arc<ClientConfig>, String> {
+    pub(super) fn last(&self) -> Result<Arc<ClientConfig>, BoxError> {
         let last = self.last.try_lock().ok();
         let config = last.and_then(|last| last.as_ref().map(|(_, config)| Arc::clone(config)));
-        config.ok_or_else(|| "the certificates cannot be read in time".to_owned())
+        config.ok_or_else(|| "the certificates cannot be read in time".into())
     }
 }
 
-fn read(tls: &Tls) -> Result<Files, String> {
+fn read(tls: &Tls) -> Result<Files, BoxError> {
     let read = |name: &str, pem: Option<&Pem>| {
         pem.map_or(Ok(Vec::new()), Pem::read)
-            .map_err(|error| format!("cannot read {name}: {error}"))
+            .explain(|error| format!("cannot read {name}: {error}"))
     };
     let client = tls.client.as_ref();
     let (certificate, key) = client.map(|(certificate, key)| (certificate, key)).unzip();
@@ -75,18 +76,17 @@ fn read(tls: &Tls) -> Result<Files, String> {
     ])
 }
 
-fn configuration(tls: &Tls, [authorities, certificate, key]: &Files) -> Result<ClientConfig, String> {
+fn configuration(tls: &Tls, [authorities, certificate, key]: &Files) -> Result<ClientConfig, BoxError> {
     let provider = Arc::new(ring::default_provider());
     let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
-        .with_safe_default_protocol_versions()
-        .map_err(|error| error.to_string())?
+        .with_safe_default_protocol_versions()?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(Verifier::new(tls, authorities, provider)?));
     let mut config = if tls.client.is_some() {
-        let key = PrivateKeyDer::from_pem_slice(key).map_err(|error| format!("DB_TLS_KEY: {error}"))?;
+        let key = PrivateKeyDer::from_pem_slice(key).explain(|error| format!("DB_TLS_KEY: {error}"))?;
         builder
             .with_client_auth_cert(certificates(certificate, "DB_TLS_CERT")?, key)
-            .map_err(|error| match error {
+            .explain(|error| match error {
                 Error::InconsistentKeys(_) => "DB_TLS_KEY is not the key of DB_TLS_CERT".to_owned(),
                 error => format!("DB_TLS_CERT and DB_TLS_KEY cannot be used: {error}"),
             })?
@@ -98,10 +98,10 @@ fn configuration(tls: &Tls, [authorities, certificate, key]: &Files) -> Result<C
     Ok(config)
 }
 
-fn certificates(pem: &[u8], setting: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+fn certificates(pem: &[u8], setting: &str) -> Result<Vec<CertificateDer<'static>>, BoxError> {
     CertificateDer::pem_slice_iter(pem)
-        .collect::<Result<_, _>>()
-        .map_err(|error| format!("{setting}: {error}"))
+        .collect::<Result<Vec<_>, _>>()
+        .explain(|error| format!("{setting}: {error}"))
 }
 
 /// Checks as much of the server's certificate as the settings ask for.
@@ -116,7 +116,7 @@ struct Verifier {
 }
 
 impl Verifier {
-    fn new(tls: &Tls, authorities: &[u8], provider: Arc<CryptoProvider>) -> Result<Self, String> {
+    fn new(tls: &Tls, authorities: &[u8], provider: Arc<CryptoProvider>) -> Result<Self, BoxError> {
         let mut given = Vec::new();
         let authorities = match tls.verification {
             Verification::None => None,
@@ -125,7 +125,7 @@ impl Verifier {
                 if tls.authorities.is_some() {
                     given = certificates(authorities, "DB_TLS_CA")?;
                     for certificate in &given {
-                        roots.add(certificate.clone()).map_err(|error| {
+                        roots.add(certificate.clone()).explain(|error| {
                             format!("DB_TLS_CA has a certificate that cannot be used: {error}")
                         })?;
                     }
@@ -134,7 +134,7 @@ impl Verifier {
                 }
                 let verifier =
                     WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
-                let verifier = verifier.build().map_err(|error| {
+                let verifier = verifier.build().explain(|error| {
                     format!("there are no certificate authorities ({error}): set DB_TLS_CA_FILE")
                 })?;
                 Some(verifier)

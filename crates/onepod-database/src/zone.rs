@@ -5,7 +5,7 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use super::query;
+use super::query::{self, QueryError};
 
 mod mark;
 
@@ -44,7 +44,7 @@ pub async fn update(
     change: impl Fn(&str) -> String,
     settings: &Settings,
     paths: &Paths,
-) -> Result<(), String> {
+) -> Result<(), QueryError> {
     if !query::tables(settings, paths)
         .await?
         .iter()
@@ -62,7 +62,7 @@ pub async fn update(
     Ok(())
 }
 
-async fn store(body: &str, condition: &str, settings: &Settings, paths: &Paths) -> Result<(), String> {
+async fn store(body: &str, condition: &str, settings: &Settings, paths: &Paths) -> Result<(), QueryError> {
     // The one form of a literal that needs no escapes, which differ between the servers.
     let body = format::hexadecimal(body.as_bytes());
     let update = format!("UPDATE zone_pool SET body = CAST(X'{body}' AS CHAR) WHERE {condition}");
@@ -74,7 +74,7 @@ pub async fn is_disabled(settings: &Settings, paths: &Paths) -> Result<bool, Str
     Ok(body.is_some_and(|body| body.contains(DISABLED)))
 }
 
-async fn only_zone(settings: &Settings, paths: &Paths) -> Result<Option<String>, String> {
+async fn only_zone(settings: &Settings, paths: &Paths) -> Result<Option<String>, QueryError> {
     let mut zones = query::pairs("SELECT name, body FROM zone_pool", settings, paths).await?;
     Ok(zones.pop().filter(|_| zones.is_empty()).map(|(_, body)| body))
 }

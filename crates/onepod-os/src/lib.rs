@@ -6,6 +6,7 @@
     reason = "public only for the other crates of onepod"
 )]
 
+pub mod error;
 pub mod files;
 pub mod format;
 pub mod http;

@@ -1,4 +1,4 @@
-//! Refuses a database with which this image cannot work, before anything in it is changed.
+//! Refuses a database with which this image cannot work, before anything in the database is changed.
 
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
@@ -6,31 +6,32 @@ use onepod_database::contents::{Charsets, UNICODE};
 use onepod_database::mysql::{self, MySqlError, REQUEST_TIMEOUT};
 use onepod_database::state::DatabaseState;
 use onepod_database::{describe, schema};
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::{files, format};
 use onepod_settings::{Database, MySql, Settings};
 
-/// What oned and monitord open by default (oned.conf and monitord.conf, 7.0 to 7.4).
+/// How many database connections oned and monitord open by default (oned.conf and monitord.conf, 7.0 to 7.4).
 const DEFAULT_CONNECTIONS: [(&str, u64); 2] = [("oned", 25), ("monitord", 15)];
 
-/// Connections of onepod itself and of the vendor's tools.
+/// The number of database connections reserved for onepod itself and for OpenNebula's command-line tools.
 const OWN_CONNECTIONS: u64 = 3;
 
-/// Why the front-end does not start with this database, although it can be reached.
+/// Why the front-end does not start with this database, although the database can be reached.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct DatabaseError(String);
+pub struct DatabaseError(#[source] BoxError);
 
 impl DatabaseError {
-    pub(crate) fn new(text: String) -> Self {
-        Self(text)
+    pub(crate) fn new(cause: impl Into<BoxError>) -> Self {
+        Self(cause.into())
     }
 }
 
-/// Refuses a database with which a retry would fail as well.
+/// Refuses a database whose content this image cannot use. Waiting or retrying would not help in these cases.
 pub(crate) fn admit(state: &DatabaseState, settings: &Settings, paths: &Paths) -> Result<(), DatabaseError> {
     let database = describe(settings, paths);
-    Err(DatabaseError(match state {
+    Err(DatabaseError::new(match state {
         DatabaseState::Newer { found, needed } => {
             let dumps = match dumps(paths) {
                 0 => String::new(),
@@ -102,7 +103,7 @@ fn invalid_charset(charsets: &Charsets, database: &str, settings: &Settings) -> 
         Database::MySql(server) => server.name(),
     };
     let next = match charsets.tables.keys().collect::<Vec<_>>()[..] {
-        // ONEPOD_CONVERT_CHARSET=no.
+        // onepod could convert these tables, so this case means that ONEPOD_CONVERT_CHARSET=no forbids it.
         [charset] if UNICODE.contains(&charset.as_str()) => format!(
             "ALTER DATABASE `{name}` CHARACTER SET {charset}; makes the default that of the tables, and changes no data"
         ),
@@ -117,8 +118,9 @@ fn invalid_charset(charsets: &Charsets, database: &str, settings: &Settings) -> 
     )
 }
 
-/// Refuses a server that allows too few connections: oned opens all of `DB/CONNECTIONS` at its start and exits when one is
-/// rejected, and so does monitord (`src/sql/MySqlDB.cc`, 7.0.2). If the server cannot be asked, the stage has said why.
+/// Refuses a server that allows too few connections. oned and monitord open all their connections when they
+/// start, and exit if one is rejected (`src/sql/MySqlDB.cc`, 7.0.2). If the limits cannot be read, the server
+/// is accepted.
 pub(crate) async fn admit_connections(settings: &Settings) -> Result<(), DatabaseError> {
     let Database::MySql(server) = settings.database() else {
         return Ok(());
@@ -127,7 +129,7 @@ pub(crate) async fn admit_connections(settings: &Settings) -> Result<(), Databas
     admit_limits(limits.unwrap_or_default(), settings, server)
 }
 
-/// Those of the server and of the user.
+/// Reads two limits on the number of connections: the server's total limit, and the limit for this user.
 pub(crate) async fn connection_limits(connection: &mut Conn) -> Result<Option<(u64, u64)>, MySqlError> {
     let limits = connection.query_first("SELECT @@global.max_connections, @@session.max_user_connections");
     mysql::within(REQUEST_TIMEOUT, async { Ok(limits.await?) }).await
@@ -140,7 +142,7 @@ pub(crate) fn admit_limits(
 ) -> Result<(), DatabaseError> {
     let (allowed, variable) = match limits {
         None => return Ok(()),
-        // 0 means no limit for the user.
+        // A user limit of 0 means that the user has no limit of its own.
         Some((all, user)) if user > 0 && user < all => (user, "max_user_connections"),
         Some((all, _)) => (all, "max_connections"),
     };
@@ -149,7 +151,7 @@ pub(crate) fn admit_limits(
     if oned + monitord + OWN_CONNECTIONS <= allowed {
         return Ok(());
     }
-    Err(DatabaseError(format!(
+    Err(DatabaseError::new(format!(
         "database {}:{}: the server allows {allowed} connections ({variable}), but oned and monitord open {oned} and \
          {monitord} when they start: raise {variable}, or lower DB/CONNECTIONS of oned or monitord (ONEPOD_CONFIG, config of \
          the chart)",
@@ -165,7 +167,7 @@ fn configured_connections(settings: &Settings, section: &str) -> Option<u64> {
     value.trim().parse().ok()
 }
 
-/// How many dumps there are on the volume.
+/// The number of database dumps on the volume.
 pub(crate) fn dumps(paths: &Paths) -> usize {
     files::names(&paths.dumps()).unwrap_or_default().len()
 }

@@ -1,24 +1,28 @@
-//! Reports at the start that a backup repository in a directory cannot be written. Otherwise the first night would tell.
+//! Checks at the start that a backup repository in a local directory can be written. Without this check, the
+//! operator would learn of the problem only when the first nightly backup fails.
 
 use std::thread;
 use std::time::Duration;
 
-use onepod_backup::{BackupError, directory};
+use onepod_backup::BackupError;
+use onepod_backup::repository::directory;
 use onepod_settings::Settings;
 use tokio::sync::oneshot;
 use tokio::time;
 
-/// A network file system may never answer, and the cloud must start without it.
+/// How long the check waits. A network file system may never answer, and must not block the cloud's start.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Succeeds for other kinds of repository, and if the file system does not answer in time.
+/// Fails if the backup directory cannot be written. Succeeds if the repository is not a directory, or if the
+/// file system does not answer in time.
 pub(crate) async fn check(settings: &Settings) -> Result<(), BackupError> {
     let Some(path) = settings.backup().and_then(|backup| backup.repository.directory()) else {
         return Ok(());
     };
     let name = path.display();
     let (path, (sender, answer)) = (path.to_owned(), oneshot::channel());
-    // Not a blocking task of tokio, for which the end of onepod would wait.
+    // Use a plain thread: onepod's exit would wait for a blocking task of tokio that hangs on the file
+    // system.
     thread::spawn(move || sender.send(directory::check_writable(&path)));
     let Ok(Ok(result)) = time::timeout(ANSWER_TIMEOUT, answer).await else {
         tracing::warn!(

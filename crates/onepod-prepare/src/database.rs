@@ -1,24 +1,27 @@
-//! Stage database: waits until oned could work with its database, takes the locks, and judges what the database contains.
+//! The stage database: waits until oned could work with its database, takes the locks, and classifies what
+//! the database contains.
 //!
-//! It writes onepod's own tables (the lease, the mark of the bootstrap), and empties a database whose bootstrap was
-//! interrupted. All other tables belong to oned and the migration.
+//! This stage writes only onepod's own tables, such as the lease, and empties a database whose bootstrap
+//! (oned's creation of a new cloud) was interrupted. All other tables belong to oned and to the migration.
 
 use std::fmt::Display;
 
-use onepod_backup::decision::Content;
+use onepod_backup::BackupError;
 use onepod_backup::installation::Installation;
-use onepod_backup::{BackupError, memory};
+use onepod_backup::installation::store;
+use onepod_backup::restore::decision::Content;
 use onepod_database::bootstrap::{self, Mark};
 use onepod_database::contents::{Charsets, Contents};
-use onepod_database::lock::acquire::LeaseRequest;
-use onepod_database::lock::drift::SettingsDrift;
-use onepod_database::lock::renew::LeaseKeeper;
-use onepod_database::lock::volume::VolumeLock;
-use onepod_database::lock::{Guard, Holder};
+use onepod_database::lease::acquire::LeaseRequest;
+use onepod_database::lease::drift::SettingsDrift;
+use onepod_database::lease::renew::LeaseKeeper;
+use onepod_database::lease::volume::VolumeLock;
+use onepod_database::lease::{Guard, Holder};
 use onepod_database::mysql::{self};
 use onepod_database::schema::Schema;
 use onepod_database::sqlite;
 use onepod_database::state::DatabaseState;
+use onepod_os::error::{BoxError, explained};
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Restore, Settings};
@@ -39,11 +42,12 @@ pub use onepod_database::describe;
 pub use proxy::start_proxy;
 pub(crate) use proxy::with_proxy;
 
-/// About a minute. An error that lasts while the lease is renewed may be this pod's own, such as an old password. The exit lets a
-/// standby take over, and the next start reads the password again.
+/// The retries of a failed database step take about a minute. An error that lasts while the lease is renewed
+/// may concern only this pod, such as an old password. The pod then exits, so that a standby can take over
+/// and the next start reads the password again.
 const MAX_RETRIES: u32 = 16;
 
-/// Whether user 0 is in the database: oned bootstraps when it is not.
+/// Whether the database has the administrator oneadmin (user 0). Without that user, oned creates a new cloud.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Oneadmin {
     Missing,
@@ -52,25 +56,25 @@ pub(crate) enum Oneadmin {
     Unknown(String),
 }
 
-/// The database that this front-end may use.
+/// A database that this front-end has locked against other front-ends, with what the database contains.
 #[derive(Debug)]
 pub(crate) struct OpenDatabase {
-    /// The settings with the password that worked.
+    /// The settings, with the database password that the server has accepted.
     pub(crate) settings: Settings,
     pub(crate) state: DatabaseState,
     contents: Contents,
     pub(crate) guard: Guard,
 }
 
-/// Waits for the database, takes its lock, and judges what it contains. `volume` is the lock on the volume. One that `yields` leaves a
-/// database that it cannot use to the other front-ends.
+/// Waits for the database, takes its lease, and classifies its content. `volume` is the lock on the volume.
+/// With `no_restore_pending`, a front-end that could not use the database leaves the lease to the others.
 pub(crate) async fn open(
     settings: Settings,
     paths: &Paths,
     board: &StatusBoard,
     stage: &Stage,
     volume: Option<VolumeLock>,
-    yields: bool,
+    no_restore_pending: bool,
 ) -> OpenDatabase {
     let needed = Schema::installed(paths)
         .inspect_err(|reason| {
@@ -99,7 +103,7 @@ pub(crate) async fn open(
             let client = Client {
                 settings: &settings,
                 needed: needed.as_ref(),
-                yields,
+                no_restore_pending,
                 paths,
                 board,
                 stage,
@@ -142,7 +146,7 @@ pub(crate) async fn open(
 }
 
 impl OpenDatabase {
-    /// Records a new state, also for `/status`.
+    /// Records a new state of the database, and shows that state in `/status`.
     pub(crate) fn set_state(&mut self, state: DatabaseState, paths: &Paths, board: &StatusBoard) {
         if let Some(mut view) = board.database() {
             state.name().clone_into(&mut view.class);
@@ -153,19 +157,22 @@ impl OpenDatabase {
         self.state = state;
     }
 
-    /// Repeats a step whose errors are the server's, for as long as this front-end keeps the lease. A start waits for a server that goes
-    /// away, as it does for one that was never there. That wait is for the lease, and takes no attempts.
+    /// Repeats a `step` that fails with an error of the database server, while this front-end keeps the
+    /// lease. If the server is away for long, the lease is suspended. The wait for the lease uses up no
+    /// attempts.
     pub(crate) async fn retry<T, E: Display>(
         &self,
         stage: &Stage,
-        is_of_server: impl Fn(&E) -> bool,
+        is_database_error: impl Fn(&E) -> bool,
         step: impl AsyncFn() -> Result<T, E>,
     ) -> Result<T, E> {
         let mut attempt = 0;
         loop {
             let error = match step().await {
                 Err(error)
-                    if attempt < MAX_RETRIES && self.guard.proof().is_some() && is_of_server(&error) =>
+                    if attempt < MAX_RETRIES
+                        && self.guard.lease_handle().is_some()
+                        && is_database_error(&error) =>
                 {
                     error
                 }
@@ -187,17 +194,17 @@ impl OpenDatabase {
         paths: &Paths,
         stage: &Stage,
     ) -> Result<(), BackupError> {
-        let store = async || memory::store(installation, &self.settings, paths).await;
-        self.retry(stage, BackupError::is_of_server, store).await
+        let save = async || store::save(installation, &self.settings, paths).await;
+        self.retry(stage, BackupError::is_database_error, save).await
     }
 
-    /// Judges the database once more, after its content was replaced.
+    /// Reads and classifies the database again, after a restore or an import has replaced its content.
     pub(crate) async fn refresh(
         &mut self,
         paths: &Paths,
         board: &StatusBoard,
         stage: &Stage,
-    ) -> Result<(), String> {
+    ) -> Result<(), BoxError> {
         let inspect = async || inspect(&self.settings, paths).await;
         self.contents = self.retry(stage, |_| true, inspect).await?;
         let needed = Schema::installed(paths)?;
@@ -213,12 +220,12 @@ impl OpenDatabase {
         }
     }
 
-    /// See [`unfinished::interrupted`].
+    /// The marker of a schema migration that was interrupted, if any. See [`unfinished::interrupted`].
     pub(crate) fn interrupted_migration(&self, paths: &Paths) -> Result<Option<Marker>, MigrateError> {
         unfinished::interrupted(&self.state, self.contents.migration(), &self.settings, paths)
     }
 
-    /// Whether it has something that a restore would destroy.
+    /// Whether the database has data that a restore would destroy.
     pub(crate) fn is_in_use(&self) -> bool {
         !matches!(
             self.state,
@@ -227,7 +234,8 @@ impl OpenDatabase {
     }
 
     pub(crate) fn content(&self, request: Option<&Restore>, paths: &Paths) -> Content {
-        // The dump of an interrupted migration brings the cloud back. If it cannot, the next stage says why, unless a backup takes its place.
+        // A half-migrated database counts as a cloud, because the migration's dump brings the cloud back. If
+        // that dump is unusable, a later stage reports the error, unless a backup is requested instead.
         let is_migrating = self
             .interrupted_migration(paths)
             .map_or(request.is_none(), |marker| marker.is_some());
@@ -240,7 +248,7 @@ impl OpenDatabase {
         }
     }
 
-    /// Where else the server has a cloud, for a message: `DB_NAME` can have changed.
+    /// A sentence that names other databases of OpenNebula on the same server, in case `DB_NAME` is wrong.
     pub(crate) async fn hint(&self) -> String {
         let Database::MySql(server) = self.settings.database() else {
             return String::new();
@@ -261,25 +269,28 @@ impl OpenDatabase {
         &self.contents.charsets
     }
 
-    /// The size of the data.
+    /// The size of the data in the database, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         self.contents.bytes
     }
 
-    /// Whether a bootstrap has begun or will begin, and was not yet seen to be complete.
+    /// Whether oned will create a new cloud in this database, or has begun to and is not known to be done.
     pub(crate) fn is_bootstrapping(&self) -> bool {
         self.state == DatabaseState::Empty || self.contents.mark() == Some(Mark::Begun)
     }
 
-    /// Empties a database whose bootstrap was interrupted, and marks an empty one as being bootstrapped from now on. Call
-    /// it after [`admit`], so that nothing in a refused database is changed.
+    /// Empties a database whose bootstrap was interrupted, and marks an empty database as being bootstrapped.
+    /// Call this function after [`admit`], so that a refused database is never changed.
     pub(crate) async fn begin_bootstrap(
         &mut self,
         paths: &Paths,
         stage: &Stage,
     ) -> Result<(), DatabaseError> {
         let name = describe(&self.settings, paths);
-        let failed = |cause| DatabaseError::new(format!("cannot prepare the bootstrap of {name}: {cause}"));
+        let failed = |cause: BoxError| {
+            let message = format!("cannot prepare the bootstrap of {name}: {cause}");
+            DatabaseError::new(explained(message, cause))
+        };
         if let DatabaseState::Incomplete { missing, .. } = &self.state {
             stage.note(&format!(
                 "the first start of OpenNebula on {name} was interrupted (missing: {}). It had begun on an empty database \
@@ -287,21 +298,21 @@ impl OpenDatabase {
                 format::list(missing)
             ));
             match self.settings.database() {
-                Database::Sqlite => sqlite::set_aside(&paths.sqlite(), "incomplete"),
+                Database::Sqlite => sqlite::set_aside(&paths.sqlite(), "incomplete").map_err(BoxError::from),
                 Database::MySql(server) => {
                     let empty = async || {
                         mysql::with_connection(server, async |connection| {
                             mysql::drop_tables(connection, server, &self.contents.tables).await
                         })
                         .await
-                        .map_err(|error| error.describe(server))
+                        .map_err(|error| error.with_server(server))
                     };
-                    self.retry(stage, |_| true, empty).await
+                    self.retry(stage, |_| true, empty).await.map_err(BoxError::from)
                 }
             }
             .map_err(failed)?;
             self.state = DatabaseState::Empty;
-            // A file was moved aside with its mark.
+            // Forget the old contents, so that the mark is written again: with sqlite, it left with the file.
             self.contents = Contents::default();
         }
         if self.state == DatabaseState::Empty && self.contents.mark() != Some(Mark::Begun) {
@@ -312,33 +323,32 @@ impl OpenDatabase {
     }
 }
 
-async fn set_mark(settings: &Settings, paths: &Paths, mark: Mark) -> Result<(), String> {
-    match settings.database() {
-        Database::Sqlite => sqlite::set_mark(&paths.sqlite(), mark),
-        Database::MySql(server) => mysql::with_connection(server, async |connection| {
-            mysql::set_mark(connection, server, mark).await
-        })
-        .await
-        .map_err(|error| error.describe(server)),
-    }
+async fn set_mark(settings: &Settings, paths: &Paths, mark: Mark) -> Result<(), BoxError> {
+    let Database::MySql(server) = settings.database() else {
+        return Ok(sqlite::set_mark(&paths.sqlite(), mark)?);
+    };
+    let marked = mysql::with_connection(server, async |connection| {
+        mysql::set_mark(connection, server, mark).await
+    });
+    Ok(marked.await.map_err(|error| error.with_server(server))?)
 }
 
-async fn inspect(settings: &Settings, paths: &Paths) -> Result<Contents, String> {
-    match settings.database() {
-        Database::Sqlite => sqlite::inspect(&paths.sqlite()),
-        Database::MySql(server) => mysql::with_connection(server, async |connection| {
-            mysql::inspect(connection, server).await
-        })
-        .await
-        .map_err(|error| error.describe(server)),
-    }
+async fn inspect(settings: &Settings, paths: &Paths) -> Result<Contents, BoxError> {
+    let Database::MySql(server) = settings.database() else {
+        return Ok(sqlite::inspect(&paths.sqlite())?);
+    };
+    let contents = mysql::with_connection(server, async |connection| {
+        mysql::inspect(connection, server).await
+    });
+    Ok(contents.await.map_err(|error| error.with_server(server))?)
 }
 
-/// Marks the bootstrap that oned has just made as complete. The error says what it lacks.
+/// Marks oned's creation of a new cloud as complete. Fails, and names what is missing, if it is incomplete.
 pub async fn confirm_bootstrap(settings: &Settings, paths: &Paths) -> Result<(), String> {
-    let missing = bootstrap::missing(&inspect(settings, paths).await?);
+    let shown = |error: BoxError| error.to_string();
+    let missing = bootstrap::missing(&inspect(settings, paths).await.map_err(shown)?);
     if missing.is_empty() {
-        return set_mark(settings, paths, Mark::Complete).await;
+        return set_mark(settings, paths, Mark::Complete).await.map_err(shown);
     }
     Err(format!(
         "oned answers, but its first start on {} is incomplete (missing: {})",
@@ -347,8 +357,8 @@ pub async fn confirm_bootstrap(settings: &Settings, paths: &Paths) -> Result<(),
     ))
 }
 
-/// Judges the database once more, after a migration or a restore.
-pub(crate) async fn current_state(settings: &Settings, paths: &Paths) -> Result<DatabaseState, String> {
+/// Reads and classifies the database again, after a migration or a restore.
+pub(crate) async fn current_state(settings: &Settings, paths: &Paths) -> Result<DatabaseState, BoxError> {
     let contents = inspect(settings, paths).await?;
     Ok(DatabaseState::new(&contents, Some(&Schema::installed(paths)?)))
 }

@@ -8,9 +8,11 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use one_xmlrpc::{Client, Endpoint, UserRef};
-use onepod_backup::select::{self, Reader, SelectError};
-use onepod_backup::{BackupError, Restic, cloud_id, configured, list, own_key, results};
+use onepod_backup::repository::select::{self, Requester, SelectError};
+use onepod_backup::repository::{drill_results, list};
+use onepod_backup::{BackupError, Restic, cloud_id, configured, own_key};
 use onepod_database::{clone, encryption};
+use onepod_os::error::{BoxError, fail};
 use onepod_os::files::regular;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Tool, Tools};
@@ -64,7 +66,7 @@ pub async fn run(settings: &Settings, paths: &Paths, tools: &Tools) -> Result<Dr
         )));
     };
     let restic = Restic::new(backup, paths, tools)?;
-    results::add(
+    drill_results::add(
         &restic,
         &cloud_id(one_key.expose()),
         settings.installation_name(),
@@ -108,12 +110,12 @@ pub async fn choose(
 ) -> Result<Option<String>, BackupError> {
     let restic = Restic::new(configured(settings)?, paths, tools)?;
     let cloud = own_key(settings, paths)?.map(|key| cloud_id(key.expose()));
-    let reader = Reader {
+    let requester = Requester {
         cloud: cloud.as_deref(),
         name: settings.installation_name(),
         installation: None,
     };
-    match select::for_drill(&list::all(&restic).await?, reader) {
+    match select::for_drill(&list::all(&restic).await?, requester) {
         Ok(backup) => Ok(Some(backup.id.clone())),
         Err(SelectError::NotFound(_)) => Ok(None),
         Err(error) => Err(error.into()),
@@ -130,7 +132,7 @@ pub async fn try_backup(
     board: &StatusBoard,
 ) -> Result<u32, BackupError> {
     let request = backup.map(|id| Restore::new(id, Some(&format!("drill, {}", Timestamp::now()))));
-    let request = request.transpose().map_err(BackupError::new)?;
+    let request = request.transpose()?;
     let settings = settings.clone().with_restore(request.map(|request| Restore {
         is_clone: true,
         ..request
@@ -152,11 +154,10 @@ pub async fn try_backup(
     let mut inconsistencies = 0;
     if !prepared.bootstrapping {
         try_key(settings, paths).await?;
-        clone::disconnect(settings, paths)
-            .await
-            .map_err(BackupError::new)?;
+        clone::disconnect(settings, paths).await?;
         let stage = board.stage("fsck");
-        inconsistencies = crate::inconsistencies(settings, paths, tools).await?;
+        let found = crate::inconsistencies(settings, paths, tools).await;
+        inconsistencies = found.map_err(BoxError::from)?;
         stage.done();
     }
     let stage = board.stage("oned");
@@ -166,24 +167,22 @@ pub async fn try_backup(
 }
 
 /// Fails if the restored `one_key` cannot read what is encrypted in the database.
-async fn try_key(settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
-    let key = auth::one_key(&paths.one_key())?.ok_or_else(|| BackupError::new("there is no one_key"))?;
-    let trial = encryption::try_key(&key, settings, paths)
-        .await
-        .map_err(BackupError::new)?;
+async fn try_key(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+    let key = auth::one_key(&paths.one_key())?.ok_or("there is no one_key")?;
+    let trial = encryption::try_key(&key, settings, paths).await?;
     let result = format!("one_key decrypts {} of {} values", trial.readable, trial.values);
     if !trial.key_fits() {
-        return Err(BackupError::new(format!(
+        return fail(format!(
             "{result}: passwords in the database are lost with this key"
-        )));
+        ));
     }
     tracing::info!("drill: {result}");
     Ok(())
 }
 
 /// Starts oned until it answers a call as oneadmin.
-async fn ask_oned(paths: &Paths, tools: &Tools) -> Result<(), BackupError> {
-    let login = auth::read(&paths.one_auth())?.ok_or_else(|| BackupError::new("there is no login"))?;
+async fn ask_oned(paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
+    let login = auth::read(&paths.one_auth())?.ok_or("there is no login")?;
     let endpoint: Endpoint = "http://127.0.0.1:2633/RPC2".parse()?;
     let client = Client::new(endpoint, login.credentials()?);
     let mut oned = Tool::new("oned", paths.root().join("usr/bin/oned"), START_TIMEOUT);
@@ -201,7 +200,7 @@ async fn ask_oned(paths: &Paths, tools: &Tools) -> Result<(), BackupError> {
         () = answer => return Ok(()),
     };
     let log = last_lines(&paths.log().join("oned.log"));
-    Err(BackupError::new(format!("{reason}; the end of its log: {log}")))
+    fail(format!("{reason}; the end of its log: {log}"))
 }
 
 fn last_lines(path: &Path) -> String {

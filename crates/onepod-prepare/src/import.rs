@@ -4,18 +4,20 @@
 //! had before. Only then the files on the volume are replaced. A record tells the next start about an import that was
 //! interrupted.
 
-use std::fmt::Display;
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use onepod_backup::record::Record;
-use onepod_backup::replacement::Replacement;
-use onepod_backup::{BackupError, memory, place};
+use onepod_backup::BackupError;
+use onepod_backup::installation::replacement::Replacement;
+use onepod_backup::installation::restore_marker::RestoreMarker;
+use onepod_backup::installation::store;
+use onepod_backup::restore::install_files;
 use onepod_database::dump::ClientPrograms;
 use onepod_database::objects::{self, Objects};
 use onepod_database::state::DatabaseState;
 use onepod_database::{encoded_twice, encryption, mysql};
+use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::files;
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -92,7 +94,7 @@ pub async fn run(
     };
     let imported = Box::pin(import.run(&mut database)).await?;
     // The vendor's tools need it for maintenance.
-    render::render(&settings, paths)?;
+    render::render(&settings, paths).map_err(BoxError::from)?;
     stage.done();
     database.guard.release().await;
     Ok(imported)
@@ -110,19 +112,19 @@ struct Import<'a> {
 }
 
 impl Import<'_> {
-    async fn run(&self, database: &mut OpenDatabase) -> Result<Imported, BackupError> {
+    async fn run(&self, database: &mut OpenDatabase) -> Result<Imported, BoxError> {
         let name = database::describe(self.settings, self.paths);
-        let memory = memory::recall(self.settings, self.paths).await?;
+        let stored = store::load(self.settings, self.paths).await?;
         let is_in_use = database.is_in_use()
-            && memory
+            && stored
                 .unfinished
                 .as_ref()
-                .is_none_or(|record| record.database != name);
+                .is_none_or(|marker| marker.database != name);
         let short_name = self.settings.database().name().to_owned();
         if is_in_use && self.request.overwrite != Some(&short_name) {
-            return Err(BackupError::new(format!(
+            return fail(format!(
                 "{name} is in use: nothing was imported. To replace it, add --overwrite {short_name}"
-            )));
+            ));
         }
         let (source, files, one_key) = self.read_source().await.map_err(unchanged)?;
         let old = match self.settings.database() {
@@ -140,10 +142,10 @@ impl Import<'_> {
             && is_in_use
         {
             let programs = ClientPrograms::new(server, self.paths, self.tools)?;
-            programs.dump_to(&old).await.map_err(BackupError::new)?;
+            programs.dump_to(&old).await?;
         }
-        let what = (Record::IMPORT, source.description.as_str());
-        let replacement = Replacement::begin(what, memory.installation, self.settings, self.paths).await?;
+        let what = (RestoreMarker::IMPORT, source.description.as_str());
+        let replacement = Replacement::begin(what, stored.installation, self.settings, self.paths).await?;
         let had_file = self.paths.sqlite().exists();
         let load = source
             .dump
@@ -151,27 +153,27 @@ impl Import<'_> {
         let loaded = tokio::select! {
             biased;
             reason = database.guard.lost() => {
-                return Err(BackupError::new(format!("{reason}; import again")));
+                return fail(format!("{reason}; import again"));
             }
             loaded = load => loaded,
         };
-        let judged = match loaded {
-            Ok(()) => self.judge(database, &source, &one_key).await,
+        let validated = match loaded {
+            Ok(()) => self.validate(database, &source, &one_key).await,
             Err(error) => Err(error),
         };
-        let imported = match judged {
+        let imported = match validated {
             Ok(imported) => imported,
             Err(error) => {
                 if let Err(failed) = self.undo(&old, had_file).await {
-                    return Err(BackupError::new(format!(
+                    return fail(format!(
                         "{error}. {name} could not be restored and has a part of the import: {failed}"
-                    )));
+                    ));
                 }
                 replacement.undo().await?;
                 return Err(unchanged(error));
             }
         };
-        let placed = place::place(&files, self.paths)?;
+        let placed = install_files::place(&files, self.paths)?;
         if let Some(aside) = placed.aside {
             self.stage.note(&format!(
                 "files that were on the volume are in {}",
@@ -187,7 +189,7 @@ impl Import<'_> {
     }
 
     /// The dump, the directory with the files to place, and the key of the database.
-    async fn read_source(&self) -> Result<(Source, PathBuf, Secret), BackupError> {
+    async fn read_source(&self) -> Result<(Source, PathBuf, Secret), BoxError> {
         let source = Source::open(self.request, self.directory, self.tools).await?;
         let release = self.paths.pristine_data().join("remotes");
         let files = source.copy_files(&self.directory.join("data"), &release).await?;
@@ -196,17 +198,15 @@ impl Import<'_> {
     }
 
     /// Finds the `one_key` that the next start will use. An empty file would replace a key that is given otherwise.
-    fn check_credentials(&self, files: &Path) -> Result<Secret, BackupError> {
+    fn check_credentials(&self, files: &Path) -> Result<Secret, BoxError> {
         let (one_key, one_auth) = (files.join(".one/one_key"), files.join(".one/one_auth"));
         if one_key.exists() && auth::one_key(&one_key)?.is_none() {
-            return Err(BackupError::new(
+            return fail(
                 "the imported one_key is empty, and without it the passwords in the database are lost",
-            ));
+            );
         }
         if one_auth.exists() && auth::read(&one_auth)?.is_none() {
-            return Err(BackupError::new(
-                "the imported one_auth has no line name:password. Write oneadmin's login into it",
-            ));
+            return fail("the imported one_auth has no line name:password. Write oneadmin's login into it");
         }
         let found = match auth::one_key(&one_key)? {
             Some(key) => Some(key),
@@ -217,45 +217,41 @@ impl Import<'_> {
             || self.settings.oneadmin_password().is_some();
         match found {
             Some(key) if has_login => Ok(key),
-            Some(_) => Err(BackupError::new(
-                "oneadmin's password is missing: import .one/one_auth too, or set ONEADMIN_PASSWORD",
-            )),
-            None => Err(BackupError::new(
+            Some(_) => {
+                fail("oneadmin's password is missing: import .one/one_auth too, or set ONEADMIN_PASSWORD")
+            }
+            None => fail(
                 "the key of the database is missing: import .one/one_key too, or set ONE_KEY to its content",
-            )),
+            ),
         }
     }
 
     /// Gives the database the content that it had before. `had_file` says whether there was one of sqlite.
-    async fn undo(&self, old: &Path, had_file: bool) -> Result<(), String> {
-        let text = |error: files::FileError| error.to_string();
+    async fn undo(&self, old: &Path, had_file: bool) -> Result<(), BoxError> {
         let Database::MySql(server) = self.settings.database() else {
             return match fs::rename(old, self.paths.sqlite()) {
-                // The import has failed before it was replaced.
+                // The import has failed before it moved the sqlite file away, so that file is unchanged.
                 Err(error) if error.kind() == ErrorKind::NotFound && had_file => Ok(()),
-                Err(error) if error.kind() == ErrorKind::NotFound => {
-                    files::remove(&self.paths.sqlite()).map_err(text)
-                }
-                renamed => renamed.map_err(files::failed("move", old)).map_err(text),
+                Err(error) if error.kind() == ErrorKind::NotFound => Ok(files::remove(&self.paths.sqlite())?),
+                renamed => Ok(renamed.map_err(files::failed("move", old))?),
             };
         };
-        let programs = ClientPrograms::new(server, self.paths, self.tools).map_err(text)?;
+        let programs = ClientPrograms::new(server, self.paths, self.tools)?;
         match File::open(old) {
-            Ok(dump) => programs.load(dump.into()).await,
-            Err(error) if error.kind() == ErrorKind::NotFound => programs.empty().await,
-            Err(error) => Err(text(files::failed("read", old)(error))),
+            Ok(dump) => Ok(programs.load(dump.into()).await?),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(programs.empty().await?),
+            Err(error) => Err(files::failed("read", old)(error).into()),
         }
     }
 
     /// Whether the next start can use the database with this key.
-    async fn judge(
+    async fn validate(
         &self,
         database: &mut OpenDatabase,
         source: &Source,
         one_key: &Secret,
-    ) -> Result<Imported, BackupError> {
-        let refresh = database.refresh(self.paths, self.board, self.stage);
-        refresh.await.map_err(BackupError::new)?;
+    ) -> Result<Imported, BoxError> {
+        database.refresh(self.paths, self.board, self.stage).await?;
         if let Database::MySql(server) = self.settings.database()
             && self.settings.converts_charset()
             && database.charsets().need_conversion()
@@ -263,52 +259,46 @@ impl Import<'_> {
             let convert = mysql::with_connection(server, async |connection| {
                 onepod_database::charset::convert_to_utf8mb4(connection, server).await
             });
-            let converted = convert.await.map_err(|error| error.describe(server));
-            let tables = converted.map_err(BackupError::new)?;
+            let tables = convert.await.map_err(|error| error.with_server(server))?;
             tracing::info!("import: converted {tables} tables to utf8mb4");
-            let refresh = database.refresh(self.paths, self.board, self.stage);
-            refresh.await.map_err(BackupError::new)?;
+            database.refresh(self.paths, self.board, self.stage).await?;
         }
         match &database.state {
             DatabaseState::Empty | DatabaseState::Unversioned => {
-                return Err(BackupError::new("the dump has no tables of OpenNebula"));
+                return fail("the dump has no tables of OpenNebula");
             }
             DatabaseState::Foreign(tables) => {
-                return Err(BackupError::new(format!(
+                return fail(format!(
                     "the dump is not of OpenNebula: its tables are {}",
                     format::list(tables)
-                )));
+                ));
             }
             DatabaseState::Incomplete { missing, .. } => {
-                return Err(BackupError::new(format!(
+                return fail(format!(
                     "the dump is incomplete: it lacks {}",
                     format::list(missing)
-                )));
+                ));
             }
             state => database::admit(state, self.settings, self.paths)?,
         }
-        let trial = encryption::try_key(one_key, self.settings, self.paths)
-            .await
-            .map_err(BackupError::new)?;
+        let trial = encryption::try_key(one_key, self.settings, self.paths).await?;
         if !trial.key_fits() {
-            return Err(BackupError::new(format!(
+            return fail(format!(
                 "one_key decrypts only {} of {} passwords and other values in the database: it belongs to another OpenNebula",
                 trial.readable, trial.values
-            )));
+            ));
         }
         if let Database::MySql(server) = self.settings.database()
             && encoded_twice::is_in(server)
                 .await
-                .map_err(|error| BackupError::new(error.describe(server)))?
+                .map_err(|error| error.with_server(server))?
         {
             tracing::warn!(
                 "import: the dump has text that is encoded twice, such as \"Ã¼\" for \"ü\": {}",
                 encoded_twice::HELP
             );
         }
-        let objects = objects::count(self.settings, self.paths)
-            .await
-            .map_err(BackupError::new)?;
+        let objects = objects::count(self.settings, self.paths).await?;
         let is_older = matches!(database.state, DatabaseState::Older { .. });
         Ok(Imported {
             summary: summary(&database.state, &objects),
@@ -317,8 +307,8 @@ impl Import<'_> {
     }
 }
 
-fn unchanged(error: impl Display) -> BackupError {
-    BackupError::new(format!("{error}. Nothing was changed"))
+fn unchanged(error: BoxError) -> BoxError {
+    explained(format!("{error}. Nothing was changed"), error)
 }
 
 fn summary(state: &DatabaseState, objects: &Objects) -> String {

@@ -1,7 +1,8 @@
-//! The stages between settings and supervision: [`prepare`] has their order, and `start.rs` what each one does.
+//! Prepares a front-end before its services start. [`prepare`] has the order of the stages, and `start.rs`
+//! has what each stage does.
 //!
-//! Every stage can be repeated: an interrupted start leaves nothing half-written, and the next one runs all stages again. No
-//! stage deletes a database or a key.
+//! Every stage can be repeated: an interrupted start leaves nothing half-written, and the next start runs all
+//! stages again. No stage deletes a database or a key.
 
 #![expect(
     missing_docs,
@@ -42,29 +43,29 @@ pub use database::confirm_bootstrap;
 pub use error::PrepareError;
 pub use migrate::MigrateError;
 pub use migrate::{inconsistencies, provisional};
-pub use onepod_database::lock::{Guard, LeaseState};
+pub use onepod_database::lease::{Guard, LeaseState};
 pub use onepod_os::files::FileError;
 pub use onepod_os::process::tool::ToolError;
 pub use onepod_render::{self as render, RenderError};
 pub use ssh::SshError;
 use start::Start;
 
-/// What the supervisor needs from the stages.
+/// The results of the preparation that the supervisor needs to run the services.
 #[derive(Debug)]
 pub struct Prepared {
-    /// The settings with the database password that worked.
+    /// The settings, with the database password that the server has accepted.
     pub settings: Settings,
-    /// Keeps other front-ends away from the database until it is dropped.
+    /// Keeps other front-ends away from the database until this guard is dropped.
     pub database: Guard,
-    /// What the backup had that a restore has not brought back.
+    /// Describes each part of a restored backup that could not be brought back.
     pub(crate) unrestored: Vec<String>,
-    /// Through it, the services and the commands of a shell reach a database server.
+    /// The proxy through which the services, and commands run in a shell, reach the database server.
     pub proxy: Option<Proxy>,
-    /// oned's first start on this database was not yet seen to be complete.
+    /// Whether oned has yet to finish creating its tables and first objects in this database.
     pub bootstrapping: bool,
 }
 
-/// Runs every stage in order. Dropping the future stops it with nothing half-written.
+/// Runs every stage in order. Cancelling the future stops the start, and leaves nothing half-written.
 pub async fn prepare(
     settings: &Settings,
     paths: &Paths,
@@ -72,46 +73,41 @@ pub async fn prepare(
     tools: &Tools,
 ) -> Result<Prepared, PrepareError> {
     let settings = &database::with_proxy(settings, paths)?;
-    let mut start = Start::new(settings, paths, board, tools);
-    Box::pin(start.check_clone()).await?;
-    // Nothing on a volume that others have changes before this front-end is the active one.
-    Box::pin(start.takeover()).await?;
-    start.layout().await?;
-    Box::pin(start.restore()).await?;
-    start.remotes().await?;
-
-    let stage = board.stage("database");
-    let (mut database, ready) = Box::pin(start.decide(&stage)).await?;
+    let start = Start::new(settings, paths, board, tools);
+    // The futures of the phases are large. Each is boxed, so that its memory is freed when the phase ends.
+    let volume = Box::pin(start.prepare_volume()).await?;
+    let (mut content, stage) = Box::pin(start.decide_content(volume)).await?;
     let with_lease = async {
-        start.check_backups(&database, &stage).await?;
-        let (interrupted, proxy) = start.admit(&mut database, &ready.installation, stage).await?;
-        // Before migrate, because the vendor's database tool reads oned.conf.
-        start.render(&database)?;
-        start.migrate(&mut database, interrupted).await?;
-        start.credentials(&database)?;
-        start.ssh(&database)?;
+        let (interrupted, proxy) = start.validate_database(&mut content, stage).await?;
+        let database = &mut content.database;
+        // The configuration comes before the migration, because OpenNebula's migration tool reads oned.conf.
+        start.render(database)?;
+        start.migrate(database, interrupted).await?;
+        start.credentials(database)?;
+        start.ssh(database)?;
         Ok(proxy)
     };
-    match Box::pin(with_lease).await {
+    let outcome = Box::pin(with_lease).await;
+    let (database, restored) = (content.database, content.ready.restored);
+    match outcome {
         Ok(proxy) => Ok(Prepared {
             bootstrapping: database.is_bootstrapping(),
             settings: database.settings,
             database: database.guard,
-            unrestored: ready
-                .restored
-                .map(|findings| findings.problems)
-                .unwrap_or_default(),
+            unrestored: restored.map(|report| report.problems).unwrap_or_default(),
             proxy,
         }),
         Err(error) => {
-            // Another front-end may be able to use the database, for example if this one's image is too old.
+            // Release the lease at once. Another front-end may be able to use the database, for example if
+            // this front-end has failed because its image is too old.
             database.guard.release().await;
             Err(error)
         }
     }
 }
 
-/// Restores a backup and prepares nothing else, for maintenance. Returns whether it was restored.
+/// Restores a backup in maintenance mode, without the other stages of a start. Returns whether the backup was
+/// restored.
 pub async fn only_restore(
     request: &Restore,
     settings: &Settings,
@@ -119,10 +115,10 @@ pub async fn only_restore(
     board: &StatusBoard,
     tools: &Tools,
 ) -> Result<bool, PrepareError> {
-    let mut start = Start::new(settings, paths, board, tools);
-    start.layout().await?;
+    let start = Start::new(settings, paths, board, tools);
+    let lock = start.layout().await?;
     let stage = board.stage("restore");
-    let mut database = start.open(&stage).await;
+    let mut database = start.open(lock, &stage).await;
     let outcome = Box::pin(restore::run(
         Some(request),
         &mut database,
@@ -135,22 +131,22 @@ pub async fn only_restore(
     database.guard.release().await;
     let outcome = outcome.map_err(PrepareError::Restore)?;
     stage.done();
-    // The vendor's tools need it for maintenance.
+    // Write the configuration files, which OpenNebula's own tools need during maintenance.
     render::render(&database.settings, paths)?;
     Ok(matches!(outcome, restore::Outcome::Ready(ready) if ready.restored.is_some()))
 }
 
-/// Locks the volume and the database, and prepares nothing else, for maintenance.
+/// Locks the volume and the database for maintenance work, without the other stages of a start.
 pub(crate) async fn open(
     settings: &Settings,
     paths: &Paths,
     board: &StatusBoard,
     tools: &Tools,
 ) -> Result<OpenDatabase, PrepareError> {
-    let mut start = Start::new(settings, paths, board, tools);
-    start.layout().await?;
+    let start = Start::new(settings, paths, board, tools);
+    let lock = start.layout().await?;
     let stage = board.stage("database");
-    let database = start.open(&stage).await;
+    let database = start.open(lock, &stage).await;
     stage.done();
     Ok(database)
 }

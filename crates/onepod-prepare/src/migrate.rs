@@ -10,10 +10,11 @@
 use std::fs;
 use std::path::Path;
 
-use onepod_database::lock::Proof;
+use onepod_database::lease::LeaseHandle;
 use onepod_database::migration;
 use onepod_database::schema::Schema;
 use onepod_database::state::DatabaseState;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::files::versioned::{self};
 use onepod_os::files::{self, FileError};
 use onepod_os::format;
@@ -58,7 +59,7 @@ pub(crate) async fn migrate(
 ) -> Result<(), MigrateError> {
     let migration = Migration {
         settings: &database.settings,
-        proof: database.guard.proof(),
+        lease_handle: database.guard.lease_handle(),
         database: database::describe(&database.settings, paths),
         bytes: database.bytes(),
         paths,
@@ -82,7 +83,7 @@ pub(crate) async fn migrate(
 
 struct Migration<'a> {
     settings: &'a Settings,
-    proof: Option<Proof>,
+    lease_handle: Option<LeaseHandle>,
     /// As messages name it.
     database: String,
     /// The size of the data.
@@ -153,7 +154,7 @@ impl Migration<'_> {
     }
 
     fn onedb(&self) -> Result<Onedb<'_>, FileError> {
-        Onedb::new(self.settings, self.paths, self.tools, self.proof.clone())
+        Onedb::new(self.settings, self.paths, self.tools, self.lease_handle.clone())
     }
 
     /// Restores the dump of an interrupted migration.
@@ -215,7 +216,7 @@ impl Migration<'_> {
         let started = time::Instant::now();
         let outcome = match self.with_progress("migrating", onedb.upgrade(), || None).await {
             Ok(()) => self.verify(&onedb).await,
-            Err(error) => Err(error.to_string()),
+            Err(error) => Err(error.into()),
         };
         let cause = match outcome {
             Ok(state) => {
@@ -231,7 +232,7 @@ impl Migration<'_> {
                 );
                 return Ok(state);
             }
-            Err(cause) => cause,
+            Err(cause) => cause.to_string(),
         };
         tracing::error!("migrate: failed, restoring the dump: {cause}");
         marker.last = Some(cause.clone());
@@ -252,8 +253,8 @@ impl Migration<'_> {
         };
         let text = versioned::to_json(marker).map_err(|error| MigrateError::Failed(error.to_string()))?;
         // A pod that stood still must not mark a database that another one uses by now.
-        if let Some(proof) = &self.proof
-            && !proof.renewed().await
+        if let Some(lease_handle) = &self.lease_handle
+            && !lease_handle.renewed().await
         {
             return Err(MigrateError::Failed("the lease was lost".to_owned()));
         }
@@ -324,13 +325,13 @@ impl Migration<'_> {
     }
 
     /// Checks that the tool and the tables agree on the new schema.
-    async fn verify(&self, onedb: &Onedb<'_>) -> Result<DatabaseState, String> {
-        if !onedb.is_current().await.map_err(|error| error.to_string())? {
-            return Err("onedb upgrade succeeded, but onedb version finds another schema".to_owned());
+    async fn verify(&self, onedb: &Onedb<'_>) -> Result<DatabaseState, BoxError> {
+        if !onedb.is_current().await? {
+            return fail("onedb upgrade succeeded, but onedb version finds another schema");
         }
         match database::current_state(self.settings, self.paths).await? {
             state @ DatabaseState::Current(_) => Ok(state),
-            other => Err(format!(
+            other => fail(format!(
                 "onedb upgrade succeeded, but the database is {}",
                 other.name()
             )),
@@ -362,14 +363,14 @@ impl Migration<'_> {
         Ok(state)
     }
 
-    async fn restore_dump(&self, marker: &Marker) -> Result<DatabaseState, String> {
+    async fn restore_dump(&self, marker: &Marker) -> Result<DatabaseState, BoxError> {
         dump::verify(&marker.dump, self.settings.database())?;
         self.with_progress("restoring", dump::restore(self, &marker.dump), || None)
             .await?;
         let state = database::current_state(self.settings, self.paths).await?;
         let schema = state.schema();
         if schema.as_deref() != Some(&marker.from) {
-            return Err(format!(
+            return fail(format!(
                 "the database is {} afterwards, with schema {}",
                 state.name(),
                 schema.as_deref().unwrap_or("none")

@@ -1,16 +1,16 @@
-//! Stage restore: finds out whether the database is kept, restored or new, and restores it. No other stage has read it before.
-//!
-//! `onepod_backup::decision` has the rules.
+//! The stage restore: decides whether the database is kept, restored or filled with a new cloud, and restores
+//! a backup if needed. `onepod_backup::restore::decision` has the rules.
 
 use std::time::Duration;
 
-use onepod_backup::decision::{self, Content, Decision, Facts, Plan};
+use onepod_backup::installation::requests::RequestState;
+use onepod_backup::installation::store::{self, Stored};
 use onepod_backup::installation::{self, Installation};
-use onepod_backup::list::{self, Entry};
-use onepod_backup::requests::Standing;
-use onepod_backup::restore::{Candidate, Findings};
-use onepod_backup::select::Reader;
-use onepod_backup::{BackupError, Restic, cloud_id, configured, memory, own_key};
+use onepod_backup::repository::list::{self, Entry};
+use onepod_backup::repository::select::Requester;
+use onepod_backup::restore::decision::{self, Content, Decision, Facts, Plan};
+use onepod_backup::restore::{Candidate, RestoreReport};
+use onepod_backup::{BackupError, Restic, cloud_id, configured, own_key};
 use onepod_database::state::DatabaseState;
 use onepod_os::files::{self, versioned};
 use onepod_os::paths::Paths;
@@ -21,51 +21,54 @@ use tokio::time;
 
 use super::database::{self, OpenDatabase};
 
-/// How long a start that can do without the repository waits for it. restic itself tries for 15 minutes.
+/// How long a start with a database in use waits for the backup repository. Without this limit, restic would
+/// retry for 15 minutes.
 const REPOSITORY_TIMEOUT: Duration = Duration::from_mins(1);
 
-/// The same at a first start, where nobody has asked for a backup.
-const FIRST_LOOK_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a start with an empty database waits for the backup repository, if no restore is requested.
+const FIRST_START_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The time between two looks at the database while this front-end waits.
+/// How often a waiting front-end reads the database.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(crate) enum Outcome {
-    /// The front-end can go on as this installation, which may not be stored yet.
+    /// The start continues as this installation, which may not be saved in the database yet.
     Ready(Box<Ready>),
-    /// The database is empty although there was a cloud. The text names the ways on.
+    /// The database is empty although a cloud has existed. The text tells the operator how to continue.
     Lost(String),
 }
 
 #[derive(Debug)]
 pub(crate) struct Ready {
     pub(crate) installation: Installation,
-    /// `None` unless a backup was restored.
-    pub(crate) restored: Option<Findings>,
+    /// The problems and warnings of the restore. `None` if this start has restored no backup.
+    pub(crate) restored: Option<RestoreReport>,
 }
 
-/// Whether a restore may replace the database and the volume, as far as that is known without the lease.
+/// Whether this start may still restore a backup over the database and the volume. The answer is provisional,
+/// because another front-end may hold the lease and change the database.
 pub(crate) async fn is_pending(settings: &Settings, paths: &Paths) -> bool {
     let Some(request) = settings.restore() else {
         return false;
     };
-    let (installation, is_unfinished) = match memory::recall(settings, paths).await {
-        Ok(memory) => (memory.installation, memory.unfinished.is_some()),
+    let (installation, is_unfinished) = match store::load(settings, paths).await {
+        Ok(stored) => (stored.installation, stored.unfinished.is_some()),
         Err(_) => (versioned::load(&paths.installation()).ok().flatten(), false),
     };
-    let standing = installation.map_or(Standing::New, |own| own.requests.standing(request));
+    let state = installation.map_or(RequestState::New, |own| own.requests.state_of(request));
     let replaces = request.overwrite.is_some() || request.is_volume_only;
-    is_unfinished || standing == Standing::New || (standing == Standing::Seen && replaces)
+    is_unfinished || state == RequestState::New || (state == RequestState::Seen && replaces)
 }
 
-/// Keeps a copy of the installation on the volume of a standby. Never returns.
+/// Copies the record of the installation from the database to a standby's volume, so that the standby can
+/// recognize a lost database later. Retries until the copy succeeds, and never returns.
 pub(crate) async fn remember_installation(settings: &Settings, paths: &Paths) -> std::convert::Infallible {
     loop {
-        if let Ok(Some(found)) = memory::in_database(settings).await
+        if let Ok(Some(found)) = store::in_database(settings).await
             && files::directory(&paths.own_data(), 0o700).is_ok()
             && found.loading.is_none()
-            && memory::keep_on_volume(&found, paths).is_ok()
+            && store::keep_on_volume(&found, paths).is_ok()
         {
             return std::future::pending().await;
         }
@@ -73,7 +76,7 @@ pub(crate) async fn remember_installation(settings: &Settings, paths: &Paths) ->
     }
 }
 
-/// Waits until somebody else has filled the database.
+/// Waits until the database is no longer empty, for example because an operator has restored a dump.
 pub(crate) async fn wait_for_content(settings: &Settings, paths: &Paths) {
     while matches!(
         database::current_state(settings, paths).await,
@@ -83,7 +86,8 @@ pub(crate) async fn wait_for_content(settings: &Settings, paths: &Paths) {
     }
 }
 
-/// Decides, and restores a backup if that is the decision. `request` is that of the settings, or one by hand.
+/// Decides what happens to the database, and restores a backup if that is the decision. `request` comes from
+/// the settings or from the command `onepod restore`.
 pub(crate) async fn run(
     request: Option<&Restore>,
     database: &mut OpenDatabase,
@@ -94,23 +98,28 @@ pub(crate) async fn run(
 ) -> Result<Outcome, BackupError> {
     let settings = &database.settings.clone();
     let name = database::describe(settings, paths);
-    let recall = async || recall(request, settings, paths).await;
-    let memory = database.retry(stage, BackupError::is_of_server, recall).await?;
-    refuse_interrupted(&memory, request, settings, paths)?;
-    let is_unfinished = memory.unfinished.is_some_and(|record| record.database == name);
+    let load = async || {
+        store::check_clone(request, settings, paths).await?;
+        store::load(settings, paths).await
+    };
+    let stored = database
+        .retry(stage, BackupError::is_database_error, load)
+        .await?;
+    refuse_interrupted(&stored, request, settings, paths)?;
+    let is_unfinished = stored.unfinished.is_some_and(|marker| marker.database == name);
     let content = if is_unfinished {
         Content::Unfinished
     } else {
         database.content(request, paths)
     };
-    let known = memory
+    let known = stored
         .installation
-        .or_else(|| (content == Content::Cloud).then(|| memory::first(settings, paths)));
+        .or_else(|| (content == Content::Cloud).then(|| store::first(settings, paths)));
     let cloud = own_key(settings, paths)?.map(|key| cloud_id(key.expose()));
     let facts = Facts {
         content,
         database: settings.database().name(),
-        reader: Reader {
+        reader: Requester {
             cloud: cloud.as_deref(),
             name: settings.installation_name(),
             installation: known.as_ref(),
@@ -120,7 +129,7 @@ pub(crate) async fn run(
     };
     let mut listing = Ok(Vec::new());
     if facts.needs_backups() && (request.is_some() || settings.backup().is_some()) {
-        let list = look(&facts, settings, paths, tools);
+        let list = list_backups(&facts, settings, paths, tools);
         listing = crate::progress::with_progress("restore: still looking for backups", list, || None).await;
     }
     let listing = listing.map_err(|error| error.to_string());
@@ -134,28 +143,25 @@ pub(crate) async fn run(
             stage,
         };
         match Box::pin(restoring.run(plan, request, database)).await? {
-            Ok((installation, findings)) => {
-                database
-                    .refresh(paths, board, stage)
-                    .await
-                    .map_err(BackupError::new)?;
+            Ok((installation, report)) => {
+                database.refresh(paths, board, stage).await?;
                 let mut installation = installation.unwrap_or_default();
-                decision::settle(&mut installation, &facts, Standing::Done);
+                decision::settle(&mut installation, &facts, RequestState::Done);
                 database.store(&installation, paths, stage).await?;
                 return Ok(Outcome::Ready(Box::new(Ready {
                     installation,
-                    restored: Some(findings),
+                    restored: Some(report),
                 })));
             }
             Err(reason) if content == Content::Cloud => decision = decision::failed(&reason.to_string()),
             Err(reason) => return Err(reason),
         }
     }
-    let (mut installation, standing, note) = match decision {
-        Decision::Keep(standing, note) => (known.clone().unwrap_or_default(), standing, note),
+    let (mut installation, state, note) = match decision {
+        Decision::Keep(state, note) => (known.clone().unwrap_or_default(), state, note),
         Decision::Bootstrap(note) => (
             decision::of_empty_cloud(&facts, installation::new_id()),
-            Standing::Done,
+            RequestState::Done,
             note,
         ),
         Decision::Wait(reason) => {
@@ -165,22 +171,22 @@ pub(crate) async fn run(
         Decision::Restore(_) => return Err(BackupError::new("no restore was requested")),
     };
     if content == Content::Cloud {
-        memory.notes.iter().for_each(|note| stage.note(note));
-        if standing == Standing::Done {
+        stored.notes.iter().for_each(|note| stage.note(note));
+        if state == RequestState::Done {
             tracing::info!(
                 "restore: an earlier start has dealt with this request; another ONEPOD_RESTORE_TOKEN restores again"
             );
         }
     }
-    // A value that was left in must not raise an alert at every start.
-    let is_repeated = content == Content::Cloud
-        && request.is_some_and(|request| installation.requests.has(request, standing));
+    // Only log a warning that an earlier start has given. A leftover request must not alert at each start.
+    let is_repeated =
+        content == Content::Cloud && request.is_some_and(|request| installation.requests.has(request, state));
     match note {
         Some(note) if is_repeated => tracing::warn!("restore: {name} {note}"),
         Some(note) => stage.note(&format!("{name} {note}")),
         None => {}
     }
-    decision::settle(&mut installation, &facts, standing);
+    decision::settle(&mut installation, &facts, state);
     Ok(Outcome::Ready(Box::new(Ready {
         installation,
         restored: None,
@@ -189,39 +195,29 @@ pub(crate) async fn run(
 
 /// Fails if a restore or import was interrupted, and `request` does not repeat it.
 fn refuse_interrupted(
-    memory: &memory::Memory,
+    stored: &Stored,
     request: Option<&Restore>,
     settings: &Settings,
     paths: &Paths,
 ) -> Result<(), BackupError> {
     let is_left_over = |request| {
-        let own = memory.installation.as_ref();
-        own.is_some_and(|own| own.requests.standing(request) != Standing::New)
+        let own = stored.installation.as_ref();
+        own.is_some_and(|own| own.requests.state_of(request) != RequestState::New)
     };
-    match &memory.unfinished {
-        Some(record)
+    match &stored.unfinished {
+        Some(marker)
             if request.is_none_or(|request| {
-                request.is_volume_only || record.is_by_hand() && is_left_over(request)
+                request.is_volume_only || marker.is_by_hand() && is_left_over(request)
             }) =>
         {
-            Err(BackupError::new(record.interruption(settings, paths)))
+            Err(BackupError::new(marker.interruption(settings, paths)))
         }
         _ => Ok(()),
     }
 }
 
-/// What the database and the volume remember, unless they are another installation's than the clone's.
-async fn recall(
-    request: Option<&Restore>,
-    settings: &Settings,
-    paths: &Paths,
-) -> Result<memory::Memory, BackupError> {
-    memory::check_clone(request, settings, paths).await?;
-    memory::recall(settings, paths).await
-}
-
-/// The backups in the repository.
-async fn look(
+/// Lists the backups in the repository. A start that can continue without the list waits only briefly.
+async fn list_backups(
     facts: &Facts<'_>,
     settings: &Settings,
     paths: &Paths,
@@ -230,7 +226,7 @@ async fn look(
     let restic = Restic::new(configured(settings)?, paths, tools)?;
     let is_first_start = facts.request.is_none() && facts.reader.installation.is_none();
     let list = async {
-        // To list a bucket that does not exist would take until the timeout.
+        // Create the repository first, because listing a missing bucket would hang until the timeout.
         if is_first_start && restic.create_if_missing().await? {
             return Ok(Vec::new());
         }
@@ -238,7 +234,7 @@ async fn look(
     };
     let limit = match (facts.content, facts.request) {
         (Content::Cloud, _) => REPOSITORY_TIMEOUT,
-        (_, None) => FIRST_LOOK_TIMEOUT,
+        (_, None) => FIRST_START_TIMEOUT,
         (_, Some(_)) => return list.await,
     };
     let late = |_| {
@@ -259,13 +255,14 @@ struct Restoring<'a> {
 }
 
 impl Restoring<'_> {
-    /// After the inner error, nothing was changed.
+    /// Restores the planned backup. The inner error means that the backup was refused and nothing was
+    /// changed. After the outer error, the volume or the database may be partly restored.
     async fn run(
         &self,
         plan: &Plan,
         request: &Restore,
         database: &mut OpenDatabase,
-    ) -> Result<Result<(Option<Installation>, Findings), BackupError>, BackupError> {
+    ) -> Result<Result<(Option<Installation>, RestoreReport), BackupError>, BackupError> {
         let Self {
             facts,
             settings,
@@ -292,11 +289,11 @@ impl Restoring<'_> {
             reason = database.guard.lost() => Err(BackupError::new(format!("{reason}; the next start begins the restore again"))),
             result = crate::progress::with_progress("restore: still running", work, || None) => result,
         };
-        if let Ok(Ok((_, findings))) = &result {
-            findings
+        if let Ok(Ok((_, report))) = &result {
+            report
                 .problems
                 .iter()
-                .chain(&findings.warnings)
+                .chain(&report.warnings)
                 .for_each(|text| stage.note(text));
             tracing::info!("restore: backup {} is restored", plan.backup.id);
         }

@@ -7,7 +7,7 @@
 
 use std::path::Path;
 
-use onepod_backup::memory;
+use onepod_backup::installation::store;
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_settings::ssh_key::{self, SshKeyError};
@@ -36,7 +36,7 @@ pub fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<boo
     let directory = paths.ssh_dir();
     let mut given = settings.ssh_key();
     // With the original's key, a clone could stop its virtual machines: oned does that on hosts that are offline too.
-    if memory::is_clone(paths)?
+    if store::is_clone(paths)?
         && let Some(original) = given.take()
     {
         tracing::info!("ssh: a clone does not use SSH_PRIVATE_KEY, which may be the key of its original");

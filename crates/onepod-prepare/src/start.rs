@@ -1,11 +1,13 @@
-//! One start of a front-end: a method for each stage, and what one stage leaves to the next.
+//! The stages of one start of a front-end, in three phases. Each phase returns what the next phase needs:
 //!
-//! A stage does nothing if the settings do not need it, or if a standby has run it while it waited.
+//! 1. [`Start::prepare_volume`] creates the directories. One of several front-ends also waits for the lease.
+//! 2. [`Start::decide_content`] keeps, restores or creates the cloud, and updates the driver scripts.
+//! 3. [`Start::validate_database`] accepts the database. The remaining stages follow in a fixed order.
 
-use onepod_backup::installation::Installation;
-use onepod_backup::{BackupError, memory};
+use onepod_backup::BackupError;
+use onepod_backup::installation::store;
 use onepod_database::counters;
-use onepod_database::lock::volume::{self, VolumeLock};
+use onepod_database::lease::volume::{self, VolumeLock};
 use onepod_database::proxy::{Proxy, Supervision};
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
@@ -19,21 +21,39 @@ use crate::marker::Marker;
 use crate::restore::{self, Outcome, Ready};
 use crate::{backup_directory, credentials, layout, migrate, remotes, ssh};
 
+/// The settings and tools that all stages of one start use. Results of stages are passed on as values.
 pub(crate) struct Start<'a> {
     settings: &'a Settings,
     paths: &'a Paths,
     board: &'a StatusBoard,
     tools: &'a Tools,
-    has_layout: bool,
-    has_remotes: bool,
-    /// Until the database is opened, whose guard keeps it.
-    volume: Option<VolumeLock>,
-    /// From takeover or restore.
-    database: Option<OpenDatabase>,
-    /// From restore.
-    ready: Option<Box<Ready>>,
-    /// The installation that `one_key` was seen to fit before the takeover.
-    checked: Option<String>,
+}
+
+/// The result of the first phase: the volume has its directories, and this front-end may write to it.
+pub(crate) enum PreparedVolume {
+    /// A single front-end has locked its volume, if the file system supports locks. It takes the lease later.
+    Locked(Option<VolumeLock>),
+    /// One of several front-ends has taken the lease, and has prepared the volume afterwards.
+    AfterTakeover(Box<Takeover>),
+    /// A standby has prepared its own volume, including the driver scripts, and has taken the lease
+    /// afterwards.
+    BeforeTakeover(Box<Takeover>),
+}
+
+/// A standby has become the active front-end, and holds the lease.
+pub(crate) struct Takeover {
+    database: OpenDatabase,
+    /// The id of the installation whose database the encryption key was seen to fit before the takeover.
+    key_fits: Option<String>,
+}
+
+/// The result of the second phase: this front-end holds the lease, and has decided whether the database is
+/// kept, restored from a backup, or filled with a new cloud. The driver scripts on the volume are up to date.
+pub(crate) struct DecidedContent {
+    pub(crate) database: OpenDatabase,
+    pub(crate) ready: Box<Ready>,
+    /// The installation that the encryption key was seen to fit before a takeover, as in [`Takeover`].
+    key_fits: Option<String>,
 }
 
 impl<'a> Start<'a> {
@@ -48,70 +68,92 @@ impl<'a> Start<'a> {
             paths,
             board,
             tools,
-            has_layout: false,
-            has_remotes: false,
-            volume: None,
-            database: None,
-            ready: None,
-            checked: None,
         }
     }
 
-    /// Refuses a clone before it waits for the lease of its original. If the server does not answer, the stage restore does that.
-    pub(crate) async fn check_clone(&self) -> Result<(), PrepareError> {
-        match memory::check_clone(self.settings.restore(), self.settings, self.paths).await {
-            Err(error) if !error.is_of_server() => Err(PrepareError::Restore(error)),
-            _ => Ok(()),
+    /// The first phase: the stages takeover and layout. A front-end changes a volume that it shares with
+    /// other front-ends only after it has taken the lease.
+    pub(crate) async fn prepare_volume(&self) -> Result<PreparedVolume, PrepareError> {
+        let (settings, paths) = (self.settings, self.paths);
+        // A clone whose settings name the original's database would wait forever for the original's lease, so
+        // refuse the clone now. If the database server does not answer, the stage restore repeats this check.
+        match Box::pin(store::check_clone(settings.restore(), settings, paths)).await {
+            Err(error) if !error.is_database_error() => return Err(PrepareError::Restore(error)),
+            _ => {}
         }
-    }
-
-    /// With several front-ends: waits for the lease.
-    pub(crate) async fn takeover(&mut self) -> Result<(), PrepareError> {
-        let Self {
-            settings,
-            paths,
-            board,
-            ..
-        } = *self;
         if !settings.has_standby() {
-            return Ok(());
+            return Ok(PreparedVolume::Locked(self.layout().await?));
         }
-        // A restore replaces what is on the volume, and may replace a database that this front-end cannot use, or has not the key of.
-        let yields = !Box::pin(restore::is_pending(settings, paths)).await;
-        // What is done now does not delay the takeover.
-        if yields && settings.has_own_volume() {
+        // A pending restore will replace the volume's files and the database. It would be useless to prepare
+        // those files early, and wrong to refuse the old database for its schema or its key.
+        let no_restore_pending = !Box::pin(restore::is_pending(settings, paths)).await;
+        if no_restore_pending && settings.has_own_volume() {
+            // No other front-end uses this volume, so prepare the volume before the wait, for a faster
+            // takeover.
             self.layout().await?;
             self.own_remotes().await?.done();
+            let (takeover, stage) = Box::pin(self.take_over(no_restore_pending)).await?;
+            self.shared_remotes(stage).await?;
+            return Ok(PreparedVolume::BeforeTakeover(takeover));
         }
-        board.expect_others();
-        let stage = board.stage("takeover");
-        // An update goes on to the active front-end when this one is ready, so it must know that it could start.
-        render::preview(settings, paths)?;
-        if yields && credentials::check_key(settings, paths).await? {
-            let found = memory::in_database(settings).await.ok().flatten();
-            self.checked = found.map(|found| found.id);
-        }
-        self.database = tokio::select! {
-            database = database::open(settings.clone(), paths, board, &stage, None, yields) => Some(database),
-            never = restore::remember_installation(settings, paths), if settings.has_own_volume() => match never {},
-        };
-        if self.has_remotes {
-            remotes::update_others(paths, &stage)
-                .await
-                .map_err(PrepareError::Remotes)?;
-        }
+        let (takeover, stage) = Box::pin(self.take_over(no_restore_pending)).await?;
         stage.done();
-        Ok(())
+        self.layout().await?;
+        Ok(PreparedVolume::AfterTakeover(takeover))
     }
 
-    /// Locks the volume, and creates files and directories.
-    pub(crate) async fn layout(&mut self) -> Result<(), PrepareError> {
-        if self.has_layout {
-            return Ok(());
+    /// The second phase: the stages restore and remotes. It also begins the stage database, and returns that
+    /// stage for [`Self::validate_database`] to end.
+    pub(crate) async fn decide_content(
+        &self,
+        volume: PreparedVolume,
+    ) -> Result<(DecidedContent, Stage), PrepareError> {
+        let needs_remotes = !matches!(volume, PreparedVolume::BeforeTakeover(_));
+        if self.settings.restore().is_none() {
+            if needs_remotes {
+                self.shared_remotes(self.own_remotes().await?).await?;
+            }
+            let stage = self.board.stage("database");
+            let content = Box::pin(self.keep_restore_or_bootstrap(volume, &stage)).await?;
+            return Ok((content, stage));
         }
+        let stage = self.board.stage("restore");
+        let content = Box::pin(self.keep_restore_or_bootstrap(volume, &stage)).await?;
+        stage.done();
+        // A restore may bring the driver scripts (remotes) of another release, so update the scripts again.
+        if needs_remotes || content.ready.restored.is_some() {
+            self.shared_remotes(self.own_remotes().await?).await?;
+        }
+        Ok((content, self.board.stage("database")))
+    }
+
+    /// Waits as a standby until this front-end holds the lease. The caller ends the returned stage.
+    async fn take_over(&self, no_restore_pending: bool) -> Result<(Box<Takeover>, Stage), PrepareError> {
+        let (settings, paths, board) = (self.settings, self.paths, self.board);
+        board.expect_others();
+        let stage = board.stage("takeover");
+        // A rolling update replaces the active pod as soon as this standby is ready. Check first that this
+        // standby could start, or the update would leave no working front-end.
+        render::preview(settings, paths)?;
+        let key_fits = if no_restore_pending && credentials::check_key(settings, paths).await? {
+            let found = store::in_database(settings).await.ok().flatten();
+            found.map(|found| found.id)
+        } else {
+            None
+        };
+        let database = tokio::select! {
+            database = database::open(settings.clone(), paths, board, &stage, None, no_restore_pending) => database,
+            never = restore::remember_installation(settings, paths), if settings.has_own_volume() => match never {},
+        };
+        Ok((Box::new(Takeover { database, key_fits }), stage))
+    }
+
+    /// Creates the files and directories that OpenNebula needs. A single front-end locks the volume first.
+    pub(crate) async fn layout(&self) -> Result<Option<VolumeLock>, PrepareError> {
         let stage = self.board.stage("layout");
-        let volume = if self.settings.has_standby() {
-            // The lease of the database decides, and ends sooner than the locks of a lost node on a network file system.
+        let lock = if self.settings.has_standby() {
+            // Several front-ends rely on the lease alone. On a network file system, the file lock of a lost
+            // node would last longer than its lease, and delay the takeover.
             Ok(None)
         } else {
             volume::take(self.paths, &stage).await.map(Some)
@@ -120,8 +162,8 @@ impl<'a> Start<'a> {
             .await
             .map_err(PrepareError::Layout)?;
         self.tools.identity.write_files().map_err(PrepareError::Layout)?;
-        match volume {
-            Ok(lock) => self.volume = lock,
+        match &lock {
+            Ok(_) => {}
             Err(error) if matches!(self.settings.database(), Database::Sqlite) => {
                 return Err(PrepareError::NoVolumeLock { reason: error.to_string() });
             }
@@ -129,75 +171,65 @@ impl<'a> Start<'a> {
                 "{error}: nothing keeps a second pod from the files of this volume; the database has a lease of its own"
             )),
         }
-        self.has_layout = true;
         stage.done();
-        Ok(())
+        Ok(lock.unwrap_or_default())
     }
 
-    /// If a restore is requested: carries it out, unless that was done before.
-    pub(crate) async fn restore(&mut self) -> Result<(), PrepareError> {
-        if self.settings.restore().is_none() {
-            return Ok(());
-        }
-        let stage = self.board.stage("restore");
-        let (database, ready) = self.decide(&stage).await?;
-        // The backup may have those of another release.
-        self.has_remotes &= ready.restored.is_none();
-        (self.database, self.ready) = (Some(database), Some(ready));
-        stage.done();
-        Ok(())
-    }
-
-    pub(crate) async fn remotes(&mut self) -> Result<(), PrepareError> {
-        if self.has_remotes {
-            return Ok(());
-        }
-        let stage = self.own_remotes().await?;
-        remotes::update_others(self.paths, &stage)
-            .await
-            .map_err(PrepareError::Remotes)?;
-        stage.done();
-        Ok(())
-    }
-
-    /// Begins the stage remotes with what a standby with its own volume shares with no other front-end.
-    async fn own_remotes(&mut self) -> Result<Stage, PrepareError> {
+    /// Begins the stage remotes, and updates OpenNebula's driver scripts (the remotes) to this release. A
+    /// standby with its own volume shares these scripts with no other front-end, and may update them early.
+    async fn own_remotes(&self) -> Result<Stage, PrepareError> {
         let stage = self.board.stage("remotes");
         let extra = onegate_proxy::extra_files(self.settings, self.paths).map_err(PrepareError::Remotes)?;
         remotes::update(&extra, self.paths, self.board, &stage)
             .await
             .map_err(PrepareError::Remotes)?;
-        self.has_remotes = true;
         Ok(stage)
     }
 
-    /// The database with its locks: the one that an earlier stage has opened, or a new one.
-    pub(crate) async fn open(&mut self, stage: &Stage) -> OpenDatabase {
-        if let Some(database) = self.database.take() {
-            return database;
-        }
-        let (settings, volume) = (self.settings.clone(), self.volume.take());
-        database::open(settings, self.paths, self.board, stage, volume, false).await
+    /// Updates the other packaged files on the volume, and ends the stage. Several front-ends may share the
+    /// directories of these files, so a standby must not call this function.
+    async fn shared_remotes(&self, stage: Stage) -> Result<(), PrepareError> {
+        let updated = remotes::update_others(self.paths, &stage).await;
+        updated.map_err(PrepareError::Remotes)?;
+        stage.done();
+        Ok(())
     }
 
-    /// Keeps, restores or bootstraps the database. If it was lost, this waits without the lease, so that Kubernetes shows the reason.
-    pub(crate) async fn decide(&mut self, stage: &Stage) -> Result<(OpenDatabase, Box<Ready>), PrepareError> {
-        let Self {
-            paths, board, tools, ..
-        } = *self;
-        let mut database = self.open(stage).await;
-        if let Some(ready) = self.ready.take() {
-            return Ok((database, ready));
-        }
+    /// Waits for the database and for its lease. The returned database keeps the volume's `lock` alive.
+    pub(crate) async fn open(&self, lock: Option<VolumeLock>, stage: &Stage) -> OpenDatabase {
+        database::open(self.settings.clone(), self.paths, self.board, stage, lock, false).await
+    }
+
+    /// Keeps the database, restores a backup into it, or lets oned create a new cloud in it. If the database
+    /// has lost its cloud, the front-end releases the lease and waits instead of exiting, so that Kubernetes
+    /// shows the reason.
+    async fn keep_restore_or_bootstrap(
+        &self,
+        volume: PreparedVolume,
+        stage: &Stage,
+    ) -> Result<DecidedContent, PrepareError> {
+        let (paths, board, tools) = (self.paths, self.board, self.tools);
+        let (mut database, key_fits) = match volume {
+            PreparedVolume::Locked(lock) => (self.open(lock, stage).await, None),
+            PreparedVolume::AfterTakeover(takeover) | PreparedVolume::BeforeTakeover(takeover) => {
+                (takeover.database, takeover.key_fits)
+            }
+        };
         let settings = database.settings.clone();
-        let outcome = match restore::run(settings.restore(), &mut database, paths, board, tools, stage).await
-        {
-            Ok(Outcome::Ready(ready)) => return Ok((database, ready)),
+        let outcome = restore::run(settings.restore(), &mut database, paths, board, tools, stage);
+        let lost = match outcome.await {
+            Ok(Outcome::Ready(ready)) => {
+                return Ok(DecidedContent {
+                    database,
+                    ready,
+                    key_fits,
+                });
+            }
             Ok(Outcome::Lost(reason)) => Ok(reason),
             Err(error) => Err(PrepareError::Restore(error)),
         };
         database.guard.release().await;
-        let reason = outcome?;
+        let reason = lost?;
         board.set_database_lock(DatabaseLock::Unknown);
         if settings.has_standby() {
             board.expect_others();
@@ -209,12 +241,17 @@ impl<'a> Start<'a> {
         )))
     }
 
-    /// Refuses to create a cloud whose backups cannot be written. An existing cloud gets a warning, because an outage would be worse.
-    pub(crate) async fn check_backups(
+    /// Ends the stage database: refuses a database that this front-end cannot use, and starts the proxy
+    /// between oned and the database. Also returns the marker of an interrupted migration, if there is one.
+    pub(crate) async fn validate_database(
         &self,
-        database: &OpenDatabase,
-        stage: &Stage,
-    ) -> Result<(), PrepareError> {
+        content: &mut DecidedContent,
+        stage: Stage,
+    ) -> Result<(Option<Marker>, Option<Proxy>), PrepareError> {
+        let (paths, board, tools) = (self.paths, self.board, self.tools);
+        let (database, installation) = (&mut content.database, &content.ready.installation);
+        // Refuse to create a new cloud whose backups cannot be written. An existing cloud only gets a
+        // warning, because an outage would be worse than missing backups.
         match backup_directory::check(self.settings).await {
             Err(error) if database.oneadmin() == Oneadmin::Missing => {
                 return Err(PrepareError::Backup(error));
@@ -222,22 +259,9 @@ impl<'a> Start<'a> {
             Err(error) => stage.note(&format!("no backup can be made: {error}")),
             Ok(()) => {}
         }
-        Ok(())
-    }
-
-    /// Ends the stage database: refuses one that this front-end cannot use, and starts the proxy. Also returns the marker of a migration
-    /// that was interrupted.
-    pub(crate) async fn admit(
-        &self,
-        database: &mut OpenDatabase,
-        installation: &Installation,
-        stage: Stage,
-    ) -> Result<(Option<Marker>, Option<Proxy>), PrepareError> {
-        let Self {
-            paths, board, tools, ..
-        } = *self;
-        // While this front-end waited, the first value may have been encrypted, or another cloud restored.
-        if self.settings.has_standby() && self.checked.as_ref() != Some(&installation.id) {
+        // Check the encryption key again unless it is known to fit this installation. While this front-end
+        // was a standby, the active one may have encrypted its first value, or restored another cloud.
+        if self.settings.has_standby() && content.key_fits.as_ref() != Some(&installation.id) {
             credentials::check_key(&database.settings, paths).await?;
         }
         let interrupted = database.interrupted_migration(paths)?;
@@ -256,7 +280,7 @@ impl<'a> Start<'a> {
             .await
             .map_err(PrepareError::Restore)?;
         board.set_installation(installation.view());
-        let lease = database.guard.proof().zip(database.guard.lease_state());
+        let lease = database.guard.lease_handle().zip(database.guard.lease_state());
         let supervision = lease.map(|(proof, lease)| Supervision {
             proof,
             lease,
@@ -287,10 +311,11 @@ impl<'a> Start<'a> {
         interrupted: Option<Marker>,
     ) -> Result<(), PrepareError> {
         let stage = self.board.stage("migrate");
-        // Only a migration that has begun must end with the lease. If that is lost for good, it says so.
+        // Wait while the lease is suspended, because a suspension should abort only a migration that is
+        // already running. If the lease is lost for good, `migrate` reports the loss itself.
         database.guard.is_held_again().await;
         migrate::migrate(database, interrupted, self.paths, self.board, self.tools, &stage).await?;
-        // The task that repeats this every minute tries again after an error.
+        // Ignore a failed repair of oned's id counters: a background task repeats the repair every minute.
         for repair in counters::repair(&database.settings, self.paths)
             .await
             .unwrap_or_default()

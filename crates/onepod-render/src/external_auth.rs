@@ -110,7 +110,7 @@ fn check(keys: &KnownKeys, entry: &mut Map<String, Value>, release: &str) -> (Ve
         warnings.extend(keys.warning(&one, release));
         match keys.typed(&one) {
             Ok(typed) => *value = typed.value,
-            Err(problem) => errors.push(problem),
+            Err(problem) => errors.push(problem.to_string()),
         }
     }
     (warnings, errors)

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use oned_conf::{Content, Document};
+use onepod_os::error::{BoxError, fail};
 use onepod_settings::overrides::{HIDDEN, Override, decimal, mask};
 use onepod_settings::switch;
 use onepod_settings::table::nearest_of;
@@ -72,12 +73,12 @@ impl KnownKeys {
     }
 
     /// The override with its value as the file writes it. The error says which type the value must have.
-    pub(super) fn typed(&self, one: &Override) -> Result<Override, String> {
+    pub(super) fn typed(&self, one: &Override) -> Result<Override, BoxError> {
         let (name, grammar) = (one.place.name(), self.file.grammar);
         let is_repeated = grammar == Grammar::Attributes && vendor::is_repeated(&name);
         let samples = self.samples_of(&name);
         if samples.is_empty() && self.is_group(&name) {
-            return Err(format!("{} must be a map, {{KEY: value}}", one.place));
+            return fail(format!("{} must be a map, {{KEY: value}}", one.place));
         }
         let kinds: Vec<Kind<'_>> = samples
             .iter()
@@ -89,7 +90,7 @@ impl KnownKeys {
         }
         match kinds.iter().find_map(|kind| kind.convert(&one.value, grammar)) {
             Some(value) => Ok(Override { value, ..one.clone() }),
-            None => Err(wrong_type(one, &kinds, grammar)),
+            None => fail(wrong_type(one, &kinds, grammar)),
         }
     }
 
@@ -395,7 +396,7 @@ mod tests {
         let keys = KnownKeys::read(section.file, text).unwrap();
         let one = &section.values[0];
         match (keys.typed(one), keys.warning(one, "7.4.0")) {
-            (Err(error), _) => error,
+            (Err(error), _) => error.to_string(),
             (_, Some(warning)) => warning,
             (Ok(one), None) => one.value.to_string(),
         }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use oned_conf::{Content, Document};
+use onepod_os::error::{BoxError, fail};
 use onepod_settings::overrides::{Operation, Override};
 use onepod_settings::vendor::{File, Grammar, is_repeated};
 use serde_json::Value;
@@ -68,7 +69,7 @@ struct Change<'a> {
 }
 
 impl Change<'_> {
-    fn in_attributes(&mut self, document: &Document, earlier: Option<Value>) -> Result<Override, String> {
+    fn in_attributes(&mut self, document: &Document, earlier: Option<Value>) -> Result<Override, BoxError> {
         let (place, entries) = (&self.one.place, self.entries.clone());
         let name = place.name();
         if is_repeated(&name) {
@@ -84,7 +85,7 @@ impl Change<'_> {
         };
         if document.attributes().any(is_vector) {
             if self.one.operation == Operation::Add {
-                return Err(format!(
+                return fail(format!(
                     "cannot add a vector: write {name}[NAME=…]: {{KEY: value}}"
                 ));
             }
@@ -94,7 +95,7 @@ impl Change<'_> {
         }
         let old = earlier.and_then(|text| text.as_str().map(str::to_owned));
         let Some(old) = old.or_else(|| attributes::read(document, place).map(Cow::into_owned)) else {
-            return Err(format!("has no list in this release: write {place}"));
+            return fail(format!("has no list in this release: write {place}"));
         };
         let new = if old.split_ascii_whitespace().any(is_option) {
             self.in_arguments(&old, &entries.join(" "))?
@@ -105,13 +106,13 @@ impl Change<'_> {
     }
 
     /// Changes the lists behind the options of a driver, as in `-t 15 -d a,b`.
-    fn in_arguments(&mut self, old: &str, given: &str) -> Result<String, String> {
+    fn in_arguments(&mut self, old: &str, given: &str) -> Result<String, BoxError> {
         let mut words: Vec<String> = old.split_ascii_whitespace().map(str::to_owned).collect();
         let given: Vec<&str> = given.split_ascii_whitespace().collect();
         for pair in given.chunks(2) {
             let (option, entries) = match pair {
                 [option, list] if is_option(option) && !is_option(list) => (*option, items(list)),
-                _ => return Err("must name the option of each list, as in \"-d a,b -s a\"".to_owned()),
+                _ => return fail("must name the option of each list, as in \"-d a,b -s a\""),
             };
             let Some(index) = words.iter().position(|word| word == option) else {
                 let new = self.apply(Vec::new(), &entries);
@@ -120,7 +121,7 @@ impl Change<'_> {
             };
             let is_list = |word: &&mut String| !is_option(word) && word.parse::<f64>().is_err();
             let Some(list) = words.get_mut(index + 1).filter(is_list) else {
-                return Err(format!(
+                return fail(format!(
                     "has {option}, which takes no list: write all arguments in {}",
                     self.one.place
                 ));
@@ -133,12 +134,12 @@ impl Change<'_> {
         Ok(words.join(" "))
     }
 
-    fn in_yaml(&mut self, old: Option<&Value>) -> Result<Override, String> {
+    fn in_yaml(&mut self, old: Option<&Value>) -> Result<Override, BoxError> {
         let old = match old {
             Some(list @ Value::Array(_)) => Override::new(&[], list.clone()).texts(Grammar::Yaml),
             // All of its items are comments.
             Some(Value::Null) => Vec::new(),
-            _ => return Err(format!("has no list in this release: write {}", self.one.place)),
+            _ => return fail(format!("has no list in this release: write {}", self.one.place)),
         };
         let new = self.apply(old, &self.entries.clone());
         Ok(self.set(new))

@@ -20,6 +20,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use onepod_os::error::{BoxError, fail};
 use serde_json::{Map, Value, json};
 
 use super::extra_files::ExtraFile;
@@ -314,7 +315,7 @@ fn ldap_config(given: &Map<String, Value>, errors: &mut Errors) -> DriverConfig 
 }
 
 /// The key that says which servers are asked for a user, and its value.
-fn choice(given: &Map<String, Value>, names: &[&str]) -> Result<(&'static str, Value), String> {
+fn choice(given: &Map<String, Value>, names: &[&str]) -> Result<(&'static str, Value), &'static str> {
     let value = |key: &str| {
         given
             .get(key)
@@ -329,13 +330,11 @@ fn choice(given: &Map<String, Value>, names: &[&str]) -> Result<(&'static str, V
         one => one.as_str().is_some_and(|name| names.contains(&name)),
     };
     match (value("order"), value("match_user_regex")) {
-        (Some(_), Some(_)) => {
-            Err("auth.ldap has both order and match_user_regex: remove one of them".to_owned())
-        }
+        (Some(_), Some(_)) => Err("auth.ldap has both order and match_user_regex: remove one of them"),
         (None, None) => Ok((keys::LDAP_ORDER.name, json!(names))),
         (Some(order), None) => match order.as_array() {
             Some(items) if items.iter().all(is_known) => Ok((keys::LDAP_ORDER.name, order.clone())),
-            _ => Err("auth.ldap.order must be a list of servers of auth.ldap.servers".to_owned()),
+            _ => Err("auth.ldap.order must be a list of servers of auth.ldap.servers"),
         },
         // A list, because the first expression that matches counts, and Helm sorts maps.
         (None, Some(rules)) => {
@@ -346,8 +345,7 @@ fn choice(given: &Map<String, Value>, names: &[&str]) -> Result<(&'static str, V
             match rules.as_array() {
                 Some(items) if items.iter().all(is_rule) => Ok((keys::LDAP_RULES.name, rules.clone())),
                 _ => Err(
-                    "auth.ldap.match_user_regex must be a list of {EXPRESSION: SERVER} with servers of auth.ldap.servers"
-                        .to_owned(),
+                    "auth.ldap.match_user_regex must be a list of {EXPRESSION: SERVER} with servers of auth.ldap.servers",
                 ),
             }
         }
@@ -443,12 +441,12 @@ fn as_switch(value: &Value) -> Option<bool> {
     value.as_bool().or_else(|| switch(value.as_str()?))
 }
 
-fn password(path: &Path) -> Result<String, String> {
-    let bytes = raw::read_limited(path).map_err(|error| error.to_string())?;
+fn password(path: &Path) -> Result<String, BoxError> {
+    let bytes = raw::read_limited(path)?;
     let text = text::decode(&bytes).ok_or("the file is not UTF-8 text")?;
     let text = text::without_blank_lines(&text);
     if text.is_empty() || text.contains(char::is_control) {
-        return Err("the file must hold only a password".to_owned());
+        return fail("the file must hold only a password");
     }
     Ok(text.to_owned())
 }

@@ -18,6 +18,7 @@
 
 use std::fmt;
 
+use onepod_os::error::{BoxError, Explain as _, fail};
 use serde_json::{Map, Number, Value};
 
 pub mod document;
@@ -118,7 +119,7 @@ impl fmt::Debug for Overrides {
 impl Overrides {
     /// Reads the file's text. The error lists everything that is wrong with it, a clause each.
     pub fn parse(yaml: &str) -> Result<Self, Vec<String>> {
-        let given = document::read(yaml).map_err(|problem| vec![problem])?;
+        let given = document::read(yaml).map_err(|problem| vec![problem.to_string()])?;
         let mut errors = Vec::new();
         let mut sections = Vec::new();
         for file in FILES {
@@ -204,7 +205,7 @@ impl Section {
         for (name, value) in given {
             let (stem, operation) = Operation::split(name);
             let read = match (above.below(self.file.grammar, stem), value) {
-                (None, _) => Err(invalid_name(self.file.grammar, name)),
+                (None, _) => fail(invalid_name(self.file.grammar, name)),
                 (Some(place), Value::Object(keys)) if !keys.is_empty() && operation == Operation::Set => {
                     self.read(&place, keys, errors);
                     continue;
@@ -224,12 +225,12 @@ impl Section {
     }
 
     /// The value in the form in which it is kept.
-    fn check(&self, place: &Place, operation: Operation, given: &Value) -> Result<Value, String> {
+    fn check(&self, place: &Place, operation: Operation, given: &Value) -> Result<Value, BoxError> {
         if let Some(reason) = self.file.decided(&place.name()) {
-            return Err(format!("{place} cannot be set here: {reason}"));
+            return fail(format!("{place} cannot be set here: {reason}"));
         }
         if place.is_selected_vector() {
-            return Err(format!(
+            return fail(format!(
                 "{place} is a vector: give it a map of its keys, {{KEY: value}}, or write {place}/KEY for one of them"
             ));
         }
@@ -238,7 +239,7 @@ impl Section {
             .iter()
             .filter(|one| !(one.place == *place && operation.complements(one.operation)));
         if let Some(other) = values.map(|one| &one.place).find(|other| other.overlaps(place)) {
-            return Err(if other == place {
+            return fail(if other == place {
                 format!("{place} is given twice")
             } else {
                 format!("{place} and {other} cannot both have a value")
@@ -256,16 +257,16 @@ impl Section {
             value => self.can_hold(value),
         };
         if !is_valid {
-            return Err(format!(
+            return fail(format!(
                 "{place} must be text, a number, true or false, or a list of these, without control characters"
             ));
         }
         if self.file.grammar == Grammar::Attributes {
             for text in Override::new(&[], value.clone()).texts(self.file.grammar) {
                 oned_conf::check_value(&text)
-                    .map_err(|reason| format!("{place} cannot be written: {reason}"))?;
+                    .explain(|reason| format!("{place} cannot be written: {reason}"))?;
                 if place.name() == vendor::UMASK && !vendor::is_umask(&text) {
-                    return Err(format!(
+                    return fail(format!(
                         "{place} must be up to three octal digits in quotes, such as \"077\", and it is {text}"
                     ));
                 }

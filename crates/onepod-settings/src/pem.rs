@@ -3,6 +3,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onepod_os::error::BoxError;
 
 use super::text;
 
@@ -46,7 +47,7 @@ pub(super) fn decode(bytes: &[u8]) -> Option<String> {
 }
 
 /// All blocks of a text; what is between them is a comment. The error is a clause.
-pub(super) fn blocks(text: &str) -> Result<Vec<Block>, String> {
+pub(super) fn blocks(text: &str) -> Result<Vec<Block>, BoxError> {
     let mut found = Vec::new();
     for part in text.split("-----BEGIN ").skip(1) {
         let block = block(part).filter(|block| !block.is_certificate() || is_certificate(&block.content));

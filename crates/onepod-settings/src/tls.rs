@@ -95,7 +95,7 @@ pub(super) fn certificates(text: &str) -> Result<String, InvalidValue> {
             return Ok(blocks.iter().map(pem::Block::text).collect());
         }
         Ok(_) => "it must be one or more certificates in PEM format".to_owned(),
-        Err(problem) => problem,
+        Err(problem) => problem.to_string(),
     };
     invalid(
         problem,

@@ -11,6 +11,7 @@
 
 use std::time::Duration;
 
+use onepod_os::error::BoxError;
 use onepod_os::log::Log;
 use onepod_os::log::follow::Follower;
 use onepod_os::paths::Paths;
@@ -107,7 +108,7 @@ enum RunEvent {
 #[derive(Debug)]
 enum ExitKind {
     Process(Exit),
-    Builtin(Result<(), String>),
+    Builtin(Result<(), BoxError>),
 }
 
 /// Runs all units until a stop is requested or an essential unit has failed too often, and then until they have stopped. A
@@ -298,6 +299,7 @@ impl Supervisor {
             let Err(error) = runner.start(index, trigger, &self.context, &self.reports) else {
                 return None;
             };
+            let error = error.to_string();
             tracing::error!("{}: {error}", runner.name());
             self.context.board.error(runner.name(), &error);
             self.timers.exited(index, Outcome::Failure, &error);

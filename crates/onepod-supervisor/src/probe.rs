@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use hyper::Method;
 use one_xmlrpc::{Client, Endpoint, Error, UserRef};
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::http::{self, Ask};
 use onepod_os::wakeups;
 use onepod_settings::auth;
@@ -75,7 +76,7 @@ impl Probe {
         loop {
             let probe_started = Instant::now();
             let result = match timeout(TIMEOUT, self.check()).await {
-                Ok(result) => result,
+                Ok(result) => result.map_err(|error| error.to_string()),
                 Err(_) if notifies => Err("has not sent READY=1 yet".to_owned()),
                 Err(_) => Err(format!("no answer within {} s", TIMEOUT.as_secs())),
             };
@@ -104,28 +105,26 @@ impl Probe {
     }
 
     /// Probes once.
-    async fn check(&self) -> Result<(), String> {
-        let listens_or_is_connected = |result: io::Result<bool>, otherwise: String| match result {
-            Ok(true) => Ok(()),
-            Ok(false) => Err(otherwise),
-            Err(error) => Err(format!("cannot read its connections: {error}")),
+    async fn check(&self) -> Result<(), BoxError> {
+        let listens_or_is_connected = |result: io::Result<bool>, otherwise: String| {
+            let is_so = result.explain(|error| format!("cannot read its connections: {error}"))?;
+            if is_so { Ok(()) } else { fail(otherwise) }
         };
         match &self.readiness {
             Readiness::Notify => match &self.notify {
-                Some(socket) => notified(socket).await.map_err(|error| error.to_string()),
+                Some(socket) => Ok(notified(socket).await?),
                 None => std::future::pending().await,
             },
             Readiness::Http(url) => answers(Method::GET, url).await,
             Readiness::Trace(url) => answers(Method::TRACE, url).await,
-            Readiness::Tcp(address) => match TcpStream::connect(address).await {
-                Ok(_) => Ok(()),
-                Err(error) => Err(format!("cannot connect to {address}: {error}")),
-            },
+            Readiness::Tcp(address) => TcpStream::connect(address)
+                .await
+                .map(drop)
+                .explain(|error| format!("cannot connect to {address}: {error}")),
             Readiness::XmlRpc(endpoint) => login(endpoint, &self.auth_file).await,
-            Readiness::File(path) => match fs::metadata(path) {
-                Ok(_) => Ok(()),
-                Err(error) => Err(format!("{}: {error}", path.display())),
-            },
+            Readiness::File(path) => fs::metadata(path)
+                .map(drop)
+                .explain(|error| format!("{}: {error}", path.display())),
             Readiness::Connected(address) => listens_or_is_connected(
                 is_connected(self.pid, *address),
                 format!("is not connected to {address}"),
@@ -139,11 +138,9 @@ impl Probe {
 }
 
 /// Any status is an answer.
-async fn answers(method: Method, url: &str) -> Result<(), String> {
-    match http::status(url, Ask::new(method), TIMEOUT).await {
-        Ok(_) => Ok(()),
-        Err(error) => Err(error.to_string()),
-    }
+async fn answers(method: Method, url: &str) -> Result<(), BoxError> {
+    http::status(url, Ask::new(method), TIMEOUT).await?;
+    Ok(())
 }
 
 /// Binds the socket that a service sends `READY=1` to.
@@ -172,13 +169,13 @@ async fn notified(socket: &UnixDatagram) -> io::Result<()> {
 
 /// Logs in to oned with the current credentials. During a change of the password several are possible, and any that oned
 /// accepts shows that it works.
-async fn login(endpoint: &Endpoint, auth_file: &Path) -> Result<(), String> {
+async fn login(endpoint: &Endpoint, auth_file: &Path) -> Result<(), BoxError> {
     let auth_file_name = auth_file.display();
     let mut refusal = format!("{auth_file_name} does not exist or has no line NAME:PASSWORD");
-    for candidate in auth::candidates(auth_file).map_err(|error| error.to_string())? {
+    for candidate in auth::candidates(auth_file)? {
         let credentials = candidate
             .credentials()
-            .map_err(|error| format!("{auth_file_name}: {error}"))?;
+            .explain(|error| format!("{auth_file_name}: {error}"))?;
         let client = Client::new(endpoint.clone(), credentials).with_timeout(TIMEOUT);
         match client.user_info(UserRef::Caller).await {
             Ok(_) => return Ok(()),
@@ -188,10 +185,10 @@ async fn login(endpoint: &Endpoint, auth_file: &Path) -> Result<(), String> {
                      set ONEADMIN_PASSWORD to it"
                 );
             }
-            Err(error) => return Err(error.to_string()),
+            Err(error) => return Err(error.into()),
         }
     }
-    Err(refusal)
+    fail(refusal)
 }
 
 /// Whether a process has a TCP connection to an address.

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use onepod_os::error::BoxError;
 use onepod_os::format::count;
 use onepod_os::log::capture::{Capture, Tail};
 use onepod_os::log::follow::Source;
@@ -100,7 +101,7 @@ impl Runner {
         trigger: Trigger,
         context: &SupervisorContext,
         reports: &UnboundedSender<Report>,
-    ) -> Result<(), String> {
+    ) -> Result<(), BoxError> {
         self.run_number += 1;
         self.view.cause = None;
         self.last_line = None;
@@ -119,9 +120,9 @@ impl Runner {
             Err(error) => {
                 self.exits += 1;
                 self.outcome = Outcome::Failure;
-                self.view.last_exit = Some(error.clone());
+                self.view.last_exit = Some(error.to_string());
                 self.view.last_lines.clear();
-                self.view.cause = Some(error.clone());
+                self.view.cause = Some(error.to_string());
                 Err(error)
             }
         }
@@ -190,7 +191,7 @@ impl Runner {
         let mut text = match exit {
             ExitKind::Process(exit) => format!("{exit} after {seconds:.3} s"),
             ExitKind::Builtin(Ok(())) => format!("done after {seconds:.3} s"),
-            ExitKind::Builtin(Err(error)) => error.clone(),
+            ExitKind::Builtin(Err(error)) => error.to_string(),
         };
         self.exits += 1;
         self.outcome = if is_success && self.timeout.is_none() {

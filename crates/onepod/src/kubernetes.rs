@@ -1,7 +1,6 @@
 //! The Kubernetes API client that the commands share: credentials, time limits, and what a refusal means. The requests themselves are in
 //! the commands.
 
-use std::error::Error;
 use std::fmt;
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use k8s_openapi::serde::de::DeserializeOwned;
 use kube::client::Body;
 use kube::config::Config;
 use kube::core::Status;
+use onepod_os::error::{BoxError, Explain as _, with_causes};
 
 #[cfg(test)]
 pub(crate) mod api_server;
@@ -50,7 +50,7 @@ pub(crate) async fn send<T: DeserializeOwned>(
         let response = client
             .send(request.map(Body::from))
             .await
-            .map_err(|error| RequestError::Connection(chain(&error)))?;
+            .map_err(|error| RequestError::Connection(with_causes(&error)))?;
         let status = response.status();
         let body = Limited::new(response.into_body(), MAX_RESPONSE_SIZE);
         match body.collect().await {
@@ -58,7 +58,7 @@ pub(crate) async fn send<T: DeserializeOwned>(
             Err(error) if error.is::<LengthLimitError>() => {
                 Err(invalid(&format!("longer than {} MiB", MAX_RESPONSE_SIZE >> 20)))
             }
-            Err(error) => Err(RequestError::Connection(chain(error.as_ref()))),
+            Err(error) => Err(RequestError::Connection(with_causes(error.as_ref()))),
         }
     };
     let (status, body) = tokio::time::timeout(timeout, exchange)
@@ -81,9 +81,9 @@ pub(crate) async fn send<T: DeserializeOwned>(
 }
 
 /// Uses the pod's service account, and a kubeconfig when a person runs the command outside a pod.
-pub(crate) async fn configuration() -> Result<Config, String> {
+pub(crate) async fn configuration() -> Result<Config, BoxError> {
     let mut config = if std::env::var_os("KUBERNETES_SERVICE_HOST").is_some() {
-        Config::incluster().map_err(|error| {
+        Config::incluster().explain(|error| {
             format!(
                 "cannot use the pod's service account: {error}. This command calls the Kubernetes API and needs token, ca.crt and \
                  namespace in /var/run/secrets/kubernetes.io/serviceaccount: set automountServiceAccountToken: true, or mount a \
@@ -91,10 +91,10 @@ pub(crate) async fn configuration() -> Result<Config, String> {
             )
         })?
     } else {
-        Config::infer().await.map_err(|error| {
+        Config::infer().await.explain(|error| {
             format!(
                 "not in a pod (KUBERNETES_SERVICE_HOST is not set), and there is no usable kubeconfig: {}",
-                chain(&error)
+                with_causes(error)
             )
         })?
     };
@@ -105,9 +105,9 @@ pub(crate) async fn configuration() -> Result<Config, String> {
     Ok(config)
 }
 
-pub(crate) fn client(config: Config) -> Result<kube::Client, String> {
+pub(crate) fn client(config: Config) -> Result<kube::Client, BoxError> {
     kube::Client::try_from(config)
-        .map_err(|error| format!("cannot create the Kubernetes API client: {}", chain(&error)))
+        .explain(|error| format!("cannot create the Kubernetes API client: {}", with_causes(error)))
 }
 
 /// The object of a request, for messages.
@@ -172,21 +172,6 @@ pub(crate) fn refusal(verb: &str, target: &Target, code: u16, message: &str) -> 
 /// Whether a retry may succeed.
 pub(crate) fn is_outage(code: u16) -> bool {
     matches!(code, 429 | 500..=599)
-}
-
-/// An error with its causes, joined by colons, without repetitions.
-pub(crate) fn chain(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(inner) = cause {
-        let more = inner.to_string();
-        if !text.contains(&more) {
-            text.push_str(": ");
-            text.push_str(&more);
-        }
-        cause = inner.source();
-    }
-    text
 }
 
 /// Whether a text is a DNS subdomain, as Kubernetes names its objects.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onepod_cloud::exporter::CloudMetrics;
+use onepod_os::error::with_causes;
 use onepod_os::process::signals::StopRequests;
 use onepod_prepare::{PrepareError, Prepared};
 use onepod_settings::redaction;
@@ -84,7 +85,7 @@ impl Pod {
             .as_ref()
             .and_then(|prepared| Context::new(prepared, &config, &supervisor, &self.handle, self.cloud))
             .map(Arc::new);
-        let (builtins, _tasks) = tasks::start(&supervisor.paths, context.as_ref());
+        let (builtins, _tasks) = tasks::start(&supervisor.paths, context.clone());
         supervisor.builtins = builtins;
         let readiness = supervisor.readiness.subscribe();
         let lease = async {
@@ -108,18 +109,4 @@ impl Pod {
         }
         reason
     }
-}
-
-/// An error with its causes, in one line.
-fn with_causes(error: &dyn std::error::Error) -> String {
-    let mut message = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        let text = cause.to_string();
-        if !message.contains(&text) {
-            message = format!("{message}: {text}");
-        }
-        source = cause.source();
-    }
-    message
 }

@@ -132,8 +132,8 @@ impl Reconciler {
     }
 
     /// The built-in task `credentials`: reconciles, logs what was done, and restarts services that have read old secrets.
-    pub(crate) async fn run(&self) -> Result<(), String> {
-        let outcome = self.reconcile().await.map_err(|error| error.to_string())?;
+    pub(crate) async fn run(&self) -> Result<(), ReconcileError> {
+        let outcome = self.reconcile().await?;
         tracing::info!(
             "{SOURCE}: {}, {} to oned",
             if outcome.changed.is_empty() {

@@ -154,7 +154,7 @@ fn hold_repetition(change: &mut Change, attempts: &Attempts) {
 
 async fn make_calls(client: &Client, change: &Change) -> Result<(), DeclaredError> {
     if let Some(url) = &change.url {
-        probe::url(url.clone()).await.map_err(DeclaredError::Other)?;
+        probe::url(url.clone()).await?;
     }
     let random = format::hexadecimal(&rand::random::<[u8; 32]>());
     for call in &change.calls {

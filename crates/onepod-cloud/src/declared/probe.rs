@@ -8,6 +8,8 @@ use std::ffi::OsString;
 use std::io::{self, Seek as _, Write as _};
 use std::process::Command;
 
+use super::DeclaredError;
+
 /// curl's exit code for a server that ignores the range, and announces the whole file.
 const TOO_LARGE: i32 = 63;
 
@@ -27,10 +29,10 @@ pub(super) fn variables_of_oned() -> impl Iterator<Item = (OsString, String, OsS
         })
 }
 
-pub(super) async fn url(url: String) -> Result<(), String> {
+pub(super) async fn url(url: String) -> Result<(), DeclaredError> {
     let result = tokio::task::spawn_blocking(move || curl(&url)).await;
     result.map_err(io::Error::from).flatten().map_err(|error| {
-        format!("cannot read PATH: {error}. Check the URL, and that the front-end may reach it (networkPolicy.web, proxy)")
+        DeclaredError::Other(format!("cannot read PATH: {error}. Check the URL, and that the front-end may reach it (networkPolicy.web, proxy)"))
     })
 }
 

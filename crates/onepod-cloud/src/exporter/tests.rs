@@ -110,7 +110,7 @@ fn an_unreadable_pool_keeps_its_values_for_one_interval() {
     pool.update(metric(1.0));
     for (age, number) in [(60, 1), (120, 0)] {
         pool.read_at = Some(Timestamp::now() - Duration::from_secs(age));
-        pool.update(Err("refused".to_owned()));
+        pool.update(Err("refused".into()));
         assert_eq!((pool.text.len(), pool.is_current), (number, false));
     }
     pool.update(metric(2.0));

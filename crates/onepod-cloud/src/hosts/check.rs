@@ -112,7 +112,7 @@ impl FrontEnd {
         Ok(Self {
             release,
             uid: rustix::process::geteuid().as_raw(),
-            directories: Directories::read(paths)?,
+            directories: Directories::read(paths).map_err(|error| error.to_string())?,
             hostname: settings.hostname().to_owned(),
             ssh: advertised
                 .ssh_address
@@ -180,6 +180,7 @@ pub async fn run(
     tools: &Tools,
 ) -> Vec<Row> {
     let facts = probe::run(target, front_end, paths, tools).await;
+    let facts = facts.map_err(|error| error.to_string());
     let mut verdicts = verdict::of_probes(facts.as_ref().map_err(String::as_str), target, front_end);
     if let Some(host) = &target.registered {
         verdicts.push((

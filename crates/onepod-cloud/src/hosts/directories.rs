@@ -4,6 +4,7 @@
 //! directories (`src/mad/ruby/HostSyncManager.rb`).
 
 use oned_conf::Document;
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files;
 use onepod_os::paths::Paths;
 
@@ -18,22 +19,22 @@ pub(super) enum Directories {
 }
 
 impl Directories {
-    pub(super) fn read(paths: &Paths) -> Result<Self, String> {
+    pub(super) fn read(paths: &Paths) -> Result<Self, BoxError> {
         let [packaged, rendered] = [paths.pristine_etc().join("oned.conf"), paths.oned_conf()].map(|path| {
-            let text = files::read(&path).map_err(|error| error.to_string())?;
-            Document::parse(text.unwrap_or_default()).map_err(|error| format!("{}: {error}", path.display()))
+            let text = files::read(&path)?;
+            Document::parse(text.unwrap_or_default()).explain(|error| format!("{}: {error}", path.display()))
         });
         Self::of(&packaged?, &rendered?)
     }
 
     /// The packaged file tells whether the release knows the key: a user's file can lack it, or still have it after an upgrade.
-    fn of(packaged: &Document, rendered: &Document) -> Result<Self, String> {
+    fn of(packaged: &Document, rendered: &Document) -> Result<Self, BoxError> {
         let Some(default) = packaged.get(KEY) else {
             return Ok(Self::Packaged);
         };
         let directory = rendered.get(KEY).unwrap_or(default);
         if directory.trim_matches('/').is_empty() {
-            return Err(format!("{KEY} in oned.conf must name a directory"));
+            return fail(format!("{KEY} in oned.conf must name a directory"));
         }
         Ok(Self::Configured(directory.into()))
     }

@@ -4,11 +4,11 @@
 //! enabling it ends that wait. So onepod first logs in itself, and leaves the state of a host alone until the login works.
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use one_xmlrpc::{Client, Endpoint, HostStatus};
+use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
@@ -30,8 +30,6 @@ const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An older note of a restart is ignored: another front-end may have been active meanwhile, and an operator may have taken the host offline.
 const MAX_NOTE_AGE: Duration = Duration::from_mins(5);
-
-type RetryError = Box<dyn Error + Send + Sync>;
 
 /// The hosts that have never been monitored, by their ids.
 pub(crate) struct Retry {
@@ -73,7 +71,7 @@ impl Retry {
         oned: &Endpoint,
         paths: &Paths,
         tools: &Tools,
-    ) -> Result<bool, RetryError> {
+    ) -> Result<bool, BoxError> {
         self.may_be_interrupted = self.may_be_interrupted && paths.restarted_host().exists();
         let (now, before) = (Instant::now(), self.hosts.len());
         if !self.may_be_interrupted && self.hosts.values().all(|host| now < host.due) {
@@ -140,7 +138,7 @@ async fn has_joined(host: &Host, tools: &Tools) -> bool {
     host.driver_name != "dummy" && tool::run(tools, ssh).await.and_then(Ended::success).is_ok()
 }
 
-async fn restart(client: &Client, host: &Host, paths: &Paths, tools: &Tools) -> Result<(), RetryError> {
+async fn restart(client: &Client, host: &Host, paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
     // After a failed copy, monitord's own attempt fails too, and reports the cause.
     let _ = sync::copy_remotes(&host.name.parse()?, paths, tools).await;
     // An operator may have disabled the host meanwhile.
@@ -161,7 +159,7 @@ async fn restart(client: &Client, host: &Host, paths: &Paths, tools: &Tools) -> 
 }
 
 /// Enables a host that an interrupted [`restart`] has left offline, where it would look like the choice of an operator.
-async fn finish_restart(client: &Client, hosts: &[Host], paths: &Paths) -> Result<(), RetryError> {
+async fn finish_restart(client: &Client, hosts: &[Host], paths: &Paths) -> Result<(), BoxError> {
     let note = paths.restarted_host();
     let written = note.metadata().and_then(|note| note.modified());
     let is_recent = written.is_ok_and(|time| time.elapsed().is_ok_and(|age| age < MAX_NOTE_AGE));

@@ -3,12 +3,12 @@
 //! A hypervisor that reports keeps its old copy, because oned only copies the remotes when it starts to monitor it (7.0.2 to 7.4.0,
 //! `src/im_mad/im_exec/one_im_exec.rb`). One that is down therefore gets them when it is back; others are retried here.
 
-use std::error::Error;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
 use one_xmlrpc::Endpoint;
+use onepod_os::error::BoxError;
 use onepod_os::files::{self, FileError};
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -29,8 +29,6 @@ const SSH_OPTIONS: [&str; 2] = ["-oBatchMode=yes", "-oConnectTimeout=10"];
 
 /// As in the vendor's `onehost sync` and monitoring driver.
 pub(super) const CONCURRENT_HOSTS: usize = 15;
-
-type SyncError = Box<dyn Error + Send + Sync>;
 
 pub struct HostSync {
     settings: Settings,
@@ -54,7 +52,7 @@ impl HostSync {
         }
     }
 
-    pub async fn run(&self) -> Result<(), SyncError> {
+    pub async fn run(&self) -> Result<(), BoxError> {
         let directories = &Directories::read(&self.paths)?;
         let (record, revision) = (self.paths.synced_remotes(), self.revision(directories)?);
         if !self.is_record_stale.load(Ordering::Relaxed)
@@ -112,7 +110,7 @@ impl HostSync {
         &self,
         directories: &Directories,
         is_selected: impl Fn(&Host) -> bool,
-    ) -> Result<Vec<String>, SyncError> {
+    ) -> Result<Vec<String>, BoxError> {
         let directory = directories.drivers();
         let client = auth::log_in(&self.oned, None, &self.paths).await?;
         let mut hosts = super::registered(&client.with_timeout(super::API_TIMEOUT)).await?;
@@ -133,7 +131,7 @@ impl HostSync {
         Ok(failed)
     }
 
-    async fn update(&self, host: &Host, directory: &str) -> Result<(), SyncError> {
+    async fn update(&self, host: &Host, directory: &str) -> Result<(), BoxError> {
         let name: HostName = host.name.parse()?;
         rsync(&name, directory, &self.paths, &self.tools).await?;
         let script = with_variables(
@@ -150,12 +148,12 @@ impl HostSync {
 
 /// Must precede [`super::register::restart_monitoring`] for a host that may have no remotes yet. Otherwise the driver's stop finds no
 /// script there, and replaces the remotes while the start runs them. The host then stays in its first state for five minutes (seen with 7.4.0).
-pub async fn copy_remotes(name: &HostName, paths: &Paths, tools: &Tools) -> Result<(), SyncError> {
+pub async fn copy_remotes(name: &HostName, paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
     rsync(name, Directories::read(paths)?.drivers(), paths, tools).await
 }
 
 /// The same copy as that of `onehost sync --force` (`HostSyncManager.rb`), which refuses to run in group 0, as on `OpenShift`.
-async fn rsync(name: &HostName, directory: &str, paths: &Paths, tools: &Tools) -> Result<(), SyncError> {
+async fn rsync(name: &HostName, directory: &str, paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
     let (source, target) = (
         format!("{}/", paths.remotes().display()),
         format!("{name}:{directory}/"),

@@ -32,7 +32,7 @@ use super::pool::Pool;
 use super::socket::Socket;
 use super::statement::Kind;
 use crate::cache::Tables;
-use crate::lock::Proof;
+use crate::lease::LeaseHandle;
 use crate::mysql::{self, MySqlError, code};
 use crate::wire::packet::{self, Answer, Packet, QUIT, error_packet, read};
 use crate::wire::relay::{Relay, accept, greet};
@@ -44,7 +44,7 @@ pub(super) const SERVICE: &str = "oned";
 /// What all sessions of oned share.
 pub(super) struct FailStop {
     pub(super) relay: Arc<Relay>,
-    pub(super) proof: Proof,
+    pub(super) lease_handle: LeaseHandle,
     pub(super) pool: Pool,
     pub(super) reaper: Reaper,
     board: StatusBoard,
@@ -90,7 +90,7 @@ impl FailStop {
     ) -> Self {
         Self {
             relay,
-            proof,
+            lease_handle: proof,
             pool: Pool::default(),
             reaper,
             board,
@@ -136,7 +136,7 @@ impl FailStop {
             }
             let _in_flight = (
                 self.relay.activity.begin(),
-                self.proof.workload.statements.begin(),
+                self.lease_handle.workload.statements.begin(),
             );
             let is_answered = tokio::select! {
                 // The statement of an oned that has ended must not be sent any more. One that lives sends nothing before its answer.
@@ -150,9 +150,9 @@ impl FailStop {
     }
 
     async fn open(&self) -> Result<Opened, End> {
-        let (_waiting, mut attempt) = (self.proof.workload.waits.begin(), 0);
+        let (_waiting, mut attempt) = (self.lease_handle.workload.waits.begin(), 0);
         loop {
-            End::unless_lease(self.proof.readable().await)?;
+            End::unless_lease(self.lease_handle.readable().await)?;
             match self.relay.upstream.open().await {
                 Ok(opened) => {
                     if attempt > 0 {

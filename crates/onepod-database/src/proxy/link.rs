@@ -168,10 +168,10 @@ impl<'a> Link<'a> {
 
     /// A connection on which a statement of this kind may be sent now.
     async fn usable(&mut self, kind: Kind) -> Result<Connection, End> {
-        let proof = &self.shared.proof;
+        let lease_handle = &self.shared.lease_handle;
         loop {
             // Other sessions may read while a write waits, so it waits without a connection.
-            let is_allowed = !kind.writes() || proof.held().await;
+            let is_allowed = !kind.writes() || lease_handle.held().await;
             End::unless_lease(is_allowed)?;
             // After a failure, the idle connections may lead to the same former primary.
             let idle = self.previous.is_none().then(|| self.take()).flatten();
@@ -184,9 +184,9 @@ impl<'a> Link<'a> {
             };
             // A write needs a renewal after the login, for the reason that `relay` gives.
             let is_allowed = if kind.writes() {
-                proof.renewed_since(connection.marked_at).await
+                lease_handle.renewed_since(connection.marked_at).await
             } else {
-                proof.readable().await
+                lease_handle.readable().await
             };
             End::unless_lease(is_allowed)?;
             if !connection.session.has_ended() {
@@ -199,10 +199,10 @@ impl<'a> Link<'a> {
     /// server blocks a host after some interrupted logins.
     async fn connect(&mut self, mut opened: Option<Opened>) -> Result<Connection, End> {
         let (shared, mut attempt) = (self.shared, 0);
-        let _waiting = shared.proof.workload.waits.begin();
+        let _waiting = shared.lease_handle.workload.waits.begin();
         let mut idle = None;
         loop {
-            End::unless_lease(shared.proof.readable().await)?;
+            End::unless_lease(shared.lease_handle.readable().await)?;
             // A login is a large future, which each session seldom needs.
             let error = match Box::pin(self.resume(idle.take(), opened.take())).await {
                 Ok(_) if self.is_in_doubt => {

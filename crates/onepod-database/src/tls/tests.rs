@@ -65,7 +65,7 @@ async fn handshake(
     let (near, far) = tokio::io::duplex(1 << 16);
     let accepting = TlsAcceptor::from(Arc::clone(server)).accept(far);
     let name = ServerName::try_from(client.host().to_owned()).unwrap();
-    let connector = TlsConnector::from(configurations.current()?);
+    let connector = TlsConnector::from(configurations.current().map_err(|error| error.to_string())?);
     let (connected, accepted) = tokio::join!(connector.connect(name, near), accepting);
     connected.map_err(|error| describe(&error, client))?;
     accepted.map(drop).map_err(|error| error.to_string())

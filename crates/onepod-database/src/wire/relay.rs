@@ -13,7 +13,7 @@ use super::handshake::{Greeting, Login};
 use super::packet::{CONNECTION_ERROR, ERROR, OK, error_packet, read, write};
 use super::upstream::{BUFFER_SIZE, Stream, Upstream, UpstreamError};
 use crate::cache::{Access, Cache, Tables};
-use crate::proof::Proof;
+use crate::lease_handle::LeaseHandle;
 use crate::server::{self, MySqlError, REQUEST_TIMEOUT};
 
 /// Connects programs with a server.
@@ -24,16 +24,16 @@ pub(crate) struct Relay {
     /// Only oned gets answers from it, and the statements of all programs empty it.
     pub(crate) cache: Cache,
     /// That of this front-end's lease, if programs may write.
-    proof: Option<Proof>,
+    lease_handle: Option<LeaseHandle>,
 }
 
 impl Relay {
-    pub(crate) fn new(server: &MySql, proof: Option<Proof>) -> Self {
+    pub(crate) fn new(server: &MySql, lease_handle: Option<LeaseHandle>) -> Self {
         Self {
             upstream: Upstream::new(server),
             activity: Activity::default(),
             cache: Cache::default(),
-            proof,
+            lease_handle,
         }
     }
 
@@ -46,7 +46,14 @@ impl Relay {
         match self.log_in(&mut client, &mut number).await {
             Ok(server) => {
                 // Either side may close the connection at any time.
-                let _ = copy(client, server, self.proof.as_ref(), &self.activity, &self.cache).await;
+                let _ = copy(
+                    client,
+                    server,
+                    self.lease_handle.as_ref(),
+                    &self.activity,
+                    &self.cache,
+                )
+                .await;
                 Ok(())
             }
             Err(error) => {
@@ -79,7 +86,7 @@ impl Relay {
             return Ok(server);
         };
         let mut session = self.upstream.log_in(opened, &login, &account).await?;
-        if self.proof.is_some() {
+        if self.lease_handle.is_some() {
             session.mark(&account).await?;
         }
         accept(client, &login, &session.accepted).await?;
@@ -125,12 +132,12 @@ async fn copy_login(
     }
 }
 
-/// With a `proof`, the first request waits until the lease was renewed after the login: the next front-end ends every session that it
+/// With a `lease_handle`, the first request waits until the lease was renewed after the login: the next front-end ends every session that it
 /// finds, so that none of an old holder can write later. Later requests only pass while the lease is held.
 async fn copy(
     client: impl AsyncRead + AsyncWrite,
     server: impl AsyncRead + AsyncWrite,
-    proof: Option<&Proof>,
+    lease_handle: Option<&LeaseHandle>,
     activity: &Activity,
     cache: &Cache,
 ) -> io::Result<()> {
@@ -152,11 +159,11 @@ async fn copy(
                 };
                 *unanswered = Some((activity.begin(), cache.begin_change(*tables)));
             }
-            let may_send = match proof {
+            let may_send = match lease_handle {
                 None => true,
-                Some(proof) if is_first => proof.renewed().await,
+                Some(lease_handle) if is_first => lease_handle.renewed().await,
                 // Not for ever: this session may have locked the table of the lease, as a dump does.
-                Some(proof) => time::timeout(REQUEST_TIMEOUT, proof.held()).await == Ok(true),
+                Some(lease_handle) => time::timeout(REQUEST_TIMEOUT, lease_handle.held()).await == Ok(true),
             };
             if !may_send {
                 break;
@@ -195,7 +202,7 @@ mod tests {
     use tokio::sync::watch;
 
     use super::*;
-    use crate::proof::Permit;
+    use crate::lease_handle::Permit;
 
     #[tokio::test(start_paused = true)]
     async fn commands_need_the_lease() {
@@ -207,13 +214,13 @@ mod tests {
                 write_until: end,
                 read_until: end,
             });
-            let proof = Proof::new(receiver);
-            let wanted = std::sync::Arc::clone(&proof.wanted);
+            let lease_handle = LeaseHandle::new(receiver);
+            let wanted = std::sync::Arc::clone(&lease_handle.wanted);
             let copying = tokio::spawn(async move {
                 copy(
                     client,
                     server,
-                    Some(&proof),
+                    Some(&lease_handle),
                     &Activity::default(),
                     &Cache::default(),
                 )

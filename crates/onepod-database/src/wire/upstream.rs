@@ -162,7 +162,8 @@ impl Upstream {
         let name = ServerName::try_from(self.server.host().to_owned())
             .map_err(|error| MySqlError::Tls(format!("DB_HOST cannot be in a certificate: {error}")))?;
         write(&mut plain, 1, &login.header(true)).await?;
-        let mut encrypted = TlsConnector::from(config.map_err(MySqlError::Tls)?)
+        let config = config.map_err(|error| MySqlError::Tls(error.to_string()))?;
+        let mut encrypted = TlsConnector::from(config)
             .connect(name, plain)
             .await
             .map_err(|error| MySqlError::Tls(tls::describe(&error, &self.server)))?;

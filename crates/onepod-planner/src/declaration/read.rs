@@ -1,5 +1,6 @@
 //! From YAML to a declaration. Keys in upper case are OpenNebula's attributes, the others are options.
 
+use onepod_os::error::{BoxError, fail};
 use onepod_settings::overrides::document::yaml_error;
 use onepod_settings::table::nearest_of;
 use serde_json::{Map, Value};
@@ -89,8 +90,8 @@ impl Reader<'_> {
         }
     }
 
-    fn checked<T>(&mut self, path: &str, result: Result<T, String>) -> Option<T> {
-        result.map_err(|message| self.refuse(path, message)).ok()
+    fn checked<T>(&mut self, path: &str, result: Result<T, impl ToString>) -> Option<T> {
+        result.map_err(|error| self.refuse(path, error.to_string())).ok()
     }
 
     /// The entries of a map with their paths. Null is an empty map.
@@ -174,8 +175,7 @@ impl Reader<'_> {
                 }
             }
             "id" => {
-                let id =
-                    scalar(value).and_then(|id| id.parse().map_err(|_| "must be a whole number".to_owned()));
+                let id = scalar(value).and_then(|id| id.parse().map_err(|_| "must be a whole number"));
                 declared.id = self.checked(path, id);
             }
             "permissions" => declared.permissions = self.checked(path, permissions(value)),
@@ -273,7 +273,8 @@ impl Reader<'_> {
             }
         }
         let Some(reference) = secret_reference(value) else {
-            return self.checked(path, scalar(value).and_then(|text| as_stored(&text)));
+            let text = self.checked(path, scalar(value))?;
+            return self.checked(path, as_stored(&text));
         };
         let part = |name| {
             reference
@@ -283,17 +284,17 @@ impl Reader<'_> {
         };
         let text = match (part("name"), part("key"), reference.len()) {
             (Some(name), Some(key), 2) => {
-                (self.secret)(&name, &key).and_then(|text| match as_stored(&text)? {
-                    text if text.is_empty() => Err(format!(
+                let text = (self.secret)(&name, &key);
+                match as_stored(&self.checked(path, text)?) {
+                    Ok(text) if text.is_empty() => fail(format!(
                         "the key {key} of Secret {name} is empty: give it a value"
                     )),
-                    text => Ok(text),
-                })
+                    stored => stored,
+                }
             }
-            _ => Err(
-                "must be {secretKeyRef: {name: SECRET, key: KEY}}, with letters, digits and ._- in both"
-                    .to_owned(),
-            ),
+            _ => {
+                fail("must be {secretKeyRef: {name: SECRET, key: KEY}}, with letters, digits and ._- in both")
+            }
         };
         let text = self.checked(path, text)?;
         self.declaration.secrets.0.insert(text.clone());
@@ -339,31 +340,29 @@ fn is_file_name(name: &str) -> bool {
             .all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-fn scalar(value: &Value) -> Result<String, String> {
+fn scalar(value: &Value) -> Result<String, &'static str> {
     match value {
         Value::String(text) => Ok(text.clone()),
         // YAML makes booleans of OpenNebula's YES and NO.
         Value::Bool(is) => Ok(yes_or_no(*is).to_owned()),
         Value::Number(number) => match number.as_f64().filter(|number| number.abs() <= MAX_EXACT_NUMBER) {
             Some(number) => Ok(number.to_string()),
-            None => Err("is a number with more digits than Helm keeps: put it in quotes".to_owned()),
+            None => Err("is a number with more digits than Helm keeps: put it in quotes"),
         },
-        _ => Err("must be a single value, not a list or a map".to_owned()),
+        _ => Err("must be a single value, not a list or a map"),
     }
 }
 
 /// oned trims values, and keeps them in CDATA sections without escaping their end.
-fn as_stored(text: &str) -> Result<String, String> {
+fn as_stored(text: &str) -> Result<String, BoxError> {
     let is_refused =
         |c: &char| c.is_ascii_control() && !"\t\n\r\x7f".contains(*c) || matches!(c, '\u{fffe}'..);
     if text.contains("]]>") {
-        return Err(
-            "OpenNebula cannot store \"]]>\": encode the text, as for START_SCRIPT_BASE64".to_owned(),
-        );
+        return fail("OpenNebula cannot store \"]]>\": encode the text, as for START_SCRIPT_BASE64");
     }
     if let Some(character) = text.chars().find(is_refused) {
         let code = u32::from(character);
-        return Err(format!(
+        return fail(format!(
             "OpenNebula's API cannot carry the character U+{code:04X}: remove it"
         ));
     }
@@ -374,13 +373,13 @@ fn as_stored(text: &str) -> Result<String, String> {
         .to_owned())
 }
 
-fn permissions(value: &Value) -> Result<String, String> {
+fn permissions(value: &Value) -> Result<String, &'static str> {
     let Some(text) = value.as_str() else {
-        return Err("must be in quotes, such as \"640\": YAML reads 0640 as 416".to_owned());
+        return Err("must be in quotes, such as \"640\": YAML reads 0640 as 416");
     };
     // Without quotes, Helm would have made another number of it.
     if text.len() != 3 || !text.bytes().all(|digit| (b'0'..=b'7').contains(&digit)) {
-        return Err("must be three octal digits in quotes, such as \"640\"".to_owned());
+        return Err("must be three octal digits in quotes, such as \"640\"");
     }
     Ok(text.to_owned())
 }

@@ -1,18 +1,20 @@
-//! Waits for a database server and for its lease. The wait has no time limit.
+//! Waits for a database server and for its lease, without a time limit.
 //!
-//! With several front-ends, one that could not use the database leaves the lease to the others: one with an older image after a migration,
-//! or one without the dump of a migration that was interrupted.
+//! With several front-ends, a front-end that could not use the database leaves the lease to the others. For
+//! example, its image may be older than the migrated schema, or its volume may lack the dump of an
+//! interrupted migration.
 
 use std::time::Duration;
 
 use mysql_async::Conn;
 use onepod_database::contents::{Charsets, Contents};
-use onepod_database::lock::Guard;
-use onepod_database::lock::acquire::LeaseRequest;
-use onepod_database::lock::renew::{HeldLease, LeaseKeeper};
+use onepod_database::lease::Guard;
+use onepod_database::lease::acquire::LeaseRequest;
+use onepod_database::lease::renew::{HeldLease, LeaseKeeper};
 use onepod_database::mysql::{self, MySqlError};
 use onepod_database::schema::Schema;
 use onepod_database::state::DatabaseState;
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_settings::{MySql, Settings};
 use onepod_status::{Stage, StatusBoard};
@@ -21,10 +23,10 @@ use tokio::time;
 use crate::admit::{self, admit};
 use crate::unfinished;
 
-/// The poll interval for a database that this front-end cannot use, although it could have the lease.
+/// How often a front-end checks again whether it can use a database that it has refused.
 const REFUSED_INTERVAL: Duration = Duration::from_secs(5);
 
-/// A server that was reached, with the lease of its database.
+/// A connection to the database server on which this front-end has taken the lease.
 pub(super) struct Connected {
     pub(super) connection: Conn,
     pub(super) lease: HeldLease,
@@ -32,11 +34,11 @@ pub(super) struct Connected {
     pub(super) contents: Contents,
 }
 
-/// Why there is no connection with the lease.
+/// Why an attempt to connect and to take the lease has failed.
 enum ConnectError {
     Server(MySqlError),
-    /// This front-end could not use the database.
-    Refused(String),
+    /// The server works, but this front-end could not use the database, and so leaves the lease to others.
+    Refused(BoxError),
 }
 
 impl From<MySqlError> for ConnectError {
@@ -45,20 +47,21 @@ impl From<MySqlError> for ConnectError {
     }
 }
 
-/// What is needed to take the lease of a database.
+/// Connects to the database server and takes the lease for this front-end.
 pub(super) struct Client<'a> {
     pub(super) settings: &'a Settings,
-    /// The schema of this image.
+    /// The database schema that the OpenNebula in this image needs, if that is known.
     pub(super) needed: Option<&'a Schema>,
-    /// See [`open`](super::open).
-    pub(super) yields: bool,
+    /// If true, this front-end refuses a database that it could not use. A restore would replace such a
+    /// database.
+    pub(super) no_restore_pending: bool,
     pub(super) paths: &'a Paths,
     pub(super) board: &'a StatusBoard,
     pub(super) stage: &'a Stage,
 }
 
 impl Client<'_> {
-    /// Waits for the server and for the lease, and returns the server with the password that worked.
+    /// Waits for the server and for the lease. Also returns the server's settings with the accepted password.
     pub(super) async fn connect(&self, mut server: MySql, mut request: LeaseRequest) -> (MySql, Connected) {
         let (mut attempt, mut was_refused) = (0, false);
         loop {
@@ -66,7 +69,7 @@ impl Client<'_> {
                 Ok(connected) => return (server, connected),
                 Err(ConnectError::Refused(reason)) => {
                     was_refused = true;
-                    self.stage.cannot_take_over(&reason);
+                    self.stage.cannot_take_over(&reason.to_string());
                     time::sleep(REFUSED_INTERVAL).await;
                     continue;
                 }
@@ -92,25 +95,26 @@ impl Client<'_> {
     ) -> Result<Connected, ConnectError> {
         let mut connection = mysql::connect_for_lease(server).await?;
         mysql::check_privileges(&mut connection, server).await?;
-        if self.yields {
+        if self.no_restore_pending {
             let limits = admit::connection_limits(&mut connection).await?;
             admit::admit_limits(limits, self.settings, server)
-                .map_err(|error| ConnectError::Refused(error.to_string()))?;
+                .map_err(|error| ConnectError::Refused(error.into()))?;
             let contents = mysql::inspect(&mut connection, server).await?;
             let state = self.state(&contents);
             let has_other_schema = matches!(state, DatabaseState::Newer { .. } | DatabaseState::Older { .. });
-            // Other reasons may only last as long as the active front-end restores or migrates the database.
+            // Before taking the lease, refuse only a wrong schema at first. Other defects may be temporary,
+            // because the active front-end may be restoring or migrating the database.
             if was_refused || has_other_schema && admit(&state, self.settings, self.paths).is_err() {
                 self.validate(&contents).map_err(ConnectError::Refused)?;
             }
         }
         let lease = request.acquire(&mut connection, server, self.stage).await?;
         let mut contents = mysql::inspect(&mut connection, server).await?;
-        if self.yields
+        if self.no_restore_pending
             && let Err(reason) = self.validate(&contents)
         {
             let keeper = LeaseKeeper::start(connection, lease, server.clone(), self.board.clone());
-            // A large future that is seldom needed.
+            // Box this large future, so that the usual start, which never gets here, needs less memory.
             Box::pin(Guard::of_server(keeper, None).release()).await;
             return Err(ConnectError::Refused(reason));
         }
@@ -135,20 +139,19 @@ impl Client<'_> {
         DatabaseState::new(contents, self.needed)
     }
 
-    /// Whether this front-end could use the database. The error says why not.
-    fn validate(&self, contents: &Contents) -> Result<(), String> {
+    /// Fails with the reason if this front-end could not use a database with these contents.
+    fn validate(&self, contents: &Contents) -> Result<(), BoxError> {
         let state = self.state(contents);
-        match unfinished::interrupted(&state, contents.migration(), self.settings, self.paths) {
-            Ok(Some(_)) => Ok(()),
-            Ok(None) => admit(&state, self.settings, self.paths).map_err(|error| error.to_string()),
-            Err(error) => Err(error.to_string()),
+        if unfinished::interrupted(&state, contents.migration(), self.settings, self.paths)?.is_none() {
+            admit(&state, self.settings, self.paths)?;
         }
+        Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use onepod_database::lock::Holder;
+    use onepod_database::lease::Holder;
     use onepod_settings::Database;
     use scratch::Scratch;
 
@@ -181,7 +184,7 @@ mod tests {
         let client = Client {
             settings: &settings,
             needed: None,
-            yields: false,
+            no_restore_pending: false,
             paths: &root.paths,
             board: &root.board,
             stage: &stage,

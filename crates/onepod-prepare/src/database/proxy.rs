@@ -1,15 +1,17 @@
-//! Decides whether the services reach the database through onepod's proxy, and starts it.
+//! Decides whether the services reach the database through onepod's proxy, and starts that proxy.
 
 use std::os::unix::net::UnixStream;
 
 use onepod_database::proxy::{Proxy, Supervision};
+use onepod_os::error::Explain as _;
 use onepod_os::files::{self, mounts};
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 
 use crate::admit::DatabaseError;
 
-/// The settings of a pod that runs oned. Without encryption, a single front-end has no proxy if oned cannot be pointed to one.
+/// Turns the database proxy on in the settings, if oned can be made to use the proxy. If not, a single
+/// front-end connects directly with a warning, and one of several front-ends fails to start.
 pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Result<Settings, DatabaseError> {
     if !matches!(settings.database(), Database::MySql(server) if !server.is_proxied()) {
         return Ok(settings.clone());
@@ -18,7 +20,8 @@ pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Result<Settings,
     let obstacle = if onepod_render::is_fixed(&paths.etc_one().join("oned.conf"), &paths.etc_one()) {
         "oned.conf is mounted".to_owned()
     } else if mounts::is_mount_point(&directory) {
-        // A server beside the pod's container may put its own socket there later.
+        // A database server in another container of the pod may create its own socket in that directory
+        // later.
         format!("{} is mounted", directory.display())
     } else if files::directory(&directory, 0o755).is_err() || !mounts::is_writable(&directory) {
         format!("{} cannot be written", directory.display())
@@ -40,7 +43,7 @@ pub(crate) fn with_proxy(settings: &Settings, paths: &Paths) -> Result<Settings,
     Ok(settings.clone())
 }
 
-/// Starts the proxy for services and shells, if they use one.
+/// Starts the database proxy for the services and for shell commands, if the settings use a proxy.
 pub fn start_proxy(
     settings: &Settings,
     paths: &Paths,
@@ -56,5 +59,6 @@ pub fn start_proxy(
     files::directory(&paths.run_mysqld(), 0o755)
         .and_then(|()| Proxy::start_for_pod(server, paths.database_socket(), supervision))
         .map(Some)
-        .map_err(|error| DatabaseError::new(format!("cannot start the proxy of the database: {error}")))
+        .explain(|error| format!("cannot start the proxy of the database: {error}"))
+        .map_err(DatabaseError::new)
 }

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use oned_conf::{Content, Document};
-use onepod_backup::BackupError;
+use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_render::read_yaml;
@@ -31,7 +31,7 @@ type Values = BTreeMap<String, Value>;
 
 /// YAML with the changes, and comments about those that values cannot express. `is_same_release` says that this image has the release
 /// of the old front-end.
-pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> Result<String, BackupError> {
+pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> Result<String, BoxError> {
     let Some(old) = &source.configuration else {
         return Ok(String::new());
     };
@@ -51,7 +51,7 @@ pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> R
 }
 
 /// The same for two directories.
-fn changes(old: &Path, defaults: &Path) -> Result<String, BackupError> {
+fn changes(old: &Path, defaults: &Path) -> Result<String, BoxError> {
     let (mut text, mut others) = (String::new(), String::new());
     for file in FILES {
         let (Some(own), Some(default)) = (
@@ -60,10 +60,8 @@ fn changes(old: &Path, defaults: &Path) -> Result<String, BackupError> {
         ) else {
             continue;
         };
-        let read = |text: &str| {
-            read(file, text)
-                .map_err(|problem| BackupError::new(format!("the imported {}: {problem}", file.path)))
-        };
+        let read =
+            |text: &str| read(file, text).explain(|problem| format!("the imported {}: {problem}", file.path));
         let (own, default) = (read(&own)?, read(&default)?);
         let mut changes = differences(&own, &default);
         others.push_str(&take_chart_values(file, &mut changes));
@@ -86,7 +84,7 @@ fn changes(old: &Path, defaults: &Path) -> Result<String, BackupError> {
 }
 
 /// With a line feed at its end, without which a last comment would be an error.
-fn read_text(path: &Path) -> Result<Option<String>, BackupError> {
+fn read_text(path: &Path) -> Result<Option<String>, BoxError> {
     let bytes = files::read(path)?.map(text::of_any_file);
     Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned() + "\n"))
 }
@@ -106,14 +104,14 @@ fn take_chart_values(file: &File, changes: &mut Values) -> String {
 }
 
 /// All values of a file. A vector that has a name is one value, a map.
-fn read(file: &File, text: &str) -> Result<Values, String> {
+fn read(file: &File, text: &str) -> Result<Values, BoxError> {
     let mut values = Values::new();
     if file.grammar != Grammar::Attributes {
-        let content = read_yaml(text).map_err(|error| error.to_string())?;
+        let content = read_yaml(text)?;
         add_yaml(&content, "", &mut values);
         return Ok(values);
     }
-    let document = Document::parse(text).map_err(|error| error.to_string())?;
+    let document = Document::parse(text)?;
     for (name, content) in document.attributes() {
         let name = name.to_ascii_uppercase();
         match content {
@@ -207,7 +205,7 @@ fn section(file: &File, changes: &Values) -> String {
 }
 
 /// Files that differ and that no section is for.
-fn other_changes(old: &Path, defaults: &Path) -> Result<BTreeSet<String>, BackupError> {
+fn other_changes(old: &Path, defaults: &Path) -> Result<BTreeSet<String>, BoxError> {
     let mut changed = BTreeSet::new();
     let mut pending = vec![String::new()];
     while let Some(directory) = pending.pop() {

@@ -5,9 +5,9 @@ use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use onepod_backup::BackupError;
 use onepod_database as database;
 use onepod_database::dump::ClientPrograms;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::files::failed;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
@@ -30,7 +30,7 @@ pub(super) struct Dump {
 
 impl Dump {
     /// Refuses a dump of mysqldump that cannot be used, and logs what will be left out.
-    pub(super) async fn inspect(path: PathBuf, kind: Kind) -> Result<Self, BackupError> {
+    pub(super) async fn inspect(path: PathBuf, kind: Kind) -> Result<Self, BoxError> {
         let mut selection = None;
         if kind == Kind::MySql {
             let input = open(&path).map_err(failed("read", &path))?;
@@ -56,13 +56,13 @@ impl Dump {
         paths: &Paths,
         tools: &Tools,
         directory: &Path,
-    ) -> Result<(), BackupError> {
+    ) -> Result<(), BoxError> {
         let input = open(&self.path).map_err(failed("read", &self.path))?;
         if let Some(selection) = &self.selection {
             let Database::MySql(server) = settings.database() else {
-                return Err(BackupError::new(
+                return fail(
                     "the dump is of MariaDB or MySQL, and this front-end has a database of sqlite: set DB_BACKEND=mysql",
-                ));
+                );
             };
             let programs = ClientPrograms::new(server, paths, tools)?;
             return mysqldump::load(input, selection, server, &programs).await;
@@ -85,7 +85,7 @@ impl Dump {
         match settings.database() {
             Database::Sqlite => {
                 // Opening it undoes an unfinished transaction, whose journal is beside it.
-                database::sqlite::inspect(&paths.sqlite()).map_err(BackupError::new)?;
+                database::sqlite::inspect(&paths.sqlite())?;
                 if paths.sqlite().exists() {
                     fs::rename(paths.sqlite(), old).map_err(failed("move", &paths.sqlite()))?;
                 }
@@ -96,7 +96,7 @@ impl Dump {
                 let programs = ClientPrograms::new(server, paths, tools)?;
                 feed(
                     move |output| sqlite::for_server(&file, output),
-                    async |dump| programs.load(dump).await.map_err(BackupError::new),
+                    async |dump| Ok(programs.load(dump).await?),
                 )
                 .await
             }
@@ -105,7 +105,7 @@ impl Dump {
 }
 
 /// Copies a file of sqlite, and the journal of an unfinished transaction.
-fn copy_file(path: &Path, mut input: Box<dyn BufRead + Send>, to: &Path) -> Result<(), BackupError> {
+fn copy_file(path: &Path, mut input: Box<dyn BufRead + Send>, to: &Path) -> Result<(), BoxError> {
     let mut file = File::create(to).map_err(failed("write", to))?;
     io::copy(&mut input, &mut file).map_err(failed("write", to))?;
     let journal = |path: &Path| PathBuf::from(format!("{}-journal", path.display()));

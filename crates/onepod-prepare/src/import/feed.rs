@@ -4,16 +4,18 @@ use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::os::fd::OwnedFd;
 
-use onepod_backup::BackupError;
+use onepod_os::error::BoxError;
 use onepod_os::process::tool::pipe;
 
 /// Why statements could not be copied.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(super) enum CopyError {
     /// The dump cannot be used.
+    #[error("{0}")]
     Source(String),
     /// Nobody reads the statements, or the disk is full.
-    Output(io::Error),
+    #[error("{0}")]
+    Output(#[from] io::Error),
 }
 
 impl CopyError {
@@ -22,26 +24,11 @@ impl CopyError {
     }
 }
 
-impl From<io::Error> for CopyError {
-    fn from(error: io::Error) -> Self {
-        Self::Output(error)
-    }
-}
-
-impl From<CopyError> for BackupError {
-    fn from(error: CopyError) -> Self {
-        match error {
-            CopyError::Source(problem) => Self::new(problem),
-            CopyError::Output(error) => error.into(),
-        }
-    }
-}
-
 /// Gives what `write` writes to a program, which `read` runs.
 pub(super) async fn feed(
     write: impl FnOnce(&mut dyn Write) -> Result<(), CopyError> + Send + 'static,
-    read: impl AsyncFnOnce(OwnedFd) -> Result<(), BackupError>,
-) -> Result<(), BackupError> {
+    read: impl AsyncFnOnce(OwnedFd) -> Result<(), BoxError>,
+) -> Result<(), BoxError> {
     let (input, output) = pipe()?;
     let writer = tokio::task::spawn_blocking(move || {
         let mut output = BufWriter::new(File::from(output));

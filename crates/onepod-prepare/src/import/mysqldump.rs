@@ -6,9 +6,9 @@
 
 use std::io::{self, BufRead, Write};
 
-use onepod_backup::BackupError;
 use onepod_database::dump::ClientPrograms;
 use onepod_database::tables::is_onepods;
+use onepod_os::error::BoxError;
 use onepod_settings::MySql;
 
 use super::feed::{CopyError, feed};
@@ -39,12 +39,12 @@ pub(super) async fn load(
     selection: &Selection,
     server: &MySql,
     programs: &ClientPrograms<'_>,
-) -> Result<(), BackupError> {
+) -> Result<(), BoxError> {
     let replacements = Replacements::find(&selection.collations, server).await?;
     let database = selection.database.clone();
     feed(
         move |output| copy(input, &database, &replacements, output),
-        async |dump| programs.load(dump).await.map_err(BackupError::new),
+        async |dump| Ok(programs.load(dump).await?),
     )
     .await
 }

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
-use onepod_backup::BackupError;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::files::{self, FileError, copy, failed};
 use onepod_os::format;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
@@ -59,7 +59,7 @@ impl Source {
         request: &Request<'_>,
         directory: &Path,
         tools: &Tools,
-    ) -> Result<Self, BackupError> {
+    ) -> Result<Self, BoxError> {
         let Request { from, is_own, .. } = *request;
         let (path, description) = if from == Path::new("-") {
             let path = directory.join("input");
@@ -85,12 +85,12 @@ impl Source {
                     });
                 }
                 None => {
-                    return Err(BackupError::new(head.problem(&description).unwrap_or_else(|| {
+                    return fail(head.problem(&description).unwrap_or_else(|| {
                         format!(
                             "{description} is neither an archive (tar, also with gzip) nor a dump of OpenNebula's database (of \
                              mysqldump, onedb backup, or {SQLITE})"
                         )
-                    })));
+                    }));
                 }
             }
         };
@@ -123,7 +123,7 @@ impl Source {
 
     /// Copies keys and drivers into `directory`, and returns it. `release` has the drivers of this image: they replace those that the
     /// user has not changed.
-    pub(super) async fn copy_files(&self, directory: &Path, release: &Path) -> Result<PathBuf, BackupError> {
+    pub(super) async fn copy_files(&self, directory: &Path, release: &Path) -> Result<PathBuf, BoxError> {
         files::directory(directory, 0o700)?;
         for part in PARTS {
             let Some(from) = self.home.as_ref().map(|home| home.join(part)) else {
@@ -188,14 +188,14 @@ fn remove_unchanged(
     Ok(())
 }
 
-async fn read_standard_input(path: &Path) -> Result<(), BackupError> {
+async fn read_standard_input(path: &Path) -> Result<(), BoxError> {
     let mut file = File::create(path).map_err(failed("write", path))?;
     let copied = tokio::task::spawn_blocking(move || io::copy(&mut io::stdin().lock(), &mut file)).await?;
     copied.map_err(failed("write", path))?;
     Ok(())
 }
 
-async fn unpack(archive: &Path, directory: &Path, tools: &Tools) -> Result<PathBuf, BackupError> {
+async fn unpack(archive: &Path, directory: &Path, tools: &Tools) -> Result<PathBuf, BoxError> {
     files::directory(directory, 0o700)?;
     let mut tar = Tool::new("tar", "/usr/bin/tar", UNPACK_TIMEOUT);
     tar.arguments = vec!["--extract".into(), "--file".into(), archive.into()];
@@ -208,15 +208,13 @@ async fn unpack(archive: &Path, directory: &Path, tools: &Tools) -> Result<PathB
     let ended = tool::run(tools, tar).await?;
     // tar unpacks such files elsewhere, and says so.
     if let Some(line) = ended.lines.iter().find(|line| line.contains("..")) {
-        return Err(BackupError::new(format!(
-            "the archive has paths that lead out of it, {line}"
-        )));
+        return fail(format!("the archive has paths that lead out of it, {line}"));
     }
     Ended::success(ended)?;
     Ok(directory.to_owned())
 }
 
-fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(PathBuf, Kind), BackupError> {
+fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(PathBuf, Kind), BoxError> {
     let mut dumps = Vec::new();
     let (mut sqlite, mut problem) = (None, None);
     for directory in directories.iter().map(|directory| root.join(directory)) {
@@ -238,27 +236,27 @@ fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(Pa
     }
     // The file of sqlite beside an unusable dump is of an earlier time.
     if let Some(problem) = problem.filter(|_| dumps.is_empty()) {
-        return Err(BackupError::new(problem));
+        return fail(problem);
     }
     match dumps.len() {
         0 => sqlite.ok_or_else(|| {
-            BackupError::new(format!(
+            BoxError::from(format!(
                 "{description} has no dump of the database: make one with `onedb backup`, and put it beside var and etc"
             ))
         }),
         1 => Ok(dumps.remove(0)),
         _ => {
             let names: Vec<String> = dumps.iter().map(|(path, _)| path.display().to_string()).collect();
-            Err(BackupError::new(format!(
+            fail(format!(
                 "{description} has several dumps, {}: keep the one to import",
                 format::list(&names)
-            )))
+            ))
         }
     }
 }
 
 /// Fails if a link leads to a file that the image does not have. `place` is where `path` was on the old front-end.
-fn check_links(path: &Path, place: &Path) -> Result<(), BackupError> {
+fn check_links(path: &Path, place: &Path) -> Result<(), BoxError> {
     let Ok(found) = path.symlink_metadata() else {
         return Ok(());
     };
@@ -275,11 +273,11 @@ fn check_links(path: &Path, place: &Path) -> Result<(), BackupError> {
     if INSTALLED.iter().any(|directory| resolved.starts_with(directory)) {
         return Ok(());
     }
-    Err(BackupError::new(format!(
+    fail(format!(
         "{} is a link to {}, which this image does not have: put the file itself in its place",
         place.display(),
         target.display()
-    )))
+    ))
 }
 
 /// The absolute path of a link's target, without looking at any file.

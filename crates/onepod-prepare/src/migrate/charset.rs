@@ -59,6 +59,6 @@ impl Migration<'_> {
         );
         database::current_state(self.settings, self.paths)
             .await
-            .map_err(MigrateError::Failed)
+            .map_err(|error| MigrateError::Failed(error.to_string()))
     }
 }

@@ -12,6 +12,7 @@ use std::time::{Duration, SystemTime};
 
 use onepod_database::dump::ClientPrograms;
 use onepod_database::sqlite;
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files::{self, FileError, failed};
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, MySql, Settings};
@@ -82,28 +83,24 @@ pub(super) fn have_same_statements(one: &Path, other: &Path) -> io::Result<bool>
 }
 
 /// Dumps the database into a new file.
-pub(super) async fn write(migration: &Migration<'_>, file: &Path) -> Result<(), String> {
+pub(super) async fn write(migration: &Migration<'_>, file: &Path) -> Result<(), BoxError> {
     match migration.settings.database() {
-        Database::Sqlite => {
-            let onedb = migration.onedb().map_err(|error| error.to_string())?;
-            onedb.backup(file).await.map_err(|error| error.to_string())
-        }
-        Database::MySql(server) => client_programs(migration, server)?.dump_to(file).await,
+        Database::Sqlite => Ok(migration.onedb()?.backup(file).await?),
+        Database::MySql(server) => Ok(client_programs(migration, server)?.dump_to(file).await?),
     }
 }
 
 /// Gives the database the content of a dump.
-pub(super) async fn restore(migration: &Migration<'_>, file: &Path) -> Result<(), String> {
+pub(super) async fn restore(migration: &Migration<'_>, file: &Path) -> Result<(), BoxError> {
     match migration.settings.database() {
         Database::Sqlite => {
             // A dump of sqlite does not drop the tables that the migration has added.
             sqlite::set_aside(&migration.paths.sqlite(), "half-migrated")?;
-            let onedb = migration.onedb().map_err(|error| error.to_string())?;
-            onedb.restore(file).await.map_err(|error| error.to_string())
+            Ok(migration.onedb()?.restore(file).await?)
         }
         Database::MySql(server) => {
-            let dump = File::open(file).map_err(|error| format!("{}: {error}", file.display()))?;
-            client_programs(migration, server)?.load(dump.into()).await
+            let dump = File::open(file).explain(|error| format!("{}: {error}", file.display()))?;
+            Ok(client_programs(migration, server)?.load(dump.into()).await?)
         }
     }
 }
@@ -111,14 +108,13 @@ pub(super) async fn restore(migration: &Migration<'_>, file: &Path) -> Result<()
 fn client_programs<'a>(
     migration: &'a Migration<'_>,
     server: &'a MySql,
-) -> Result<ClientPrograms<'a>, String> {
-    let proof = migration.proof.clone();
-    ClientPrograms::with_proof(server, migration.paths, migration.tools, proof)
-        .map_err(|error| error.to_string())
+) -> Result<ClientPrograms<'a>, FileError> {
+    let lease_handle = migration.lease_handle.clone();
+    ClientPrograms::with_proof(server, migration.paths, migration.tools, lease_handle)
 }
 
 /// Checks that a dump is complete and on the disk: not all tools report a full disk.
-pub(super) fn verify(path: &Path, database: &Database) -> Result<(), String> {
+pub(super) fn verify(path: &Path, database: &Database) -> Result<(), BoxError> {
     let tail = || {
         let mut file = File::open(path)?;
         let length = file.metadata()?.len();
@@ -128,7 +124,7 @@ pub(super) fn verify(path: &Path, database: &Database) -> Result<(), String> {
         file.sync_all()?;
         Ok::<_, io::Error>(String::from_utf8_lossy(&tail).into_owned())
     };
-    let tail = tail().map_err(|error| format!("{}: {error}", path.display()))?;
+    let tail = tail().explain(|error| format!("{}: {error}", path.display()))?;
     let (end, tool) = match database {
         Database::Sqlite => ("COMMIT;", "sqlite3"),
         Database::MySql(_) => ("-- Dump completed", "mysqldump"),
@@ -136,7 +132,7 @@ pub(super) fn verify(path: &Path, database: &Database) -> Result<(), String> {
     if tail.contains(end) {
         return Ok(());
     }
-    Err(format!(
+    fail(format!(
         "{} is incomplete: it does not end like a dump of {tool}",
         path.display()
     ))

@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::Duration;
 
-use onepod_database::lock::Proof;
+use onepod_database::lease::LeaseHandle;
 use onepod_database::proxy::{Proxy, SOCKET_VARIABLE};
 use onepod_os::files::FileError;
 use onepod_os::files::secrets::SecretFiles;
@@ -39,18 +39,18 @@ pub(super) struct Onedb<'a> {
 }
 
 impl<'a> Onedb<'a> {
-    /// `proof` as in [`Proxy::start`].
+    /// `lease_handle` as in [`Proxy::start`].
     pub(super) fn new(
         settings: &Settings,
         paths: &'a Paths,
         tools: &'a Tools,
-        proof: Option<Proof>,
+        lease_handle: Option<LeaseHandle>,
     ) -> Result<Self, FileError> {
         let files = SecretFiles::new(paths)?;
         files.write("preload.rb", include_str!("preload.rb"))?;
         let mut proxy = None;
         if let Database::MySql(server) = settings.database() {
-            proxy = Proxy::start(server, files.path().join("mysql.sock"), proof)?;
+            proxy = Proxy::start(server, files.path().join("mysql.sock"), lease_handle)?;
             files.write("password", server.password().expose())?;
         }
         // onedb asks oned whether it runs, and fails without any credentials. They need not be correct.

@@ -1,5 +1,6 @@
 //! Reads the YAML of the file that `ONEPOD_CONFIG` names, within limits. Every value costs an edit of one of OpenNebula's files.
 
+use onepod_os::error::{BoxError, fail};
 use serde_json::{Map, Value};
 
 use crate::vendor::UMASK;
@@ -12,9 +13,9 @@ pub(crate) const MAX_NAME_BYTES: usize = 128;
 pub(crate) const MAX_TEXT_BYTES: usize = 8 * 1024;
 
 /// The sections. The error is a clause.
-pub(crate) fn read(yaml: &str) -> Result<Map<String, Value>, String> {
+pub(crate) fn read(yaml: &str) -> Result<Map<String, Value>, BoxError> {
     if yaml.len() > MAX_FILE_BYTES {
-        return Err(format!(
+        return fail(format!(
             "the file has {} bytes, and the limit is {MAX_FILE_BYTES}",
             yaml.len()
         ));
@@ -34,7 +35,7 @@ pub(crate) fn read(yaml: &str) -> Result<Map<String, Value>, String> {
         value.is_some_and(|value| ["0O", "0X", "0B"].iter().any(|radix| value.starts_with(radix)))
     };
     if lines().any(|line| has_radix(&line.to_ascii_uppercase())) {
-        return Err(format!(
+        return fail(format!(
             "oned: {UMASK} must be up to three octal digits in quotes, such as \"077\""
         ));
     }
@@ -51,16 +52,16 @@ pub(crate) fn read(yaml: &str) -> Result<Map<String, Value>, String> {
         }
     })?;
     if count_in(&sections)? > MAX_VALUES {
-        return Err(too_many());
+        return fail(too_many());
     }
     Ok(sections)
 }
 
-fn count_in(map: &Map<String, Value>) -> Result<usize, String> {
+fn count_in(map: &Map<String, Value>) -> Result<usize, BoxError> {
     let count_one = |(name, value): (&String, &Value)| {
         if name.len() > MAX_NAME_BYTES {
             let start: String = name.chars().take(20).collect();
-            return Err(format!(
+            return fail(format!(
                 "the name that begins with {start:?} has more than {MAX_NAME_BYTES} bytes"
             ));
         }
@@ -69,12 +70,12 @@ fn count_in(map: &Map<String, Value>) -> Result<usize, String> {
     map.iter().map(count_one).sum()
 }
 
-fn count(name: &str, value: &Value) -> Result<usize, String> {
+fn count(name: &str, value: &Value) -> Result<usize, BoxError> {
     match value {
         Value::Object(map) => count_in(map),
         Value::Array(items) => items.iter().map(|item| count(name, item)).sum(),
         Value::String(text) if text.len() > MAX_TEXT_BYTES => {
-            Err(format!("{name} has a text of more than {MAX_TEXT_BYTES} bytes"))
+            fail(format!("{name} has a text of more than {MAX_TEXT_BYTES} bytes"))
         }
         _ => Ok(1),
     }

@@ -53,7 +53,7 @@ async fn http_and_tcp_need_an_answer() {
         Readiness::Trace(url),
         Readiness::Tcp(address.to_string()),
     ] {
-        assert_eq!(probe(readiness).check().await, Ok(()));
+        probe(readiness).check().await.unwrap();
     }
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let closed = listener.local_addr().unwrap();
@@ -62,7 +62,7 @@ async fn http_and_tcp_need_an_answer() {
         Readiness::Http(format!("http://{closed}/")),
         Readiness::Tcp(closed.to_string()),
     ] {
-        let error = probe(readiness).check().await.unwrap_err();
+        let error = probe(readiness).check().await.unwrap_err().to_string();
         assert!(
             error.contains("cannot connect to") && error.contains("refused"),
             "{error}"
@@ -78,11 +78,11 @@ async fn xmlrpc_needs_a_login_with_the_current_or_the_next_password() {
     let (address, _) = server(":new<").await;
     let readiness = Readiness::XmlRpc(format!("http://{address}/RPC2").parse().unwrap());
     let probe = Probe::new(readiness, getpid(), None, auth_file.clone(), true);
-    let error = probe.check().await.unwrap_err();
+    let error = probe.check().await.unwrap_err().to_string();
     assert!(error.contains("one_auth does not exist"), "{error}");
 
     fs::write(&auth_file, "oneadmin:old\n").unwrap();
-    let error = probe.check().await.unwrap_err();
+    let error = probe.check().await.unwrap_err().to_string();
     for part in ["authenticated", "lost its database", "set ONEADMIN_PASSWORD"] {
         assert!(error.contains(part), "{part} is not in {error}");
     }
@@ -90,10 +90,10 @@ async fn xmlrpc_needs_a_login_with_the_current_or_the_next_password() {
 
     let next = directory.path().join("one_auth.pending");
     fs::write(&next, "oneadmin:new\n").unwrap();
-    assert_eq!(probe.check().await, Ok(()));
+    probe.check().await.unwrap();
     fs::remove_file(next).unwrap();
     fs::write(&auth_file, "oneadmin:new\n").unwrap();
-    assert_eq!(probe.check().await, Ok(()));
+    probe.check().await.unwrap();
 }
 
 #[tokio::test]

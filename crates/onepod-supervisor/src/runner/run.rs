@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::log::capture::{Capture, Lines, Tail};
 use onepod_os::process::ENVIRONMENT;
 use onepod_os::process::reaper::{Reaper, Started};
@@ -66,7 +67,7 @@ impl Run {
         context: &SupervisorContext,
         tail: &Tail,
         reporter: Reporter,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, BoxError> {
         let work = match &unit.exec {
             Exec::Program { path, arguments } => {
                 remove_leftovers(unit);
@@ -154,7 +155,7 @@ fn spawn(
     context: &SupervisorContext,
     tail: &Tail,
     reporter: Reporter,
-) -> Result<Work, String> {
+) -> Result<Work, BoxError> {
     command
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -170,7 +171,7 @@ fn spawn(
             .run_onepod()
             .join(format!("notify-{}.sock", unit.name));
         notify =
-            Some(notify_socket(&path).map_err(|error| format!("cannot bind {}: {error}", path.display()))?);
+            Some(notify_socket(&path).explain(|error| format!("cannot bind {}: {error}", path.display()))?);
         command.env("NOTIFY_SOCKET", path);
     }
     let Started {
@@ -181,7 +182,7 @@ fn spawn(
     } = context
         .reaper
         .spawn_named(Arc::clone(&unit.name), &mut command)
-        .map_err(|error| {
+        .explain(|error| {
             let program = Path::new(command.get_program());
             format!("cannot start {}: {error}", program.display())
         })?;
@@ -218,7 +219,7 @@ fn call(
     trigger: Trigger,
     context: &SupervisorContext,
     reporter: Reporter,
-) -> Result<Work, String> {
+) -> Result<Work, BoxError> {
     let call = context
         .builtins
         .call(name, trigger)
@@ -227,10 +228,10 @@ fn call(
     let abort = call.abort_handle();
     tokio::spawn(async move {
         let result = call.await.unwrap_or_else(|error| {
-            Err(if error.is_cancelled() {
-                "stopped".to_owned()
+            fail(if error.is_cancelled() {
+                "stopped"
             } else {
-                "internal error: a task panicked".to_owned()
+                "internal error: a task panicked"
             })
         });
         reporter.report(RunEvent::Exited(ExitKind::Builtin(result)));

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use onepod_os::error::BoxError;
+
 /// The function behind `stop.wait_for_operations`. It fails if it cannot tell whether there are any.
 pub const WAIT_FOR_OPERATIONS: &str = "wait-for-operations";
 
@@ -11,6 +13,9 @@ pub const WAIT_FOR_OPERATIONS: &str = "wait-for-operations";
 pub const EXPECT_NO_STATEMENTS: &str = "expect-no-statements";
 
 /// A running call. It is dropped when the unit has to stop.
+type Running = Pin<Box<dyn Future<Output = Result<(), BoxError>> + Send>>;
+
+#[doc(hidden)]
 pub type Call = Pin<Box<dyn Future<Output = Result<(), String>> + Send>>;
 
 /// Why a unit runs.
@@ -24,21 +29,34 @@ pub enum Trigger {
 
 /// The functions by name.
 #[derive(Clone, Default)]
-pub struct Builtins(BTreeMap<&'static str, Arc<dyn Fn(Trigger) -> Call + Send + Sync>>);
+pub struct Builtins(BTreeMap<&'static str, Arc<dyn Fn(Trigger) -> Running + Send + Sync>>);
 
 impl Builtins {
     /// Adds a function; it is called once for each run.
+    pub fn add<F, E>(&mut self, name: &'static str, function: impl Fn(Trigger) -> F + Send + Sync + 'static)
+    where
+        F: Future<Output = Result<(), E>> + Send + 'static,
+        E: Into<BoxError> + 'static,
+    {
+        let start = move |trigger| -> Running {
+            let call = Box::pin(function(trigger));
+            Box::pin(async move { call.await.map_err(Into::into) })
+        };
+        self.0.insert(name, Arc::new(start));
+    }
+
+    #[doc(hidden)]
     #[must_use]
     pub fn with(
         mut self,
         name: &'static str,
         function: impl Fn(Trigger) -> Call + Send + Sync + 'static,
     ) -> Self {
-        self.0.insert(name, Arc::new(function));
+        self.add(name, function);
         self
     }
 
-    pub(crate) fn call(&self, name: &str, trigger: Trigger) -> Option<Call> {
+    pub(crate) fn call(&self, name: &str, trigger: Trigger) -> Option<Running> {
         self.0.get(name).map(|function| function(trigger))
     }
 }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::{Timestamp, ZonedDateTime};
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_settings::CronSchedule;
 use serde::Deserialize;
 
@@ -33,25 +34,25 @@ pub(super) enum RawSchedule {
 }
 
 impl TryFrom<RawSchedule> for Schedule {
-    type Error = String;
+    type Error = BoxError;
 
-    fn try_from(raw: RawSchedule) -> Result<Self, String> {
+    fn try_from(raw: RawSchedule) -> Result<Self, BoxError> {
         match raw {
             RawSchedule::Cron(text) => CronSchedule::parse(&text)
                 .map(|schedule| Self::Cron(Box::new(schedule)))
-                .map_err(|problem| format!("cron: {text:?} is not valid: {problem}")),
+                .explain(|problem| format!("cron: {text:?} is not valid: {problem}")),
             RawSchedule::Daily(time) => {
                 let (hour, minute) = time.split_once(':').unwrap_or_default();
                 Self::try_from(RawSchedule::Cron(format!("{minute} {hour} * * *")))
-                    .map_err(|_| format!("daily: {time:?} is not HH:MM"))
+                    .explain(|_| format!("daily: {time:?} is not HH:MM"))
             }
             RawSchedule::AtSeconds(seconds) => {
                 if seconds.is_empty() || seconds.iter().any(|second| !(0..60).contains(second)) {
-                    return Err("at_seconds: must be one or more numbers from 0 to 59".to_owned());
+                    return fail("at_seconds: must be one or more numbers from 0 to 59");
                 }
                 Ok(Self::AtSeconds(seconds))
             }
-            RawSchedule::EverySeconds(0) => Err("every_seconds: must be at least 1".to_owned()),
+            RawSchedule::EverySeconds(0) => fail("every_seconds: must be at least 1"),
             RawSchedule::EverySeconds(seconds) => Ok(Self::EverySeconds(seconds)),
         }
     }

@@ -121,7 +121,8 @@ fn endpoint<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Endpoint, D::E
 }
 
 impl Readiness {
-    fn check(&self) -> Result<(), String> {
+    /// The error is the form that the value must have.
+    fn check(&self) -> Result<(), &'static str> {
         let (valid, expected) = match self {
             Self::Http(url) | Self::Trace(url) => (
                 url.strip_prefix("http://").is_some_and(|rest| !rest.is_empty()),
@@ -136,11 +137,7 @@ impl Readiness {
             Self::File(path) => (path.is_absolute(), "an absolute path"),
             _ => (true, ""),
         };
-        if valid {
-            Ok(())
-        } else {
-            Err(format!("must be {expected}"))
-        }
+        if valid { Ok(()) } else { Err(expected) }
     }
 }
 
@@ -318,7 +315,7 @@ impl Fields<'_> {
         let readiness: Readiness = self.one_of("readiness", keys)?;
         readiness
             .check()
-            .map_err(|error| self.error("readiness", format!("{readiness:?} {error}")))
+            .map_err(|form| self.error("readiness", format!("{readiness:?} must be {form}")))
             .ok()?;
         Some(readiness)
     }

@@ -5,6 +5,7 @@ use std::io::{self, Read as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
+use onepod_os::error::{BoxError, Explain as _, explained, fail};
 use onepod_os::process::PATH;
 
 use super::{Exec, Presence, Unit};
@@ -37,7 +38,7 @@ pub(super) fn verify(unit: &mut Unit, root: &Path, builtins: &[&str]) -> Vec<Str
         .iter()
         .map(PathBuf::from)
         .filter(|argument| argument.starts_with("/usr") && is_missing(argument))
-        .map(|argument| format!("{} does not exist", argument.display()));
+        .map(|argument| format!("{} does not exist", argument.display()).into());
     check_program(root, path, search_path)
         .err()
         .into_iter()
@@ -46,36 +47,36 @@ pub(super) fn verify(unit: &mut Unit, root: &Path, builtins: &[&str]) -> Vec<Str
         .collect()
 }
 
-fn check_program(root: &Path, path: &Path, search_path: &str) -> Result<(), String> {
+fn check_program(root: &Path, path: &Path, search_path: &str) -> Result<(), BoxError> {
     check_executable(root, path)?;
-    let line = first_line(&below(root, path)).map_err(|error| format!("{}: {error}", path.display()))?;
+    let line = first_line(&below(root, path)).explain(|error| format!("{}: {error}", path.display()))?;
     let Some(line) = line.strip_prefix("#!") else {
         return Ok(());
     };
     let mut words = line.split_ascii_whitespace();
     let interpreter = PathBuf::from(words.next().unwrap_or_default());
-    let of_script = |error: String| format!("the interpreter of {}: {error}", path.display());
-    check_executable(root, &interpreter).map_err(of_script)?;
+    let of_script = |error: &BoxError| format!("the interpreter of {}: {error}", path.display());
+    check_executable(root, &interpreter).explain(of_script)?;
     if interpreter.file_name().is_some_and(|name| name == "env") {
         let name = words.find(|word| !word.starts_with('-')).unwrap_or_default();
         let is_found = search_path
             .split(':')
             .any(|directory| check_executable(root, &Path::new(directory).join(name)).is_ok());
         if !is_found {
-            return Err(of_script(format!("{name} is not in {search_path}")));
+            return fail(format!("{name} is not in {search_path}")).explain(of_script);
         }
     }
     Ok(())
 }
 
-fn check_executable(root: &Path, path: &Path) -> Result<(), String> {
+fn check_executable(root: &Path, path: &Path) -> Result<(), BoxError> {
     match fs::metadata(below(root, path)) {
         Ok(metadata) if metadata.is_file() && metadata.permissions().mode() & 0o111 != 0 => Ok(()),
-        Ok(_) => Err(format!("{} is not executable", path.display())),
+        Ok(_) => fail(format!("{} is not executable", path.display())),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            Err(format!("{} does not exist", path.display()))
+            fail(format!("{} does not exist", path.display()))
         }
-        Err(error) => Err(format!("{}: {error}", path.display())),
+        Err(error) => Err(explained(format!("{}: {error}", path.display()), error)),
     }
 }
 

@@ -9,9 +9,11 @@ use std::time::Duration;
 
 use hyper::Method;
 use jiff::Timestamp;
-use onepod_backup::secrets::{KeptSecret, KeptSecrets};
-use onepod_backup::select::{self, Reader};
-use onepod_backup::{Restic, cloud_id, list, memory, own_key};
+use onepod_backup::installation::store;
+use onepod_backup::repository::list;
+use onepod_backup::repository::select::{self, Requester};
+use onepod_backup::restore::secrets::{KeptSecret, KeptSecrets};
+use onepod_backup::{Restic, cloud_id, own_key};
 use onepod_os::format::{bytes, span};
 use onepod_os::http;
 use onepod_os::paths::Paths;
@@ -80,7 +82,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         }
         Command::Forget { id } => {
             let backups = list::all(&restic).await?;
-            let entry = select::select(&backups, &Selection::Id(id), Reader::default())?;
+            let entry = select::select(&backups, &Selection::Id(id), Requester::default())?;
             restic.unlock().await?;
             list::forget(&restic, entry).await?;
             print(&format!("removed backup {} of {:.0}\n", entry.id, entry.time));
@@ -105,7 +107,7 @@ async fn adopt(
     settings: &Settings,
     paths: &Paths,
 ) -> Result<(), Failure> {
-    let mut own = memory::current(settings, paths).await?;
+    let mut own = store::current(settings, paths).await?;
     let cloud = own_key(settings, paths)?.map(|key| cloud_id(key.expose()));
     let of_cloud = || {
         backups
@@ -123,7 +125,7 @@ async fn adopt(
         return Err("this is a clone, which never removes the backups of its original".into());
     }
     own.adopt_until(last);
-    memory::store(&own, settings, paths).await?;
+    store::save(&own, settings, paths).await?;
     print(&format!(
         "installation {} has adopted the backups up to {}. The repository shows it after the next backup\n",
         own.id,

@@ -7,6 +7,7 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use onepod_cloud::declared::Source;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::paths::Paths;
 use onepod_render as render;
 use onepod_settings::{self as settings, Settings, reference};
@@ -45,57 +46,49 @@ pub(crate) fn run(args: &Args, paths: &Paths) -> CommandResult {
 }
 
 /// Makes the output from valid settings and services.
-type Show = fn(&Settings, &Config, &Paths) -> Result<String, String>;
+type Show = fn(&Settings, &Config, &Paths) -> Result<String, BoxError>;
 
 fn check(
     environment: impl IntoIterator<Item = (OsString, OsString)>,
     paths: &Paths,
     show: Show,
-) -> Result<String, String> {
+) -> Result<String, BoxError> {
     match services(paths) {
         Ok(config) => {
-            let settings = settings::load_with_services(environment, &config.names())
-                .map_err(|errors| errors.to_string())?;
-            Source::from(settings.cloud_files())
-                .load()
-                .map_err(|errors| errors.to_string())?;
+            let settings = settings::load_with_services(environment, &config.names())?;
+            Source::from(settings.cloud_files()).load()?;
             let config = config.with_settings(&settings);
             show(&settings, &config, paths)
         }
         Err(error) => match settings::load(environment) {
             Ok(_) => Err(error),
-            Err(errors) => Err(format!("{error}\n{errors}")),
+            Err(errors) => fail(format!("{error}\n{errors}")),
         },
     }
 }
 
-fn services(paths: &Paths) -> Result<Config, String> {
-    Config::load(
-        &paths.services(),
-        paths.root(),
-        &crate::pod::tasks::builtin_names(),
-    )
-    .map_err(|error| error.to_string())
+fn services(paths: &Paths) -> Result<Config, BoxError> {
+    let builtins = crate::pod::tasks::builtin_names();
+    Ok(Config::load(&paths.services(), paths.root(), &builtins)?)
 }
 
 /// Checks services.toml and whether the configuration files of this release have the expected keys and can be edited.
-fn image(paths: &Paths) -> Result<String, String> {
+fn image(paths: &Paths) -> Result<String, BoxError> {
     let config = services(paths)?;
-    render::check_keys(&render::release(paths), &paths.pristine_etc()).map_err(|error| error.to_string())?;
+    render::check_keys(&render::release(paths), &paths.pristine_etc())?;
     let environment = [("OPENNEBULA_HOSTNAME".into(), "localhost".into())];
-    let settings = settings::load(environment).map_err(|errors| errors.to_string())?;
-    render::preview(&settings, paths).map_err(|error| error.to_string())?;
+    let settings = settings::load(environment)?;
+    render::preview(&settings, paths)?;
     Ok(units(&config))
 }
 
 /// The changes in OpenNebula's configuration files as a unified diff, without secrets.
-fn diff(settings: &Settings, _: &Config, paths: &Paths) -> Result<String, String> {
+fn diff(settings: &Settings, _: &Config, paths: &Paths) -> Result<String, BoxError> {
     let (release, etc) = (render::release(paths), paths.pristine_etc());
-    let real = render::preview(settings, paths)
-        .map_err(|error| error.to_string())?
+    let real = render::preview(settings, paths)?
         .ok_or_else(|| format!("{} is missing: this works only in the image", etc.display()))?;
     // Hidden secrets differ from those in a mounted file, which is not changed: only files that really change are shown.
-    let masked = render::plan(&settings.masked(), &release, &etc, &etc).map_err(|error| error.to_string())?;
+    let masked = render::plan(&settings.masked(), &release, &etc, &etc)?;
     let mut text: String = real
         .warnings
         .iter()

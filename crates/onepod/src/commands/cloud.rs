@@ -4,8 +4,9 @@ use std::env;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use onepod_backup::memory;
+use onepod_backup::installation::store;
 use onepod_cloud::declared::{self, Apply, DeclaredError, Pass, Source, report};
+use onepod_os::error::BoxError;
 use onepod_os::log::visible::visible;
 use onepod_os::paths::Paths;
 use onepod_planner::{Options, Plan};
@@ -123,16 +124,16 @@ impl Target {
         if env::var_os("KUBERNETES_SERVICE_HOST").is_some() && !self.is_of_front_end() {
             declaration.check_as_helm_values()?;
         }
-        let client = self.api.log_in(paths).await.map_err(DeclaredError::Other)?;
+        let client = self.api.log_in(paths).await.map_err(other)?;
         declared::plan(&client, &declaration, options, paths).await
     }
 
     async fn apply(&self, options: Options, timeout: Duration, paths: &Paths) -> Result<Plan, DeclaredError> {
         let declaration = &self.source.load()?;
-        if memory::is_clone(paths).map_err(|error| DeclaredError::Other(error.to_string()))? {
+        if store::is_clone(paths).map_err(other)? {
             return Err(DeclaredError::Paused("this installation is a clone"));
         }
-        let client = self.api.log_in(paths).await.map_err(DeclaredError::Other)?;
+        let client = self.api.log_in(paths).await.map_err(other)?;
         let progress = &|line: &str| print(&format!("{}\n", visible(line)));
         Apply {
             declaration,
@@ -156,4 +157,8 @@ fn failure(error: DeclaredError) -> Failure {
         DeclaredError::Invalid(_) => usage(error),
         _ => error.into(),
     }
+}
+
+fn other(error: impl Into<BoxError>) -> DeclaredError {
+    DeclaredError::Other(error.into().to_string())
 }

@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use jiff::SignedDuration;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::files;
 use onepod_os::format;
 use onepod_os::process::signals::StopRequests;
@@ -95,38 +96,39 @@ fn write(search: &Search, found: &Found, args: &Args) -> Result<(String, Option<
 }
 
 /// Parses the name of a Service or a namespace.
-fn label(text: &str) -> Result<String, String> {
+fn label(text: &str) -> Result<String, &'static str> {
     if text.len() <= 63 && !text.contains('.') && kubernetes::is_object_name(text) {
         Ok(text.to_owned())
     } else {
-        let error = "must be 1 to 63 lower-case letters, digits and hyphens, and start and end with a letter or digit";
-        Err(error.to_owned())
+        Err(
+            "must be 1 to 63 lower-case letters, digits and hyphens, and start and end with a letter or digit",
+        )
     }
 }
 
 /// Checks the directory now, not after the wait.
-fn file(text: &str) -> Result<PathBuf, String> {
+fn file(text: &str) -> Result<PathBuf, BoxError> {
     let path = Path::new(text);
     let directory = match path.parent() {
         Some(directory) if directory.as_os_str().is_empty() => Path::new("."),
         Some(directory) => directory,
-        None => return Err("must be the path of a file".to_owned()),
+        None => return fail("must be the path of a file"),
     };
     match directory.metadata() {
-        Ok(_) if path.is_dir() => Err(format!("{text} is a directory: must be the path of a file")),
+        Ok(_) if path.is_dir() => fail(format!("{text} is a directory: must be the path of a file")),
         Ok(found) if found.is_dir() => Ok(path.to_owned()),
-        Ok(_) => Err(format!("{} is not a directory", directory.display())),
-        Err(error) => Err(format!(
+        Ok(_) => fail(format!("{} is not a directory", directory.display())),
+        Err(error) => fail(format!(
             "{}: {error}: mount a volume there, such as an emptyDir",
             directory.display()
         )),
     }
 }
 
-pub(super) fn duration(text: &str) -> Result<Duration, String> {
+pub(super) fn duration(text: &str) -> Result<Duration, &'static str> {
     let given = text.parse().ok();
     given
         .and_then(|given: SignedDuration| Duration::try_from(given).ok())
         .filter(|given| (Duration::from_secs(1)..=MAX_TIMEOUT).contains(given))
-        .ok_or_else(|| "must be a time from 1s to 24h, such as 90s or 2m".to_owned())
+        .ok_or("must be a time from 1s to 24h, such as 90s or 2m")
 }

@@ -4,7 +4,7 @@
 use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 
-use onepod_database::lock;
+use onepod_database::lease;
 use onepod_os::paths::Paths;
 use onepod_prepare::layout;
 use onepod_status::StatusBoard;
@@ -20,7 +20,7 @@ pub(crate) async fn run(paths: &Paths) -> CommandResult {
     let board = StatusBoard::new();
     let stage = board.stage("layout");
     // A file system without locks is accepted: nothing runs here.
-    let _lock = lock::volume::take(paths, &stage).await;
+    let _lock = lease::volume::take(paths, &stage).await;
     layout::create_on_volumes(paths, &stage)
         .await
         .map_err(|error| format!("layout: {error}"))?;

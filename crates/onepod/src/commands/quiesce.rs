@@ -11,6 +11,7 @@ use jiff::Timestamp;
 use one_xmlrpc::{Client, Credentials, Endpoint};
 use onepod_cloud::operations;
 use onepod_cloud::quiesce::{self, Until};
+use onepod_os::error::{BoxError, fail};
 use onepod_os::paths::Paths;
 use onepod_os::process::signals::StopRequests;
 use onepod_os::{format, http};
@@ -68,11 +69,10 @@ pub(crate) struct Api {
 }
 
 impl Api {
-    pub(super) async fn log_in(&self, paths: &Paths) -> Result<Client, String> {
+    pub(super) async fn log_in(&self, paths: &Paths) -> Result<Client, BoxError> {
         let given = oneadmin_password(env::vars_os()).map_err(|failure| failure.message)?;
         let given = given.map(|(password, _)| Credentials::new(ONEADMIN, password.expose()));
-        let given = given.transpose().map_err(|error| error.to_string())?;
-        auth::log_in(&self.api, given, paths).await
+        Ok(auth::log_in(&self.api, given.transpose()?, paths).await?)
     }
 }
 
@@ -121,7 +121,7 @@ async fn drain(client: &Client, until: Until, args: &Args, paths: &Paths) -> Res
     quiesce::begin(client, until).await?;
     update_status(paths).await;
     let outcome = tokio::select! {
-        () = stop.next() => Err("interrupted".to_owned()),
+        () = stop.next() => fail("interrupted"),
         outcome = wait(client, Duration::from_secs(args.timeout), args.force) => outcome,
     };
     let Err(problem) = outcome else {
@@ -130,7 +130,7 @@ async fn drain(client: &Client, until: Until, args: &Args, paths: &Paths) -> Res
     let is_own = |found| discriminant(&found) == discriminant(&until);
     Err(match quiesce::end(client, is_own).await {
         Ok(true) => format!("{problem}. OpenNebula accepts changes again"),
-        Ok(false) => problem,
+        Ok(false) => problem.to_string(),
         Err(error) => {
             format!("{problem}. OpenNebula refuses changes until {until}, or until `onepod resume`: {error}")
         }
@@ -145,11 +145,11 @@ async fn update_status(paths: &Paths) {
 }
 
 /// Waits until no driver works, and prints what it waits for.
-async fn wait(client: &Client, timeout: Duration, force: bool) -> Result<(), String> {
+async fn wait(client: &Client, timeout: Duration, force: bool) -> Result<(), BoxError> {
     let deadline = Instant::now() + timeout;
     let mut shown = Vec::new();
     loop {
-        let running = operations::all(client).await.map_err(|error| error.to_string())?;
+        let running = operations::all(client).await?;
         let running: Vec<String> = running.iter().map(ToString::to_string).collect();
         if running.is_empty() {
             return Ok(());
@@ -161,7 +161,7 @@ async fn wait(client: &Client, timeout: Duration, force: bool) -> Result<(), Str
                 running.join(", ")
             );
             if !force {
-                return Err(problem);
+                return fail(problem);
             }
             print(&format!("{problem}. Continuing because of --force\n"));
             return Ok(());

@@ -4,7 +4,7 @@ use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 
 use jiff::Timestamp;
-use onepod_backup::record::Record;
+use onepod_backup::installation::restore_marker::RestoreMarker;
 use onepod_os::paths::Paths;
 use onepod_prepare as prepare;
 use onepod_settings::Restore;
@@ -33,7 +33,7 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
     if UnixStream::connect(paths.control()).is_ok() {
         return Err("a front-end runs in this container: nothing was changed. Use maintenance mode, or ONEPOD_RESTORE_SNAPSHOT".into());
     }
-    let token = format!("{}, {}", Record::BY_HAND, Timestamp::now());
+    let token = format!("{}, {}", RestoreMarker::BY_HAND, Timestamp::now());
     let request = Restore {
         // The same selection in the settings would be another request.
         selected: token.clone(),

@@ -12,6 +12,7 @@ use std::time::Duration;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::{Api, Patch, PatchParams};
+use onepod_os::error::{BoxError, explained, fail, with_causes};
 use onepod_os::http;
 use onepod_os::process::signals::StopRequests;
 use onepod_settings::table::LISTEN_ADDRESS;
@@ -89,7 +90,7 @@ async fn follow(args: &Args, pods: &Api<Pod>, reported: &watch::Sender<Option<St
             && applied != Some(role)
             && (role != ACTIVE || !has_lost_lease(args).await)
         {
-            match apply(args, pods, role).await {
+            match apply(args, pods, role).await.map_err(|error| error.to_string()) {
                 Ok(()) => {
                     print(&format!("this front-end is {role}\n"));
                     applied = Some(role);
@@ -139,7 +140,7 @@ async fn has_other_label(pods: &Api<Pod>, name: &str, uid: &mut Option<String>, 
     *uid.get_or_insert_with(|| found.clone()) == found && pod.labels().get(LABEL).map(String::as_str) != role
 }
 
-async fn apply(args: &Args, pods: &Api<Pod>, role: &str) -> Result<(), String> {
+async fn apply(args: &Args, pods: &Api<Pod>, role: &str) -> Result<(), BoxError> {
     set(pods, &args.pod, role).await?;
     if role == ACTIVE {
         for other in args.all.iter().filter(|name| **name != args.pod) {
@@ -150,17 +151,17 @@ async fn apply(args: &Args, pods: &Api<Pod>, role: &str) -> Result<(), String> {
 }
 
 /// Labels a pod, if it exists.
-async fn set(pods: &Api<Pod>, name: &str, role: &str) -> Result<(), String> {
+async fn set(pods: &Api<Pod>, name: &str, role: &str) -> Result<(), BoxError> {
     let patch = Patch::Merge(json!({"metadata": {"labels": {LABEL: role}}}));
     let parameters = PatchParams::default();
     match timeout(REQUEST_TIMEOUT, pods.patch_metadata(name, &parameters, &patch)).await {
         Ok(Ok(_)) => Ok(()),
         Ok(Err(kube::Error::Api(status))) if status.code == 404 => Ok(()),
-        Ok(Err(error)) => Err(format!(
-            "cannot label pod {name} as {role}: {}",
-            kubernetes::chain(&error)
-        )),
-        Err(_) => Err(format!(
+        Ok(Err(error)) => {
+            let message = format!("cannot label pod {name} as {role}: {}", with_causes(&error));
+            Err(explained(message, error))
+        }
+        Err(_) => fail(format!(
             "cannot label pod {name} as {role}: the Kubernetes API does not answer"
         )),
     }

@@ -6,7 +6,7 @@
 use std::env;
 use std::process::ExitCode;
 
-use onepod_backup::secrets::{KeptSecret, KeptSecrets};
+use onepod_backup::restore::secrets::{KeptSecret, KeptSecrets};
 use onepod_os::paths::Paths;
 
 use self::in_use::Dependents;
@@ -98,7 +98,7 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
         match reconciler.reconcile(name, keys).await {
             Ok(change) => print(&format!("Secret {name}: {change}\n")),
             Err(error) => {
-                print_error(&error);
+                print_error(&error.to_string());
                 code = ExitCode::FAILURE;
             }
         }

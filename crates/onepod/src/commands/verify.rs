@@ -9,6 +9,7 @@ use futures_util::future::join_all;
 use hyper::{Method, Uri};
 use one_xmlrpc::{Client, Credentials, Endpoint};
 use onepod_cloud::declared::Source;
+use onepod_os::error::{BoxError, Explain as _};
 use onepod_settings::Secret;
 
 use self::checks::{Check, Context};
@@ -89,19 +90,19 @@ async fn adopt(owner: Option<String>) -> Result<(), RequestError> {
 }
 
 /// Parses the URL of a service, without its path.
-fn base(text: &str) -> Result<String, String> {
+fn base(text: &str) -> Result<String, &'static str> {
     let uri: Option<Uri> = text.trim().parse().ok();
     uri.filter(|uri| uri.scheme_str() == Some("http") && uri.path() == "/" && uri.query().is_none())
         .and_then(|uri| uri.into_parts().authority)
         .filter(|authority| !authority.as_str().contains('@'))
         .filter(|authority| authority.port().is_some() || authority.as_str() == authority.host())
         .map(|authority| format!("http://{authority}"))
-        .ok_or_else(|| "must be a URL of the form http://host:port".to_owned())
+        .ok_or("must be a URL of the form http://host:port")
 }
 
 /// Runs all checks concurrently. Fails at once if user name or password are not valid.
-async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, String> {
-    let credentials = Credentials::new(&args.user, password.expose()).map_err(|e| {
+async fn verify(args: Args, password: Secret, origin: String) -> Result<Report, BoxError> {
+    let credentials = Credentials::new(&args.user, password.expose()).explain(|e| {
         format!(
             "cannot log in as {} with the password from {origin}: {e}",
             args.user
@@ -142,6 +143,7 @@ async fn repeat(check: Check, target: String, context: &Context, deadline: Insta
     loop {
         let begin = Instant::now();
         let outcome = check.attempt(&target, context).await;
+        let outcome = outcome.map_err(|error| error.to_string());
         let took = begin.elapsed();
         if outcome.is_ok() || Instant::now() + interval >= deadline {
             return Row {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use hyper::header::CONTENT_TYPE;
 use hyper::{Method, Request};
+use onepod_os::error::BoxError;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
@@ -22,10 +23,11 @@ pub(crate) struct Namespace {
 impl Namespace {
     /// The namespace of this pod.
     pub(crate) async fn own() -> Result<Self, RequestError> {
-        let config = super::configuration().await.map_err(RequestError::Connection)?;
+        let unconnected = |error: BoxError| RequestError::Connection(error.to_string());
+        let config = super::configuration().await.map_err(unconnected)?;
         Ok(Self {
             name: config.default_namespace.clone(),
-            client: super::client(config).map_err(RequestError::Connection)?,
+            client: super::client(config).map_err(unconnected)?,
         })
     }
 

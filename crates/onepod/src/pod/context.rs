@@ -3,8 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use one_xmlrpc::Endpoint;
-use onepod_backup::create::Backups;
-use onepod_backup::report;
+use onepod_backup::create::{Backups, status};
 use onepod_cloud::declared;
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_cloud::hosts::sync::HostSync;
@@ -12,6 +11,7 @@ use onepod_cloud::purge::HistoryPurge;
 use onepod_cloud::recover::Interrupted;
 use onepod_cloud::settle::Settle;
 use onepod_database::proxy::{Proxy, Traffic};
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_prepare::{self as prepare, Prepared};
@@ -59,7 +59,7 @@ impl Context {
             paths, board, log, ..
         } = supervisor;
         if let Some(backup) = settings.backup() {
-            report::publish(backup, paths, board);
+            status::publish(backup, paths, board);
         }
         let interrupted = Interrupted::default();
         Some(Self {
@@ -136,7 +136,7 @@ impl Context {
         self.is_bootstrapping.load(Ordering::Relaxed)
     }
 
-    pub(super) async fn confirm_bootstrap(&self) -> Result<(), String> {
+    pub(super) async fn confirm_bootstrap(&self) -> Result<(), BoxError> {
         if self.is_bootstrapping() {
             prepare::confirm_bootstrap(&self.settings, &self.paths).await?;
             self.is_bootstrapping.store(false, Ordering::Relaxed);

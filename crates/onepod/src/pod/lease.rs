@@ -1,4 +1,5 @@
-//! What the supervisor learns about the lease of the database. The proxy holds oned by itself, on a thread that nothing blocks.
+//! Tells the supervisor of the services when the database lease is suspended or lost. Pausing oned is not
+//! done here, but by the database proxy, on a thread that nothing else can block.
 
 use std::future;
 
@@ -7,7 +8,7 @@ use onepod_supervisor::PodReadiness;
 use onepod_supervisor::handle::Handle;
 use tokio::sync::watch;
 
-/// Ends the pod when the lease is lost. Returns when there is no lease.
+/// Follows the state of the lease, and ends the pod when the lease is lost. Returns if there is no lease.
 pub(super) async fn follow(
     prepared: &Prepared,
     handle: &Handle,
@@ -24,7 +25,8 @@ pub(super) async fn follow(
                 LeaseState::Held => handle.set_fenced(false),
                 LeaseState::Fenced(reason) if prepared.proxy.is_some() => {
                     tracing::warn!("database: {reason}: writes wait until the lease is renewed");
-                    // It could not handle a stop signal.
+                    // A paused oned cannot handle SIGTERM. So when the pod begins to stop, tell the
+                    // supervisor that the lease is suspended, which makes the supervisor kill oned instead.
                     let _ = readiness.wait_for(|now| *now == PodReadiness::Stopping).await;
                     handle.set_fenced(true);
                 }

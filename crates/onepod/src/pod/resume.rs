@@ -7,6 +7,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use one_xmlrpc::{Client, Endpoint, Zone};
 use onepod_cloud::quiesce::{self, Until};
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_prepare::provisional;
 use onepod_settings::auth;
@@ -58,7 +59,7 @@ impl Resume {
     }
 
     /// The task `resume`. Without a Service, clients reach oned as soon as it answers.
-    pub(super) async fn at_start(&self) -> Result<(), String> {
+    pub(super) async fn at_start(&self) -> Result<(), BoxError> {
         if self.is_provisional() {
             if self.settings.service_address().is_some() {
                 return self.poll().await.map(drop);
@@ -69,7 +70,7 @@ impl Resume {
     }
 
     /// The timer `resume-after-deadline`. Without an answer nothing changes: oned's own probe reports that.
-    pub(super) async fn after_deadline(&self) -> Result<(), String> {
+    pub(super) async fn after_deadline(&self) -> Result<(), BoxError> {
         let is_over = |until| match until {
             Until::NextStart => false,
             Until::Time(time) => time <= Timestamp::now(),
@@ -102,7 +103,7 @@ impl Resume {
         }
     }
 
-    async fn confirm_if_due(&self, service: &str, wait: &mut Wait) -> Result<(), String> {
+    async fn confirm_if_due(&self, service: &str, wait: &mut Wait) -> Result<(), BoxError> {
         // Somebody may have enabled the zone by hand.
         if !self.poll().await?.is_enabled {
             if !wait.is_over(service).await {
@@ -116,7 +117,7 @@ impl Resume {
         self.end(|until| until == Until::Reachable).await
     }
 
-    async fn confirm(&self) -> Result<(), String> {
+    async fn confirm(&self) -> Result<(), BoxError> {
         provisional::confirm(&self.current_settings(), &self.paths).await?;
         self.is_provisional.store(false, Ordering::Relaxed);
         tracing::info!("migrate: the migration is confirmed; an older image can no longer undo it");
@@ -134,10 +135,9 @@ impl Resume {
         }
     }
 
-    async fn end(&self, is_selected: impl FnOnce(Until) -> bool) -> Result<(), String> {
+    async fn end(&self, is_selected: impl FnOnce(Until) -> bool) -> Result<(), BoxError> {
         let client = auth::log_in(&self.oned, None, &self.paths).await?;
-        let ended = quiesce::end(&client, is_selected).await;
-        if ended.map_err(|error| error.to_string())? {
+        if quiesce::end(&client, is_selected).await? {
             self.board.replace_quiesced(None);
             tracing::info!("quiesce: OpenNebula accepts changes again");
         }
@@ -145,17 +145,16 @@ impl Resume {
     }
 
     /// Reads the zone, and updates the status.
-    async fn poll(&self) -> Result<Zone, String> {
+    async fn poll(&self) -> Result<Zone, BoxError> {
         let mut session = self.session.lock().await;
         let (client, zone) = if let Some((client, id)) = session.take() {
-            let zone = client.zone(id).await;
+            let zone = client.zone(id).await?;
             (client, zone)
         } else {
             let client = auth::log_in(&self.oned, None, &self.paths).await?;
-            let zone = client.own_zone().await;
+            let zone = client.own_zone().await?;
             (client, zone)
         };
-        let zone = zone.map_err(|error| error.to_string())?;
         *session = Some((client, zone.id));
         let view = Until::of(&zone).filter(|_| !zone.is_enabled).map(Until::view);
         if self.board.replace_quiesced(view.clone()) != view

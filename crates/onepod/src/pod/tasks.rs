@@ -1,94 +1,121 @@
-//! Everything that onepod itself does beside a running OpenNebula. To add a task, add a line to [`TASKS`].
+//! Everything that onepod itself does beside a running OpenNebula. To add a task, add a line to [`register`].
 
 use std::pin::Pin;
 use std::sync::Arc;
 
+use onepod_backup::BackupError;
 use onepod_backup::create::Origin;
-use onepod_backup::memory;
+use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
 use onepod_cloud::{datastores, hosts, leader, purge, raft, recover, uploads};
 use onepod_database::proxy::Traffic;
 use onepod_database::{counters, growth, monitoring};
+use onepod_os::error::BoxError;
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
 use onepod_settings::federation;
-use onepod_supervisor::services::builtin::{
-    Builtins, Call, EXPECT_NO_STATEMENTS, Trigger, WAIT_FOR_OPERATIONS,
-};
+use onepod_supervisor::services::builtin::{Builtins, EXPECT_NO_STATEMENTS, Trigger, WAIT_FOR_OPERATIONS};
 use tokio::task::JoinSet;
 
 use super::context::Context;
 use crate::reconcile::watch::Watch;
 
-type Running = Pin<Box<dyn Future<Output = ()> + Send>>;
+/// The one function that also runs in a pod without oned.
+const ROTATE_LOGS: &str = "rotate-logs";
 
-enum Task {
-    /// Runs from the start of the services until they have stopped.
-    Background(fn(Arc<Context>) -> Running),
-    /// A function that a task or timer of services.toml calls by this name.
-    Builtin(&'static str, fn(Arc<Context>, Trigger) -> Call),
-    /// The same, also in a pod without oned.
-    Local(&'static str, fn(Paths) -> Call),
+fn register(tasks: &mut Tasks) {
+    tasks.background(|cx| Watch::new(cx.reconciler.clone()).run());
+    tasks.background(export_metrics);
+    tasks.background(async |cx| raft::watch(&cx.settings, &cx.paths, &cx.board).await);
+    tasks.background(async |cx| cx.resume.when_reachable().await);
+    tasks.background(watch_interrupted_operations);
+    tasks.background(async |cx| leader::watch(&cx.paths, &cx.oned, &cx.handle).await);
+    tasks.background(|cx| cx.declared_cloud().run());
+    tasks.background(async |cx| growth::watch(&cx.settings, &cx.paths, &cx.board).await);
+    tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
+    tasks.background(report_missing_drivers);
+    tasks.background(maintain_indexes);
+    tasks.builtin("backup", back_up);
+    tasks.builtin("backup-check", async |cx, _| cx.backups().prune_and_check().await);
+    tasks.builtin("bootstrap", async |cx, _| cx.confirm_bootstrap().await);
+    tasks.builtin("check-datastores", |cx, _| check_datastores(cx));
+    tasks.builtin("clean-uploads", async |cx, _| {
+        uploads::remove_unused(&cx.oned, &cx.paths).await
+    });
+    tasks.builtin("credentials", async |cx, _| cx.reconciler.run().await);
+    tasks.builtin("purge", |cx, _| purge(cx));
+    tasks.builtin("resume", async |cx, _| cx.resume.at_start().await);
+    tasks.builtin("resume-after-deadline", async |cx, _| {
+        cx.resume.after_deadline().await
+    });
+    tasks.builtin("sync-hosts", |cx, _| sync_hosts(cx));
+    tasks.builtin(EXPECT_NO_STATEMENTS, async |cx, _| expect_no_statements(&cx));
+    tasks.builtin(WAIT_FOR_OPERATIONS, |cx, _| wait_for_operations(cx));
 }
 
-use Task::{Background, Builtin, Local};
+/// Without a context, as in a pod without oned, only the names of the functions are collected.
+#[derive(Default)]
+struct Tasks {
+    context: Option<Arc<Context>>,
+    names: Vec<&'static str>,
+    builtins: Builtins,
+    running: JoinSet<()>,
+}
 
-#[rustfmt::skip]
-const TASKS: &[Task] = &[
-    Background(|cx| Box::pin(Watch::new(cx.reconciler.clone()).run())),
-    Background(|cx| Box::pin(export_metrics(cx))),
-    Background(|cx| Box::pin(async move { raft::watch(&cx.settings, &cx.paths, &cx.board).await })),
-    Background(|cx| Box::pin(async move { cx.resume.when_reachable().await })),
-    Background(|cx| Box::pin(async move { recover::watch(&cx.paths, &cx.oned, cx.handle.services(), &cx.board, &cx.interrupted).await })),
-    Background(|cx| Box::pin(async move { leader::watch(&cx.paths, &cx.oned, &cx.handle).await })),
-    Background(|cx| Box::pin(cx.declared_cloud().run())),
-    Background(|cx| Box::pin(async move { growth::watch(&cx.settings, &cx.paths, &cx.board).await })),
-    Background(|cx| Box::pin(async move { counters::watch(&cx.settings, &cx.paths, &cx.board).await })),
-    Background(|cx| Box::pin(report_missing_drivers(cx))),
-    Background(|cx| Box::pin(maintain_indexes(cx))),
-    Builtin("backup", |cx, trigger| Box::pin(back_up(cx, trigger))),
-    Builtin("backup-check", |cx, _| Box::pin(async move { cx.backups().check().await })),
-    Builtin("bootstrap", |cx, _| Box::pin(async move { cx.confirm_bootstrap().await })),
-    Builtin("check-datastores", |cx, _| Box::pin(check_datastores(cx))),
-    Builtin("clean-uploads", |cx, _| Box::pin(async move { uploads::clean(&cx.oned, &cx.paths).await })),
-    Builtin("credentials", |cx, _| Box::pin(async move { cx.reconciler.run().await })),
-    Builtin("purge", |cx, _| Box::pin(purge(cx))),
-    Builtin("resume", |cx, _| Box::pin(async move { cx.resume.at_start().await })),
-    Builtin("resume-after-deadline", |cx, _| Box::pin(async move { cx.resume.after_deadline().await })),
-    Local("rotate-logs", |paths| Box::pin(rotate::run(paths.log()))),
-    Builtin("sync-hosts", |cx, _| Box::pin(sync_hosts(cx))),
-    Builtin(EXPECT_NO_STATEMENTS, |cx, _| Box::pin(async move { expect_no_statements(&cx) })),
-    Builtin(WAIT_FOR_OPERATIONS, |cx, _| Box::pin(wait_for_operations(cx))),
-];
+impl Tasks {
+    /// Starts a task that runs from the start of the services until they have stopped.
+    fn background<F: Future<Output = ()> + Send + 'static>(&mut self, run: impl FnOnce(Arc<Context>) -> F) {
+        if let Some(cx) = self.context.clone() {
+            // With one type for all tasks, the program has tokio's code for a task only once.
+            let task: Pin<Box<dyn Future<Output = ()> + Send>> = Box::pin(run(cx));
+            self.running.spawn(task);
+        }
+    }
+
+    /// Adds a function that a task or timer of services.toml calls by this name.
+    fn builtin<F, E>(
+        &mut self,
+        name: &'static str,
+        call: impl Fn(Arc<Context>, Trigger) -> F + Send + Sync + 'static,
+    ) where
+        F: Future<Output = Result<(), E>> + Send + 'static,
+        E: Into<BoxError> + 'static,
+    {
+        self.names.push(name);
+        if let Some(cx) = self.context.clone() {
+            self.builtins.add(name, move |why| call(Arc::clone(&cx), why));
+        }
+    }
+}
 
 /// The names that `builtin` accepts in services.toml.
 pub(crate) fn builtin_names() -> Vec<&'static str> {
-    let name = |task: &Task| match *task {
-        Builtin(name, _) | Local(name, _) if ![EXPECT_NO_STATEMENTS, WAIT_FOR_OPERATIONS].contains(&name) => {
-            Some(name)
-        }
-        _ => None,
-    };
-    TASKS.iter().filter_map(name).collect()
+    let mut tasks = Tasks::default();
+    register(&mut tasks);
+    let mut names = tasks.names;
+    names.retain(|name| ![EXPECT_NO_STATEMENTS, WAIT_FOR_OPERATIONS].contains(name));
+    names.push(ROTATE_LOGS);
+    names.sort_unstable();
+    names
 }
 
-/// Returns the functions for the supervisor, and the background tasks, which end when they are dropped. Without oned there is no context.
-pub(super) fn start(paths: &Paths, context: Option<&Arc<Context>>) -> (Builtins, JoinSet<()>) {
-    let (mut builtins, mut running) = (Builtins::default(), JoinSet::new());
-    for task in TASKS {
-        match (task, context.cloned()) {
-            (Background(run), Some(cx)) => drop(running.spawn(run(cx))),
-            (Builtin(name, call), Some(cx)) => {
-                builtins = builtins.with(name, move |trigger| call(Arc::clone(&cx), trigger));
-            }
-            (Local(name, call), _) => {
-                let paths = paths.clone();
-                builtins = builtins.with(name, move |_| call(paths.clone()));
-            }
-            (_, None) => {}
-        }
-    }
-    (builtins, running)
+/// Returns the functions for the supervisor, and the background tasks, which end when they are dropped.
+pub(super) fn start(paths: &Paths, context: Option<Arc<Context>>) -> (Builtins, JoinSet<()>) {
+    let mut tasks = Tasks {
+        context,
+        ..Tasks::default()
+    };
+    register(&mut tasks);
+    let logs = paths.log();
+    tasks
+        .builtins
+        .add(ROTATE_LOGS, move |_| rotate::run(logs.clone()));
+    (tasks.builtins, tasks.running)
+}
+
+async fn watch_interrupted_operations(cx: Arc<Context>) {
+    let services = cx.handle.services();
+    recover::watch(&cx.paths, &cx.oned, services, &cx.board, &cx.interrupted).await;
 }
 
 async fn export_metrics(cx: Arc<Context>) {
@@ -107,28 +134,28 @@ async fn export_metrics(cx: Arc<Context>) {
     Box::pin(exporter.run()).await;
 }
 
-async fn back_up(cx: Arc<Context>, trigger: Trigger) -> Result<(), String> {
+async fn back_up(cx: Arc<Context>, trigger: Trigger) -> Result<(), BackupError> {
     let origin = match trigger {
         Trigger::Automatic => Origin::Schedule,
         Trigger::Request => Origin::Manual,
     };
-    cx.backups().create(origin).await
+    cx.backups().back_up(origin).await
 }
 
-async fn check_datastores(cx: Arc<Context>) -> Result<(), String> {
+async fn check_datastores(cx: Arc<Context>) -> Result<(), BoxError> {
     datastores::check(&cx.oned, &cx.paths, &cx.board).await;
     Ok(())
 }
 
-async fn purge(cx: Arc<Context>) -> Result<(), String> {
+async fn purge(cx: Arc<Context>) -> Result<(), BoxError> {
     // A clone is often made to look for what was purged.
-    if memory::is_clone(&cx.paths).map_err(|error| error.to_string())? {
+    if store::is_clone(&cx.paths)? {
         tracing::info!("purge: skipped, because this installation is a clone");
         return Ok(());
     }
     let purged = purge::run(&cx.settings, &cx.oned, &cx.paths, &cx.tools, &cx.history_purge).await;
     growth::measure(&cx.settings, &cx.paths, &cx.board).await;
-    purged.map_err(|error| error.to_string())
+    purged
 }
 
 async fn report_missing_drivers(cx: Arc<Context>) {
@@ -143,30 +170,26 @@ async fn maintain_indexes(cx: Arc<Context>) {
     }
 }
 
-async fn sync_hosts(cx: Arc<Context>) -> Result<(), String> {
+async fn sync_hosts(cx: Arc<Context>) -> Result<(), BoxError> {
     // The hosts keep the drivers of the release to which a rollback returns.
     if cx.resume.is_provisional() {
         return Ok(());
     }
-    cx.host_sync.run().await.map_err(|error| error.to_string())
+    cx.host_sync.run().await
 }
 
-async fn wait_for_operations(cx: Arc<Context>) -> Result<(), String> {
+async fn wait_for_operations(cx: Arc<Context>) -> Result<(), &'static str> {
     cx.history_purge.wait().await;
     let is_confirmed = cx.settle.wait().await;
-    is_confirmed
-        .then_some(())
-        .ok_or("oned does not answer".to_owned())
+    is_confirmed.then_some(()).ok_or("oned does not answer")
 }
 
-fn expect_no_statements(cx: &Context) -> Result<(), String> {
+fn expect_no_statements(cx: &Context) -> Result<(), &'static str> {
     // Otherwise oned may be waiting for another server, which has a write from it.
     let is_alone =
         || federation::is_single(&cx.paths) && matches!(federation::follows_master(&cx.paths), Ok(false));
     let is_quiet = cx.traffic.as_ref().is_some_and(Traffic::is_quiet) && is_alone();
-    is_quiet
-        .then_some(())
-        .ok_or("a statement may be in flight".to_owned())
+    is_quiet.then_some(()).ok_or("a statement may be in flight")
 }
 
 #[cfg(test)]

@@ -359,7 +359,7 @@ async fn applies_a_changed_secret_in_the_running_pod() {
         ("FIREEDGE_KEY", &"O".repeat(32)),
     ]);
     let (reconciler, mut watch) = mounted.watched_by(&front);
-    watch.look().await;
+    watch.poll().await;
     assert_eq!(
         front.oned.state().calls,
         Vec::<String>::new(),
@@ -369,13 +369,13 @@ async fn applies_a_changed_secret_in_the_running_pod() {
     mounted.put("ONEADMIN_PASSWORD", "new\n");
     mounted.put("SERVERADMIN_SECRET", "another-secret");
     mounted.put("FIREEDGE_KEY", &"N".repeat(32));
-    watch.look().await;
+    watch.poll().await;
     assert!(front.has_password("new"));
     assert!(front.oned.state().serveradmin.has_password("another-secret"));
     assert_eq!(front.text("oneflow_auth"), "serveradmin:another-secret\n");
     assert_eq!(front.text("fireedge_key"), "N".repeat(32));
     let calls = front.oned.state().calls.len();
-    watch.look().await;
+    watch.poll().await;
     assert_eq!(front.oned.state().calls.len(), calls);
     // A later run of the task uses the new values.
     reconciler.run().await.unwrap();
@@ -389,7 +389,7 @@ async fn reports_an_invalid_value_once_and_keeps_the_old_one() {
     let (reconciler, mut watch) = mounted.watched_by(&front);
     mounted.put("ONEADMIN_PASSWORD", "two words");
     for _ in 0..3 {
-        watch.look().await;
+        watch.poll().await;
     }
     let errors = errors(&reconciler);
     assert_eq!(errors.len(), 1, "{errors:?}");
@@ -400,7 +400,7 @@ async fn reports_an_invalid_value_once_and_keeps_the_old_one() {
     reconciler.run().await.unwrap();
     assert!(front.has_password("old"));
     mounted.put("ONEADMIN_PASSWORD", "good");
-    watch.look().await;
+    watch.poll().await;
     assert!(front.has_password("good"));
 }
 
@@ -411,10 +411,10 @@ async fn tries_a_new_value_again_until_oned_answers() {
     let (reconciler, mut watch) = mounted.watched_by(&front);
     front.oned.state().breaks_connections = true;
     mounted.put("ONEADMIN_PASSWORD", "new");
-    watch.look().await;
+    watch.poll().await;
     assert_eq!(errors(&reconciler).len(), 1);
     front.oned.state().breaks_connections = false;
-    watch.look().await;
+    watch.poll().await;
     assert!(front.has_password("new"));
 }
 
@@ -426,8 +426,8 @@ async fn never_replaces_one_key_by_a_mounted_one() {
     let mounted = Mounted::new(&[("ONE_KEY", &kept)]);
     let (reconciler, mut watch) = mounted.watched_by(&front);
     mounted.put("ONE_KEY", &other);
-    watch.look().await;
-    watch.look().await;
+    watch.poll().await;
+    watch.poll().await;
     let errors = errors(&reconciler);
     assert!(
         errors.len() == 1 && errors[0].contains("ONE_KEY") && !errors[0].contains("0f0f"),
@@ -450,8 +450,8 @@ async fn uses_a_new_database_password_only_when_it_works() {
     ]);
     let mut watch = Watch::new(reconciler.clone());
     mounted.put("DB_PASSWORD", "after");
-    watch.look().await;
-    watch.look().await;
+    watch.poll().await;
+    watch.poll().await;
     let errors = errors(&reconciler);
     assert!(
         errors.len() == 1

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::wakeups;
 use onepod_prepare::{credentials, database, ssh};
 use onepod_render as render;
@@ -108,19 +109,19 @@ impl Watch {
         loop {
             // Together with the probes: one wake-up for all.
             sleep_until(wakeups::next(INTERVAL)).await;
-            self.look().await;
+            self.poll().await;
         }
     }
 
     /// Reads the files once, and applies what has changed.
-    pub(crate) async fn look(&mut self) {
+    pub(crate) async fn poll(&mut self) {
         let before = self.reconciler.settings().clone();
         let fresh = match before.reload() {
             Ok(fresh) => fresh,
             Err(errors) => {
                 let text =
                     format!("the mounted values are ignored, the previous ones stay in force: {errors}");
-                self.report(None, Err(text));
+                self.report(None, Err(explained(text, errors)));
                 return;
             }
         };
@@ -150,8 +151,8 @@ impl Watch {
     }
 
     /// Reports an error unless it is the one that was reported last. Returns whether there was none.
-    fn report(&mut self, group: Option<Group>, result: Result<(), String>) -> bool {
-        let Err(text) = result else {
+    fn report(&mut self, group: Option<Group>, result: Result<(), BoxError>) -> bool {
+        let Err(text) = result.map_err(|error| error.to_string()) else {
             self.reported.remove(&group);
             return true;
         };
@@ -163,7 +164,7 @@ impl Watch {
         false
     }
 
-    fn apply_fireedge_key(&self, fresh: &Settings) -> Result<(), String> {
+    fn apply_fireedge_key(&self, fresh: &Settings) -> Result<(), BoxError> {
         if fresh.fireedge_key().is_none() {
             return Ok(());
         }
@@ -174,19 +175,18 @@ impl Watch {
         for note in board.stages().into_iter().flat_map(|stage| stage.notes) {
             self.reconciler.shared.board.error(SOURCE, &note);
         }
-        result.map_err(|error| error.to_string())?;
+        result?;
         tracing::info!("{SOURCE}: FIREEDGE_KEY has changed: restarting fireedge");
         self.reconciler.restart(["fireedge"]);
         Ok(())
     }
 
-    fn apply_ssh(&self, fresh: &Settings) -> Result<(), String> {
+    fn apply_ssh(&self, fresh: &Settings) -> Result<(), BoxError> {
         let paths = &self.reconciler.shared.paths;
         let new_key = ssh::prepare(fresh, paths, &|note| {
             tracing::warn!("{SOURCE}: {note}");
             self.reconciler.shared.board.error(SOURCE, note);
-        })
-        .map_err(|error| error.to_string())?;
+        })?;
         tracing::info!(
             "{SOURCE}: SSH_PRIVATE_KEY or SSH_KNOWN_HOSTS has changed: updated the files in {}",
             paths.ssh_dir().display()
@@ -199,11 +199,11 @@ impl Watch {
     }
 
     /// The key of a database in use is never replaced.
-    fn check_one_key(&self, fresh: &Settings) -> Result<(), String> {
+    fn check_one_key(&self, fresh: &Settings) -> Result<(), BoxError> {
         let path = self.reconciler.shared.paths.one_key();
-        let kept = auth::one_key(&path).map_err(|error| error.to_string())?;
+        let kept = auth::one_key(&path)?;
         match (kept, fresh.one_key()) {
-            (Some(kept), Some(given)) if kept != *given => Err(format!(
+            (Some(kept), Some(given)) if kept != *given => fail(format!(
                 "{} has changed and is ignored: {} encrypts attributes in the database, and no other key can read them. Set \
                  ONE_KEY back to the kept key",
                 fresh.origin("ONE_KEY"),
@@ -213,15 +213,15 @@ impl Watch {
         }
     }
 
-    async fn apply_database_password(&self, fresh: &Settings) -> Result<(), String> {
+    async fn apply_database_password(&self, fresh: &Settings) -> Result<(), BoxError> {
         if let Err(cause) = database::check_login(fresh).await {
-            return Err(format!(
+            return fail(format!(
                 "{} has changed and is not used yet: {cause}. oned still uses the previous one; change it on the database \
                  server too",
                 fresh.origin("DB_PASSWORD")
             ));
         }
-        render::render(fresh, &self.reconciler.shared.paths).map_err(|error| error.to_string())?;
+        render::render(fresh, &self.reconciler.shared.paths)?;
         *self.reconciler.settings() = fresh.clone();
         tracing::info!("{SOURCE}: DB_PASSWORD has changed and works: restarting oned");
         self.reconciler.restart(["oned"]);
@@ -229,27 +229,23 @@ impl Watch {
     }
 
     /// The driver reads its file at each login.
-    fn apply_external_auth(&self, fresh: &Settings) -> Result<(), String> {
-        render::render(fresh, &self.reconciler.shared.paths).map_err(|error| error.to_string())?;
+    fn apply_external_auth(&self, fresh: &Settings) -> Result<(), BoxError> {
+        render::render(fresh, &self.reconciler.shared.paths)?;
         tracing::info!("{SOURCE}: a password for LDAP has changed: updated ldap_auth.conf");
         Ok(())
     }
 
     /// Programs read the file when they start, drivers at each use.
-    fn apply_trust(&self, fresh: &Settings) -> Result<(), String> {
-        trust::write(fresh, &self.reconciler.shared.paths).map_err(|error| error.to_string())?;
+    fn apply_trust(&self, fresh: &Settings) -> Result<(), BoxError> {
+        trust::write(fresh, &self.reconciler.shared.paths)?;
         tracing::info!(
             "{SOURCE}: the certificates in ONEPOD_EXTRA_CAS have changed: programs that start now trust them"
         );
         Ok(())
     }
 
-    async fn apply_logins(&self) -> Result<(), String> {
-        let outcome = self
-            .reconciler
-            .reconcile()
-            .await
-            .map_err(|error| error.to_string())?;
+    async fn apply_logins(&self) -> Result<(), BoxError> {
+        let outcome = self.reconciler.reconcile().await?;
         self.reconciler.restart(outcome.restart);
         Ok(())
     }

@@ -61,11 +61,11 @@ pub(super) async fn run(
     front_end: &FrontEnd,
     paths: &Paths,
     tools: &Tools,
-) -> Result<Facts, String> {
+) -> io::Result<Facts> {
     let message = monitor_log::unique_message();
     let start = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let output = ssh(target, &script(target, front_end, &message), paths, tools).await;
-    let mut facts = Facts::parse(&output.map_err(|error| error.to_string())?);
+    let output = ssh(target, &script(target, front_end, &message), paths, tools).await?;
+    let mut facts = Facts::parse(&output);
     if let Ok(Ok(end)) = facts.get("logged-in").map(str::parse::<f64>) {
         let seconds = end - start.as_secs_f64();
         facts

@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use mysql_async::prelude::Queryable as _;
-use onepod_backup::BackupError;
 use onepod_database::mysql;
+use onepod_os::error::BoxError;
 use onepod_settings::MySql;
 
 /// MariaDB 10.10 and newer list some collations without their character set in the first table, and have the full name in the second.
@@ -22,7 +22,7 @@ const UNKNOWN_COLUMN: u16 = 1054;
 pub(super) struct Replacements(BTreeMap<String, String>);
 
 impl Replacements {
-    pub(super) async fn find(collations: &BTreeSet<String>, server: &MySql) -> Result<Self, BackupError> {
+    pub(super) async fn find(collations: &BTreeSet<String>, server: &MySql) -> Result<Self, BoxError> {
         let known = mysql::with_connection(server, async |connection| {
             let mut known = BTreeSet::new();
             for list in LISTS {
@@ -33,9 +33,7 @@ impl Replacements {
             }
             Ok(known)
         });
-        let known = known
-            .await
-            .map_err(|error| BackupError::new(error.describe(server)))?;
+        let known = known.await.map_err(|error| error.with_server(server))?;
         let replacements = Self::among(collations, &known);
         for (old, new) in &replacements.0 {
             tracing::info!("import: the server has no collation {old}, so the tables get {new}");

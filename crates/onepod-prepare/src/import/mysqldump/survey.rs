@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufRead;
+use std::sync::LazyLock;
 
 use onepod_database::tables::is_onepods;
 use onepod_os::format;
@@ -12,43 +13,8 @@ use super::tokens::{Token, Tokens};
 use crate::import::feed::CopyError;
 
 /// Tables of every release since 5.12 (`src/sql/OneDB.cc`, `src/nebula/SystemDB.cc`). oned does not create a missing one again.
-const REQUIRED_TABLES: [&str; 35] = [
-    "acl",
-    "cluster_datastore_relation",
-    "cluster_network_relation",
-    "cluster_pool",
-    "cluster_vnc_bitmap",
-    "datastore_pool",
-    "db_versioning",
-    "document_pool",
-    "group_pool",
-    "group_quotas",
-    "history",
-    "hook_log",
-    "hook_pool",
-    "host_monitoring",
-    "host_pool",
-    "image_pool",
-    "local_db_versioning",
-    "logdb",
-    "marketplace_pool",
-    "marketplaceapp_pool",
-    "network_pool",
-    "pool_control",
-    "secgroup_pool",
-    "system_attributes",
-    "template_pool",
-    "user_pool",
-    "user_quotas",
-    "vdc_pool",
-    "vm_monitoring",
-    "vm_pool",
-    "vm_showback",
-    "vmgroup_pool",
-    "vn_template_pool",
-    "vrouter_pool",
-    "zone_pool",
-];
+static REQUIRED_TABLES: LazyLock<Vec<&str>> =
+    LazyLock::new(|| include_str!("required_tables.txt").lines().collect());
 
 /// A database with this many of them is OpenNebula's: other programs have an `acl` or a `history` too.
 const MIN_KNOWN_TABLES: usize = 5;
@@ -112,7 +78,7 @@ pub(in crate::import) fn survey(input: impl BufRead) -> Result<Selection, CopyEr
         Ok(())
     })?;
     databases.retain(|_, database| database.tables().next().is_some());
-    let name = choose(&databases).map_err(CopyError::Source)?;
+    let name = choose(&databases)?;
     let database = databases.remove(&name).unwrap_or_default();
     database.validate(ending)?;
     let mut warnings = database.warnings(ending);
@@ -138,7 +104,7 @@ pub(in crate::import) fn survey(input: impl BufRead) -> Result<Selection, CopyEr
 }
 
 /// The name of the only database that is OpenNebula's.
-fn choose(databases: &BTreeMap<String, Database>) -> Result<String, String> {
+fn choose(databases: &BTreeMap<String, Database>) -> Result<String, CopyError> {
     let is_known = |table: &&String| REQUIRED_TABLES.contains(&table.as_str());
     let known = |database: &Database| database.tables().filter(is_known).count();
     let candidates = databases
@@ -146,21 +112,21 @@ fn choose(databases: &BTreeMap<String, Database>) -> Result<String, String> {
         .filter(|(_, database)| known(database) >= MIN_KNOWN_TABLES);
     let candidates: Vec<&String> = candidates.map(|(name, _)| name).collect();
     let tables: Vec<&String> = databases.values().flat_map(Database::tables).collect();
-    match (&candidates[..], databases.first_key_value()) {
-        ([name], _) => Ok((*name).clone()),
-        ([], None) => Err("the dump has no tables: check the name of the database (DB_NAME in oned.conf), and dump it again".to_owned()),
+    Err(CopyError::Source(match (&candidates[..], databases.first_key_value()) {
+        ([name], _) => return Ok((*name).clone()),
+        ([], None) => "the dump has no tables: check the name of the database (DB_NAME in oned.conf), and dump it again".to_owned(),
         // A few of its tables.
-        ([], Some((name, _))) if databases.len() == 1 && tables.iter().all(is_known) => Ok(name.clone()),
-        ([], Some(_)) => Err(format!(
+        ([], Some((name, _))) if databases.len() == 1 && tables.iter().all(is_known) => return Ok(name.clone()),
+        ([], Some(_)) => format!(
             "the dump is not of OpenNebula: its tables are {}. Dump the database that DB_NAME in oned.conf names",
             format::list(&tables)
-        )),
-        _ => Err(format!(
+        ),
+        _ => format!(
             "the dump has several databases of OpenNebula: {}. Dump only the one to import, with `onedb backup` or `mysqldump NAME`; \
              DB_NAME in oned.conf names it",
             format::list(&candidates)
-        )),
-    }
+        ),
+    }))
 }
 
 impl Database {
@@ -233,7 +199,8 @@ impl Database {
             )));
         }
         let missing: Vec<&str> = REQUIRED_TABLES
-            .into_iter()
+            .iter()
+            .copied()
             .filter(|table| !self.created.contains_key(*table))
             .collect();
         let mut tables = self.created.iter();

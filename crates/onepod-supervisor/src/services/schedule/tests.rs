@@ -26,7 +26,7 @@ fn daily(time: &str) -> Schedule {
     cron(&format!("{minute} {hour} * * *")).unwrap()
 }
 
-fn cron(text: &str) -> Result<Schedule, String> {
+fn cron(text: &str) -> Result<Schedule, BoxError> {
     RawSchedule::Cron(text.to_owned()).try_into()
 }
 
@@ -192,6 +192,6 @@ fn daily_is_a_cron_schedule() {
     let daily = |time: &str| {
         Schedule::try_from(RawSchedule::Daily(time.to_owned())).map(|schedule| schedule.describe())
     };
-    assert_eq!(daily("03:30").as_deref(), Ok("30 03 * * *"));
+    assert_eq!(daily("03:30").unwrap(), "30 03 * * *");
     assert!(daily("24:00").is_err() && daily("3").is_err());
 }

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_render as render;
 use onepod_settings::ssh_key::KEY_FILES;
@@ -10,8 +11,8 @@ use onepod_settings::{self as settings, redaction};
 use onepod_settings::{Database, Origin, Settings};
 use onepod_supervisor::services::Config;
 
-pub(super) fn plan(settings: &Settings, config: &Config, paths: &Paths) -> Result<String, String> {
-    let rendered = render::preview(settings, paths).map_err(|error| error.to_string())?;
+pub(super) fn plan(settings: &Settings, config: &Config, paths: &Paths) -> Result<String, BoxError> {
+    let rendered = render::preview(settings, paths)?;
     let mut rows = vec![["SETTING".to_owned(), "VALUE".to_owned(), "FROM".to_owned()]];
     rows.extend(
         settings

@@ -29,7 +29,8 @@ fn check_in(root: &(TempDir, Paths), pairs: &[(&str, &str)]) -> Result<String, S
 fn show_in(root: &(TempDir, Paths), show: Show, pairs: &[(&str, &str)]) -> Result<String, String> {
     let environment = pairs.iter().map(|(name, value)| (name.into(), value.into()));
     let strip = |text: String| text.replace(root.0.path().to_str().unwrap(), "");
-    check(environment, &root.1, show).map(strip).map_err(strip)
+    let shown = check(environment, &root.1, show);
+    shown.map(strip).map_err(|error| strip(error.to_string()))
 }
 
 #[test]
@@ -96,7 +97,7 @@ fn refuses_a_program_that_cannot_be_started() {
     let program = root.0.path().join("usr/bin/oned");
     assert!(services(&root.1).is_ok());
     fs::write(&program, "#!/no/such/interpreter\n").unwrap();
-    let text = services(&root.1).unwrap_err();
+    let text = services(&root.1).unwrap_err().to_string();
     for part in ["services.toml", "oned", "/no/such/interpreter"] {
         assert!(text.contains(part), "{part} is not in\n{text}");
     }
@@ -203,7 +204,7 @@ fn the_image_needs_the_keys_that_onepod_depends_on() {
         fs::read_to_string(&oned).unwrap().replace("SERVER_ID", "MEMBER"),
     )
     .unwrap();
-    let error = super::image(&root.1).unwrap_err();
+    let error = super::image(&root.1).unwrap_err().to_string();
     assert!(
         error.contains("guards: FEDERATION/SERVER_ID in oned.conf."),
         "{error}"

@@ -11,10 +11,11 @@ use futures_util::StreamExt as _;
 use k8s_openapi::api::core::v1::Service;
 use kube::api::{Api, WatchEvent, WatchParams};
 use kube::{Config, ResourceExt as _};
+use onepod_os::error::with_causes;
 use tokio::time::{sleep, timeout};
 
 use crate::commands::{Failure, usage};
-use crate::kubernetes::{self, REQUEST_TIMEOUT, Target, chain, is_outage, refusal};
+use crate::kubernetes::{self, REQUEST_TIMEOUT, Target, is_outage, refusal};
 
 /// The API server ends a watch after this time, which also bounds the wait on a dead connection.
 const WATCH_TIMEOUT: Duration = Duration::from_secs(30);
@@ -209,7 +210,10 @@ impl Search {
                 let refusal = refusal(verb, &self.target, status.code, &status.message);
                 Interruption::Final(refusal.into())
             }
-            error => Interruption::Outage(format!("no response from the Kubernetes API: {}", chain(&error))),
+            error => Interruption::Outage(format!(
+                "no response from the Kubernetes API: {}",
+                with_causes(&error)
+            )),
         }
     }
 }

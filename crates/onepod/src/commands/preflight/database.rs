@@ -4,7 +4,7 @@ use std::fs;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use onepod_backup::memory;
+use onepod_backup::installation::store;
 use onepod_database::mysql::{self, MySqlError};
 use onepod_prepare::inspection::{self, Inspection};
 use onepod_settings::{Database, MySql};
@@ -60,7 +60,7 @@ impl Preflight<'_> {
             ));
         }
         if let Some(request) = self.settings.restore() {
-            let stored = memory::in_database(&self.settings).await.ok().flatten();
+            let stored = store::in_database(&self.settings).await.ok().flatten();
             // A new server may have another volume, with an empty database.
             let in_use = (!found.is_empty && !is_replaced).then(|| server.name());
             // Without a record, as in a database of 53ab896, a request that was left in cannot be told from a new one.

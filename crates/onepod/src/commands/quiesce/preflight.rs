@@ -7,6 +7,7 @@ use std::time::Duration;
 use one_xmlrpc::Client;
 use onepod_cloud::quiesce::{self, Until};
 use onepod_database::schema::{Schema, Version};
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_prepare::provisional::{self, Prospect};
 use onepod_settings::{self as settings, Settings};
@@ -31,7 +32,8 @@ pub(super) async fn check(api: &Api, paths: &Paths) -> Result<Option<Client>, Fa
         if let Ok(client) = api.log_in(paths).await {
             return with_api(client, &needed, paths).await;
         }
-        let prospect = async { provisional::prospect(&needed, &database_settings()?, paths).await };
+        let prospect =
+            async { Ok::<_, BoxError>(provisional::prospect(&needed, &database_settings()?, paths).await?) };
         let finding = match prospect.await {
             Ok(Prospect::Newer(found)) => return Err(downgrade(&found, &needed, paths).into()),
             Ok(Prospect::Undo(found)) => {
@@ -83,12 +85,12 @@ async fn with_api(client: Client, needed: &Schema, paths: &Paths) -> Result<Opti
     Ok(None)
 }
 
-fn database_settings() -> Result<Settings, String> {
+fn database_settings() -> Result<Settings, BoxError> {
     let given = env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("DB_"));
     let mut given = given.peekable();
     given.peek().ok_or("DB_HOST is not set")?;
-    settings::load(given.chain([("OPENNEBULA_HOSTNAME".into(), "localhost".into())]))
-        .map_err(|errors| errors.to_string())
+    let hostname = ("OPENNEBULA_HOSTNAME".into(), "localhost".into());
+    Ok(settings::load(given.chain([hostname]))?)
 }
 
 /// Why this image cannot replace OpenNebula of a newer line, and the ways on.

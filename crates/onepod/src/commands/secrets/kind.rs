@@ -1,6 +1,7 @@
 //! Generates values for Secret keys. Each kind has the format that its consumer needs; length and alphabet are not configurable.
 
-use onepod_backup::secrets::KeptSecret;
+use onepod_backup::restore::secrets::KeptSecret;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 use onepod_settings::{Secret, SshKey};
 use rand::distr::{Alphanumeric, SampleString as _};
@@ -33,35 +34,26 @@ pub(super) enum Kind {
 
 impl Kind {
     /// A new value, except for a certificate, which [`certificate`] makes.
-    pub(super) fn generate(self) -> Result<Secret, String> {
+    pub(super) fn generate(self) -> Result<Secret, BoxError> {
         match self {
-            Self::TlsKey => KeyPair::generate()
-                .map(|key| Secret::new(key.serialize_pem()))
-                .map_err(|error| error.to_string()),
-            Self::TlsCertificate => Err("a certificate needs a key of the kind tls-key".to_owned()),
+            Self::TlsKey => Ok(Secret::new(KeyPair::generate()?.serialize_pem())),
+            Self::TlsCertificate => fail("a certificate needs a key of the kind tls-key"),
             Self::Password | Self::Alphanumeric32 => {
                 Ok(Secret::new(Alphanumeric.sample_string(&mut rand::rng(), 32)))
             }
             Self::Hex64 => Ok(Secret::new(format::hexadecimal(&rand::random::<[u8; 32]>()))),
-            Self::Ed25519 => SshKey::generate()
-                .map(|key| key.pem().clone())
-                .map_err(|e| e.to_string()),
+            Self::Ed25519 => Ok(SshKey::generate()?.pem().clone()),
         }
     }
 }
 
 /// A certificate that the key has signed itself. Clients trust exactly this one, so an end would only cause an outage: it is valid
 /// until 4096, `rcgen`'s default.
-pub(super) fn certificate(host: &str, key: &str) -> Result<Secret, String> {
-    let make = || {
-        let mut params = CertificateParams::new([host.to_owned()])?;
-        params.distinguished_name.push(DnType::CommonName, host);
-        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
-        params.self_signed(&KeyPair::from_pem(key)?)
-    };
-    make()
-        .map(|certificate| Secret::new(certificate.pem()))
-        .map_err(|error: rcgen::Error| error.to_string())
+pub(super) fn certificate(host: &str, key: &str) -> Result<Secret, BoxError> {
+    let mut params = CertificateParams::new([host.to_owned()])?;
+    params.distinguished_name.push(DnType::CommonName, host);
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+    Ok(Secret::new(params.self_signed(&KeyPair::from_pem(key)?)?.pem()))
 }
 
 #[cfg(test)]

@@ -12,7 +12,8 @@ use k8s_openapi::api::core::v1::Secret as Object;
 use kube::api::{GetParams, Patch, PatchParams, PostParams};
 use kube::core::Resource as _;
 use kube::{Config, ResourceExt as _};
-use onepod_backup::secrets::KeptSecrets;
+use onepod_backup::restore::secrets::KeptSecrets;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::files;
 use onepod_settings::Secret;
 use serde_json::json;
@@ -71,7 +72,7 @@ impl Reconciler {
         config: Config,
         namespace: Option<String>,
         labels: BTreeMap<String, String>,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, BoxError> {
         let namespace = namespace.unwrap_or_else(|| config.default_namespace.clone());
         Ok(Self {
             client: kubernetes::client(config)?,
@@ -90,7 +91,7 @@ impl Reconciler {
         &self,
         name: &str,
         keys: &BTreeMap<String, Source>,
-    ) -> Result<String, String> {
+    ) -> Result<String, BoxError> {
         self.retry(name, async |target| self.attempt(target, keys).await)
             .await
     }
@@ -120,7 +121,7 @@ impl Reconciler {
     }
 
     /// The value of a key, if it exists.
-    pub(super) async fn read(&self, name: &str, key: &str) -> Result<Option<Secret>, String> {
+    pub(super) async fn read(&self, name: &str, key: &str) -> Result<Option<Secret>, BoxError> {
         self.retry(name, async |target| {
             let request = self.requests.get(name, &GetParams::default());
             let data = match self.send("get", target, request).await {
@@ -137,7 +138,7 @@ impl Reconciler {
         &self,
         name: &str,
         attempt: impl AsyncFn(&Target) -> Result<T, AttemptError>,
-    ) -> Result<T, String> {
+    ) -> Result<T, BoxError> {
         let target = Target {
             kind: "Secret",
             resource: "secrets",
@@ -150,16 +151,16 @@ impl Reconciler {
         loop {
             match attempt(&target).await {
                 Ok(change) => return Ok(change),
-                Err(AttemptError::Final(error)) => return Err(error),
+                Err(AttemptError::Final(error)) => return fail(error),
                 // Not found means: deleted right after another client created it.
                 Err(AttemptError::Conflict | AttemptError::NotFound) if races < MAX_CONFLICTS => races += 1,
                 Err(AttemptError::Conflict | AttemptError::NotFound) => {
-                    return Err(format!(
+                    return fail(format!(
                         "{target} was changed by another client {} times in a row: run the command again",
                         MAX_CONFLICTS + 1
                     ));
                 }
-                Err(AttemptError::Outage(error)) if outages == MAX_OUTAGE_RETRIES => return Err(error),
+                Err(AttemptError::Outage(error)) if outages == MAX_OUTAGE_RETRIES => return fail(error),
                 Err(AttemptError::Outage(_)) => {
                     outages += 1;
                     tokio::time::sleep(pause).await;
@@ -283,7 +284,7 @@ impl Reconciler {
         let is_certificate = |source: &Source| source.kind == Kind::TlsCertificate;
         for (key, source) in missing.iter().filter(|(_, source)| !is_certificate(source)) {
             let value = match (&self.backup, source.kept) {
-                (Some(backup), Some(kept)) => backup.read(kept).await.map_err(|error| error.to_string()),
+                (Some(backup), Some(kept)) => backup.read(kept).await.map_err(BoxError::from),
                 _ => source.kind.generate(),
             };
             let value = value.map_err(|reason| failed(key, reason))?;

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use clap::ValueEnum as _;
-use onepod_backup::secrets::KeptSecret;
+use onepod_backup::restore::secrets::KeptSecret;
+use onepod_os::error::{BoxError, fail};
 
 use super::kind::{Kind, Source};
 use crate::kubernetes::is_object_name;
@@ -12,15 +13,15 @@ use crate::kubernetes::is_object_name;
 pub(super) type KeyRequest = (String, String, Source);
 
 /// Parses `SECRET/KEY=KIND` or `SECRET/KEY=KIND:KEPT`.
-pub(super) fn key(text: &str) -> Result<KeyRequest, String> {
+pub(super) fn key(text: &str) -> Result<KeyRequest, BoxError> {
     let form = "must be SECRET/KEY=KIND";
     let (secret, rest) = text.split_once('/').ok_or(form)?;
     let (key, kind) = rest.split_once('=').ok_or(form)?;
     if !is_object_name(secret) {
-        return Err(format!("{secret:?} is not a valid Secret name"));
+        return fail(format!("{secret:?} is not a valid Secret name"));
     }
     if !is_data_key(key) {
-        return Err(format!("{key:?} is not a valid key of a Secret"));
+        return fail(format!("{key:?} is not a valid key of a Secret"));
     }
     let (kind, kept) = match kind.split_once(':') {
         Some((kind, kept)) => (kind, Some(kept)),
@@ -38,10 +39,10 @@ pub(super) fn key(text: &str) -> Result<KeyRequest, String> {
 }
 
 /// Parses `NAME=VALUE`; the API server validates both.
-pub(super) fn label(text: &str) -> Result<(String, String), String> {
+pub(super) fn label(text: &str) -> Result<(String, String), &'static str> {
     match text.split_once('=') {
         Some((name, value)) if !name.is_empty() => Ok((name.to_owned(), value.to_owned())),
-        _ => Err("must be NAME=VALUE".to_owned()),
+        _ => Err("must be NAME=VALUE"),
     }
 }
 
@@ -54,13 +55,13 @@ pub(super) struct Plan {
 
 impl Plan {
     /// Groups the requests by Secret. Repetitions are fine; two kinds for one key, or two values for one label, are an error.
-    pub(super) fn new(keys: Vec<KeyRequest>, labels: Vec<(String, String)>) -> Result<Self, String> {
+    pub(super) fn new(keys: Vec<KeyRequest>, labels: Vec<(String, String)>) -> Result<Self, BoxError> {
         let mut plan = Self::default();
         for (secret, key, source) in keys {
             let secrets = plan.secrets.entry(secret.clone()).or_default();
             let before = secrets.insert(key.clone(), source);
             if before.is_some_and(|other| other != source) {
-                return Err(format!(
+                return fail(format!(
                     "--key {secret}/{key} is given twice with different kinds"
                 ));
             }
@@ -68,7 +69,7 @@ impl Plan {
         for (name, value) in labels {
             let before = plan.labels.insert(name.clone(), value.clone());
             if before.is_some_and(|other| other != value) {
-                return Err(format!("--label {name} is given twice with different values"));
+                return fail(format!("--label {name} is given twice with different values"));
             }
         }
         Ok(plan)
@@ -96,7 +97,7 @@ mod tests {
                 kept,
             };
             let request = ("opennebula".to_owned(), "one-key".to_owned(), source);
-            assert_eq!(key(&format!("opennebula/one-key={text}")), Ok(request));
+            assert_eq!(key(&format!("opennebula/one-key={text}")).unwrap(), request);
         }
         for (text, reason) in [
             ("opennebula", "SECRET/KEY=KIND"),
@@ -109,7 +110,7 @@ mod tests {
             ("open/key=rsa", "\"rsa\" is not a valid kind"),
             ("open/key=hex64:key", "after the colon"),
         ] {
-            let error = key(text).unwrap_err();
+            let error = key(text).unwrap_err().to_string();
             assert!(error.contains(reason), "{text}: {error}");
         }
         assert!(label("=v").is_err() && label("k").is_err() && label("k=").is_ok());
@@ -123,9 +124,11 @@ mod tests {
         };
         let valid = plan(&["a/x=hex64", "b/y=password", "a/x=hex64", "a/z=ed25519"], &[]).unwrap();
         assert_eq!((valid.secrets.len(), valid.secrets["a"].len()), (2, 2));
-        let error = plan(&["a/x=hex64", "a/x=password"], &[]).unwrap_err();
+        let error = plan(&["a/x=hex64", "a/x=password"], &[]).unwrap_err().to_string();
         assert!(error.contains("a/x is given twice"), "{error}");
-        let error = plan(&["a/x=hex64"], &["k=1", "k=1", "k=2"]).unwrap_err();
+        let error = plan(&["a/x=hex64"], &["k=1", "k=1", "k=2"])
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("--label k is given twice"), "{error}");
     }
 }

@@ -39,7 +39,7 @@ async fn lines_from(url: &str, keys: &[&str], timeout: Duration) -> Vec<String> 
     let mut lines = Vec::new();
     for (name, keys) in &plan.secrets {
         let change = reconciler.reconcile(name, keys).await;
-        lines.push(change.map_or_else(|error| error, |change| format!("{name}: {change}")));
+        lines.push(change.map_or_else(|error| error.to_string(), |change| format!("{name}: {change}")));
     }
     lines
 }

@@ -4,6 +4,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
 
@@ -13,7 +14,7 @@ use crate::commands::probe::{self, Check};
 const START_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The credentials. `docker run --detach` returns before they exist, so this waits for a pod that is starting.
-pub(super) async fn after_first_start(paths: &Paths, listen: SocketAddr) -> Result<String, String> {
+pub(super) async fn after_first_start(paths: &Paths, listen: SocketAddr) -> Result<String, BoxError> {
     if auth::candidates(&paths.one_auth()).is_ok_and(|logins| logins.is_empty()) {
         // If the start does not complete, `shown` says that there is no password yet.
         let _ = probe::wait(Check::Startup, listen, START_TIMEOUT).await;
@@ -21,12 +22,12 @@ pub(super) async fn after_first_start(paths: &Paths, listen: SocketAddr) -> Resu
     shown(paths)
 }
 
-fn shown(paths: &Paths) -> Result<String, String> {
+fn shown(paths: &Paths) -> Result<String, BoxError> {
     let path = paths.one_auth();
     let logins = auth::candidates(&path)
-        .map_err(|error| format!("{error}; run this as the pod's user, oneadmin (uid 9869)"))?;
+        .explain(|error| format!("{error}; run this as the pod's user, oneadmin (uid 9869)"))?;
     if logins.is_empty() {
-        return Err(format!(
+        return fail(format!(
             "{} does not contain name:password yet: it is written before oned starts; `onepod status` shows the progress of the \
              start",
             path.display()
@@ -53,7 +54,7 @@ mod tests {
     fn prints_the_current_and_a_pending_password() {
         let dir = TempDir::new().unwrap();
         let paths = Paths::new(dir.path());
-        let error = shown(&paths).unwrap_err();
+        let error = shown(&paths).unwrap_err().to_string();
         assert!(
             error.contains("one_auth") && error.contains("onepod status"),
             "{error}"

@@ -9,6 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use one_xmlrpc::{Client, Error, Object, Pool, UserRef};
 use onepod_cloud::declared::{self, Source, report};
 use onepod_database::zone;
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::format;
 use onepod_os::http::{self, Ask};
 use onepod_os::paths::Paths;
@@ -70,13 +71,13 @@ impl Check {
     }
 
     /// One attempt: the finding, or the reason of the failure.
-    pub(super) async fn attempt(self, url: &str, context: &Context) -> Result<String, String> {
-        let api_reason = |error: Error| api_reason(&error, context);
+    pub(super) async fn attempt(self, url: &str, context: &Context) -> Result<String, BoxError> {
+        let api_reason = |error: &Error| api_reason(error, context);
         match self {
-            Self::Version => context.client.system_version().await.map_err(api_reason),
+            Self::Version => context.client.system_version().await.explain(api_reason),
             Self::Login => {
                 let user = context.client.user_info(UserRef::Caller).await;
-                let user = user.map_err(api_reason)?;
+                let user = user.explain(api_reason)?;
                 Ok(format!("{} is user {}", user.name, user.id))
             }
             Self::Hosts => {
@@ -85,7 +86,7 @@ impl Check {
                     hosts += 1;
                     monitored += usize::from(host.parse(0) == Some(MONITORED));
                 };
-                context.client.objects(&HOSTS, add).await.map_err(api_reason)?;
+                context.client.objects(&HOSTS, add).await.explain(api_reason)?;
                 let count = format::count(hosts, "host", "hosts");
                 Ok(format!("{count}, {monitored} monitored"))
             }
@@ -93,26 +94,26 @@ impl Check {
             Self::OneFlow => oneflow(url, context).await,
             Self::OneGate => match status(url, Ask::get()).await? {
                 401 => Ok("HTTP 401, token required".to_owned()),
-                403 => Err(refused_host_name("OneGate", url)),
-                status => Err(format!(
+                403 => fail(refused_host_name("OneGate", url)),
+                status => fail(format!(
                     "HTTP {status} instead of 401; see the log of onegate (`onepod logs onegate`)"
                 )),
             },
             Self::FireEdgePage => match status(url, Ask::get()).await? {
                 200 => Ok("HTTP 200".to_owned()),
-                status => Err(format!("HTTP {status} instead of Sunstone's page")),
+                status => fail(format!("HTTP {status} instead of Sunstone's page")),
             },
             Self::FireEdgeLogin => fireedge_login(url, context).await,
         }
     }
 }
 
-async fn as_declared(context: &Context) -> Result<String, String> {
+async fn as_declared(context: &Context) -> Result<String, BoxError> {
     let zone = context.client.own_zone().await;
     if zone.is_ok_and(|zone| zone.attribute(zone::CLONE).is_some()) {
         return Ok("not compared, because a clone applies nothing".to_owned());
     }
-    let declaration = context.cloud.load().map_err(|errors| errors.to_string())?;
+    let declaration = context.cloud.load()?;
     let plan = declared::plan(
         &context.client,
         &declaration,
@@ -132,27 +133,26 @@ async fn as_declared(context: &Context) -> Result<String, String> {
         )
     };
     let lines: String = view.objects.iter().map(line).collect();
-    Err(format!(
+    fail(format!(
         "{} not as declared; `onepod status` shows what the front-end has tried{lines}",
         view.differing
     ))
 }
 
-async fn status(url: &str, ask: Ask) -> Result<u16, String> {
-    let status = http::status(url, ask, REQUEST_TIMEOUT).await;
-    status.map_err(|error| error.to_string())
+async fn status(url: &str, ask: Ask) -> Result<u16, BoxError> {
+    Ok(http::status(url, ask, REQUEST_TIMEOUT).await?)
 }
 
-async fn oneflow(url: &str, context: &Context) -> Result<String, String> {
+async fn oneflow(url: &str, context: &Context) -> Result<String, BoxError> {
     let basic = STANDARD.encode(format!("{}:{}", context.user, context.password.expose()));
     match status(url, Ask::get_as(format!("Basic {basic}"))).await? {
         200 => Ok("HTTP 200".to_owned()),
-        401 => Err(format!(
+        401 => fail(format!(
             "HTTP 401: {}, or serveradmin's secret in oneflow_auth does not match the database",
             refused_password(context)
         )),
-        403 => Err(refused_host_name("OneFlow", url)),
-        status => Err(format!(
+        403 => fail(refused_host_name("OneFlow", url)),
+        status => fail(format!(
             "HTTP {status}; see the log of oneflow (`onepod logs oneflow`)"
         )),
     }
@@ -166,27 +166,32 @@ fn refused_host_name(server: &str, url: &str) -> String {
     )
 }
 
-async fn fireedge_login(url: &str, context: &Context) -> Result<String, String> {
+async fn fireedge_login(url: &str, context: &Context) -> Result<String, BoxError> {
     let ask = Ask::post_json(&json!({"user": context.user, "token": context.password.expose()}));
-    let reply = http::send(url, ask, REQUEST_TIMEOUT).await;
-    let reply = reply.map_err(|error| error.to_string())?;
+    let reply = http::send(url, ask, REQUEST_TIMEOUT).await?;
     match reply.status {
         200 => {
             // The session is in the body until 7.2, and in a cookie since 7.4. It is never printed.
             let parsed: Option<Value> = serde_json::from_str(&reply.body).ok();
-            let token = parsed.as_ref().and_then(|answer| answer.pointer("/data/token")).and_then(Value::as_str);
+            let token = parsed
+                .as_ref()
+                .and_then(|answer| answer.pointer("/data/token"))
+                .and_then(Value::as_str);
             let in_body = token.is_some_and(|token| !token.is_empty());
             if in_body || reply.cookies.iter().any(|name| name == "FireedgeToken") {
                 Ok("HTTP 200, session created".to_owned())
             } else {
-                Err("HTTP 200, but no session: neither data.token nor the cookie FireedgeToken is set".to_owned())
+                fail("HTTP 200, but no session: neither data.token nor the cookie FireedgeToken is set")
             }
         }
-        401 => Err(format!("HTTP 401: {}", refused_password(context))),
-        500 => Err("HTTP 500: serveradmin's secret in sunstone_auth does not match the database, or FireEdge cannot \
-                    reach oned; see the log of fireedge (`onepod logs fireedge`)"
-            .to_owned()),
-        status => Err(format!("HTTP {status}; see the log of fireedge (`onepod logs fireedge`)")),
+        401 => fail(format!("HTTP 401: {}", refused_password(context))),
+        500 => fail(
+            "HTTP 500: serveradmin's secret in sunstone_auth does not match the database, or FireEdge cannot \
+                    reach oned; see the log of fireedge (`onepod logs fireedge`)",
+        ),
+        status => fail(format!(
+            "HTTP {status}; see the log of fireedge (`onepod logs fireedge`)"
+        )),
     }
 }
 

@@ -1,0 +1,73 @@
+//! Keeps the status of this front-end's backups, such as the time of the last success, for `/status` and the
+//! metrics. The status is also saved on the volume, so that the next pod shows it too.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use onepod_os::files::FileError;
+use onepod_os::files::versioned;
+use onepod_os::paths::Paths;
+use onepod_settings::Backup;
+use onepod_status::{BackupView, StatusBoard};
+
+/// Shows the backup status that earlier pods have saved on the volume. If the saved status is missing or
+/// belongs to another repository, this repository counts as newly configured.
+pub fn publish(backup: &Backup, paths: &Paths, board: &StatusBoard) {
+    let repository = backup.repository.location();
+    let kept = versioned::load::<BackupView>(&paths.backup_report()).unwrap_or_else(|error| {
+        tracing::warn!("backup: {error}; the report begins again");
+        None
+    });
+    let mut view = kept
+        .filter(|kept| kept.repository == repository)
+        .unwrap_or_else(|| BackupView {
+            repository,
+            configured: Timestamp::now(),
+            ..BackupView::default()
+        });
+    // A pod that was killed during a backup has saved that backup as running, which is no longer true.
+    view.running = None;
+    set_due(&mut view, backup);
+    if let Err(error) = save(view, paths, board) {
+        tracing::warn!("backup: {error}");
+    }
+}
+
+/// Whether the status on this volume records a successful backup, in any repository.
+pub(crate) fn has_success(paths: &Paths) -> bool {
+    successful(paths).is_some()
+}
+
+/// Whether the status on this volume records a successful backup in the configured repository.
+pub(crate) fn has_success_in(backup: &Backup, paths: &Paths) -> bool {
+    successful(paths).is_some_and(|kept| kept.repository == backup.repository.location())
+}
+
+fn successful(paths: &Paths) -> Option<BackupView> {
+    let kept: BackupView = versioned::load(&paths.backup_report()).ok()??;
+    kept.last_success.is_some().then_some(kept)
+}
+
+/// Applies `change` to the backup status, both in `/status` and in the file on the volume.
+pub(crate) fn update(
+    backup: &Backup,
+    paths: &Paths,
+    board: &StatusBoard,
+    change: impl FnOnce(&mut BackupView),
+) -> Result<(), FileError> {
+    let mut view = board.backup().unwrap_or_default();
+    change(&mut view);
+    set_due(&mut view, backup);
+    save(view, paths, board)
+}
+
+/// Sets when the next backup is due: at the first scheduled time after the last successful backup.
+fn set_due(view: &mut BackupView, backup: &Backup) {
+    let since = view.last_success.unwrap_or(view.configured);
+    view.due = backup.schedule.next(&since.to_zoned_datetime(TimeZone::system()));
+}
+
+fn save(view: BackupView, paths: &Paths, board: &StatusBoard) -> Result<(), FileError> {
+    let saved = versioned::save(&paths.backup_report(), &view, 0o640);
+    board.set_backup(view);
+    saved
+}

@@ -1,0 +1,117 @@
+//! Marks the database as incomplete while a restore or an import replaces its content, so that no front-end
+//! starts on a half-loaded database.
+
+use jiff::Timestamp;
+use onepod_database::{migration, restored, zone};
+use onepod_os::files;
+use onepod_os::paths::Paths;
+use onepod_settings::{Settings, text};
+
+use crate::BackupError;
+use crate::installation::requests::RequestState;
+use crate::installation::restore_marker::RestoreMarker;
+use crate::installation::store;
+use crate::installation::{self, Installation};
+use crate::repository::list::Entry;
+
+/// A restore or import in progress. Until `finish` or `undo`, the database is marked as incomplete.
+pub struct Replacement<'a> {
+    marker: RestoreMarker,
+    /// The restore marker and the installation from before this replacement, which `undo` puts back.
+    before: (Option<RestoreMarker>, Option<Installation>),
+    installation: Installation,
+    settings: &'a Settings,
+    paths: &'a Paths,
+}
+
+impl<'a> Replacement<'a> {
+    /// Marks the database as incomplete. `installation` is the installation that will be replaced, and `what`
+    /// is the id of the backup or the name of the import.
+    pub async fn begin(
+        (token, what): (&str, &str),
+        installation: Option<Installation>,
+        settings: &'a Settings,
+        paths: &'a Paths,
+    ) -> Result<Self, BackupError> {
+        let marker = RestoreMarker {
+            token: token.to_owned(),
+            attempt: installation::new_id(),
+            ..RestoreMarker::of_other_volume(what, settings, paths)
+        };
+        let before = (RestoreMarker::load(paths)?, installation.clone());
+        let mut installation = installation.unwrap_or_else(|| store::first(settings, paths));
+        installation.attempts.insert(marker.attempt.clone());
+        installation.loading = Some(what.to_owned());
+        store::save(&installation, settings, paths).await?;
+        marker.save(paths)?;
+        Ok(Self {
+            marker,
+            before,
+            installation,
+            settings,
+            paths,
+        })
+    }
+
+    /// Puts the earlier records back. Call this function after the database has its former content again.
+    pub async fn undo(self) -> Result<(), BackupError> {
+        let Self { settings, paths, .. } = self;
+        match &self.before.0 {
+            Some(marker) => marker.save(paths)?,
+            None => files::remove(&paths.restore_record())?,
+        }
+        match &self.before.1 {
+            Some(installation) => store::save(installation, settings, paths).await,
+            None => store::erase(settings, paths).await,
+        }
+    }
+
+    /// Begins the new installation. Call this function after the database has its new content. A restore
+    /// request in the settings is marked as done too, or the next start would overwrite data that an operator
+    /// has just restored or imported by hand.
+    pub async fn finish(
+        mut self,
+        backup: Option<&Entry>,
+        is_clone: bool,
+    ) -> Result<Installation, BackupError> {
+        let Self { settings, paths, .. } = self;
+        // Remove the markers of an unfinished migration, which describe the database that was replaced.
+        migration::end(settings).await?;
+        files::remove(&paths.migration_marker())?;
+        mark_zone(is_clone, settings, paths).await?;
+        let next = self
+            .installation
+            .successor(installation::new_id(), backup, is_clone, Timestamp::now());
+        let mut next = next.named(settings.installation_name(), installation::new_id());
+        if let Some(request) = settings.restore() {
+            next.requests.settle(request, RequestState::Done);
+            // After a rollback, an earlier release reads only the marker's token and the table
+            // `onepod_restored`. Write both, or that release would repeat the restore.
+            self.marker.token.clone_from(&request.token);
+            restored::record(&request.token, settings, paths).await?;
+        }
+        store::save(&next, settings, paths).await?;
+        self.marker.complete = true;
+        self.marker.save(paths)?;
+        Ok(next)
+    }
+}
+
+/// Writes two facts into the restored database: whether the cloud is a clone, and that each deletion in the
+/// Helm values (`ensure: absent`) is already carried out. The backup does not know later deletions, so the
+/// front-end would otherwise delete objects that were just restored.
+async fn mark_zone(is_clone: bool, settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
+    let [file, _] = settings.cloud_files();
+    let declaration = files::read(&file)?.and_then(|bytes| text::decode(&bytes));
+    let record = |record: &str| with_deletions(record, declaration.as_deref().unwrap_or_default());
+    zone::update(zone::DELETED, record, settings, paths).await?;
+    let clone = if is_clone { "yes" } else { "" };
+    Ok(zone::update(zone::CLONE, |_| clone.to_owned(), settings, paths).await?)
+}
+
+/// Adds the deletions that the `declaration` asks for to a `record` of deletions that are carried out.
+pub(crate) fn with_deletions(record: &str, declaration: &str) -> String {
+    let mut all = onepod_planner::deletions(declaration);
+    all.extend(record.split_whitespace().map(str::to_owned));
+    Vec::from_iter(all).join(" ")
+}

@@ -1,0 +1,224 @@
+//! Saves and loads the record of the installation. Both the database and the volume have a copy, because
+//! either can be lost. If the copies differ, the copy in the database counts.
+
+use jiff::Timestamp;
+use onepod_database::{installation as row, restored};
+use onepod_os::files::{self, versioned};
+use onepod_os::paths::Paths;
+use onepod_settings::{Database, Restore, Selection, Settings};
+
+use crate::BackupError;
+use crate::create::status;
+use crate::installation::requests::RequestState;
+use crate::installation::restore_marker::RestoreMarker;
+use crate::installation::{self, Installation};
+use crate::repository::list::EARLIER;
+
+#[doc(hidden)]
+pub use {Stored as Memory, load as recall, save as store};
+
+#[derive(Debug)]
+pub struct Stored {
+    /// `None` if neither the database nor the volume shows that a cloud has existed here.
+    pub installation: Option<Installation>,
+    /// The marker of a restore or import that was interrupted, if there is one.
+    pub unfinished: Option<RestoreMarker>,
+    /// Warnings that the start shows to the operator.
+    pub notes: Vec<String>,
+}
+
+/// Loads the installation from the database and the volume. If an older release has stored no installation,
+/// one is derived from the other records of that release.
+pub async fn load(settings: &Settings, paths: &Paths) -> Result<Stored, BackupError> {
+    let kept: Option<Installation> = versioned::load(&paths.installation())?;
+    let stored = in_database(settings).await?;
+    let marker = RestoreMarker::load(paths)?;
+    let mut notes = Vec::new();
+    let is_used = kept.is_some() || has_service_files(paths);
+    if stored.is_some() && !is_used && settings.backup().is_some() && !settings.has_own_volume() {
+        notes.push(
+            "the database is in use, but the volume is new: your drivers and other files are missing. To restore them and keep the \
+             database, set ONEPOD_RESTORE_SNAPSHOT=latest and ONEPOD_RESTORE_VOLUME_ONLY=yes (Helm: restore.snapshot, \
+             restore.volumeOnly)"
+                .to_owned(),
+        );
+    }
+    let over = stored.as_ref().filter(|stored| stored.loading.is_none());
+    let is_superseded =
+        |marker: &RestoreMarker| over.is_some_and(|over| over.attempts.contains(&marker.attempt));
+    let loading = stored.as_ref().and_then(|stored| stored.loading.as_deref());
+    let unfinished = marker
+        .clone()
+        .filter(|marker| !marker.complete && !is_superseded(marker))
+        .or_else(|| loading.map(|what| RestoreMarker::of_other_volume(what, settings, paths)));
+    let mut found = match (stored, kept) {
+        (Some(mut stored), Some(kept)) => {
+            stored.requests.extend(&kept.requests);
+            Some(stored)
+        }
+        (Some(one), None) | (None, Some(one)) => Some(one),
+        (None, None) => without_record(marker.as_ref(), settings, paths).await,
+    };
+    if let Some(found) = &mut found {
+        found.loading = None;
+        if let Some(marker) = marker.filter(|marker| marker.complete) {
+            found.requests.add_token(&marker.token);
+        }
+    }
+    let installation = found.map(|found| {
+        let named = found.clone().named(settings.installation_name(), installation::new_id());
+        if named.id != found.id {
+            notes.push(format!(
+                "this cloud was installation {} at {}. If it has moved here, `onepod backup adopt {0}` takes over its backups. If it \
+                 is a copy, it acts on the same hosts as the original: stop it, and restore a backup as a clone instead",
+                found.id,
+                found.name.unwrap_or_default()
+            ));
+        }
+        named
+    });
+    Ok(Stored {
+        installation,
+        unfinished,
+        notes,
+    })
+}
+
+/// Refuses to restore a clone into the database of an installation that runs elsewhere. Settings that were
+/// copied from the original still name the original's database, which the clone would overwrite.
+pub async fn check_clone(
+    request: Option<&Restore>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), BackupError> {
+    if !request.is_some_and(|request| request.is_clone) {
+        return Ok(());
+    }
+    let Some(stored) = in_database(settings).await?.filter(|stored| !stored.is_clone) else {
+        return Ok(());
+    };
+    let kept: Option<Installation> = versioned::load(&paths.installation())?;
+    let has_same_name = stored.name.is_some() && stored.name.as_deref() == settings.installation_name();
+    if has_same_name || kept.is_some_and(|kept| kept.id == stored.id) {
+        return Ok(());
+    }
+    Err(BackupError::new(format!(
+        "ONEPOD_RESTORE_CLONE is set, but {} belongs to installation {}{}. Nothing was changed. Give the clone an empty database of its \
+         own: DB_HOST or DB_NAME (Helm: externalDatabase)",
+        onepod_database::describe(settings, paths),
+        stored.id,
+        stored.name.map(|name| format!(" at {name}")).unwrap_or_default()
+    )))
+}
+
+/// Loads the installation of a front-end. Fails if the front-end has never started, and so has none.
+pub async fn current(settings: &Settings, paths: &Paths) -> Result<Installation, BackupError> {
+    let found = match in_database(settings).await? {
+        Some(stored) => Some(stored),
+        None => versioned::load(&paths.installation())?,
+    };
+    found.ok_or_else(|| BackupError::new("this installation has no id yet: start the front-end first"))
+}
+
+/// Whether the record on this volume says that the installation is a clone.
+pub fn is_clone(paths: &Paths) -> Result<bool, files::FileError> {
+    let kept: Option<Installation> = versioned::load(&paths.installation())?;
+    Ok(kept.is_some_and(|kept| kept.is_clone))
+}
+
+pub async fn save(
+    installation: &Installation,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), BackupError> {
+    if let Database::MySql(server) = settings.database()
+        && in_database(settings).await?.as_ref() != Some(installation)
+    {
+        row::write(server, &versioned::to_json(installation)?)
+            .await
+            .map_err(|error| BackupError::of_server(error, server))?;
+    }
+    keep_on_volume(installation, paths)
+}
+
+/// Saves the installation on the volume only. A standby does so too: if the database is lost, only the volume
+/// tells the standby that a cloud has existed.
+pub fn keep_on_volume(installation: &Installation, paths: &Paths) -> Result<(), BackupError> {
+    if versioned::load(&paths.installation())?.as_ref() != Some(installation) {
+        versioned::save(&paths.installation(), installation, 0o600)?;
+    }
+    Ok(())
+}
+
+pub async fn in_database(settings: &Settings) -> Result<Option<Installation>, BackupError> {
+    let Database::MySql(server) = settings.database() else {
+        return Ok(None);
+    };
+    match row::read(server).await {
+        Ok(text) => Ok(text.map(|text| versioned::parse(text.as_bytes())).transpose()?),
+        Err(error) => Err(BackupError::of_server(error, server)),
+    }
+}
+
+/// Derives an installation for a volume or database from a release that did not record installations.
+async fn without_record(
+    marker: Option<&RestoreMarker>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Option<Installation> {
+    // The query fails if the database does not exist yet, which means that nothing was restored.
+    let digests = restored::digests(settings, paths).await.unwrap_or_default();
+    let done = marker.filter(|marker| marker.complete);
+    if digests.is_empty() && done.is_none() && !has_service_files(paths) {
+        return None;
+    }
+    let mut found = first(settings, paths);
+    for digest in &digests {
+        found.requests.add_digest(digest);
+    }
+    // The operator may have removed the restore's token from the settings together with this upgrade.
+    let had_token = done.is_some_and(|done| !done.is_by_hand() && done.token.parse::<Selection>().is_err());
+    // The earlier release did not record which backup a token restored, so compare only the tokens.
+    let is_done = |request: &&Restore| {
+        had_token && request.token == request.selected
+            || found.requests.has(request, RequestState::Done)
+            || done.is_some_and(|done| done.token == request.token)
+    };
+    if let Some(request) = settings.restore().filter(is_done) {
+        found.requests.settle(request, RequestState::Done);
+    }
+    Some(found)
+}
+
+/// A first installation for an existing cloud that has no record of one. If the cloud has made backups
+/// before, the installation adopts the backups that name no installation.
+pub fn first(settings: &Settings, paths: &Paths) -> Installation {
+    let mut first = Installation {
+        id: installation::new_id(),
+        name: settings.installation_name().map(str::to_owned),
+        ..Installation::default()
+    };
+    // With a volume for each front-end, only another front-end's volume may record the earlier backups.
+    if status::has_success(paths) || settings.has_own_volume() {
+        first.adopt(EARLIER, Timestamp::now());
+    }
+    first
+}
+
+/// Whether the volume has login files of OpenNebula's services, which shows that oned has run on it before.
+fn has_service_files(paths: &Paths) -> bool {
+    let names = files::names(&paths.auth_dir()).unwrap_or_default();
+    names
+        .iter()
+        .any(|name| name.ends_with("_auth") && name != "one_auth")
+}
+
+/// Removes the record of the installation from the database and the volume, as if no cloud had existed.
+pub(crate) async fn erase(settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
+    if let Database::MySql(server) = settings.database() {
+        row::remove(server)
+            .await
+            .map_err(|error| BackupError::of_server(error, server))?;
+    }
+    Ok(files::remove(&paths.installation())?)
+}

@@ -1,0 +1,266 @@
+//! Decides whether a start keeps the database, restores a backup, creates an empty cloud, or refuses to
+//! continue. This module has no side effects.
+//!
+//! A database in use is replaced only on a new request that names that database. An empty database gets an
+//! older backup or a new cloud in the place of a lost one only on a new, explicit request.
+
+use onepod_os::error::BoxError;
+use onepod_os::format;
+use onepod_settings::{Restore, Selection};
+
+use crate::installation::Installation;
+use crate::installation::requests::{RequestState, Requests, spent_token};
+use crate::repository::list::Entry;
+use crate::repository::select::{self, Requester};
+
+/// What the database contains at the start.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Content {
+    Nothing,
+    /// The incomplete tables of an earlier start at which oned began to create a new cloud.
+    Bootstrap,
+    /// A part of a backup or of an import, whose loading was interrupted.
+    Unfinished,
+    Cloud,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct Facts<'a> {
+    pub content: Content,
+    /// The name of the database. A request must repeat this name to be allowed to overwrite the database.
+    pub database: &'a str,
+    /// This front-end, with the installation that is recorded in the database or on the volume.
+    pub reader: Requester<'a>,
+    pub request: Option<&'a Restore>,
+    pub start_empty: Option<&'a str>,
+}
+
+/// The backups, oldest first, or the reason why the repository cannot be read.
+pub(crate) type Listing<'a> = Result<&'a [Entry], &'a str>;
+
+/// What the start does with the database. Each text is a warning or a reason, and is written to continue a
+/// sentence that begins with the name of the database.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Decision {
+    /// Continue with the existing database, and record this state for the restore request.
+    Keep(RequestState, Option<String>),
+    Restore(Box<Plan>),
+    Bootstrap(Option<String>),
+    /// Stay not ready, because the database is empty although a cloud has existed. The operator must decide.
+    Wait(String),
+    /// Fail the start: the database has no usable cloud, and no backup can be restored as requested.
+    Fail(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Plan {
+    pub backup: Entry,
+    pub(crate) is_clone: bool,
+    /// A warning that the cloud has backups which are newer than the selected backup, if there are any.
+    pub(crate) newer: Option<String>,
+}
+
+const AGAIN: &str = "ONEPOD_RESTORE_TOKEN (Helm: restore.token)";
+
+impl Facts<'_> {
+    /// Whether [`decide`] needs the list of backups. If not, the start need not contact the repository.
+    pub fn needs_backups(&self) -> bool {
+        match self.content {
+            Content::Nothing | Content::Unfinished => true,
+            Content::Bootstrap => self.request.is_some(),
+            Content::Cloud => self
+                .request
+                .is_some_and(|request| self.without_backups(request).is_none()),
+        }
+    }
+
+    fn requests(&self) -> Requests {
+        let installation = self.reader.installation;
+        installation.map(|own| own.requests.clone()).unwrap_or_default()
+    }
+
+    /// The decision to keep a database in use, if the request is already handled or may not overwrite the
+    /// database. `None` if the request may be carried out, which depends on the backups.
+    fn without_backups(&self, request: &Restore) -> Option<Decision> {
+        let name = self.database;
+        match self.requests().state_of(request) {
+            RequestState::Done if self.requests().is_token_spent(request) => Some(Decision::Keep(
+                RequestState::Failed,
+                Some(format!(
+                    "stays as it is, and nothing was restored: {}",
+                    spent_token(request)
+                )),
+            )),
+            RequestState::Done => Some(Decision::Keep(RequestState::Done, None)),
+            RequestState::Failed => Some(failed("an earlier start could not restore this backup")),
+            _ if request.is_volume_only || request.overwrite.as_deref() == Some(name) => None,
+            _ => Some(Decision::Keep(
+                RequestState::Seen,
+                Some(format!(
+                    "is in use and stays as it is: nothing was restored. To replace it by the backup, set \
+                     ONEPOD_RESTORE_OVERWRITE={name}, or give `onepod restore` the option --overwrite {name}. To restore only \
+                     the files of the volume, set ONEPOD_RESTORE_VOLUME_ONLY=yes (--volume-only)"
+                )),
+            )),
+        }
+    }
+}
+
+pub fn decide(facts: &Facts<'_>, backups: Listing<'_>) -> Decision {
+    // A request to restore only the volume cannot fill an empty database, so ignore such a request there.
+    let whole = facts.request.filter(|request| !request.is_volume_only);
+    match (facts.content, facts.request, whole) {
+        (Content::Cloud, None, _) => Decision::Keep(RequestState::New, None),
+        (Content::Cloud, Some(request), _) => facts.without_backups(request).unwrap_or_else(|| {
+            plan(facts, request, backups).map_or_else(|reason| failed(&reason.to_string()), Decision::Restore)
+        }),
+        (Content::Unfinished, _, Some(request)) => plan(facts, request, backups)
+            .map_or_else(|reason| Decision::Fail(reason.to_string()), Decision::Restore),
+        (Content::Unfinished, _, None) => Decision::Fail("it has only a part of a backup".to_owned()),
+        // An earlier start has already decided to create a new cloud, so continue unless a request is new.
+        (Content::Bootstrap, ..)
+            if whole.is_none_or(|request| facts.requests().state_of(request) != RequestState::New) =>
+        {
+            Decision::Bootstrap(None)
+        }
+        (Content::Nothing | Content::Bootstrap, _, request) => fill(facts, request, backups),
+    }
+}
+
+/// The decision after a failed restore: keep the database, and record the request as failed. Otherwise a
+/// later start could carry out the leftover request, and discard all changes made in between.
+pub fn failed(reason: &str) -> Decision {
+    Decision::Keep(
+        RequestState::Failed,
+        Some(format!(
+            "stays as it is, and nothing was restored: {reason}. To try again, select another backup, or set {AGAIN} to a new word"
+        )),
+    )
+}
+
+/// Decides whether an empty database gets a backup or a new cloud, or whether the start waits or fails.
+fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> Decision {
+    let reader = facts.reader;
+    let all = backups.unwrap_or_default();
+    let own: Vec<&Entry> = all.iter().filter(|entry| reader.recognizes(entry, all)).collect();
+    let mut requests = facts.requests();
+    // The tags of the backups still show the handled requests if both database and volume were lost.
+    for backup in own.iter().filter(|backup| !backup.is_clone) {
+        requests.extend(&backup.requests);
+    }
+    let may_start_empty = facts
+        .start_empty
+        .is_some_and(|word| !requests.has_started_empty(word));
+    let is_left_over = |request: &Restore| requests.state_of(request) != RequestState::New;
+    if let Some(request) = request.filter(|request| !(may_start_empty && is_left_over(request))) {
+        return match plan(facts, request, backups) {
+            Err(reason) => Decision::Fail(reason.to_string()),
+            Ok(plan) => match &plan.newer {
+                Some(newer)
+                    if is_left_over(request) && !plan.is_clone && request.snapshot != Selection::Latest =>
+                {
+                    Decision::Wait(format!(
+                        "is empty, and ONEPOD_RESTORE_SNAPSHOT={} (Helm: restore.snapshot) is left from an earlier time: {newer}. \
+                         Select that one or latest; or, to restore the older one nevertheless, set {AGAIN} to a new word",
+                        request.selected
+                    ))
+                }
+                _ => Decision::Restore(plan),
+            },
+        };
+    }
+    let evidence = match (own.as_slice(), reader.installation, backups) {
+        ([], None, Ok(_)) => return Decision::Bootstrap(None),
+        ([], None, Err(reason)) => {
+            return Decision::Bootstrap(Some(format!(
+                "is empty and gets a new cloud. It is unknown whether the repository has backups of an earlier one: {reason}"
+            )));
+        }
+        ([], Some(_), _) => "this volume was in use before".to_owned(),
+        (own, ..) => format!(
+            "the repository has backups: {}",
+            select::choices(own.iter().copied())
+        ),
+    };
+    if may_start_empty {
+        return Decision::Bootstrap(Some(format!(
+            "is empty, although {evidence}. It gets a new cloud because of ONEPOD_START_EMPTY"
+        )));
+    }
+    // The Helm chart's Job may have generated new keys that fit none of the backups. The Job replaces keys
+    // only with `restore.overwrite`, so the advice must then name that value.
+    let has_other_keys = reader
+        .cloud
+        .is_some_and(|cloud| !own.is_empty() && own.iter().all(|entry| entry.cloud != cloud));
+    let overwrite = has_other_keys.then(|| format!(" and restore.overwrite={}", facts.database));
+    // With `latest`, the Job takes keys only from a backup with this installation's name. Else advise an id.
+    let nameless = own.last().filter(|last| has_other_keys && last.name.is_none());
+    let snapshot = nameless.map_or("latest", |last| &last.id);
+    Decision::Wait(format!(
+        "is empty, although {evidence}. If the database was not lost, check DB_HOST and DB_NAME. To restore a backup, set \
+         ONEPOD_RESTORE_SNAPSHOT={snapshot} (Helm: restore.snapshot={snapshot}{}). To start with an empty cloud, set ONEPOD_START_EMPTY{}",
+        overwrite.unwrap_or_default(),
+        match facts.start_empty {
+            None => "=yes (Helm: restore.startEmpty=true)",
+            Some(_) => " (Helm: restore.startEmpty) to a new word: each counts once",
+        }
+    ))
+}
+
+fn plan(facts: &Facts<'_>, request: &Restore, backups: Listing<'_>) -> Result<Box<Plan>, BoxError> {
+    let backups = backups?;
+    let backup = select::select(backups, &request.snapshot, facts.reader)?;
+    let is_newer =
+        |other: &&Entry| other.cloud == backup.cloud && other.time > backup.time && !other.is_clone;
+    let newer: Vec<&Entry> = backups.iter().filter(is_newer).collect();
+    let clone = facts.reader.installation.filter(|own| own.is_clone);
+    let is_clone = if request.is_volume_only {
+        clone.is_some()
+    } else {
+        // A clone must stay a clone if somebody only removes the value `clone` from a handled request.
+        request.is_clone
+            || backup.is_clone
+            || clone.is_some_and(|own| own.requests.state_of(request) != RequestState::New)
+    };
+    Ok(Box::new(Plan {
+        is_clone,
+        newer: newer.last().map(|last| {
+            format!(
+                "the repository has {} than {}; the last is {}",
+                format::count(newer.len(), "newer backup", "newer backups"),
+                backup.id,
+                last.describe()
+            )
+        }),
+        backup: backup.clone(),
+    }))
+}
+
+/// The installation for a new, empty cloud. It is a new installation, unless an interrupted start has already
+/// stored one for this cloud.
+pub fn of_empty_cloud(facts: &Facts<'_>, id: String) -> Installation {
+    let is_stored = |known: &Installation| {
+        facts
+            .start_empty
+            .is_none_or(|word| known.requests.has_started_empty(word))
+    };
+    match facts.reader.installation {
+        Some(known) if facts.content == Content::Bootstrap && is_stored(known) => known.clone(),
+        Some(known) => known.afresh(id),
+        None => Installation {
+            id,
+            name: facts.reader.name.map(str::to_owned),
+            ..Installation::default()
+        },
+    }
+}
+
+/// Records the requests in the current settings as handled, so that no later start carries them out.
+pub fn settle(installation: &mut Installation, facts: &Facts<'_>, state: RequestState) {
+    if let Some(request) = facts.request.filter(|_| state != RequestState::New) {
+        installation.requests.settle(request, state);
+    }
+    if let Some(word) = facts.start_empty {
+        installation.requests.settle_empty_start(word);
+    }
+}

@@ -1,0 +1,184 @@
+//! Takes the lease: waits until the current holder is gone, claims the lease's row in the database, and waits
+//! until no other client is writing to the database.
+
+use std::time::Duration;
+
+use mysql_async::Conn;
+use onepod_settings::MySql;
+use onepod_status::Stage;
+use tokio::time::{self, Instant};
+
+use super::drift::SettingsDrift;
+use super::handover::Offering;
+use super::holder::Holder;
+use super::machine::{Candidate, Tenure, Timing, Verdict};
+use super::named::{self, NamedLock};
+use super::others::{Former, Recognition, Suspects, wait_for_other_clients};
+use super::renew::HeldLease;
+use super::row::Row;
+use super::sql::Lease;
+use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
+
+/// How often a waiting front-end reads a lease that another front-end holds. A planned change of the active
+/// front-end is delayed by up to this time.
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// The state of one front-end's wait for the lease. The state is kept when the connection is replaced.
+#[derive(Debug)]
+pub struct LeaseRequest {
+    lease: Lease,
+    candidate: Candidate,
+    /// The lease's row from before this front-end claimed it. If the attempt fails after the claim, the next
+    /// attempt still needs this row to end the sessions of the former holder.
+    former: Option<(Row, Verdict)>,
+    /// Compares this front-end's settings with the active front-end's. `None` for a single front-end.
+    drift: Option<SettingsDrift>,
+    /// This standby's offers to replace a holder that cannot serve. `None` until the standby has seen a
+    /// holder.
+    offering: Option<Offering>,
+    /// The id of the connection that had the server's named lock at the previous attempt.
+    lock_holder: Option<u64>,
+}
+
+impl LeaseRequest {
+    /// `drift` is `Some` for one of several front-ends, and `None` for a single front-end.
+    pub fn new(server: &MySql, claimant: Holder, duration: Duration, drift: Option<SettingsDrift>) -> Self {
+        let timing = Timing::new(duration);
+        Self {
+            drift,
+            lease: Lease::new(server, claimant, timing),
+            candidate: Candidate::new(timing),
+            former: None,
+            offering: None,
+            lock_holder: None,
+        }
+    }
+
+    /// Waits for the lease and takes it. After an error, call this function again with a new connection.
+    pub async fn acquire(
+        &mut self,
+        connection: &mut Conn,
+        server: &MySql,
+        stage: &Stage,
+    ) -> Result<HeldLease, MySqlError> {
+        self.candidate.interrupted();
+        mysql::within(REQUEST_TIMEOUT, self.lease.set_timeouts(connection)).await?;
+        // Each attempt has a time limit, because a standby must not stay ready if the server stops answering.
+        let mut held = loop {
+            match mysql::within(REQUEST_TIMEOUT, self.try_to_claim(connection, server, stage)).await? {
+                Ok(held) => break held,
+                Err(delay) => time::sleep(delay).await,
+            }
+        };
+        if let Some((former, verdict)) = &self.former {
+            let recognition = Recognition::of(former, *verdict, held.lock, server);
+            let suspects = if former.generation == 0 {
+                Suspects::All
+            } else if self.candidate.follows_live_holder(Instant::now()) {
+                Suspects::Writes
+            } else {
+                Suspects::Pools
+            };
+            let former = Former {
+                row: former,
+                recognition,
+                suspects,
+            };
+            wait_for_other_clients(connection, &mut held, &former, server, stage).await?;
+        }
+        if let Some(drift) = &self.drift {
+            let publish = time::timeout(REQUEST_TIMEOUT, drift.publish(connection, &self.lease.token.0));
+            if let Err(error) = publish.await.map_err(|_| MySqlError::TimedOut(REQUEST_TIMEOUT))? {
+                stage.note(&format!(
+                    "cannot publish the settings for a comparison by standbys: {error}"
+                ));
+            }
+        }
+        Ok(held)
+    }
+
+    /// Tries once to claim the lease. The inner `Err` is not a failure, but the time to wait until the next
+    /// try.
+    async fn try_to_claim(
+        &mut self,
+        connection: &mut Conn,
+        server: &MySql,
+        stage: &Stage,
+    ) -> Result<Result<HeldLease, Duration>, MySqlError> {
+        let Some(row) = self.lease.read(connection).await? else {
+            if !self.candidate.may_create(Instant::now()) {
+                return Ok(Err(RETRY_INTERVAL));
+            }
+            self.lease.create(connection).await?;
+            return Ok(Err(Duration::ZERO));
+        };
+        let verdict = self.candidate.observe(&row, &self.lease.claimant, Instant::now());
+        if verdict == Verdict::Wait {
+            self.report_holder(&row, connection, server, stage).await;
+            if self.drift.is_some() {
+                let offering = self
+                    .offering
+                    .get_or_insert_with(|| Offering::new(stage.board().clone()));
+                offering.exchange(connection, &self.lease, server, &row).await?;
+            }
+            let until_end = Some(row.valid_for).filter(|time| !time.is_zero());
+            return Ok(Err(RETRY_INTERVAL.min(until_end.unwrap_or(RETRY_INTERVAL))));
+        }
+        let name = named::name(server);
+        let lock = named::take(connection, &name).await?;
+        if let NamedLock::HeldBy(id) = lock {
+            // Do not report a new owner of the lock yet: another front-end may be about to claim the lease.
+            if self.lock_holder.replace(id) != Some(id) {
+                return Ok(Err(RETRY_INTERVAL));
+            }
+            // The holder is alive but cannot renew its lease, for example because a dump locks the tables.
+            stage.waiting(&format!(
+                "connection {id} holds the lock of {}, although the lease of {} has expired. That front-end still runs but cannot write: \
+                 SHOW PROCESSLIST shows what it waits for, such as the table locks of a dump",
+                mysql::describe(server),
+                row.holder
+            ));
+            return Ok(Err(RETRY_INTERVAL));
+        }
+        let vacant = self.lease.vacant(connection, &row).await?;
+        self.lease.claimant.since = Holder::now();
+        if row.token != self.lease.token {
+            self.former = Some((row.clone(), verdict));
+        }
+        let claimed_at = Instant::now();
+        if !self.lease.claim(connection, &row).await? {
+            named::release(connection, &name).await?;
+            return Ok(Err(Duration::ZERO));
+        }
+        stage.take_over(row.claimed_by(&self.lease.claimant), vacant);
+        Ok(Ok(HeldLease {
+            lease: self.lease.clone(),
+            lock_name: name,
+            lock,
+            has_standby: self.drift.is_some(),
+            tenure: Tenure::new(self.lease.timing, claimed_at),
+        }))
+    }
+
+    async fn report_holder(&mut self, row: &Row, connection: &mut Conn, server: &MySql, stage: &Stage) {
+        let holder = &row.holder;
+        let seconds = row
+            .token
+            .duration()
+            .unwrap_or(self.lease.timing.duration)
+            .as_secs();
+        if let Some(drift) = &mut self.drift {
+            let cause = format!(
+                "{holder} is active; this front-end takes over when that one ends, or has not renewed its lease for {seconds} s"
+            );
+            stage.standby(&cause, row.view(drift.compare(connection, &row.token.0).await));
+        } else {
+            stage.waiting(&format!(
+                "{holder} uses {}, and two front-ends on one database corrupt it. This one continues when that one has \
+                 ended, or has not renewed its lease for {seconds} s; if there should be only one, look for another pod \
+                 with the same DB_HOST and DB_NAME",
+                mysql::describe(server)
+            ));
+        }
+    }
+}

@@ -1,0 +1,316 @@
+//! Exchanges the messages by which a lease holder that cannot serve clients finds a standby that can. The
+//! module `machine::handover` makes the decisions.
+//!
+//! A front-end writes its message, a row in `onepod_handover`, only while something is wrong. Each message
+//! names a lease and expires after some seconds, so a leftover or restored row has no effect.
+
+use std::time::Duration;
+
+use mysql_async::prelude::Queryable as _;
+use mysql_async::{Conn, Error};
+use onepod_os::format;
+use onepod_os::process::family;
+use onepod_settings::MySql;
+use onepod_status::{Phase, ServiceState, StatusBoard};
+use tokio::task::JoinHandle;
+use tokio::time::{self, Instant};
+
+use super::machine::handover::{
+    EXCHANGE_INTERVAL, Health, Incumbent, MESSAGE_LIFETIME, Obstacle, Step, Successor,
+};
+use super::row::Row;
+use super::sql::Lease;
+use super::token::Token;
+use crate::mysql::{self, MySqlError, code};
+use crate::tables::HANDOVER;
+use crate::wire::activity::Workload;
+
+/// The time limits for a test connection to the database. The standby's limit is shorter than the holder's:
+/// with equal limits, a server that is slow for both could make the standby look healthier.
+const STANDBY_CONNECT_LIMIT: Duration = Duration::from_secs(1);
+const HOLDER_CONNECT_LIMIT: Duration = Duration::from_secs(2);
+
+/// An oned that sends no statement for this long may hang. An idle oned queries its database at least every
+/// 15 s (`MANAGER_TIMER`), and an overloaded oned does so all the time.
+const HUNG_SILENCE: Duration = Duration::from_secs(20);
+
+/// The lease holder's side of a handover: checks the holder's health, and reads the offers of standbys.
+#[derive(Debug)]
+pub(super) struct Holding {
+    incumbent: Incumbent,
+    board: StatusBoard,
+    pub(super) next_exchange: Instant,
+    /// The running test of a new database connection, and the time when that test began.
+    trial: Option<(JoinHandle<bool>, Instant)>,
+    has_trial_failed: bool,
+}
+
+impl Holding {
+    pub(super) fn new(board: StatusBoard) -> Self {
+        Self {
+            incumbent: Incumbent::default(),
+            board,
+            next_exchange: Instant::now(),
+            trial: None,
+            has_trial_failed: false,
+        }
+    }
+
+    pub(super) fn unserved_since(&self) -> Option<Instant> {
+        self.incumbent.unserved_since
+    }
+
+    /// Exchanges messages with the standbys after a renewal. Returns a reason if the holder must give the
+    /// lease up.
+    pub(super) async fn exchange(
+        &mut self,
+        connection: &mut Conn,
+        lease: &Lease,
+        server: &MySql,
+        workload: &Workload,
+    ) -> Result<Option<String>, MySqlError> {
+        // Accept a call that comes slightly early, or the exchange would wait for the following renewal.
+        if Instant::now() + EXCHANGE_INTERVAL / 4 < self.next_exchange {
+            return Ok(None);
+        }
+        self.next_exchange = Instant::now() + EXCHANGE_INTERVAL;
+        let (health, mailbox) = (
+            self.health(server, workload).await,
+            Mailbox::new(server, lease, &lease.token),
+        );
+        let messages = mailbox.read(connection).await?;
+        // Create the table only once this front-end is ready. An earlier release would mistake a new database
+        // that has only this table for the database of another program.
+        if messages.is_none() && health == Health::Ready {
+            mailbox.create(connection).await?;
+        }
+        let messages = messages.unwrap_or_default();
+        let offers: Vec<Obstacle> = messages.iter().map(|message| message.obstacle).collect();
+        let route = self.board.route_as_active();
+        match self.incumbent.observe(health, route, &offers, Instant::now()) {
+            Step::Stay => Ok(None),
+            Step::Ask(obstacle) => mailbox.write(connection, obstacle).await.map(|()| None),
+            Step::GiveWay(obstacle) => {
+                let offer = messages.iter().find(|message| message.obstacle == obstacle);
+                let standby = offer.map(|offer| offer.pod.as_str()).unwrap_or_default();
+                Ok(Some(format!(
+                    "this front-end gives way to pod {standby}, because {}",
+                    words(obstacle).1
+                )))
+            }
+        }
+    }
+
+    async fn health(&mut self, server: &MySql, workload: &Workload) -> Health {
+        let is_ready = self.board.reasons().is_empty();
+        if self.board.phase() == Phase::Stopping {
+            Health::Stopping
+        } else if is_ready && !workload.waits.is_busy() {
+            (self.trial, self.has_trial_failed) = (None, false);
+            Health::Ready
+        } else if self.cannot_connect(server).await {
+            Health::NoConnection
+        } else if workload.statements.has_fallen_silent(HUNG_SILENCE) && self.has_unready_service() {
+            Health::Hung
+        } else {
+            Health::Busy
+        }
+    }
+
+    /// Whether new database connections fail. The tests run in the background, so that they delay no renewal.
+    async fn cannot_connect(&mut self, server: &MySql) -> bool {
+        if let Some((trial, _)) = self.trial.take_if(|(trial, _)| trial.is_finished()) {
+            self.has_trial_failed = !trial.await.unwrap_or(true);
+        }
+        let (_, began) = self
+            .trial
+            .get_or_insert_with(|| (try_to_connect(server), Instant::now()));
+        self.has_trial_failed || began.elapsed() >= HOLDER_CONNECT_LIMIT
+    }
+
+    /// Whether an essential service is unready. A service that waits for storage does not count, because a
+    /// standby may use the same storage and would be no better.
+    fn has_unready_service(&self) -> bool {
+        self.board.services().iter().any(|service| {
+            let waits_for_storage = || service.pid.is_some_and(family::waits_for_storage);
+            service.essential && service.state == ServiceState::Unready && !waits_for_storage()
+        })
+    }
+}
+
+/// A standby's side of a handover: offers to take over when the lease holder cannot serve clients.
+#[derive(Debug)]
+pub(super) struct Offering {
+    successor: Successor,
+    board: StatusBoard,
+    offered: Option<Obstacle>,
+    next_offer: Instant,
+}
+
+impl Offering {
+    pub(super) fn new(board: StatusBoard) -> Self {
+        Self {
+            successor: Successor::default(),
+            board,
+            offered: None,
+            next_offer: Instant::now(),
+        }
+    }
+
+    /// Reads the holder's message, and offers to take over if this standby is healthier. The standby calls
+    /// this function each time it has read the lease's `row`.
+    pub(super) async fn exchange(
+        &mut self,
+        connection: &mut Conn,
+        lease: &Lease,
+        server: &MySql,
+        row: &Row,
+    ) -> Result<(), MySqlError> {
+        let mailbox = Mailbox::new(server, lease, &row.token);
+        let messages = mailbox.read(connection).await?.unwrap_or_default();
+        let holder = row
+            .holder
+            .pod_uid()
+            .and_then(|uid| self.board.route_of_active(uid));
+        let (asked, own) = (
+            messages.first().map(|message| message.obstacle),
+            self.board.route_as_standby(),
+        );
+        let Some(obstacle) = self.successor.observe(asked, own, holder, Instant::now()) else {
+            self.offered = None;
+            return Ok(());
+        };
+        // Log each new obstacle, except that the holder gets no clients: that is normal while a holder
+        // starts.
+        if self.offered.replace(obstacle) != Some(obstacle) && obstacle != Obstacle::Unrouted {
+            tracing::info!(
+                "standby: {} does not serve, because {}",
+                row.holder,
+                words(obstacle).1
+            );
+        }
+        if Instant::now() < self.next_offer {
+            return Ok(());
+        }
+        self.next_offer = Instant::now() + EXCHANGE_INTERVAL;
+        if let Ok(Ok(true)) = time::timeout(STANDBY_CONNECT_LIMIT, try_to_connect(server)).await {
+            mailbox.write(connection, obstacle).await?;
+        }
+        Ok(())
+    }
+}
+
+/// Tests whether a new database connection works, with the old or the new password. The login is a separate
+/// task that is never cancelled, because the server blocks a host after too many aborted logins.
+fn try_to_connect(server: &MySql) -> JoinHandle<bool> {
+    let server = server.clone();
+    let log_in = async |account: &MySql| mysql::with_connection(account, async |_| Ok(())).await;
+    tokio::spawn(async move {
+        match log_in(&server).await {
+            Err(MySqlError::LoginRejected) => log_in(&mysql::other_password(&server, &server).await)
+                .await
+                .is_ok(),
+            result => result.is_ok(),
+        }
+    })
+}
+
+/// The word that stands for an obstacle in the table, and the explanation of the obstacle for the log.
+fn words(obstacle: Obstacle) -> (&'static str, &'static str) {
+    match obstacle {
+        Obstacle::PodDeleted => ("pod-deleted", "its pod was deleted while it kept running"),
+        Obstacle::NodeLost => ("node-lost", "Kubernetes has lost its node"),
+        Obstacle::NoConnection => ("no-connection", "it cannot open new connections to the database"),
+        Obstacle::Hung => ("hung", "its oned neither answers nor uses the database"),
+        Obstacle::Unrouted => ("unrouted", "Kubernetes sends it no clients"),
+    }
+}
+
+/// With a message, the lease holder asks for a standby that does not have the `obstacle`, and a standby
+/// offers to take over.
+struct Message {
+    pod: String,
+    obstacle: Obstacle,
+}
+
+/// Reads and writes the handover messages about one lease. Only a broken connection counts as an error,
+/// because the lease must keep working if the server refuses these messages.
+struct Mailbox<'a> {
+    /// The name of the handover table for SQL statements, with the quoted name of its database.
+    table: String,
+    pod: &'a str,
+    /// Whether this front-end holds the lease.
+    holds: bool,
+    /// The holder's token as a hexadecimal SQL literal, because somebody may have put any text into the row.
+    lease: String,
+}
+
+impl<'a> Mailbox<'a> {
+    fn new(server: &MySql, own: &'a Lease, holder: &Token) -> Self {
+        Self {
+            table: format!("`{}`.{HANDOVER}", server.name()),
+            pod: &own.claimant.pod,
+            holds: own.token == *holder,
+            lease: format!("x'{}'", format::hexadecimal(holder.0.as_bytes())),
+        }
+    }
+
+    /// Reads the recent messages of the other side: the standbys' for a holder, and the holder's for a
+    /// standby. Returns `None` if the table is missing. Obstacles that only later releases know are skipped.
+    async fn read(&self, connection: &mut Conn) -> Result<Option<Vec<Message>>, MySqlError> {
+        let Self {
+            table, holds, lease, ..
+        } = self;
+        let select = format!(
+            "SELECT pod, obstacle FROM {table} WHERE holds <> {holds} AND lease = {lease} AND written BETWEEN UTC_TIMESTAMP(6) - \
+             INTERVAL {} SECOND AND UTC_TIMESTAMP(6) ORDER BY pod",
+            MESSAGE_LIFETIME.as_secs()
+        );
+        let message = |row: mysql_async::Row| {
+            let (pod, word): (String, String) = mysql_async::from_row_opt(row).ok()?;
+            let obstacle = Obstacle::ALL
+                .into_iter()
+                .find(|obstacle| words(*obstacle).0 == word)?;
+            Some(Message { pod, obstacle })
+        };
+        match connection.query(select).await {
+            Ok(rows) => Ok(Some(rows.into_iter().filter_map(message).collect())),
+            Err(Error::Server(error)) => Ok((error.code != code::NO_SUCH_TABLE).then(Vec::new)),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn write(&self, connection: &mut Conn, obstacle: Obstacle) -> Result<(), MySqlError> {
+        let Self {
+            table,
+            pod,
+            holds,
+            lease,
+        } = self;
+        let word = words(obstacle).0;
+        let replace =
+            format!("REPLACE INTO {table} VALUES ('{pod}', {holds}, {lease}, '{word}', UTC_TIMESTAMP(6))");
+        match connection.query_drop(replace).await {
+            Err(Error::Server(error)) if error.code == code::NO_SUCH_TABLE => self.create(connection).await,
+            result => unless_refused(result),
+        }
+    }
+
+    /// Creates the table. Its key includes the role, because a deleted pod may still run and hold the lease
+    /// while its replacement of the same name is a standby.
+    async fn create(&self, connection: &mut Conn) -> Result<(), MySqlError> {
+        let create = format!(
+            "CREATE TABLE IF NOT EXISTS {} (pod VARCHAR(64) NOT NULL, holds BOOLEAN NOT NULL, lease VARBINARY(128) NOT NULL, \
+             obstacle VARCHAR(32) NOT NULL, written DATETIME(6) NOT NULL, PRIMARY KEY (pod, holds)) ENGINE=InnoDB",
+            self.table
+        );
+        unless_refused(connection.query_drop(create).await)
+    }
+}
+
+fn unless_refused(result: Result<(), Error>) -> Result<(), MySqlError> {
+    match result {
+        Err(Error::Server(_)) => Ok(()),
+        result => Ok(result?),
+    }
+}

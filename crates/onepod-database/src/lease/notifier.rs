@@ -1,0 +1,113 @@
+//! Tells the database proxy, the supervisor and the operator when the lease is renewed, suspended or lost.
+
+use std::time::Duration;
+
+use onepod_status::{DatabaseLock, StatusBoard};
+use tokio::sync::watch;
+use tokio::time::{self, Instant};
+
+use super::machine::Tenure;
+use super::renew::LeaseState;
+use crate::lease_handle::Permit;
+
+pub(super) struct LeaseNotifier {
+    pub(super) state: watch::Sender<LeaseState>,
+    pub(super) permit: watch::Sender<Permit>,
+    /// Why the last renewal of the lease has failed. `None` while renewals succeed.
+    cause: Option<String>,
+    /// How long after a renewal this front-end may continue to write.
+    limit: Duration,
+    pub(super) database: String,
+    pub(super) board: StatusBoard,
+}
+
+impl LeaseNotifier {
+    pub(super) fn new(tenure: &Tenure, database: String, board: StatusBoard) -> Self {
+        Self {
+            state: watch::Sender::new(LeaseState::Held),
+            permit: watch::Sender::new(permit(tenure)),
+            cause: None,
+            limit: tenure.deadline() - tenure.renewed_at(),
+            database,
+            board,
+        }
+    }
+
+    /// Waits for `work` to finish. If the lease's deadline passes meanwhile, announces that the lease is
+    /// suspended.
+    pub(super) async fn during<T>(&mut self, work: impl Future<Output = T>) -> T {
+        let deadline = self.permit.borrow().write_until;
+        let mut work = std::pin::pin!(work);
+        if Instant::now() < deadline
+            && let Ok(result) = time::timeout_at(deadline, &mut work).await
+        {
+            return result;
+        }
+        if *self.state.borrow() == LeaseState::Held {
+            let cause = self
+                .cause
+                .as_deref()
+                .unwrap_or("the server or this process has stalled");
+            let text = format!(
+                "the lease of {} could not be renewed for {} s ({cause})",
+                self.database,
+                self.limit.as_secs()
+            );
+            self.state.send_replace(LeaseState::Fenced(text.clone()));
+            if self.cause.is_none() {
+                self.board.lose_database(&text);
+                self.cause = Some(text);
+            }
+        }
+        work.await
+    }
+
+    pub(super) fn renewed(&mut self, tenure: &Tenure) {
+        // Ignore a renewal whose answer came so late that the new deadline has already passed.
+        if Instant::now() >= tenure.deadline() {
+            return;
+        }
+        self.permit.send_replace(permit(tenure));
+        self.state
+            .send_if_modified(|state| std::mem::replace(state, LeaseState::Held) != LeaseState::Held);
+        if self.cause.take().is_some() {
+            tracing::info!("database: the lease of {} is renewed again", self.database);
+            self.board.set_database_lock(DatabaseLock::Held);
+        }
+    }
+
+    /// Extends the permission to read. A read-only server has confirmed, in its answer to a request sent at
+    /// `sent_at`, that this front-end still holds the lease.
+    pub(super) fn confirmed(&self, sent_at: Instant) {
+        self.permit
+            .send_modify(|permit| permit.read_until = sent_at + self.limit);
+    }
+
+    pub(super) fn failed(&mut self, cause: String) {
+        if self.cause.as_ref() == Some(&cause) {
+            return;
+        }
+        let text = format!("cannot renew the lease of {}: {cause}", self.database);
+        tracing::warn!("database: {text}; trying again");
+        if self.cause.replace(cause).is_none() {
+            self.board.error("database", &text);
+        }
+        self.board.lose_database(&text);
+    }
+
+    pub(super) fn lost(self, reason: String) {
+        let now = Instant::now();
+        self.permit
+            .send_modify(|permit| (permit.write_until, permit.read_until) = (now, now));
+        self.board.error("database", &reason);
+        self.state.send_replace(LeaseState::Taken(reason));
+    }
+}
+
+fn permit(tenure: &Tenure) -> Permit {
+    Permit {
+        renewed_at: tenure.renewed_at(),
+        write_until: tenure.deadline(),
+        read_until: tenure.deadline(),
+    }
+}

@@ -1,0 +1,146 @@
+//! Before a new lease holder writes, it ends the database sessions of the former holder. It also waits for
+//! other clients that may be an oned which ignores the lease.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use mysql_async::Conn;
+use onepod_os::format;
+use onepod_settings::MySql;
+use onepod_status::Stage;
+use tokio::time::{self, Instant};
+
+use super::machine::Verdict;
+use super::named::NamedLock;
+use super::renew::{HeldLease, RenewError};
+use super::row::Row;
+use super::sessions::{self, IDLE_TIMEOUT, Session};
+use crate::mysql::{self, MySqlError};
+
+/// How often the new holder lists the sessions of other clients. Killed sessions usually end in milliseconds.
+const SESSIONS_INTERVAL: Duration = Duration::from_millis(50);
+
+/// If an expired lease's holder had no proxy, the new holder waits until that front-end has opened no session
+/// for this long. The time exceeds the renewal interval, so a live former holder has tried to renew by then.
+const QUIET_PERIOD: Duration = Duration::from_secs(5);
+
+/// A wait for other sessions is logged only after this time, because they usually end within milliseconds.
+const REPORT_DELAY: Duration = Duration::from_secs(2);
+
+/// The former holder of the lease, and how to find the sessions that may still write to the database.
+pub(super) struct Former<'a> {
+    pub(super) row: &'a Row,
+    pub(super) recognition: Recognition,
+    pub(super) suspects: Suspects,
+}
+
+/// Which active sessions of other clients may belong to an oned that ignores the lease, and so delay the
+/// start.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Suspects {
+    /// All sessions: the database never had a lease, so an OpenNebula without onepod may still be using it.
+    All,
+    /// Large pools of connections, and running writes. This applies if no front-end has run for a while.
+    Pools,
+    /// Only running writes, because the former holder has just been working beside the other clients.
+    Writes,
+}
+
+/// How the new holder recognizes the database sessions of the former holder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Recognition {
+    Mark,
+    /// The server has no named locks to mark sessions with, so every session that uses the database at the
+    /// first check counts. The former holder's proxy lets no later session write.
+    Database,
+    /// By the former holder's address, because that holder had no proxy or is of an earlier release. The new
+    /// holder waits until no session has come from that address for this long.
+    Address(Duration),
+}
+
+impl Recognition {
+    pub(super) fn of(former: &Row, verdict: Verdict, lock: NamedLock, server: &MySql) -> Self {
+        // A holder of an earlier release used a proxy only for TLS. Assume that it had the same settings.
+        let had_proxy = former.token.duration().is_none() && server.tls().is_some();
+        if former.token.is_proxied() && lock == NamedLock::Unsupported {
+            Self::Database
+        } else if former.token.is_proxied() || former.token.is_empty() {
+            Self::Mark
+        } else if verdict == Verdict::Expired && !had_proxy {
+            Self::Address(QUIET_PERIOD)
+        } else {
+            Self::Address(Duration::ZERO)
+        }
+    }
+}
+
+/// Ends the sessions of the former holder, and waits until no other client may be writing. The lease is
+/// renewed during the wait.
+pub(super) async fn wait_for_other_clients(
+    connection: &mut Conn,
+    held: &mut HeldLease,
+    &Former {
+        row: former,
+        recognition,
+        suspects,
+    }: &Former<'_>,
+    server: &MySql,
+    stage: &Stage,
+) -> Result<(), MySqlError> {
+    let (mut quiet_until, mut killed, mut is_first_look) = (Instant::now(), BTreeSet::new(), true);
+    let began = Instant::now();
+    loop {
+        let is_of_former = |session: &Session| {
+            let is_recognized = match recognition {
+                Recognition::Mark => false,
+                Recognition::Database => is_first_look && session.has_database,
+                Recognition::Address(_) => session.address == former.holder.address,
+            };
+            is_recognized || session.is_marked || killed.contains(&session.id)
+        };
+        let all = sessions::others(connection, server, held.lock != NamedLock::Unsupported).await?;
+        let (of_former, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_of_former);
+        let mut is_disturbed = std::mem::take(&mut is_first_look);
+        for session in &of_former {
+            // Kill the session, so that a statement that is still on its way cannot reach the tables.
+            if killed.insert(session.id) {
+                is_disturbed = true;
+                sessions::kill(connection, session.id).await?;
+            }
+        }
+        if is_disturbed && let Recognition::Address(period) = recognition {
+            quiet_until = Instant::now() + period;
+        }
+        let mut active: Vec<&Session> = others.iter().filter(|session| session.is_active()).collect();
+        let is_suspicious = suspects == Suspects::All
+            || suspects == Suspects::Pools && sessions::look_like_oned(&active, server.user())
+            || active.iter().any(|session| session.writes());
+        active.retain(|_| is_suspicious);
+        let remaining = of_former.iter().find(|session| session.exists());
+        match (active.first(), remaining) {
+            (Some(_), _) if suspects == Suspects::Writes && began.elapsed() < REPORT_DELAY => {}
+            (Some(first), _) => stage.waiting(&format!(
+                "{} of other clients in {}, the first is {first}. Two front-ends on one database corrupt it: this one \
+                 continues when these sessions have ended or been idle for {} s; give backups and other clients a database \
+                 user of their own",
+                format::count(active.len(), "active session", "active sessions"),
+                mysql::describe(server),
+                IDLE_TIMEOUT.as_secs()
+            )),
+            (None, Some(session)) if began.elapsed() >= REPORT_DELAY => stage.waiting(&format!(
+                "session {session} of {} was killed, but the server has not ended it yet",
+                former.holder
+            )),
+            (None, None) if Instant::now() >= quiet_until => return Ok(()),
+            (None, _) => {}
+        }
+        time::sleep(SESSIONS_INTERVAL).await;
+        if Instant::now() >= held.tenure.next_renewal() {
+            held.renew(connection).await.map_err(|error| match error {
+                RenewError::Blocked(error) | RenewError::ReadOnly(error) | RenewError::Failed(error) => error,
+                RenewError::Taken(holder) => MySqlError::Other(format!("{holder} has claimed the lease")),
+                RenewError::Gone => MySqlError::Other("the row of the lease was removed".to_owned()),
+            })?;
+        }
+    }
+}

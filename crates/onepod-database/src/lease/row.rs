@@ -1,0 +1,73 @@
+//! The database row that stores the lease, and what that row says about the lease's holder.
+
+use std::time::Duration;
+
+use onepod_status::{LeaseView, TakeoverReason, TakeoverView};
+
+use super::holder::Holder;
+use super::token::Token;
+
+/// The counters `generation` and `renewals` wrap around after this number, so that they never overflow.
+pub(super) const MAX_COUNT: u64 = 1 << 53;
+
+/// The content of the lease's row at the time when it was read.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Row {
+    /// How many times the lease has been claimed. 0 means that the lease never had a holder.
+    pub(super) generation: u64,
+    /// How many times the current holder has renewed the lease.
+    pub(super) renewals: u64,
+    pub(super) token: Token,
+    /// How much longer the lease is valid, by the server's clock. Zero if the lease has expired.
+    pub(super) valid_for: Duration,
+    pub(super) holder: Holder,
+}
+
+impl Row {
+    /// Whether nobody has claimed, renewed or released the lease since `other` was read.
+    pub(super) fn is_unchanged(&self, other: &Self) -> bool {
+        (self.generation, self.renewals, &self.token) == (other.generation, other.renewals, &other.token)
+    }
+
+    /// Whether the lease never had a holder, or its holder has certainly ended. The holder has ended if
+    /// `claimant` now has the holder's pod or volume lock, which two running front-ends cannot share.
+    pub(super) fn is_abandoned(&self, claimant: &Holder) -> bool {
+        let place = &self.holder.place;
+        self.generation == 0 || (!place.is_empty() && *place == claimant.place)
+    }
+
+    /// Describes the lease for the status of a standby, with the settings in which the holder differs.
+    pub(super) fn view(&self, different_settings: Vec<String>) -> LeaseView {
+        LeaseView {
+            pod: self.holder.pod.clone(),
+            since: self.holder.since.parse().ok(),
+            generation: self.generation,
+            takeover: None,
+            different_settings,
+        }
+    }
+
+    /// Describes for the status the lease that `claimant` holds after claiming this row, and why it was free.
+    pub(super) fn claimed_by(&self, claimant: &Holder) -> LeaseView {
+        let reason = if self.generation == 0 {
+            TakeoverReason::New
+        } else if self.is_abandoned(claimant) {
+            TakeoverReason::Restart
+        } else if self.token.is_empty() {
+            TakeoverReason::Released
+        } else {
+            TakeoverReason::Expired
+        };
+        LeaseView {
+            pod: claimant.pod.clone(),
+            since: claimant.since.parse().ok(),
+            generation: self.generation % MAX_COUNT + 1,
+            different_settings: Vec::new(),
+            takeover: Some(TakeoverView {
+                reason,
+                former: self.holder.pod.clone(),
+                downtime_seconds: None,
+            }),
+        }
+    }
+}
