@@ -2,18 +2,26 @@
 
 use std::io;
 
+use mysql_common::constants::CapabilityFlags as Flags;
+
 use super::auth::{CACHING_SHA2, NATIVE};
 use super::packet::not_mysql;
 
-const CONNECT_WITH_DB: u32 = 1 << 3;
-const PROTOCOL_41: u32 = 1 << 9;
-const SSL: u32 = 1 << 11;
-const PLUGIN_AUTH: u32 = 1 << 19;
-const CONNECT_ATTRS: u32 = 1 << 20;
+const CONNECT_WITH_DB: u32 = Flags::CLIENT_CONNECT_WITH_DB.bits();
+const PROTOCOL_41: u32 = Flags::CLIENT_PROTOCOL_41.bits();
+const SSL: u32 = Flags::CLIENT_SSL.bits();
+const PLUGIN_AUTH: u32 = Flags::CLIENT_PLUGIN_AUTH.bits();
+const CONNECT_ATTRS: u32 = Flags::CLIENT_CONNECT_ATTRS.bits();
 
 /// Neither side sees these capabilities of the other, because they change the form of requests and answers: both kinds of compression,
 /// result sets without EOF or metadata, query attributes, and further factors of a login.
-const HIDDEN: u32 = SSL | 1 << 5 | 1 << 24 | 1 << 25 | 1 << 26 | 1 << 27 | 1 << 28;
+const HIDDEN: u32 = SSL
+    | Flags::CLIENT_COMPRESS.bits()
+    | Flags::CLIENT_ZSTD_COMPRESSION_ALGORITHM.bits()
+    | Flags::CLIENT_DEPRECATE_EOF.bits()
+    | Flags::CLIENT_OPTIONAL_RESULTSET_METADATA.bits()
+    | Flags::CLIENT_QUERY_ATTRIBUTES.bits()
+    | Flags::MULTI_FACTOR_AUTHENTICATION.bits();
 
 /// The part of a login that is sent before TLS: capabilities, packet size, character set, and unused bytes.
 const LOGIN_HEADER: usize = 32;
