@@ -1,4 +1,4 @@
-//! Waiting for a condition, with a deadline. The only place of the tests that sleeps.
+//! Waiting for a condition, with a deadline. Tests that use this crate sleep only through this module.
 
 use std::fmt;
 use std::sync::OnceLock;
@@ -106,7 +106,7 @@ fn last_reason(error: &Error) -> Error {
 /// Sleeps, for tests in which the time itself matters: an outage of that length, or an idle process.
 #[expect(
     clippy::disallowed_methods,
-    reason = "the one place of the tests that lets time pass"
+    reason = "the one place of this crate that lets time pass"
 )]
 pub fn pause(time: Duration) {
     std::thread::sleep(time);

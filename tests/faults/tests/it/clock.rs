@@ -22,7 +22,7 @@ schedule = { every_seconds = 2 }
 command = ["/usr/bin/perl", "-e", "open F, '>>', '/tmp/daily'; print F \"x\\n\""]
 schedule = { cron = "DAILY" }
 "#;
-/// onepod notices a jump within a minute.
+/// Only ends a hung wait. A unit test of the supervisor checks that a jump is noticed within a minute.
 const JUMP_TIMEOUT: Duration = Duration::from_secs(75);
 const DAY: i64 = 24 * 3600;
 /// A service that is killed so that onepod writes a log line.

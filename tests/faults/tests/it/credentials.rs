@@ -9,14 +9,14 @@ use support::leaks::files_below;
 use support::opennebula::{Value, call};
 use support::random::{hexadecimal, word};
 use support::testbed::TestBed;
-use support::wait::{pause, until};
+use support::wait::until;
 
 use crate::fault;
 use crate::restore::expect_wait;
 
 pub(crate) const SLAVE: &str = "oned: {FEDERATION: {MODE: SLAVE, MASTER_ONED: 'http://127.0.0.1:9/RPC2'}}\n";
 
-/// From the change of a mounted Secret until it is in use.
+/// Ends a hung wait for a changed Secret. `until` scales it, so no test here checks how soon a change acts.
 pub(crate) const ROTATION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Oneadmin's password changes in the Secret, first under a running front-end and then while it is down: the new one works without
@@ -165,7 +165,7 @@ fn database_password_is_rotated(bed: &mut TestBed) -> Result<()> {
 fn missing_key_is_named(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     bed.pod.set_secret("oneadmin-password", None)?;
-    pause(Duration::from_secs(12)); // longer than the interval in which onepod reads Secrets again
+    front_end.wait_output("the mounted values are ignored")?;
     bed.check_data().context("without the key")?;
     front_end.wait_ready()?;
     front_end.stop()?;

@@ -11,7 +11,7 @@ use support::wait::until;
 
 use crate::fault;
 
-/// How soon a changed file must be in force.
+/// Ends a hung wait for a changed file. `until` scales it, so it does not check how soon a change acts.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
 const HOOK: &str = "var/lib/one/remotes/hooks/alert.sh";
 const LDAP: &str = "etc/one/auth/ldap_auth.conf";

@@ -13,7 +13,7 @@ use support::wait::until;
 
 use crate::fault;
 
-/// How soon a changed Secret must be in force.
+/// Ends a hung wait for a changed Secret. `until` scales it, so it does not check how soon a change acts.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Asks OpenNebula's driver for a user, as oned does. The password is in a file, because arguments are visible to everyone.

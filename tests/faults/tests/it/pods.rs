@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::thread;
-use std::time::Duration;
 
 use anyhow::{Result, anyhow, ensure};
 use rustix::process::Signal;
@@ -10,7 +9,6 @@ use support::container::{Container, Stdout};
 use support::opennebula::{Value, call_at};
 use support::pod::Pod;
 use support::testbed::TestBed;
-use support::wait::pause;
 
 use crate::fault;
 
@@ -41,8 +39,18 @@ fn take_over(bed: &TestBed, mut first: Container, second: &mut Pod) -> Result<Co
     ensure!(oned.restarts == 0, "oned was restarted at the start");
     let mut waiting = Container::start(&bed.image, second, Stdout::File)?;
     waiting.wait_unready(&[&bed.pod.hostname])?;
-    pause(Duration::from_secs(3));
-    waiting.wait_unready(&[&bed.pod.hostname])?;
+    // The second pod shows since when the holder has the lock, a text on which no decision depends. Each new
+    // text in its status proves that the second pod has tried the lock once more, and still waits.
+    for since in (0..6).map(|attempt| format!("attempt-{attempt}")) {
+        if bed.pod.volume().join("one.db").exists() {
+            let holder = format!("{} {since}\n", bed.pod.hostname);
+            fs::write(bed.pod.volume().join(".onepod/volume.lock"), holder)?;
+        } else {
+            let update = format!("UPDATE opennebula.onepod_lease SET since = '{since}'");
+            bed.database.query(&update)?;
+        }
+        waiting.wait_unready(&[&bed.pod.hostname, &since])?;
+    }
     let services = waiting.services().unwrap_or_default();
     ensure!(
         services.iter().all(|service| service.pid.is_none()),
