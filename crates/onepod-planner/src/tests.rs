@@ -182,24 +182,8 @@ fn aliases_and_lists_keep_their_meaning() {
 fn what_contradicts_the_cloud_is_refused() {
     let state =
         state("<CLUSTER><ID>1</ID><NAME>old</NAME></CLUSTER><QUOTA_VM_ATTRIBUTE>VCPU</QUOTA_VM_ATTRIBUTE>");
-    for (cloud, path) in [
-        (
-            "{groups: {g: {VM_QUOTA: {MEMROY: 1, VCPU: 1}}}}",
-            "cloud.groups.g.VM_QUOTA.MEMROY",
-        ),
-        (
-            "{clusters: {default: {renamedFrom: old}}}",
-            "cloud.clusters.default.renamedFrom",
-        ),
-        (
-            "{networks: {n: {held: [192.0.2.9], AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 8}}}}",
-            "cloud.networks.n.held[0]",
-        ),
-        (
-            "{networks: {n: {SECURITY_GROUPS: [999]}}}",
-            "cloud.networks.n.SECURITY_GROUPS",
-        ),
-    ] {
+    for line in include_str!("tests/refused_by_the_state.txt").lines().skip(1) {
+        let (cloud, path) = line.split_once(" => ").unwrap();
         let result = plan(
             &parse(&format!("cloud: {cloud}")).unwrap(),
             &state,

@@ -184,24 +184,7 @@ mod tests {
 
     #[test]
     fn accepts_valid_arguments() {
-        for words in [
-            "check",
-            "check lint chart",
-            "image bake",
-            "release detect --check",
-            "e2e --on kind --line 7.2 --kubernetes 1.35",
-            "up --repository file:///srv/one",
-            "test --repository http://mirror.example.org/one",
-            "faults --repository file:///srv/one stale_lock",
-            "e2e --repository file:///srv/one rollback",
-            "failover --repository file:///srv/one --runs 20 killed",
-            "image contract --repository file:///srv/one",
-            "image reproduce --repository file:///srv/one",
-            "image report --repository file:///srv/one --repository-key /srv/one.asc",
-            "ci matrix --kubernetes all",
-            "forge matrix --kubernetes all",
-            "forge output plan -- release plan",
-        ] {
+        for words in include_str!("commands/valid_arguments.txt").lines() {
             check(words).unwrap();
         }
     }

@@ -293,18 +293,7 @@ pub(crate) mod tests {
             ("}", ""),
         ];
         let errors: Vec<String> = all.iter().map(|(from, to)| error_with(from, to)).collect();
-        assert_snapshot!(errors.join("\n"), @r#"
-        FILE is not valid, correct it or restore it from git: default: lines has no entry 7.2
-        FILE is not valid, correct it or restore it from git: "7" is not a valid release line: must be two numbers, such as 7.0 at line 2 column 16
-        FILE is not valid, correct it or restore it from git: lines.7.0.version: must be a release of 7.0 and not a pre-release, not 7.2.1
-        FILE is not valid, correct it or restore it from git: lines.7.0.version: must be a release of 7.0 and not a pre-release, not 7.0.80
-        FILE is not valid, correct it or restore it from git: "7.0.1-1" is not a valid release: must be three numbers such as 7.0.1, or four such as 7.0.1.1 at line 5 column 26
-        FILE is not valid, correct it or restore it from git: lines.7.0.architectures: must not be empty
-        FILE is not valid, correct it or restore it from git: "armhf" is not a supported architecture: must be amd64 or arm64 at line 10 column 7
-        FILE is not valid, correct it or restore it from git: lines.7.0.base: must have a digest (NAME:TAG@sha256:…), "docker.io/library/ubuntu:24.04#0000000000000000000000000000000000000000000000000000000000000000" has none
-        FILE is not valid, correct it or restore it from git: unknown field `distro`, expected one of `version`, `distribution`, `base`, `architectures`, `index` at line 6 column 14
-        FILE is not valid, correct it or restore it from git: EOF while parsing an object at line 14 column 0
-        "#);
+        assert_snapshot!("invalid_files", errors.join("\n"));
     }
 
     #[test]

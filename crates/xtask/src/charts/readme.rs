@@ -187,25 +187,6 @@ mod tests {
             "seconds": {"type": "integer", "minimum": 1},
             "on": {"type": "boolean"},
         }});
-        insta::assert_snapshot!(tables(&values.sections, &schema), @r#"
-        ### Names
-
-        All of them.
-
-        | Value | May be | Default | What it is |
-        |---|---|---|---|
-        | `names` | | | For every &lt;object>. |
-        | `names.full` | name | `""` | Replaces a\|b. |
-
-        ### Rest
-
-        | Value | May be | Default | What it is |
-        |---|---|---|---|
-        | `preset` | `""`, `soft` | `soft` |  |
-        | `seconds` | whole number, 1 or more | `60` |  |
-        | `big` | map | see values.yaml |  |
-        | `on` | `true`, `false` | `true` |  |
-
-        "#);
+        insta::assert_snapshot!("tables", tables(&values.sections, &schema));
     }
 }

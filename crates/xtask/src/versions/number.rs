@@ -167,26 +167,8 @@ mod tests {
 
     #[test]
     fn only_three_or_four_numbers_are_a_release() {
-        for text in [
-            "",
-            "7",
-            "7.0",
-            "7.0.",
-            "7.0.0.0",
-            "7.0.0.01",
-            "7.0.0.1.1",
-            "7.0.0.",
-            "7.0..1",
-            "7.0.0.x",
-            "7.0.0-1",
-            "7.0.0~rc1",
-            "v7.0.0",
-            "7.0.01",
-            "+7.0.0",
-            "7.0.x",
-            " 7.0.0",
-            "7.0.99999999999",
-        ] {
+        let cases: Vec<String> = serde_saphyr::from_str(include_str!("not_releases.yaml")).unwrap();
+        for text in &cases {
             assert!(text.parse::<Version>().is_err(), "{text}");
         }
         assert_eq!(

@@ -94,30 +94,10 @@ fn by_content(entry: &Entry, read: impl FnOnce() -> Vec<u8>) -> Option<&'static 
 
 #[test]
 fn files_are_judged_by_their_path() {
-    for (path, kind) in [
-        ("/var/lib/apt/lists/x_InRelease", Some("package lists")),
-        ("/var/cache/apt/pkgcache.bin", Some("caches")),
-        ("/var/log/dpkg.log", Some("logs")),
-        ("/usr/share/doc/ruby/changelog.gz", Some("documentation")),
-        ("/usr/share/doc/ruby/copyright", None),
-        ("/usr/share/man/man1/ruby.1.gz", Some("documentation")),
-        ("/usr/include/zmq.h", Some("headers")),
-        ("/var/lib/dpkg/info/linux-libc-dev:amd64.list", Some("headers")),
-        ("/etc/ssh/ssh_host_rsa_key", Some("host keys")),
-        ("/etc/ssh/ssh_config", None),
-        ("/root/.profile", None),
-        ("/root/.wget-hsts", Some("temporary files")),
-        ("/tmp/x", Some("temporary files")),
-        ("/usr/share/onepod/data/.one/sunstone_auth", Some("credentials")),
-        ("/usr/share/onepod/etc/auth/ldap_auth.conf", None),
-        ("/usr/lib/ruby/basic_auth", None),
-        ("/var/lib/one/.ssh/id_ed25519.pub", Some("credentials")),
-        (
-            "/etc/apt/sources.list.d/opennebula.list",
-            Some("the vendor's repository"),
-        ),
-        ("/etc/apt/sources.list", None),
-    ] {
+    for line in include_str!("excluded_files.txt").lines().skip(1) {
+        let (path, kind) = line
+            .split_once(" => ")
+            .map_or((line, None), |(path, kind)| (path, Some(kind)));
         assert_eq!(by_path(&Entry::new(path, Kind::File, 10)), kind, "{path}");
     }
     for (path, kind) in [

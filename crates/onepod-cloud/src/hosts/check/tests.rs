@@ -48,58 +48,15 @@ fn findings(fact: &str, front_end: &FrontEnd) -> Vec<(Check, Verdict)> {
 #[test]
 fn each_fault_fails_one_row_with_its_remedy() {
     assert_eq!(findings("", &front_end()), []);
-    for (fact, check, remedy) in [
-        ("uid|0|1000", Check::Uid, "usermod --uid 9869"),
-        ("version|0|installed 7.4.0.1-1", Check::Version, "--upgrade"),
-        ("version|1|", Check::Version, "join-script`"),
-        ("libvirt|1|failed to connect", Check::Libvirt, "libvirtd"),
-        ("virtualization|1|", Check::Virtualization, "--driver qemu"),
-        (
-            "ssh-to-front-end|124|",
-            Check::SshToFrontEnd,
-            "TCP port 22 of 192.0.2.1",
-        ),
-        (
-            "ssh-to-front-end|255|Permission denied (publickey).",
-            Check::SshToFrontEnd,
-            "agent forwarding",
-        ),
-        (
-            "to b|255|Could not resolve hostname b",
-            Check::SshToHosts,
-            "/etc/hosts on a",
-        ),
-        (
-            "from b|255|Host key verification failed.",
-            Check::SshToHosts,
-            "`ssh-keygen -R a` as oneadmin on b",
-        ),
-        ("monitoring-tcp|124|", Check::MonitoringTcp, "TCP port 4124"),
-        ("monitoring-udp|1|", Check::MonitoringUdp, "UDP port 4124"),
-        (
-            "remotes|1|/var/lib/one-remotes-db",
-            Check::Remotes,
-            "oneadmin: /var/lib/one-remotes-db",
-        ),
-        (
-            "migration to b|1|b:49215: No route to host",
-            Check::Migration,
-            "49152 to 49215 from a to b",
-        ),
-        (
-            "migration from b|1|a:49215: Name or service not known",
-            Check::Migration,
-            "let b resolve",
-        ),
-        ("login-seconds|0|1.01", Check::Console, "UseDNS no"),
-        ("onegate|1|", Check::Onegate, "192.0.2.1:5030"),
-    ] {
+    for line in include_str!("faults.txt").lines().skip(1) {
+        let (fact, expected) = line.split_once(" => ").unwrap();
+        let (check, remedy) = expected.split_once(": ").unwrap();
         let mut rows = findings(fact, &front_end());
         rows.retain(|(_, verdict)| verdict.detail != "needs ssh-to-hosts");
         let has_remedy =
             |verdict: &Verdict| verdict.remedy.as_ref().is_some_and(|text| text.contains(remedy));
         assert!(
-            matches!(&rows[..], [(found, verdict)] if *found == check && has_remedy(verdict)),
+            matches!(&rows[..], [(found, verdict)] if format!("{found:?}") == check && has_remedy(verdict)),
             "{fact}: {rows:?}"
         );
     }

@@ -50,16 +50,7 @@ fn colours_do_not_change_the_text() {
 #[test]
 fn renders_a_pod_that_waits_for_its_database() {
     let status = serde_json::from_str(include_str!("../../../tests/data/status-preparing.json")).unwrap();
-    insta::assert_snapshot!(tables(&status, None, false), @r"
-    OpenNebula 7.0.2: preparing; onepod 0.4.0, up 12s
-      database: opennebula-mariadb:3306: connection refused
-
-    STAGE     STATE    TIME    REMARK
-    settings  done     1 ms    -
-    database  waiting  11.8 s  opennebula-mariadb:3306: connection refused
-
-    orphans reaped: 0; log lines dropped: 0
-    ");
+    insta::assert_snapshot!("preparing", tables(&status, None, false));
 }
 
 #[test]

@@ -151,18 +151,7 @@ async fn a_healthy_front_end_passes() {
     }
     // Ports chosen by the system have five digits.
     let text = report.to_string().replace(&address.port().to_string(), "PPPPP");
-    insta::assert_snapshot!(text, @"
-    CHECK           TARGET                                    MS    RESULT
-    API version     http://127.0.0.1:PPPPP/RPC2               3     ok: 7.0.0
-    API login       http://127.0.0.1:PPPPP/RPC2               4     ok: oneadmin is user 0
-    API hosts       http://127.0.0.1:PPPPP/RPC2               5     ok: 2 hosts, 1 monitored
-    OneFlow         http://127.0.0.1:PPPPP/service            6     ok: HTTP 200
-    OneGate         http://127.0.0.1:PPPPP/                   7     ok: HTTP 401, token required
-    FireEdge page   http://127.0.0.1:PPPPP/fireedge/sunstone  89    ok: HTTP 200
-    FireEdge login  http://127.0.0.1:PPPPP/fireedge/api/auth  1234  ok: HTTP 200, session created
-
-    All 7 checks passed.
-    ");
+    insta::assert_snapshot!("report", text);
     assert!(report.passed());
 }
 

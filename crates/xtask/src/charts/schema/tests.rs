@@ -93,23 +93,8 @@ fn accepts_old_names_in_the_chart_and_its_dependency() {
 
 #[test]
 fn requires_a_type_where_the_default_has_none() {
-    for (text, words) in [
-        ("x: 1\na: {}\n", "values.yaml:2: a is an empty map"),
-        ("a:\n  b: []\n", "values.yaml:2: a.b is an empty list"),
-        (
-            "a: [{b: 1}]\n",
-            "values.yaml:1: a is an empty list or a list of maps",
-        ),
-        ("a: null\n", "values.yaml:1: a is null"),
-        (
-            "# @schema prot\na: 1\n",
-            "values.yaml:1: @schema prot: there is no such type",
-        ),
-        (
-            "# @schema port\n# @schema seconds\na: 1\n",
-            "values.yaml:2: a must have one type",
-        ),
-    ] {
+    let cases: Vec<[String; 2]> = serde_saphyr::from_str(include_str!("untyped.yaml")).unwrap();
+    for [text, words] in &cases {
         let found = wrong(text);
         assert!(
             found.ends_with(words) || found.contains(&words["values.yaml".len()..]),

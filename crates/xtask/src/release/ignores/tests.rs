@@ -145,26 +145,7 @@ fn proposes_entries_for_what_we_cannot_fix() {
         entries: text,
         fixable,
     } = propose(&report.to_string(), "2026-12-01".parse().unwrap()).unwrap();
-    assert_snapshot!(text, @r#"
-    vulnerabilities:
-      # HIGH in rexml 3.2.5, fixed in 3.2.7: rexml: a title
-      - id: CVE-1
-        paths: ["usr/lib/one/a.gemspec","usr/lib/one/b.gemspec"]
-        purls: ["pkg:gem/rexml@3.2.5"]
-        expired_at: 2027-05-30
-        statement: ""
-      # HIGH in rexml 3.2.5, fixed in 3.2.7: rexml: a title
-      - id: CVE-3
-        paths: ["usr/share/onepod/data/remotes/datastore/restic/restic"]
-        purls: ["pkg:gem/rexml@3.2.5"]
-        expired_at: 2027-05-30
-        statement: ""
-      # HIGH in libc6 2.39, fixed in no version yet: glibc
-      - id: CVE-5
-        purls: ["pkg:deb/ubuntu/libc-bin","pkg:deb/ubuntu/libc6"]
-        expired_at: 2027-05-30
-        statement: ""
-    "#);
+    assert_snapshot!("proposal", text);
     assert_snapshot!(fixable.join("\n"), @r"
     CVE-2, HIGH in rexml 3.2.5, fixed in 3.2.7, var/lib/gems/a.gemspec
     CVE-4, HIGH in rexml 3.2.5, fixed in 3.2.7, x (ubuntu 24.04)

@@ -42,51 +42,22 @@ fn changes_for(image: &str, default: &str, published: &Published, replaceable: &
 
 #[test]
 fn tags_follow_the_rules() {
-    let none = Published::default();
-    let two = published(&["a", "b"], Some("b"), Some(("b", "7.0.1")));
-    for (image, default, published, expected) in [
-        ("a", "7.0.1", &none, "7.0.1-r1: set; 7.0.1: set; latest: set"),
-        ("c", "7.0.1", &two, "7.0.1-r3: set; 7.0.1: set; latest: set"),
+    let registries = [
+        ("empty", Published::default()),
         (
-            "b",
-            "7.0.1",
-            &two,
-            "7.0.1-r2: unchanged; 7.0.1: unchanged; latest: unchanged",
+            "two builds",
+            published(&["a", "b"], Some("b"), Some(("b", "7.0.1"))),
         ),
+        ("newer latest", published(&[], None, Some(("x", "7.2.0")))),
         (
-            "a",
-            "7.0.1",
-            &two,
-            "7.0.1-r1: unchanged; 7.0.1: not moved, 7.0.1-r2 is newer; latest: not moved, 7.0.1-r2 is newer",
+            "interrupted",
+            published(&["a", "b"], Some("a"), Some(("x", "7.0.0"))),
         ),
-        // Another line, an older release of the default line, and an outdated versions.json.
-        (
-            "a",
-            "7.2.0",
-            &none,
-            "7.0.1-r1: set; 7.0.1: set; latest: not moved, the default line's release is 7.2.0",
-        ),
-        (
-            "a",
-            "7.0.2",
-            &none,
-            "7.0.1-r1: set; 7.0.1: set; latest: not moved, the default line's release is 7.0.2",
-        ),
-        (
-            "a",
-            "7.0.1",
-            &published(&[], None, Some(("x", "7.2.0"))),
-            "7.0.1-r1: set; 7.0.1: set; latest: not moved, it points to 7.2.0, which is newer",
-        ),
-        // Completes an interrupted run.
-        (
-            "b",
-            "7.0.1",
-            &published(&["a", "b"], Some("a"), Some(("x", "7.0.0"))),
-            "7.0.1-r2: unchanged; 7.0.1: set; latest: set",
-        ),
-    ] {
-        assert_eq!(changes_for(image, default, published, &[]), expected);
+    ];
+    let cases: Vec<[String; 4]> = serde_saphyr::from_str(include_str!("changes.yaml")).unwrap();
+    for [image, default, registry, expected] in cases {
+        let (_, published) = registries.iter().find(|(name, _)| *name == registry).unwrap();
+        assert_eq!(changes_for(&image, &default, published, &[]), expected);
     }
 }
 
@@ -141,21 +112,7 @@ fn refuses_pre_releases() {
 
 #[test]
 fn only_canonical_tags_are_builds() {
-    for tag in [
-        "7.0.0",
-        "latest",
-        "7.0",
-        "v7.0.0-r1",
-        "7.0.0-r0",
-        "7.0.0-r01",
-        "7.0.0-r",
-        "7.0.0-r+1",
-        "7.0.0-rc1",
-        "7.0.0-r1-r2",
-        "7.0.0.0-r1",
-        "candidate-7.0.0",
-        "sha256-abc.sig",
-    ] {
+    for tag in include_str!("not_builds.txt").lines() {
         assert!(tag.parse::<Build>().is_err(), "{tag}");
     }
     for tag in ["7.10.0-r12", "7.0.0.1-r1"] {
