@@ -2,7 +2,7 @@
 //!
 //! It has four jobs:
 //!
-//! * It lets statements pass only while this front-end has the lease, and pauses oned while that is in doubt (`pause`).
+//! * It passes statements on only under the lease, and pauses oned while the lease is suspended (`pause`).
 //! * It keeps failures of the server from oned (`fail_stop`).
 //! * It answers oned's repeated lookups of users, groups and quotas itself (`cache`).
 //! * It encrypts. Neither oned nor `onedb` has options for TLS: `MySQL`'s library, with which the vendor's packages for Ubuntu are
@@ -86,8 +86,8 @@ impl Traffic {
 }
 
 impl Proxy {
-    /// For one program, on a socket that only this user can use. One that writes while a front-end runs needs the `lease_handle` of its
-    /// lease. `None` if there is nothing to encrypt and no lease to follow.
+    /// For one program, on a socket that only this user can use. One that writes while a front-end runs needs
+    /// the `lease_handle` of its lease. `None` if there is nothing to encrypt and no lease to follow.
     pub fn start(
         server: &MySql,
         socket: PathBuf,
@@ -206,7 +206,8 @@ impl Oned {
         }
     }
 
-    /// `None` unless the client is oned itself. monitord, which is in its process group, is paused too, but gets its errors.
+    /// `None` unless the client is oned itself. monitord, which is in its process group, is paused too, but
+    /// gets its errors.
     fn recognize(&mut self, client: &UnixStream) -> Option<(Arc<FailStop>, Pid)> {
         let pid = Pid::from_raw(client.peer_cred().ok()?.pid()?)?;
         let group = getpgid(Some(pid)).ok()?;

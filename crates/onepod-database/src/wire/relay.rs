@@ -132,8 +132,9 @@ async fn copy_login(
     }
 }
 
-/// With a `lease_handle`, the first request waits until the lease was renewed after the login: the next front-end ends every session that it
-/// finds, so that none of an old holder can write later. Later requests only pass while the lease is held.
+/// With a `lease_handle`, the first request waits until the lease was renewed after the login: the next
+/// front-end ends every session that it finds, so that none of an old holder can write later. Later requests
+/// only pass while the lease is held.
 async fn copy(
     client: impl AsyncRead + AsyncWrite,
     server: impl AsyncRead + AsyncWrite,
