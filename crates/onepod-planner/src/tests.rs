@@ -198,17 +198,21 @@ fn what_contradicts_the_cloud_is_refused() {
 
 #[test]
 fn what_is_declared_and_of_no_use_is_a_warning() {
-    let objects = "<HOST><ID>0</ID><NAME>kvm</NAME><HOST_SHARE><TOTAL_CPU>0</TOTAL_CPU></HOST_SHARE></HOST>\
+    let objects = "<HOST><ID>0</ID><NAME>kvm</NAME><HOST_SHARE><TOTAL_CPU>0</TOTAL_CPU></HOST_SHARE>\
+        <TEMPLATE><VM_MAD>kvm</VM_MAD></TEMPLATE></HOST>\
+        <HOST><ID>1</ID><NAME>lxc</NAME><HOST_SHARE><TOTAL_CPU>0</TOTAL_CPU></HOST_SHARE></HOST>\
         <DATASTORE><ID>2</ID><NAME>d</NAME><TEMPLATE><TYPE>IMAGE_DS</TYPE></TEMPLATE></DATASTORE>\
         <IMAGE><ID>0</ID><UID>0</UID><GID>0</GID><NAME>i</NAME><STATE>1</STATE><PERMISSIONS/></IMAGE>\
         <VMTEMPLATE><ID>0</ID><UID>0</UID><GID>1</GID><NAME>t</NAME><PERMISSIONS><GROUP_U>1</GROUP_U></PERMISSIONS>\
         <TEMPLATE><DISK><IMAGE>i</IMAGE></DISK></TEMPLATE></VMTEMPLATE>";
-    let declaration = parse("cloud: {hosts: {kvm: {}}, datastores: {d: {}}, templates: {t: {}}}").unwrap();
+    let declaration =
+        parse("cloud: {hosts: {kvm: {}, lxc: {}}, datastores: {d: {}}, templates: {t: {}}}").unwrap();
     let warnings = plan(&declaration, &state(objects), Options::default())
         .unwrap()
         .warnings;
     let words = [
-        "kvm has never been monitored",
+        "kvm has never been monitored, and gets no guests. `onepod host check kvm`",
+        "lxc has never been monitored, and gets no guests. Its errors are in",
         "d has no system datastore",
         "not its image i",
     ];

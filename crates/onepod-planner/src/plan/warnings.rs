@@ -11,10 +11,12 @@ pub(crate) const HOST_OFF: [i32; 3] = [4, 7, 8];
 pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
     let warning = match kind {
         Kind::Host if is_unmonitored(object) => {
-            format!(
-                "has never been monitored, and gets no guests. `onepod host check {}` says why",
-                object.name
-            )
+            let help = match object.attributes.text("VM_MAD") {
+                "kvm" | "qemu" => format!("`onepod host check {}` says why", object.name),
+                // `onepod host check` refuses hosts without libvirt.
+                _ => "Its errors are in /var/log/one/monitor.log".to_owned(),
+            };
+            format!("has never been monitored, and gets no guests. {help}")
         }
         Kind::Template => format!(
             "is shared, but not its image {}, so others cannot start it. Give the image the same group and permissions",
