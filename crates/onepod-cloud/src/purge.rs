@@ -96,8 +96,8 @@ pub async fn run(
     Ok(())
 }
 
-/// OneFlow keeps a deleted service as a document in the state DONE, and `oneflow purge-done` deletes these whatever their age. Returns
-/// how many were deleted.
+/// Deletes the documents of services in the state DONE, and returns their number. Older releases of OneFlow left a deleted service in
+/// that state; 7.0.2 and 7.4.0 delete its document at once. The vendor's `oneflow purge-done` ignores the age of a service.
 async fn delete_finished_services(client: &Client, end: Timestamp) -> Result<usize, BoxError> {
     // `Service::DOCUMENT_TYPE` and `Service::STATE` (7.0.2 to 7.4.0, `src/flow/lib/models/service.rb`).
     const SERVICE: i32 = 100;
