@@ -33,7 +33,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(crate) enum Outcome {
-    /// The start continues as this installation, which may not be saved in the database yet.
+    /// The front-end can go on starting. `Ready` has the record of the cloud's installation, which may not
+    /// have been saved in the database yet.
     Ready(Box<Ready>),
     /// The database is empty although a cloud has existed. The text tells the operator how to continue.
     Lost(String),

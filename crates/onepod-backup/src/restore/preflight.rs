@@ -14,8 +14,8 @@ use crate::repository::select::{self, Requester, SelectError};
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Verdict<'a> {
     GoOn,
-    /// The backup is to replace the cloud, and has other keys than the Secret. The Job takes the backup's
-    /// keys.
+    /// The backup is to replace the cloud, and its passwords and keys differ from those in the Kubernetes
+    /// Secret. The chart's Job that generates the Secret writes the backup's values into the Secret.
     TakeKeys(&'a Entry),
     Refuse(String),
 }

@@ -1,4 +1,4 @@
-//! Tells the database proxy, the supervisor and the operator when the lease is renewed, suspended or lost.
+//! Tells the database proxy, the supervisor and the status page when the lease is renewed, suspended or lost.
 
 use std::time::Duration;
 
