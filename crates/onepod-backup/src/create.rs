@@ -33,11 +33,11 @@ pub enum Origin {
     Manual,
 }
 
-/// The share of the stored data that each weekly check reads. About half a year of checks reads as much data
-/// as the repository has.
+/// The share of the stored data that each weekly check reads. Twenty checks together read as much data as the
+/// repository has.
 const CHECKED_PART: &str = "5%";
 
-/// Makes backups and checks the repository, for the timers `backup` and `backup-check`.
+/// Makes backups and checks the repository, for onepod's scheduled tasks `backup` and `backup-check`.
 #[derive(Debug, Clone)]
 pub struct Backups {
     pub settings: Settings,
@@ -114,7 +114,7 @@ impl Backups {
         let release = files::read_text(&self.paths.release())?.unwrap_or_default();
         let manifest = Manifest {
             release: release.trim().to_owned(),
-            // The database has the schema of this image, because oned runs on no other schema.
+            // oned runs only on the schema of the installed OpenNebula, so the database has that schema.
             schema: Schema::installed(&self.paths)?.local.to_string(),
             backend: settings.database().backend().to_owned(),
             cloud,
@@ -226,7 +226,8 @@ impl Backups {
         restic.forget(&dumps).await
     }
 
-    /// Writes the manifest and the user's configuration overrides to the volume, so that the backup has both.
+    /// Writes the backup's description (`manifest`) and the user's changes to OpenNebula's configuration (the
+    /// file `ONEPOD_CONFIG`) to the volume, so that the backup of the volume includes both.
     fn write_notes(&self, settings: &Settings, manifest: &Manifest) -> Result<(), BackupError> {
         files::private_directory(&self.paths.backup_notes())?;
         versioned::save(&self.paths.data().join(manifest::PATH), manifest, 0o600)?;
@@ -261,8 +262,9 @@ impl Backups {
             paths.data().join("one.db*"),
             paths.data().join("lost+found"),
         ];
-        // Leave out the old files that earlier restores have moved aside. Otherwise the backups would double
-        // in size with each restore, and a clone would get the keys of its original.
+        // Leave out the old files that earlier restores have moved to `stale-*`. Otherwise backups would
+        // double in size with each restore, and a restored copy of the cloud would get the original's ssh
+        // keys.
         let roots = OPTIONAL_DIRECTORIES.iter().chain([&""]);
         excluded.extend(roots.map(|root| paths.data().join(root).join("stale-*")));
         let left_out = OPTIONAL_DIRECTORIES
@@ -273,7 +275,7 @@ impl Backups {
     }
 }
 
-/// Shows the current step of a backup in `/status`. Dropping this value clears the step.
+/// Shows a backup's current step at the HTTP endpoint `/status`. Dropping this value clears the step.
 struct Running<'a>(&'a StatusBoard);
 
 impl Running<'_> {

@@ -76,8 +76,7 @@ pub(super) async fn save(
         programs.dump(dump),
         restic.save_stream(name, tags, output, progress)
     );
-    // Report restic's error first: if restic fails, mysqldump fails too, only because nobody reads its
-    // output.
+    // Report restic's error first: if restic fails, mysqldump fails too, only because its output is unread.
     let summary = saved?;
     if let Err(error) = dumped {
         restic.forget(&[summary.snapshot_id]).await?;
@@ -103,8 +102,8 @@ pub(super) async fn restore(
             restic.read_into(snapshot, &name, file.reopen()?.into()).await?;
             file.as_file().sync_all()?;
             let suffix = old.and_then(Path::extension).and_then(|suffix| suffix.to_str());
-            // Without `old`, keep the present file anyway: after an interrupted restore, that file may still
-            // be the database that was in use.
+            // Keep the existing sqlite file under a new name even if `old` is `None`: after an interrupted
+            // restore, that file may still be the database that was in use.
             let suffix = suffix.map_or_else(|| format!("{OLD_SUFFIX}-{}", files::stamp()), str::to_owned);
             sqlite::set_aside(&paths.sqlite(), &suffix)?;
             file.persist(paths.sqlite())?;

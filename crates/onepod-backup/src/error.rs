@@ -1,4 +1,4 @@
-//! Why a backup, a restore or an import has failed.
+//! Why a backup, a restore or `onepod import` has failed.
 
 use onepod_database::QueryError;
 use onepod_database::mysql::MySqlError;
@@ -12,7 +12,7 @@ use crate::repository::select::SelectError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    /// The database server has failed a request for the installation's record. A retry may succeed.
+    /// The database server has failed to read or write the stored `Installation`. A retry may succeed.
     #[error("{0}")]
     Database(#[source] QueryError),
     #[error("{0}")]

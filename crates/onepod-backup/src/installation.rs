@@ -1,5 +1,5 @@
-//! An installation is the history of one database since its creation, import or restore. This file has the
-//! rules, without side effects, and [`store`] saves and loads an installation.
+//! An installation is the history of one database since its creation, `onepod import` or restore. This file
+//! has the rules, without side effects, and [`store`] saves and loads an installation.
 //!
 //! A cloud and a copy of that cloud have the same encryption key (`one_key`), so the key cannot tell their
 //! backups apart. Each backup therefore names the installation that wrote it. A restore begins a new
@@ -29,7 +29,8 @@ pub struct Installation {
     /// Where the installation runs, such as its namespace and Helm release. If the stored name differs from
     /// the name in the settings, the volume was copied or moved.
     pub(crate) name: Option<String>,
-    /// A clone was restored beside its original, and never acts on the original's hosts and datastores.
+    /// Whether this is a clone: a copy of a cloud, restored from a backup while the original still runs. A
+    /// clone never acts on the original's hosts and datastores.
     pub is_clone: bool,
     /// The id of the backup from which this installation was restored.
     pub(crate) restored_from: Option<String>,
@@ -37,11 +38,11 @@ pub struct Installation {
     /// to that time count as backups of this installation.
     pub(crate) adopted: BTreeMap<String, i64>,
     pub requests: Requests,
-    /// The backup or import that is being loaded into the database. No front-end may use the database
-    /// meanwhile.
+    /// The id of the backup, or the source of `onepod import`, that is being loaded into the database. No
+    /// front-end may use the database meanwhile.
     pub loading: Option<String>,
-    /// The ids of all restores and imports that have begun. Once nothing is `loading`, a volume's marker of
-    /// an unfinished attempt with one of these ids is out of date, and is ignored.
+    /// The ids of all restores and imports that have begun. A `RestoreMarker` file on a volume may still call
+    /// one of them unfinished. Once `loading` is `None`, such a file is out of date, and is ignored.
     pub(crate) attempts: BTreeSet<String>,
 }
 
@@ -55,7 +56,7 @@ pub fn new_id() -> String {
 }
 
 impl Installation {
-    /// A new installation that takes the place of this installation, but adopts none of its backups.
+    /// A new installation that replaces this one, but does not count this one's backups as its own.
     pub(crate) fn afresh(&self, id: String) -> Self {
         Self {
             id,
@@ -66,7 +67,7 @@ impl Installation {
         }
     }
 
-    /// The installation that replaces this installation after a restore of `backup`, or after an import.
+    /// The record for the database after its content was replaced, by a restore of `backup` or by an import.
     pub(crate) fn successor(
         &self,
         id: String,
@@ -80,7 +81,8 @@ impl Installation {
             next.restored_from = Some(backup.id.clone());
             next.requests.extend(&backup.requests);
         }
-        // The replaced installation makes no more backups, so its successor adopts the existing ones.
+        // The replaced installation makes no more backups, so the new one counts them as its own, unless only
+        // one of the two is a clone (a copy of a cloud that runs beside the original).
         if self.is_clone == is_clone {
             next.adopted.clone_from(&self.adopted);
             next.adopt(&self.id, now);
@@ -88,8 +90,8 @@ impl Installation {
         next
     }
 
-    /// This installation with the name from the settings. If the name has changed, the installation was
-    /// copied or moved. It then gets the new `id`, because the original may still need the earlier backups.
+    /// This installation with the name from the settings. A changed name means that it was copied or moved.
+    /// It then gets the new `id`, so that it never removes the earlier backups, which the original may need.
     pub(crate) fn named(mut self, name: Option<&str>, id: String) -> Self {
         let Some(name) = name else { return self };
         if self.name.as_deref().is_some_and(|own| own != name) {
@@ -105,13 +107,13 @@ impl Installation {
         self.adopted.insert(other.to_owned(), now.as_second());
     }
 
-    /// Adopts the backup `last`, and all earlier backups that the installation which wrote `last` owned.
+    /// Counts as this installation's own the backup `last`, and the earlier backups that its writer owned.
     pub fn adopt_until(&mut self, last: &Entry) {
         self.adopted.extend(last.adopted.clone());
         self.adopt(&last.installation, last.time);
     }
 
-    /// Whether this installation has written or adopted the backup.
+    /// Whether this installation has written the backup, or has taken it over from another installation.
     pub(crate) fn owns(&self, backup: &Entry) -> bool {
         backup.installation == self.id || backup.is_in(&self.adopted)
     }

@@ -1,14 +1,14 @@
 //! Backups with restic: making, listing, checking and restoring them.
 //!
 //! A backup consists of two restic snapshots. The first snapshot is a dump of the database (`dump`). The
-//! second snapshot has the files of the volume (`volume`) and a `manifest`, and names the first snapshot in a
-//! tag. A backup is complete only when the second snapshot exists. restic does the encryption, the
-//! deduplication and the transport.
+//! second has the files of the front-end's persistent volume (`volume`) and a description (`manifest`), and
+//! names the first snapshot in a tag. A backup is complete only when the second snapshot exists. restic does
+//! the encryption, the deduplication and the transport.
 //!
 //! * [`create`] makes backups and removes expired backups.
-//! * [`restore`] decides whether a start restores a backup, and carries the restore out.
+//! * [`restore`] decides whether a starting front-end restores a backup, and carries the restore out.
 //! * [`repository`] runs restic, and lists and selects backups.
-//! * [`installation`] records whose backups they are, and which restore requests are already handled.
+//! * [`installation`] records which database each backup came from, and which restore requests are handled.
 
 #![expect(
     missing_docs,

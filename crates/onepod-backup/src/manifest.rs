@@ -8,7 +8,7 @@ use onepod_database::objects::Objects;
 use onepod_os::files::versioned::Versioned;
 use serde::{Deserialize, Serialize};
 
-/// The path of the manifest, relative to the root of the snapshot and to the root of the volume.
+/// Where a backup's description is stored, relative to the root of the snapshot and of the volume.
 pub(super) const PATH: &str = ".onepod/backup/manifest.json";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,8 +24,7 @@ pub(crate) struct Manifest {
     /// The id of the restic snapshot that contains the database dump.
     pub(super) dump: String,
     pub(super) started: Timestamp,
-    /// The lowest and the highest expected number of objects in each table, counted before and after the
-    /// dump.
+    /// The lowest and highest expected number of objects in each table, counted before and after the dump.
     pub(super) objects: BTreeMap<String, (i64, i64)>,
 }
 

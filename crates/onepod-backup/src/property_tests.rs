@@ -1,6 +1,6 @@
-//! Property tests with random histories of installations that share a backup repository. They check that no
-//! needed backup is removed, that a restore request acts once and is never ignored silently, that declared
-//! deletions remove nothing that was restored, and that no loss of data is hidden.
+//! Property tests with random histories of Helm releases that share a backup repository. They check that no
+//! needed backup is removed, that a restore request acts once and is never ignored silently, that
+//! `ensure: absent` in the Helm values deletes no restored object, and that no loss of data is hidden.
 //!
 //! `World` carries out what the product's decision functions return. It keeps its own record of who wrote
 //! each backup and what each user asked for, and checks the decisions against that record.
@@ -40,8 +40,8 @@ struct Values {
     cloud: &'static str,
 }
 
-/// Whether a database or a backup still has the test's one VM template, and which declared deletions are
-/// recorded as done. A new cloud has the template.
+/// Whether a database or a backup still has the test's one VM template, and which deletions by
+/// `ensure: absent` in the Helm values it records as done. A new cloud has the template.
 #[derive(Debug, Clone, Default)]
 struct Objects {
     is_deleted: bool,
@@ -49,7 +49,7 @@ struct Objects {
 }
 
 impl Objects {
-    /// Applies the objects that the values declare, as the front-end does after each start.
+    /// Deletes the VM template if the Helm value `cloud` asks for it, as the front-end does after each start.
     fn apply(&mut self, values: &Values) {
         let mut state = State::default();
         if !self.is_deleted {
@@ -81,7 +81,7 @@ enum Step {
         is_clone: bool,
         is_volume_only: bool,
     },
-    /// Selects another backup to restore, without changing the request's token.
+    /// Selects another backup to restore, but leaves `restore.token`, which identifies the request, as it is.
     ChangeSnapshot(usize),
     DeclareAbsent,
     RemoveValue(u8),
@@ -99,20 +99,20 @@ enum Step {
 struct Site {
     /// The Helm values of each revision of the release, oldest first.
     history: Vec<Values>,
-    /// The installation that is recorded in the database. `None` stands for an empty database.
+    /// The database's copy of the `Installation` record. `None` stands for an empty database.
     database: Option<Installation>,
     volume: Option<Installation>,
     is_running: bool,
-    /// Counts how often the database and the volume were lost together. After such a loss, the site no longer
-    /// knows which backups it wrote.
+    /// Counts how often the database and the volume were lost together. After such a loss, this simulated
+    /// Helm release no longer knows which backups it wrote.
     life: usize,
-    /// The ids of the backups that the site has written since `life` last changed.
+    /// The ids of the backups that this Helm release has written since it last lost both database and volume.
     written: BTreeSet<String>,
     objects: Objects,
 }
 
 impl Site {
-    /// Checks that a start which keeps the database gives a warning, if its restore request is new.
+    /// Checks that a front-end which keeps its database in spite of a new restore request gives a warning.
     fn check_answer(&self, values: &Values, note: Option<&str>) {
         let is_same = |other: &&Values| (&other.token, &other.snapshot) == (&values.token, &values.snapshot);
         let is_new = values.token.is_some()
@@ -125,7 +125,7 @@ impl Site {
 struct World {
     now: Timestamp,
     backups: Vec<Entry>,
-    /// The objects that each backup contains, by the id of the backup.
+    /// The state of the test's one VM template in each backup, by the id of the backup.
     objects: BTreeMap<String, Objects>,
     sites: [Site; SITES],
     ids: u32,
@@ -265,8 +265,8 @@ impl World {
             Decision::Wait(reason) | Decision::Fail(reason) => {
                 assert!(own.database.is_none(), "a cloud does not start: {reason}");
                 own.is_running = false;
-                // Forget the refused values. They never took effect, so the same values count as a new
-                // request later.
+                // Forget the Helm values with which the front-end refused to start. They never took effect,
+                // so the same values count as a new restore request later.
                 own.history.pop();
                 return;
             }
@@ -399,7 +399,7 @@ fn step() -> impl Strategy<Value = Step> {
 proptest! {
     #![proptest_config(Config { cases: 1500, rng_seed: RngSeed::Fixed(33), failure_persistence: None, ..Config::default() })]
 
-    /// The second and the third site have the same installation name, as releases in two clusters can.
+    /// Two of the three simulated Helm releases have the same name, as releases in two clusters can.
     #[test]
     fn no_journey_costs_data(steps in prop::collection::vec((prop_oneof![4 => Just(0), 1 => 1..SITES], step()), 1..60)) {
         let now = "2026-01-01T00:00:00Z".parse().unwrap();

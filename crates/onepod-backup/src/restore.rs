@@ -1,5 +1,5 @@
 //! Restores a backup. The backup is validated and its files are fetched first. Only then are the volume and
-//! the database overwritten. [`decision`] decides whether a start restores at all.
+//! the database overwritten. [`decision`] decides whether a starting front-end restores at all.
 
 use std::path::PathBuf;
 
@@ -41,7 +41,7 @@ pub struct Candidate<'a> {
     old: Option<PathBuf>,
 }
 
-/// Reads the backup's manifest, and refuses a backup whose database schema is too new for this image.
+/// Reads the backup's description, and refuses a database schema that is newer than the installed OpenNebula.
 pub(crate) async fn manifest(
     restic: &Restic<'_>,
     backup: &Entry,
@@ -115,7 +115,8 @@ impl<'a> Candidate<'a> {
         })
     }
 
-    /// Describes for the log which backup is restored, and whether as a clone, a replacement or files only.
+    /// Describes for the log which backup is restored, and whether the result runs beside the original cloud
+    /// (a clone), replaces the original, or is only the files of the volume.
     pub fn describe(&self) -> String {
         let role = match (self.request.is_volume_only, self.plan.is_clone) {
             (true, _) => "only the files of the volume",
@@ -135,7 +136,7 @@ impl<'a> Candidate<'a> {
     }
 
     /// Replaces the files on the volume, and also the database unless the request is for the volume only.
-    /// Returns the resulting installation, and a report for the operator.
+    /// Returns the database's `Installation` record after the restore, and a report for the administrator.
     pub async fn restore(
         self,
         installation: Option<Installation>,

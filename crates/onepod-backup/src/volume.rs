@@ -16,25 +16,26 @@ use crate::restore::RestoreReport;
 use crate::restore::install_files;
 use crate::{BackupError, Restic};
 
-/// The name of the temporary directory for fetched files on each additionally mounted volume.
+/// The temporary directory for a backup's files on each volume that is mounted inside the front-end's volume.
 pub(super) const STAGING: &str = ".onepod-restored";
 
 /// The directories of the volume whose files belong to objects in the database, such as disk images.
 const OBJECT_DIRECTORIES: [&str; 4] = ["datastores", "vms", "oneform", "oneks"];
 
-/// These files describe the front-end that made the backup, and are not restored. With that front-end's timer
-/// records, the next start would catch up on scheduled runs that were never missed.
+/// These files describe the front-end that made the backup, and are not restored. `timers` says when each
+/// scheduled task last ran, so the next start would catch up on runs that were never missed.
 const NOT_RESTORED: [&str; 2] = ["/.onepod/timers", "/.onepod/installation.json"];
 
 /// What the files that already exist on the volume belong to. This decides whether a restore replaces them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Existing {
-    /// The existing files belong to the database that the restore replaces, so they are moved aside.
+    /// The volume's files belong to the database that the restore replaces, so they are moved to `stale-*`.
     Replaced,
-    /// The existing files belong to a database that is kept, and which may still need them.
+    /// The database is not restored, and may need the disk images and similar files that are on the volume.
     Newer,
-    /// A clone is restored. Mounted files may be the original's, and must stay. An ssh key is moved aside, so
-    /// that the clone cannot log in to the original's hosts.
+    /// A clone, a copy of a running cloud, is restored. Mounted files may be the original's, and must stay.
+    /// The front-end's private ssh keys are moved away, so that the clone cannot log in to the original's
+    /// hypervisors.
     OfOriginal,
 }
 
@@ -43,7 +44,8 @@ pub(super) struct Staged {
     existing: Existing,
     own: PathBuf,
     mounts: Vec<PathBuf>,
-    /// Mounted volumes that a clone does not restore into, because their files may be the original's.
+    /// Mounted volumes that a restore of a copy of a running cloud skips, as their files may be the
+    /// original's.
     foreign: Vec<PathBuf>,
 }
 
@@ -172,7 +174,8 @@ impl Drop for Staged {
     }
 }
 
-/// Whether a mounted volume has files other than the image's files and the leftovers of a restore.
+/// Whether a mounted volume has files that come neither from the container image nor from an unfinished
+/// restore.
 fn has_files(mount: &Path, original: &Path) -> bool {
     let names = files::names(mount).unwrap_or_default();
     let mut names = names.iter().filter(|name| *name != STAGING);

@@ -1,7 +1,7 @@
-//! Decides which old backups an installation removes. This module has no side effects.
+//! Decides which of its own old backups a front-end removes. This module has no side effects.
 //!
 //! restic's own retention only looks at the calendar. As soon as one day has a second backup, restic would
-//! remove the first one, although an operator may have made that backup before a risky change.
+//! remove the first one, although an administrator may have made that backup before a risky change.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +42,8 @@ pub(crate) fn expired<'a>(
     let mut expired = own.clone();
     expired.retain(|entry| {
         let age = now.timestamp().duration_since(entry.time);
-        // Always keep the last backup of each installation: no other backup has its final changes.
+        // Always keep the last backup of each installation (a database until a restore or import replaces
+        // it), because no other backup has that database's final changes.
         let is_last = installations.insert(&entry.installation);
         let is_last_of_release = releases.insert((&entry.installation, &entry.release));
         let is_protected = (entry.is_manual || is_last_of_release) && age < PROTECTED;

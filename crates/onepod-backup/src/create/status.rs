@@ -1,5 +1,5 @@
-//! Keeps the status of this front-end's backups, such as the time of the last success, for `/status` and the
-//! metrics. The status is also saved on the volume, so that the next pod shows it too.
+//! Keeps the status of this front-end's backups, such as the time of the last success, for the HTTP endpoint
+//! `/status` and the metrics. The status is also saved on the volume, so that the next pod shows it too.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -9,8 +9,8 @@ use onepod_os::paths::Paths;
 use onepod_settings::Backup;
 use onepod_status::{BackupView, StatusBoard};
 
-/// Shows the backup status that earlier pods have saved on the volume. If the saved status is missing or
-/// belongs to another repository, this repository counts as newly configured.
+/// Loads the backup status that earlier pods have saved on the volume, for the HTTP endpoint `/status`. If
+/// the saved status is missing or belongs to another repository, the status begins anew, without any backup.
 pub fn publish(backup: &Backup, paths: &Paths, board: &StatusBoard) {
     let repository = backup.repository.location();
     let kept = versioned::load::<BackupView>(&paths.backup_report()).unwrap_or_else(|error| {
@@ -47,7 +47,7 @@ fn successful(paths: &Paths) -> Option<BackupView> {
     kept.last_success.is_some().then_some(kept)
 }
 
-/// Applies `change` to the backup status, both in `/status` and in the file on the volume.
+/// Applies `change` to the backup status, both at the HTTP endpoint `/status` and in the file on the volume.
 pub(crate) fn update(
     backup: &Backup,
     paths: &Paths,

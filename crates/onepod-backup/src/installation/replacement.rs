@@ -1,5 +1,5 @@
-//! Marks the database as incomplete while a restore or an import replaces its content, so that no front-end
-//! starts on a half-loaded database.
+//! Marks the database as incomplete while a restore or `onepod import` replaces its content, so that no
+//! front-end starts on a half-loaded database.
 
 use jiff::Timestamp;
 use onepod_database::{migration, restored, zone};
@@ -17,7 +17,7 @@ use crate::repository::list::Entry;
 /// A restore or import in progress. Until `finish` or `undo`, the database is marked as incomplete.
 pub struct Replacement<'a> {
     marker: RestoreMarker,
-    /// The restore marker and the installation from before this replacement, which `undo` puts back.
+    /// The marker file and the `Installation` record as they were before `begin`. `undo` puts both back.
     before: (Option<RestoreMarker>, Option<Installation>),
     installation: Installation,
     settings: &'a Settings,
@@ -25,8 +25,8 @@ pub struct Replacement<'a> {
 }
 
 impl<'a> Replacement<'a> {
-    /// Marks the database as incomplete. `installation` is the installation that will be replaced, and `what`
-    /// is the id of the backup or the name of the import.
+    /// Marks the database as incomplete. `installation` is the record of the database's present content, and
+    /// `what` names the new content: the id of the backup, or the source of `onepod import`.
     pub async fn begin(
         (token, what): (&str, &str),
         installation: Option<Installation>,
@@ -53,7 +53,7 @@ impl<'a> Replacement<'a> {
         })
     }
 
-    /// Puts the earlier records back. Call this function after the database has its former content again.
+    /// Reverts what `begin` has written. Call this function after the database has its former content again.
     pub async fn undo(self) -> Result<(), BackupError> {
         let Self { settings, paths, .. } = self;
         match &self.before.0 {
@@ -66,16 +66,16 @@ impl<'a> Replacement<'a> {
         }
     }
 
-    /// Begins the new installation. Call this function after the database has its new content. A restore
-    /// request in the settings is marked as done too, or the next start would overwrite data that an operator
-    /// has just restored or imported by hand.
+    /// Marks the database as complete, under a new `Installation` id. Call this function after the database
+    /// has its new content. A restore request in the settings is marked as done too, or the front-end's next
+    /// start would overwrite data that an administrator has just restored or imported by hand.
     pub async fn finish(
         mut self,
         backup: Option<&Entry>,
         is_clone: bool,
     ) -> Result<Installation, BackupError> {
         let Self { settings, paths, .. } = self;
-        // Remove the markers of an unfinished migration, which describe the database that was replaced.
+        // Remove the markers of an unfinished schema migration: they describe the database that was replaced.
         migration::end(settings).await?;
         files::remove(&paths.migration_marker())?;
         mark_zone(is_clone, settings, paths).await?;
@@ -85,8 +85,9 @@ impl<'a> Replacement<'a> {
         let mut next = next.named(settings.installation_name(), installation::new_id());
         if let Some(request) = settings.restore() {
             next.requests.settle(request, RequestState::Done);
-            // After a rollback, an earlier release reads only the marker's token and the table
-            // `onepod_restored`. Write both, or that release would repeat the restore.
+            // After a Helm rollback, an older onepod recognizes a finished restore only by the request's
+            // token in the marker file and in the table `onepod_restored`. Write both, or it would restore
+            // again.
             self.marker.token.clone_from(&request.token);
             restored::record(&request.token, settings, paths).await?;
         }
@@ -97,9 +98,9 @@ impl<'a> Replacement<'a> {
     }
 }
 
-/// Writes two facts into the restored database: whether the cloud is a clone, and that each deletion in the
-/// Helm values (`ensure: absent`) is already carried out. The backup does not know later deletions, so the
-/// front-end would otherwise delete objects that were just restored.
+/// Writes two facts into the restored database: whether the cloud is a clone (a copy beside the original),
+/// and that each object with `ensure: absent` in the Helm values was already deleted once. A backup from
+/// before such a deletion lacks that record, so the front-end would delete the restored object again.
 async fn mark_zone(is_clone: bool, settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
     let [file, _] = settings.cloud_files();
     let declaration = files::read(&file)?.and_then(|bytes| text::decode(&bytes));
@@ -109,7 +110,8 @@ async fn mark_zone(is_clone: bool, settings: &Settings, paths: &Paths) -> Result
     Ok(zone::update(zone::CLONE, |_| clone.to_owned(), settings, paths).await?)
 }
 
-/// Adds the deletions that the `declaration` asks for to a `record` of deletions that are carried out.
+/// Adds the objects that have `ensure: absent` in the YAML `declaration` to `record`, a space-separated list
+/// of the deletions that the front-end has carried out and does not repeat.
 pub(crate) fn with_deletions(record: &str, declaration: &str) -> String {
     let mut all = onepod_planner::deletions(declaration);
     all.extend(record.split_whitespace().map(str::to_owned));

@@ -2,9 +2,9 @@
 //! handled. This module has no side effects.
 //!
 //! A request often stays in the Helm values, is removed one value at a time, or comes back with a rollback.
-//! To carry it out again would overwrite newer data. So each request counts only once, also if its token is
-//! removed later. Digests of handled requests are kept in the database, on the volume, and in the tags of
-//! each backup.
+//! To carry it out again would overwrite newer data. So each request counts only once, also if the word that
+//! identifies it (`restore.token`) is removed later. Digests of handled requests are kept in the database, on
+//! the volume, and in the tags of each backup.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ const LENGTH: usize = 16;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Requests(BTreeSet<String>);
 
-/// How earlier starts have handled a request to restore a backup.
+/// How the front-end has handled a request to restore a backup, when it started with that request before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RequestState {
     New,
@@ -52,9 +52,9 @@ impl Requests {
         self.0.contains(&digest(&text(request, &request.token, state)))
     }
 
-    /// The reason why a changed or new request would restore nothing, if there is one: the request's token
-    /// was already used for another backup, or the request lacks the permission to overwrite the database
-    /// `in_use`.
+    /// The reason why a changed or new restore request would restore nothing, if there is one: the word that
+    /// identifies the request (`restore.token`) was already used for another backup, or the request lacks the
+    /// permission to overwrite the database `in_use`.
     pub fn objection(&self, request: &Restore, in_use: Option<&str>) -> Option<String> {
         if self.is_token_spent(request) && !self.has(request, RequestState::Failed) {
             return Some(spent_token(request));
@@ -68,7 +68,7 @@ impl Requests {
 
     pub(crate) fn is_token_spent(&self, request: &Restore) -> bool {
         let has = |text: String| self.0.contains(&digest(&text));
-        // Earlier releases recorded the token and the selected backup separately, not as a pair.
+        // Older versions of onepod recorded `restore.token` and the selected backup apart, not as a pair.
         let is_same_backup = if has(pair(&request.token, "")) {
             has(pair(&request.token, &request.selected))
         } else {
@@ -81,8 +81,9 @@ impl Requests {
         for token in [&request.token, &request.selected] {
             self.0.insert(digest(&text(request, token, state)));
             if state == RequestState::Done {
-                // Record the plain token too. Otherwise, removing `volume_only` from a finished request would
-                // make a new request, which restores the database.
+                // Also record the token without the prefix that `text` may add. Otherwise, removing
+                // `volume_only` from a finished request would make a new request, which restores the
+                // database.
                 self.add_token(token);
             }
         }
@@ -92,7 +93,7 @@ impl Requests {
         }
     }
 
-    /// Records a finished restore of which only the token is known.
+    /// Records a finished restore of which only the request's identifying word (`restore.token`) is known.
     pub(crate) fn add_token(&mut self, token: &str) {
         self.0.insert(digest(token));
     }
@@ -122,7 +123,8 @@ impl Requests {
 fn text(request: &Restore, token: &str, state: RequestState) -> String {
     match state {
         RequestState::Done if request.is_volume_only => format!("volume\n{token}"),
-        // The plain token, so that its digest matches the digest in the table `onepod_restored`.
+        // No prefix: the digest must match the one that older versions of onepod wrote for a finished
+        // restore, in the table `onepod_restored`.
         RequestState::Done => token.to_owned(),
         // Include the selected backup, so that correcting a mistyped id makes a new request.
         RequestState::Failed => format!("failed\n{token}\n{}", request.selected),
@@ -130,8 +132,9 @@ fn text(request: &Restore, token: &str, state: RequestState) -> String {
     }
 }
 
-/// The text which records that `token` was used to restore the backup `selected`. With an empty `selected`,
-/// the text records that this token has such pairs at all, which earlier releases did not write.
+/// The text whose digest records that the request with this `restore.token` has restored the backup
+/// `selected`. An empty `selected` records only that the token's backup was recorded in this way, which older
+/// versions of onepod did not do.
 fn pair(token: &str, selected: &str) -> String {
     format!("pair\n{token}\n{selected}")
 }

@@ -31,18 +31,18 @@ impl Versioned for RestoreMarker {
 }
 
 impl RestoreMarker {
-    /// The token in the marker of an import.
+    /// The value of the field `token` if `onepod import`, and not a restore, has written the marker.
     pub const IMPORT: &str = "import";
 
-    /// The beginning of the token of a restore that an operator runs with the command `onepod restore`.
+    /// How the field `token` begins if a person has started the restore with the command `onepod restore`.
     pub const BY_HAND: &str = "by hand";
 
     pub(crate) fn load(paths: &Paths) -> Result<Option<Self>, BackupError> {
         Ok(versioned::load(&paths.restore_record())?)
     }
 
-    /// A marker for an unfinished load of `what`, such as a load that another front-end began on its own
-    /// volume.
+    /// A marker which says that the backup or import `what` is only partly loaded into the database. It also
+    /// stands in for the marker of another front-end, whose volume this front-end cannot read.
     pub(crate) fn of_other_volume(what: &str, settings: &Settings, paths: &Paths) -> Self {
         Self {
             token: String::new(),

@@ -1,5 +1,6 @@
-//! Saves and loads the record of the installation. Both the database and the volume have a copy, because
-//! either can be lost. If the copies differ, the copy in the database counts.
+//! Saves and loads the `Installation`, the record that identifies a database and its backups. It is kept on
+//! the volume and, with a database server, also in the database, because either can be lost. If the copies
+//! differ, the copy in the database counts.
 
 use jiff::Timestamp;
 use onepod_database::{installation as row, restored};
@@ -23,12 +24,12 @@ pub struct Stored {
     pub installation: Option<Installation>,
     /// The marker of a restore or import that was interrupted, if there is one.
     pub unfinished: Option<RestoreMarker>,
-    /// Warnings that the start shows to the operator.
+    /// Warnings that the starting front-end shows to the administrator.
     pub notes: Vec<String>,
 }
 
-/// Loads the installation from the database and the volume. If an older release has stored no installation,
-/// one is derived from the other records of that release.
+/// Loads the `Installation` record from the database and the volume. Older versions of onepod stored none, so
+/// a missing record is derived from the traces of their restores and from OpenNebula's login files.
 pub async fn load(settings: &Settings, paths: &Paths) -> Result<Stored, BackupError> {
     let kept: Option<Installation> = versioned::load(&paths.installation())?;
     let stored = in_database(settings).await?;
@@ -84,8 +85,8 @@ pub async fn load(settings: &Settings, paths: &Paths) -> Result<Stored, BackupEr
     })
 }
 
-/// Refuses to restore a clone into the database of an installation that runs elsewhere. Settings that were
-/// copied from the original still name the original's database, which the clone would overwrite.
+/// Refuses to restore a clone (a copy of a running cloud) into the database of a cloud that runs elsewhere.
+/// Settings copied from the original still name the original's database, which the clone would overwrite.
 pub async fn check_clone(
     request: Option<&Restore>,
     settings: &Settings,
@@ -111,7 +112,7 @@ pub async fn check_clone(
     )))
 }
 
-/// Loads the installation of a front-end. Fails if the front-end has never started, and so has none.
+/// Loads the `Installation` record from the database, or else the volume. Fails before the first start.
 pub async fn current(settings: &Settings, paths: &Paths) -> Result<Installation, BackupError> {
     let found = match in_database(settings).await? {
         Some(stored) => Some(stored),
@@ -120,7 +121,7 @@ pub async fn current(settings: &Settings, paths: &Paths) -> Result<Installation,
     found.ok_or_else(|| BackupError::new("this installation has no id yet: start the front-end first"))
 }
 
-/// Whether the record on this volume says that the installation is a clone.
+/// Whether the record on this volume says that the cloud is a clone: a copy restored beside its original.
 pub fn is_clone(paths: &Paths) -> Result<bool, files::FileError> {
     let kept: Option<Installation> = versioned::load(&paths.installation())?;
     Ok(kept.is_some_and(|kept| kept.is_clone))
@@ -141,8 +142,8 @@ pub async fn save(
     keep_on_volume(installation, paths)
 }
 
-/// Saves the installation on the volume only. A standby does so too: if the database is lost, only the volume
-/// tells the standby that a cloud has existed.
+/// Saves the `Installation` record on the volume only. A front-end that waits to take over (a standby) does
+/// so too: if the database is lost, only the volume tells that front-end that a cloud has existed.
 pub fn keep_on_volume(installation: &Installation, paths: &Paths) -> Result<(), BackupError> {
     if versioned::load(&paths.installation())?.as_ref() != Some(installation) {
         versioned::save(&paths.installation(), installation, 0o600)?;
@@ -160,7 +161,7 @@ pub async fn in_database(settings: &Settings) -> Result<Option<Installation>, Ba
     }
 }
 
-/// Derives an installation for a volume or database from a release that did not record installations.
+/// Derives the `Installation` record for a volume or database from an older onepod, which stored none.
 async fn without_record(
     marker: Option<&RestoreMarker>,
     settings: &Settings,
@@ -176,9 +177,10 @@ async fn without_record(
     for digest in &digests {
         found.requests.add_digest(digest);
     }
-    // The operator may have removed the restore's token from the settings together with this upgrade.
+    // Whether the last restore had a `restore.token`. The administrator may have removed that value while
+    // upgrading onepod, which must not make the same request look new.
     let had_token = done.is_some_and(|done| !done.is_by_hand() && done.token.parse::<Selection>().is_err());
-    // The earlier release did not record which backup a token restored, so compare only the tokens.
+    // An older onepod recorded only the `restore.token` of a restore, not its backup, so compare only tokens.
     let is_done = |request: &&Restore| {
         had_token && request.token == request.selected
             || found.requests.has(request, RequestState::Done)
@@ -190,15 +192,16 @@ async fn without_record(
     Some(found)
 }
 
-/// A first installation for an existing cloud that has no record of one. If the cloud has made backups
-/// before, the installation adopts the backups that name no installation.
+/// Creates the `Installation` record for an existing cloud that has none. If the cloud may have made backups
+/// before, the backups whose tags name no installation count as its own.
 pub fn first(settings: &Settings, paths: &Paths) -> Installation {
     let mut first = Installation {
         id: installation::new_id(),
         name: settings.installation_name().map(str::to_owned),
         ..Installation::default()
     };
-    // With a volume for each front-end, only another front-end's volume may record the earlier backups.
+    // If each front-end has its own volume, another front-end may have made backups that this volume's status
+    // does not show. So assume that there are some.
     if status::has_success(paths) || settings.has_own_volume() {
         first.adopt(EARLIER, Timestamp::now());
     }

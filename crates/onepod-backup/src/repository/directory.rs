@@ -8,7 +8,7 @@ use onepod_os::files::{self, mounts};
 
 use crate::BackupError;
 
-/// The image contains this directory, so that a new Docker volume mounted there gets the directory's owner.
+/// The container image has this directory, so that a new Docker volume mounted there gets the same owner.
 const MOUNT_POINT: &str = "/backup";
 
 /// The directories of a restic repository in which each backup creates files.
@@ -40,7 +40,7 @@ pub fn check_writable(directory: &Path) -> Result<(), BackupError> {
         .filter(|path: &&Path| path.exists());
     let checked = [directory].into_iter().chain(inner).try_for_each(files::writable);
     checked.map_err(|error| match error.kind() {
-        // The error's usual advice is to mount a temporary directory, which would lose the backups.
+        // `explained` would advise to mount an `emptyDir` or tmpfs here, which would lose the backups.
         ErrorKind::ReadOnlyFilesystem => BackupError::new(format!(
             "{} is mounted read-only: mount it writable (ONEPOD_BACKUP_REPOSITORY)",
             directory.display()

@@ -10,15 +10,15 @@ use onepod_status::DrillView;
 use crate::BackupError;
 use crate::repository::restic::{Restic, Snapshot};
 
-/// The restic tag of the snapshots that contain the result of a drill.
+/// The restic tag of the snapshots that contain the result of a drill (a test restore).
 pub(crate) const TAG: &str = "opennebula-drill";
 
 const FILE: &str = "drill.json";
 
-/// How many results of drills are kept for each installation name. Older results are removed.
+/// How many results of test restores are kept for each installation name. Older results are removed.
 const KEPT: usize = 20;
 
-/// Saves the result of a drill for the installation `name`, and removes the oldest results.
+/// Saves the result of a test restore for the installation `name`, and removes the oldest results.
 pub async fn add(
     restic: &Restic<'_>,
     cloud: &str,
@@ -39,7 +39,7 @@ pub async fn add(
         .await
 }
 
-/// Reads the newest result of a drill among the `snapshots` of a cloud. `None` if there was no drill.
+/// Reads the newest result of a test restore among the `snapshots` of a cloud. `None` if there is none.
 pub(crate) async fn last(
     restic: &Restic<'_>,
     snapshots: &[Snapshot],
@@ -52,7 +52,7 @@ pub(crate) async fn last(
     Ok(Some(versioned::parse(text.as_bytes())?))
 }
 
-/// The snapshots with results of drills that belong to the installation `name`, or that name no installation.
+/// The snapshots with results of test restores whose tag `name` has the given value, or is missing.
 fn of<'a>(snapshots: &'a [Snapshot], name: Option<&'a str>) -> impl DoubleEndedIterator<Item = &'a Snapshot> {
     let results = snapshots.iter().filter(|snapshot| snapshot.has_tag(TAG));
     results.filter(move |result| result.tag("name").is_none_or(|found| Some(found) == name))

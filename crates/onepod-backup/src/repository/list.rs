@@ -8,7 +8,7 @@ use crate::BackupError;
 use crate::installation::requests::Requests;
 use crate::repository::restic::{Restic, Snapshot};
 
-/// The restic tag of the snapshot that completes a backup.
+/// The restic tag of a backup's second snapshot, which has the files and is saved after the database dump.
 pub(crate) const TAG: &str = "opennebula";
 
 /// The restic tag of the snapshots that contain a database dump.
@@ -17,7 +17,7 @@ pub(crate) const DUMP_TAG: &str = "opennebula-dump";
 /// The restic tag of backups that a person has requested, as opposed to scheduled backups.
 pub(crate) const MANUAL_TAG: &str = "manual";
 
-/// The installation id that stands in for backups of earlier releases, whose tags name no installation.
+/// The id that is assumed for backups without the tag `installation`, which older versions of onepod made.
 pub(crate) const EARLIER: &str = "earlier";
 
 pub(crate) const CLONE_TAG: &str = "clone";
@@ -32,8 +32,8 @@ pub struct Entry {
     pub release: String,
     pub(crate) dump: String,
     pub is_manual: bool,
-    /// The id of the installation that wrote the backup. The fields below describe that installation at the
-    /// time of the backup.
+    /// The id of the installation (one database, from its creation or restore on) that wrote the backup. The
+    /// fields below describe that installation at the time of the backup.
     pub installation: String,
     pub name: Option<String>,
     pub is_clone: bool,
@@ -42,7 +42,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Whether this backup is one of the backups that an installation has `adopted` from other installations.
+    /// Whether `adopted` covers this backup: it lists the backup's writer, with the backup's time or later.
     pub(crate) fn is_in(&self, adopted: &BTreeMap<String, i64>) -> bool {
         let until = adopted.get(&self.installation);
         until.is_some_and(|until| self.time.as_second() <= *until)
@@ -81,7 +81,7 @@ impl Snapshot {
         self.tag("installation").unwrap_or(EARLIER)
     }
 
-    /// The backup that this snapshot completes. `None` for other snapshots, such as database dumps.
+    /// The backup whose files are in this snapshot. `None` for other snapshots, such as database dumps.
     pub(crate) fn entry(&self) -> Option<Entry> {
         let adopted = self.values("adopted").filter_map(|value| {
             let (id, until) = value.split_once(':')?;

@@ -1,7 +1,7 @@
 //! Runs the backup program restic: builds its options, reads its output, and adds advice to its errors. Other
 //! modules decide what a backup contains.
 //!
-//! restic is in the image because OpenNebula's package installs it for backups of virtual machines.
+//! restic is in the container image because OpenNebula's package installs it for backups of virtual machines.
 
 use std::ffi::OsString;
 use std::io::{self, Read as _, Seek as _};
@@ -24,7 +24,7 @@ use tokio::time::{self, Instant};
 use crate::BackupError;
 use crate::repository::directory;
 
-/// The time limit for one run of restic. The timers that make and check backups have shorter limits.
+/// The time limit for one run of restic. The scheduled tasks that make and check backups have shorter limits.
 const TIMEOUT: Duration = Duration::from_hours(24);
 
 /// The most bytes that are read of restic's output, which is enough for a list of 100,000 snapshots.
@@ -434,7 +434,7 @@ impl<'a> Restic<'a> {
     }
 }
 
-/// Runs restic until it exits, and retries a failed SFTP login. An error gets advice for the operator.
+/// Runs restic until it exits, and retries a failed SFTP login. An error gets advice for the administrator.
 async fn execute(tools: &Tools, tool: Tool) -> Result<(), BackupError> {
     let mut attempts = 0;
     loop {

@@ -14,16 +14,16 @@ pub use Requester as Reader;
 /// What is known about the front-end or command that asks for a backup. Unknown facts are `None`.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Requester<'a> {
-    /// The id of the requester's cloud, from [`crate::cloud_id`].
+    /// The id of the cloud for which a backup is sought, from [`crate::cloud_id`].
     pub cloud: Option<&'a str>,
     pub name: Option<&'a str>,
     pub installation: Option<&'a Installation>,
 }
 
 impl Requester<'_> {
-    /// Whether the backup belongs to the requester's cloud, or may belong to an earlier cloud that ran under
-    /// the requester's name. Backups of the first release carry no name, so such a cloud counts as foreign
-    /// only if one of its backups in `all` has a different name.
+    /// Whether the backup belongs to this cloud, or may belong to an earlier cloud that ran under the same
+    /// `name`, such as the same namespace and Helm release. Older versions of onepod tagged backups with no
+    /// name, so a cloud whose backups in `all` have no names may be such an earlier cloud too.
     pub(crate) fn recognizes(&self, backup: &Entry, all: &[Entry]) -> bool {
         let can_tell_by_name = self.name.is_some() || self.cloud.is_none();
         let is_nameless = || {
@@ -78,15 +78,15 @@ pub fn select<'a>(
     }
 }
 
-/// Chooses the backup for a test restore: the newest backup with the requester's name, or else the newest
-/// backup of the cloud. Ambiguity is no error here, because testing the wrong backup does no harm.
+/// Chooses the backup for a test restore: the cloud's newest backup with `requester.name` in its tags, or
+/// else its newest backup. Ambiguity is no error here, because testing the wrong backup does no harm.
 pub fn for_drill<'a>(entries: &'a [Entry], requester: Requester<'_>) -> Result<&'a Entry, SelectError> {
     let rank = |entry: &&Entry| (entry.name.as_deref() == requester.name, entry.time);
     let backups = of_cloud(entries, requester)?.into_iter();
     backups.max_by_key(rank).ok_or_else(no_backup)
 }
 
-/// Lists the last backup of each installation, newest first, for an error message.
+/// Lists the last backup of each database that has written backups, newest first, for an error message.
 pub fn choices<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> String {
     let mut seen = BTreeSet::new();
     let last = entries
@@ -117,7 +117,7 @@ fn no_backup() -> SelectError {
     SelectError::NotFound("the repository has no backup".to_owned())
 }
 
-/// The backups of the requester's cloud. Fails if there are none, or if it is unclear which cloud is meant.
+/// The backups of the cloud that `requester` asks for. Fails if there are none, or if several clouds fit.
 fn of_cloud<'a>(entries: &'a [Entry], requester: Requester<'_>) -> Result<Vec<&'a Entry>, SelectError> {
     let clouds = |wanted: &dyn Fn(&Entry) -> bool| -> Vec<&str> {
         let clouds = entries.iter().filter(|entry| wanted(entry));
@@ -149,8 +149,9 @@ fn of_cloud<'a>(entries: &'a [Entry], requester: Requester<'_>) -> Result<Vec<&'
     Ok(entries.iter().filter(|entry| entry.cloud == cloud).collect())
 }
 
-/// The installations among whose backups the selection chooses: the requester's own installation or its
-/// successor. For an unknown requester, they are all installations whose backups no other one has adopted.
+/// The installations (histories of one database) among whose backups `latest` or a time chooses: `own`, or
+/// those that have taken over its backups. If `own` is `None` or has no backups, they are all installations
+/// whose backups no other one has taken over.
 fn lines(backups: &[&Entry], own: Option<&Installation>) -> Vec<Installation> {
     let last: BTreeMap<&str, &Entry> = backups
         .iter()
@@ -168,7 +169,8 @@ fn lines(backups: &[&Entry], own: Option<&Installation>) -> Vec<Installation> {
     if let Some(own) = own
         && let Some(newest) = backups.iter().rfind(|entry| own.owns(entry))
     {
-        // Prefer a successor: a standby's volume may still name an installation that a restore has replaced.
+        // Prefer an installation that has taken over the backups of `own`: a restore on another front-end may
+        // have replaced `own`, while this front-end's volume still names it.
         heads.retain(|head| head.adopted.contains_key(&own.id) && newest.is_in(&head.adopted));
         if heads.is_empty() {
             return vec![own.clone()];
@@ -278,7 +280,7 @@ mod tests {
         entries[1].adopted.insert("a".to_owned(), adoption);
         assert_eq!(latest(&entries), "restored");
         assert_eq!(chosen(&entries, &Selection::Latest, requester), "restored");
-        // The first installation makes another backup after its adoption, so it is still running.
+        // Installation `a` makes a backup after another one has taken over its backups, so `a` still runs.
         entries.push(entry("survivor", 4, "one", "a"));
         assert!(latest(&entries).starts_with("several installations"));
     }

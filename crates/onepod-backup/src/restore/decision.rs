@@ -1,5 +1,5 @@
-//! Decides whether a start keeps the database, restores a backup, creates an empty cloud, or refuses to
-//! continue. This module has no side effects.
+//! Decides whether a starting front-end keeps the database, restores a backup, creates an empty cloud, or
+//! refuses to continue. This module has no side effects.
 //!
 //! A database in use is replaced only on a new request that names that database. An empty database gets an
 //! older backup or a new cloud in the place of a lost one only on a new, explicit request.
@@ -13,13 +13,13 @@ use crate::installation::requests::{RequestState, Requests, spent_token};
 use crate::repository::list::Entry;
 use crate::repository::select::{self, Requester};
 
-/// What the database contains at the start.
+/// What the database contains when the front-end starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Content {
     Nothing,
     /// The incomplete tables of an earlier start at which oned began to create a new cloud.
     Bootstrap,
-    /// A part of a backup or of an import, whose loading was interrupted.
+    /// A part of a backup, or of a dump given to `onepod import`, whose loading was interrupted.
     Unfinished,
     Cloud,
 }
@@ -29,7 +29,7 @@ pub struct Facts<'a> {
     pub content: Content,
     /// The name of the database. A request must repeat this name to be allowed to overwrite the database.
     pub database: &'a str,
-    /// This front-end, with the installation that is recorded in the database or on the volume.
+    /// What identifies this front-end's backups: its cloud's id, its name, and its `Installation` record.
     pub reader: Requester<'a>,
     pub request: Option<&'a Restore>,
     pub start_empty: Option<&'a str>,
@@ -38,17 +38,18 @@ pub struct Facts<'a> {
 /// The backups, oldest first, or the reason why the repository cannot be read.
 pub(crate) type Listing<'a> = Result<&'a [Entry], &'a str>;
 
-/// What the start does with the database. Each text is a warning or a reason, and is written to continue a
-/// sentence that begins with the name of the database.
+/// What a starting front-end does with the database. Each text is a warning or a reason, and is written to
+/// continue a sentence that begins with the name of the database.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
     /// Continue with the existing database, and record this state for the restore request.
     Keep(RequestState, Option<String>),
     Restore(Box<Plan>),
     Bootstrap(Option<String>),
-    /// Stay not ready, because the database is empty although a cloud has existed. The operator must decide.
+    /// Keep the pod unready, because the database is empty although a cloud has existed. An administrator
+    /// must choose between a restore and an empty cloud.
     Wait(String),
-    /// Fail the start: the database has no usable cloud, and no backup can be restored as requested.
+    /// The front-end fails to start: the database has no usable cloud, and no requested backup is restorable.
     Fail(String),
 }
 
@@ -187,13 +188,14 @@ fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> D
             "is empty, although {evidence}. It gets a new cloud because of ONEPOD_START_EMPTY"
         )));
     }
-    // The Helm chart's Job may have generated new keys that fit none of the backups. The Job replaces keys
-    // only with `restore.overwrite`, so the advice must then name that value.
+    // The Helm chart's Job that fills the Kubernetes Secret may have generated an encryption key that fits no
+    // backup. That Job replaces the key only with `restore.overwrite`, so the advice must name that value.
     let has_other_keys = reader
         .cloud
         .is_some_and(|cloud| !own.is_empty() && own.iter().all(|entry| entry.cloud != cloud));
     let overwrite = has_other_keys.then(|| format!(" and restore.overwrite={}", facts.database));
-    // With `latest`, the Job takes keys only from a backup with this installation's name. Else advise an id.
+    // With `latest`, the chart's Secrets Job copies a backup's encryption key into the Kubernetes Secret only
+    // if the backup is tagged with this installation's name. For a backup without a name, advise its id.
     let nameless = own.last().filter(|last| has_other_keys && last.name.is_none());
     let snapshot = nameless.map_or("latest", |last| &last.id);
     Decision::Wait(format!(
@@ -217,7 +219,8 @@ fn plan(facts: &Facts<'_>, request: &Restore, backups: Listing<'_>) -> Result<Bo
     let is_clone = if request.is_volume_only {
         clone.is_some()
     } else {
-        // A clone must stay a clone if somebody only removes the value `clone` from a handled request.
+        // A clone (a copy of a cloud that runs beside the original) must stay a clone if somebody only
+        // removes the Helm value `restore.clone` from a restore request that is already handled.
         request.is_clone
             || backup.is_clone
             || clone.is_some_and(|own| own.requests.state_of(request) != RequestState::New)
@@ -236,8 +239,8 @@ fn plan(facts: &Facts<'_>, request: &Restore, backups: Listing<'_>) -> Result<Bo
     }))
 }
 
-/// The installation for a new, empty cloud. It is a new installation, unless an interrupted start has already
-/// stored one for this cloud.
+/// The `Installation` record for a new, empty cloud. The record gets the new `id`, unless an interrupted
+/// start of the front-end has already stored a record for this cloud.
 pub fn of_empty_cloud(facts: &Facts<'_>, id: String) -> Installation {
     let is_stored = |known: &Installation| {
         facts
@@ -255,7 +258,7 @@ pub fn of_empty_cloud(facts: &Facts<'_>, id: String) -> Installation {
     }
 }
 
-/// Records the requests in the current settings as handled, so that no later start carries them out.
+/// Records the settings' requests to restore or to start empty as handled, so that no restart repeats them.
 pub fn settle(installation: &mut Installation, facts: &Facts<'_>, state: RequestState) {
     if let Some(request) = facts.request.filter(|_| state != RequestState::New) {
         installation.requests.settle(request, state);

@@ -23,7 +23,7 @@ pub struct Placed {
 struct Placer<'a> {
     paths: &'a Paths,
     aside: PathBuf,
-    /// Whether a front-end has used the volume. If not, only files that the image lacks are worth keeping.
+    /// Whether the volume has oneadmin's login or the encryption key, which shows that a front-end ran on it.
     is_in_use: bool,
     placed: Placed,
 }
@@ -54,7 +54,8 @@ impl Placer<'_> {
             self.placed.mounted.push(target);
             return Ok(());
         }
-        // Merge instead of replacing: onepod's own directory has files in use, and a mount cannot be moved.
+        // Merge instead of replacing: `.onepod` has files that this process uses, and a mount cannot be
+        // moved.
         if target == self.paths.own_data() || !mounts::below(&target).is_empty() {
             return self.merge(from, relative);
         }
@@ -65,8 +66,8 @@ impl Placer<'_> {
         fs::rename(&source, &target).map_err(failed("move", &source))
     }
 
-    /// Moves an existing file or directory aside. On an unused volume, files of the image are deleted
-    /// instead.
+    /// Moves an existing file or directory into `stale-*`, to make room for a restored one. It is deleted
+    /// instead if no front-end has ever run on the volume, and the container image has all of its files.
     fn clear(&mut self, target: &Path, relative: &Path) -> Result<(), FileError> {
         if !self.is_in_use && !has_other_files(target, &self.paths.pristine_data().join(relative)) {
             let removed = if target.is_dir() && !target.is_symlink() {
@@ -161,7 +162,8 @@ mod tests {
         fs::write(path, text).unwrap();
     }
 
-    /// Creates a volume that has only the files of the image, and a directory with restored files.
+    /// Creates a volume that has only the container image's initial files, and a directory with restored
+    /// files.
     fn volume() -> (Scratch, PathBuf) {
         let root = Scratch::new();
         for directory in [root.paths.pristine_data(), root.paths.data()] {

@@ -1,5 +1,5 @@
-//! Decides whether a Helm upgrade that requests a restore may continue. The chart's Job asks before the
-//! running pod is replaced. This module has no side effects.
+//! Decides whether a Helm upgrade that requests a restore may continue. The chart's Job that fills the
+//! Kubernetes Secret asks before the running pod is replaced. This module has no side effects.
 //!
 //! The Job can read neither the database nor the volume. If the Job cannot tell a new request from one that
 //! was left in the values, the upgrade continues. That is safe, because the front-end can tell the
@@ -46,12 +46,13 @@ pub(crate) fn validate<'a>(request: &Restore, requester: Requester<'_>, backups:
         &request.snapshot,
         if is_reinstalled { without_key } else { requester },
     );
-    // The request is only known to be new if the backups would list it. Backups of earlier releases do not.
+    // A backup's tags list the handled restore requests, except in backups of older versions of onepod. With
+    // only such backups, a request that is not listed may still be an old one.
     let is_new = is_reinstalled || own.iter().any(|entry| entry.installation != EARLIER);
     let backup = match selected {
         Ok(backup) if requester.cloud.is_none_or(|cloud| cloud == backup.cloud) => return Verdict::GoOn,
         Ok(backup) => backup,
-        // Leave an ambiguous choice to the front-end, which knows its own installation.
+        // Several backups fit. Leave the choice to the front-end, which knows which of them it has written.
         Err(SelectError::Ambiguous(_))
             if !is_reinstalled && !matches!(request.snapshot, Selection::Id(_)) =>
         {

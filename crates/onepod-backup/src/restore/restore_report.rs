@@ -1,4 +1,4 @@
-//! The problems and warnings that a restore reports to the operator.
+//! The problems and warnings that a restore reports to the administrator.
 
 #[derive(Debug, Default)]
 pub struct RestoreReport {

@@ -1,8 +1,8 @@
 //! Reads from a backup the secrets that a new installation needs. For example, the passwords in a restored
 //! database cannot be decrypted without the original encryption key (`one_key`).
 //!
-//! The Helm chart's Job reads these secrets before a front-end exists. The Job also validates a restore
-//! request here before an upgrade replaces the front-end.
+//! The Helm chart's Job that fills the Kubernetes Secret reads these secrets before a front-end exists. That
+//! Job also validates a restore request here before an upgrade replaces the front-end.
 
 use std::time::Duration;
 
