@@ -10,7 +10,7 @@
 //! Kubernetes' leader election.
 //!
 //! ```text
-//!  0 s       3 s       6 s       9 s  10 s             15 s             by default, alone
+//!  0 s       3 s       6 s       9 s  10 s             15 s             by default, without a standby
 //!  0 s       1 s       2 s       3 s  4 s              7 s              by default, with a standby
 //!  ├─────────┼─────────┼─────────┼────┼────────────────┼──────────────►
 //!  last      renewals that fail  …    deadline:        duration:
@@ -18,9 +18,10 @@
 //!  renewal                            suspended        may take the lease
 //! ```
 //!
-//! While the lease is suspended, `proxy` pauses oned. oned continues after the next renewal, and is killed if
-//! the lease is lost. `machine` has the decisions. A read-only server accepts no renewal and no claim either,
-//! so oned may read while a new connection finds the row unchanged.
+//! While the lease is suspended, the proxy between oned and the database (`proxy`) pauses oned. oned
+//! continues after the next renewal, and is killed if the lease is lost. `machine` has the decisions. A
+//! read-only server accepts no renewal and no claim either, so oned may read while a new connection finds the
+//! row unchanged.
 //!
 //! Why two front-ends cannot write at the same time:
 //!
@@ -37,7 +38,7 @@
 //!    first command on only after a renewal that was sent after the marking: either that renewal fails, or
 //!    the successor finds the session. The successor cannot find sessions on another server of a cluster, so
 //!    the proxy also passes nothing on after the deadline. One risk remains: a holder on another server whose
-//!    clock stood still too, or that was paused between this check and the next system call. A single
+//!    clock stood still too, or that was frozen between this check and the next system call. A single
 //!    front-end whose oned.conf is mounted has no proxy. Such a front-end kills oned at the deadline, and its
 //!    successor begins only when no session has come from the former holder's address for 5 s.
 //! 4. A server whose clock was set back never reports an expired lease. A row that has not changed for twice
@@ -76,7 +77,7 @@ use renew::LeaseKeeper;
 pub use renew::LeaseState;
 use volume::VolumeLock;
 
-/// Keeps other front-ends away from the database and the volume until the guard is dropped.
+/// Keeps other front-ends away from the database and from `/var/lib/one` until the guard is dropped.
 #[derive(Debug)]
 pub struct Guard {
     lease: Option<LeaseKeeper>,

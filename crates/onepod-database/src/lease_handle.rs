@@ -14,8 +14,8 @@ pub(crate) struct Permit {
     /// The time just before the last successful renewal of the lease was sent to the server.
     pub(crate) renewed_at: Instant,
     pub(crate) write_until: Instant,
-    /// The end of reading. It is later than `write_until` if a read-only server still names this lease
-    /// holder.
+    /// Until when oned may read from the database. This is later than `write_until` if the server is
+    /// read-only, and the lease's row there still names this front-end as the holder.
     pub(crate) read_until: Instant,
 }
 

@@ -1,8 +1,8 @@
 //! Prepares a front-end before its services start. [`prepare`] has the order of the stages, and `start.rs`
 //! has what each stage does.
 //!
-//! Every stage can be repeated: an interrupted start leaves nothing half-written, and the next start runs all
-//! stages again. No stage deletes a database or a key.
+//! Every stage can be repeated, and each start runs all stages again. An interrupted restore or migration
+//! leaves a record that tells the next start about it. No stage deletes a database or a key.
 
 #![expect(
     missing_docs,
@@ -65,7 +65,7 @@ pub struct Prepared {
     pub bootstrapping: bool,
 }
 
-/// Runs every stage in order. Cancelling the future stops the start, and leaves nothing half-written.
+/// Runs all steps (stages) that prepare a front-end for its services. Cancelling the future stops the start.
 pub async fn prepare(
     settings: &Settings,
     paths: &Paths,
@@ -99,7 +99,7 @@ pub async fn prepare(
         }),
         Err(error) => {
             // Release the lease at once. Another front-end may be able to use the database, for example if
-            // this front-end has failed because its image is too old.
+            // this front-end has failed because its container image is too old for the database's schema.
             database.guard.release().await;
             Err(error)
         }

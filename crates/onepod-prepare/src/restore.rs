@@ -1,5 +1,5 @@
-//! The stage restore: decides whether the database is kept, restored or filled with a new cloud, and restores
-//! a backup if needed. `onepod_backup::restore::decision` has the rules.
+//! The start's stage `restore`: decides whether the database is kept, restored from a backup, or initialized
+//! by oned, and restores the backup if needed. `onepod_backup::restore::decision` has the rules.
 
 use std::time::Duration;
 
@@ -21,22 +21,22 @@ use tokio::time;
 
 use super::database::{self, OpenDatabase};
 
-/// How long a start with a database in use waits for the backup repository. Without this limit, restic would
-/// retry for 15 minutes.
+/// How long a start waits for the backup repository if the database already has OpenNebula's data. Without
+/// this limit, restic would retry for 15 minutes.
 const REPOSITORY_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// How long a start with an empty database waits for the backup repository, if no restore is requested.
 const FIRST_START_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How often a waiting front-end reads the database.
+/// How often a front-end reads the database while it waits for data to appear there.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(crate) enum Outcome {
-    /// The front-end can go on starting. `Ready` has the record of the cloud's installation, which may not
-    /// have been saved in the database yet.
+    /// The front-end can go on starting. `Ready` has onepod's record of this installation (its id and its
+    /// past restores), which may not have been saved in the database yet.
     Ready(Box<Ready>),
-    /// The database is empty although a cloud has existed. The text tells the operator how to continue.
+    /// The database is empty although it once had data. The text tells the administrator how to continue.
     Lost(String),
 }
 
@@ -62,8 +62,8 @@ pub(crate) async fn is_pending(settings: &Settings, paths: &Paths) -> bool {
     is_unfinished || state == RequestState::New || (state == RequestState::Seen && replaces)
 }
 
-/// Copies the record of the installation from the database to a standby's volume, so that the standby can
-/// recognize a lost database later. Retries until the copy succeeds, and never returns.
+/// Copies onepod's record of this installation from the database to a standby's volume. The standby can then
+/// tell a database that has lost its data from a new one. Retries until the copy succeeds, and never returns.
 pub(crate) async fn remember_installation(settings: &Settings, paths: &Paths) -> std::convert::Infallible {
     loop {
         if let Ok(Some(found)) = store::in_database(settings).await
@@ -77,7 +77,7 @@ pub(crate) async fn remember_installation(settings: &Settings, paths: &Paths) ->
     }
 }
 
-/// Waits until the database is no longer empty, for example because an operator has restored a dump.
+/// Waits until the database is no longer empty, for example because an administrator has restored a dump.
 pub(crate) async fn wait_for_content(settings: &Settings, paths: &Paths) {
     while matches!(
         database::current_state(settings, paths).await,
@@ -87,8 +87,8 @@ pub(crate) async fn wait_for_content(settings: &Settings, paths: &Paths) {
     }
 }
 
-/// Decides what happens to the database, and restores a backup if that is the decision. `request` comes from
-/// the settings or from the command `onepod restore`.
+/// Decides whether the database is kept, restored from a backup, or initialized by oned, and restores the
+/// backup if needed. `request` comes from the settings or from the command `onepod restore`.
 pub(crate) async fn run(
     request: Option<&Restore>,
     database: &mut OpenDatabase,
@@ -179,7 +179,8 @@ pub(crate) async fn run(
             );
         }
     }
-    // Only log a warning that an earlier start has given. A leftover request must not alert at each start.
+    // If an earlier start has warned about the same restore request, log the warning but keep it out of the
+    // status. Otherwise a request that was left in the settings would alert at each start.
     let is_repeated =
         content == Content::Cloud && request.is_some_and(|request| installation.requests.has(request, state));
     match note {
@@ -194,7 +195,7 @@ pub(crate) async fn run(
     })))
 }
 
-/// Fails if a restore or import was interrupted, and `request` does not repeat it.
+/// Fails if the loading of a backup or of an imported dump was interrupted, and `request` does not repeat it.
 fn refuse_interrupted(
     stored: &Stored,
     request: Option<&Restore>,

@@ -1,8 +1,8 @@
 //! The stages of one start of a front-end, in three phases. Each phase returns what the next phase needs:
 //!
 //! 1. [`Start::prepare_volume`] creates the directories. One of several front-ends also waits for the lease.
-//! 2. [`Start::decide_content`] keeps, restores or creates the cloud, and updates the driver scripts.
-//! 3. [`Start::validate_database`] accepts the database. The remaining stages follow in a fixed order.
+//! 2. [`Start::decide_content`] keeps, restores or initializes the database, and updates the driver scripts.
+//! 3. [`Start::validate_database`] refuses an unusable database. The other stages follow in a fixed order.
 
 use onepod_backup::BackupError;
 use onepod_backup::installation::store;
@@ -29,7 +29,7 @@ pub(crate) struct Start<'a> {
     tools: &'a Tools,
 }
 
-/// The result of the first phase: the volume has its directories, and this front-end may write to it.
+/// The result of a start's first phase: `/var/lib/one` is set up, and this front-end may write there.
 pub(crate) enum PreparedVolume {
     /// A single front-end has locked its volume, if the file system supports locks. It takes the lease later.
     Locked(Option<VolumeLock>),
@@ -43,16 +43,18 @@ pub(crate) enum PreparedVolume {
 /// A standby has become the active front-end, and holds the lease.
 pub(crate) struct Takeover {
     database: OpenDatabase,
-    /// The id of the installation whose database the encryption key was seen to fit before the takeover.
+    /// Set if OpenNebula's encryption key (`one_key`) could decrypt the database's values before the
+    /// takeover: the id of the installation that was in the database then.
     key_fits: Option<String>,
 }
 
-/// The result of the second phase: this front-end holds the lease, and has decided whether the database is
-/// kept, restored from a backup, or filled with a new cloud. The driver scripts on the volume are up to date.
+/// The result of a start's second phase: this front-end holds the lease, and has decided whether the database
+/// is kept, restored from a backup, or initialized by oned. OpenNebula's driver scripts are up to date.
 pub(crate) struct DecidedContent {
     pub(crate) database: OpenDatabase,
     pub(crate) ready: Box<Ready>,
-    /// The installation that the encryption key was seen to fit before a takeover, as in [`Takeover`].
+    /// The id of the installation whose database OpenNebula's encryption key (`one_key`) could decrypt before
+    /// a takeover. Copied from [`Takeover`].
     key_fits: Option<String>,
 }
 
@@ -71,12 +73,13 @@ impl<'a> Start<'a> {
         }
     }
 
-    /// The first phase: the stages takeover and layout. A front-end changes a volume that it shares with
-    /// other front-ends only after it has taken the lease.
+    /// The first phase of a start: creates the volume's directories and, with several front-ends, waits for
+    /// the lease. A front-end changes a volume that it shares with others only after it has taken the lease.
     pub(crate) async fn prepare_volume(&self) -> Result<PreparedVolume, PrepareError> {
         let (settings, paths) = (self.settings, self.paths);
-        // A clone whose settings name the original's database would wait forever for the original's lease, so
-        // refuse the clone now. If the database server does not answer, the stage restore repeats this check.
+        // A clone is a backup restored beside its running original. If its settings name the original's
+        // database, it would wait forever for the original's lease, so refuse it now. If the database server
+        // does not answer, `restore::run` repeats this check.
         match Box::pin(store::check_clone(settings.restore(), settings, paths)).await {
             Err(error) if !error.is_database_error() => return Err(PrepareError::Restore(error)),
             _ => {}
@@ -85,11 +88,11 @@ impl<'a> Start<'a> {
             return Ok(PreparedVolume::Locked(self.layout().await?));
         }
         // A pending restore will replace the volume's files and the database. It would be useless to prepare
-        // those files early, and wrong to refuse the old database for its schema or its key.
+        // those files early, and wrong to refuse the old database for its schema or its encryption key.
         let no_restore_pending = !Box::pin(restore::is_pending(settings, paths)).await;
         if no_restore_pending && settings.has_own_volume() {
-            // No other front-end uses this volume, so prepare the volume before the wait, for a faster
-            // takeover.
+            // No other front-end uses this volume, so prepare the volume before waiting for the lease. This
+            // makes the takeover faster.
             self.layout().await?;
             self.own_remotes().await?.done();
             let (takeover, stage) = Box::pin(self.take_over(no_restore_pending)).await?;
@@ -102,8 +105,8 @@ impl<'a> Start<'a> {
         Ok(PreparedVolume::AfterTakeover(takeover))
     }
 
-    /// The second phase: the stages restore and remotes. It also begins the stage database, and returns that
-    /// stage for [`Self::validate_database`] to end.
+    /// The second phase of a start: restores a backup if needed, and updates OpenNebula's driver scripts. It
+    /// also begins the stage `database` in the status, and returns it for [`Self::validate_database`] to end.
     pub(crate) async fn decide_content(
         &self,
         volume: PreparedVolume,
@@ -120,14 +123,15 @@ impl<'a> Start<'a> {
         let stage = self.board.stage("restore");
         let content = Box::pin(self.keep_restore_or_bootstrap(volume, &stage)).await?;
         stage.done();
-        // A restore may bring the driver scripts (remotes) of another release, so update the scripts again.
+        // A restored backup may contain the driver scripts (remotes) of another OpenNebula release, so update
+        // the scripts after a restore.
         if needs_remotes || content.ready.restored.is_some() {
             self.shared_remotes(self.own_remotes().await?).await?;
         }
         Ok((content, self.board.stage("database")))
     }
 
-    /// Waits as a standby until this front-end holds the lease. The caller ends the returned stage.
+    /// Waits as a standby until this front-end holds the lease. The caller marks the returned stage as done.
     async fn take_over(&self, no_restore_pending: bool) -> Result<(Box<Takeover>, Stage), PrepareError> {
         let (settings, paths, board) = (self.settings, self.paths, self.board);
         board.expect_others();
@@ -175,8 +179,8 @@ impl<'a> Start<'a> {
         Ok(lock.unwrap_or_default())
     }
 
-    /// Begins the stage remotes, and updates OpenNebula's driver scripts (the remotes) to this release. A
-    /// standby with its own volume shares these scripts with no other front-end, and may update them early.
+    /// Updates OpenNebula's driver scripts (the remotes) on the volume from the container image, and returns
+    /// the unfinished stage `remotes`. A standby with its own volume may do this before it holds the lease.
     async fn own_remotes(&self) -> Result<Stage, PrepareError> {
         let stage = self.board.stage("remotes");
         let extra = onegate_proxy::extra_files(self.settings, self.paths).map_err(PrepareError::Remotes)?;
@@ -186,8 +190,8 @@ impl<'a> Start<'a> {
         Ok(stage)
     }
 
-    /// Updates the other packaged files on the volume, and ends the stage. Several front-ends may share the
-    /// directories of these files, so a standby must not call this function.
+    /// Updates the files of OpenNebula's packages in `/var/lib/one` other than the driver scripts, and ends
+    /// `stage`. Several front-ends may share these files, so a standby must not call this function.
     async fn shared_remotes(&self, stage: Stage) -> Result<(), PrepareError> {
         let updated = remotes::update_others(self.paths, &stage).await;
         updated.map_err(PrepareError::Remotes)?;
@@ -200,9 +204,9 @@ impl<'a> Start<'a> {
         database::open(self.settings.clone(), self.paths, self.board, stage, lock, false).await
     }
 
-    /// Keeps the database, restores a backup into it, or lets oned create a new cloud in it. If the database
-    /// has lost its cloud, the front-end releases the lease and waits instead of exiting, so that Kubernetes
-    /// shows the reason.
+    /// Keeps the database, restores a backup into it, or lets oned initialize it. If the database is empty
+    /// although it once had data, the front-end releases the lease and waits instead of exiting, so that
+    /// Kubernetes shows the reason.
     async fn keep_restore_or_bootstrap(
         &self,
         volume: PreparedVolume,
@@ -241,8 +245,8 @@ impl<'a> Start<'a> {
         )))
     }
 
-    /// Ends the stage database: refuses a database that this front-end cannot use, and starts the proxy
-    /// between oned and the database. Also returns the marker of an interrupted migration, if there is one.
+    /// Refuses a database that this front-end cannot use, starts the proxy between oned and the database, and
+    /// ends `stage`. Also returns the record that an interrupted schema migration has left, if there is one.
     pub(crate) async fn validate_database(
         &self,
         content: &mut DecidedContent,
@@ -250,8 +254,8 @@ impl<'a> Start<'a> {
     ) -> Result<(Option<Marker>, Option<Proxy>), PrepareError> {
         let (paths, board, tools) = (self.paths, self.board, self.tools);
         let (database, installation) = (&mut content.database, &content.ready.installation);
-        // Refuse to create a new cloud whose backups cannot be written. An existing cloud only gets a
-        // warning, because an outage would be worse than missing backups.
+        // If no backup can be written, refuse to initialize a new database. With an existing database only
+        // warn, because an outage would be worse than missing backups.
         match backup_directory::check(self.settings).await {
             Err(error) if database.oneadmin() == Oneadmin::Missing => {
                 return Err(PrepareError::Backup(error));
@@ -259,8 +263,9 @@ impl<'a> Start<'a> {
             Err(error) => stage.note(&format!("no backup can be made: {error}")),
             Ok(()) => {}
         }
-        // Check the encryption key again unless it is known to fit this installation. While this front-end
-        // was a standby, the active one may have encrypted its first value, or restored another cloud.
+        // Check that OpenNebula's key (`one_key`) decrypts the database, unless that is known for this
+        // installation. While this front-end was a standby, the active one may have encrypted its first
+        // value, or restored a backup with another key.
         if self.settings.has_standby() && content.key_fits.as_ref() != Some(&installation.id) {
             credentials::check_key(&database.settings, paths).await?;
         }

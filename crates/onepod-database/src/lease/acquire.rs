@@ -41,7 +41,7 @@ pub struct LeaseRequest {
 }
 
 impl LeaseRequest {
-    /// `drift` is `Some` for one of several front-ends, and `None` for a single front-end.
+    /// `drift` compares this front-end's settings with the active one's. It is `None` for a single front-end.
     pub fn new(server: &MySql, claimant: Holder, duration: Duration, drift: Option<SettingsDrift>) -> Self {
         let timing = Timing::new(duration);
         Self {
@@ -63,7 +63,7 @@ impl LeaseRequest {
     ) -> Result<HeldLease, MySqlError> {
         self.candidate.interrupted();
         mysql::within(REQUEST_TIMEOUT, self.lease.set_timeouts(connection)).await?;
-        // Each attempt has a time limit, because a standby must not stay ready if the server stops answering.
+        // Limit each attempt's time, or a standby's pod would stay ready while the database server hangs.
         let mut held = loop {
             match mysql::within(REQUEST_TIMEOUT, self.try_to_claim(connection, server, stage)).await? {
                 Ok(held) => break held,
@@ -127,7 +127,8 @@ impl LeaseRequest {
         let name = named::name(server);
         let lock = named::take(connection, &name).await?;
         if let NamedLock::HeldBy(id) = lock {
-            // Do not report a new owner of the lock yet: another front-end may be about to claim the lease.
+            // Another connection has the server's named lock. Warn only if it still does at the next attempt,
+            // because another front-end may have taken the lock just now in order to claim the lease.
             if self.lock_holder.replace(id) != Some(id) {
                 return Ok(Err(RETRY_INTERVAL));
             }

@@ -22,7 +22,7 @@ use crate::tables::SETTINGS;
 #[serde(transparent)]
 struct Digests(BTreeMap<String, String>);
 
-/// Version 1 is written without a version field, which earlier releases would mistake for a setting.
+/// Format version 1 has no version field in its JSON: earlier releases of onepod would take it for a setting.
 impl Versioned for Digests {
     const NAME: &'static str = "the table onepod_settings";
     const VERSION: u32 = 1;

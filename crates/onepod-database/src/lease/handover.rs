@@ -30,11 +30,11 @@ use crate::wire::activity::Workload;
 const STANDBY_CONNECT_LIMIT: Duration = Duration::from_secs(1);
 const HOLDER_CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
-/// An oned that sends no statement for this long may hang. An idle oned queries its database at least every
-/// 15 s (`MANAGER_TIMER`), and an overloaded oned does so all the time.
+/// oned may be hung if it has sent no SQL statement for this long. An idle oned queries its database at least
+/// every 15 s (`MANAGER_TIMER`), and an overloaded oned does so all the time.
 const HUNG_SILENCE: Duration = Duration::from_secs(20);
 
-/// The lease holder's side of a handover: checks the holder's health, and reads the offers of standbys.
+/// Checks whether the lease holder can serve clients, and reads standbys' offers to take the lease over.
 #[derive(Debug)]
 pub(super) struct Holding {
     incumbent: Incumbent,
@@ -60,8 +60,8 @@ impl Holding {
         self.incumbent.unserved_since
     }
 
-    /// Exchanges messages with the standbys after a renewal. Returns a reason if the holder must give the
-    /// lease up.
+    /// After a renewal, reads the standbys' offers to take over, and asks for such an offer if this lease
+    /// holder cannot serve clients. Returns a reason if the holder must give the lease up.
     pub(super) async fn exchange(
         &mut self,
         connection: &mut Conn,
@@ -69,7 +69,8 @@ impl Holding {
         server: &MySql,
         workload: &Workload,
     ) -> Result<Option<String>, MySqlError> {
-        // Accept a call that comes slightly early, or the exchange would wait for the following renewal.
+        // This function runs after each lease renewal. Accept a call that comes slightly early, or the
+        // standbys' offers to take over would be read only after the following renewal.
         if Instant::now() + EXCHANGE_INTERVAL / 4 < self.next_exchange {
             return Ok(None);
         }
@@ -79,8 +80,8 @@ impl Holding {
             Mailbox::new(server, lease, &lease.token),
         );
         let messages = mailbox.read(connection).await?;
-        // Create the table only once this front-end is ready. An earlier release would mistake a new database
-        // that has only this table for the database of another program.
+        // Create `onepod_handover` only once this front-end is ready. An earlier release of onepod would
+        // mistake a new database that has only this table for the database of another program.
         if messages.is_none() && health == Health::Ready {
             mailbox.create(connection).await?;
         }
@@ -157,8 +158,8 @@ impl Offering {
         }
     }
 
-    /// Reads the holder's message, and offers to take over if this standby is healthier. The standby calls
-    /// this function each time it has read the lease's `row`.
+    /// Reads whether the lease holder asks to be replaced, and offers to take over if this standby is
+    /// healthier. The standby calls this function each time it has read the lease's `row`.
     pub(super) async fn exchange(
         &mut self,
         connection: &mut Conn,
@@ -180,8 +181,8 @@ impl Offering {
             self.offered = None;
             return Ok(());
         };
-        // Log each new obstacle, except that the holder gets no clients: that is normal while a holder
-        // starts.
+        // Log each new reason why the lease holder does not serve, except that Kubernetes sends it no
+        // clients: that is normal while a holder starts.
         if self.offered.replace(obstacle) != Some(obstacle) && obstacle != Obstacle::Unrouted {
             tracing::info!(
                 "standby: {} does not serve, because {}",
@@ -200,8 +201,8 @@ impl Offering {
     }
 }
 
-/// Tests whether a new database connection works, with the old or the new password. The login is a separate
-/// task that is never cancelled, because the server blocks a host after too many aborted logins.
+/// Tests whether a new database connection works. If the password is rejected, reads it again from its file.
+/// The login is a task that is never cancelled, because the server blocks a host after many aborted logins.
 fn try_to_connect(server: &MySql) -> JoinHandle<bool> {
     let server = server.clone();
     let log_in = async |account: &MySql| mysql::with_connection(account, async |_| Ok(())).await;
@@ -215,7 +216,7 @@ fn try_to_connect(server: &MySql) -> JoinHandle<bool> {
     })
 }
 
-/// The word that stands for an obstacle in the table, and the explanation of the obstacle for the log.
+/// Says why a lease holder cannot serve: as a word for the table `onepod_handover`, and as text for the log.
 fn words(obstacle: Obstacle) -> (&'static str, &'static str) {
     match obstacle {
         Obstacle::PodDeleted => ("pod-deleted", "its pod was deleted while it kept running"),
@@ -226,17 +227,17 @@ fn words(obstacle: Obstacle) -> (&'static str, &'static str) {
     }
 }
 
-/// With a message, the lease holder asks for a standby that does not have the `obstacle`, and a standby
-/// offers to take over.
+/// A row of the table `onepod_handover`. The lease holder's row says why it cannot serve clients
+/// (`obstacle`). A standby's row says that the standby does not have that problem, and offers to take over.
 struct Message {
     pod: String,
     obstacle: Obstacle,
 }
 
-/// Reads and writes the handover messages about one lease. Only a broken connection counts as an error,
-/// because the lease must keep working if the server refuses these messages.
+/// Reads and writes the rows by which a lease holder asks to be replaced, and standbys offer to take over.
+/// Only a broken connection is an error, because the lease must keep working if the server refuses them.
 struct Mailbox<'a> {
-    /// The name of the handover table for SQL statements, with the quoted name of its database.
+    /// The table's name for SQL statements: `onepod_handover`, after the quoted name of its database.
     table: String,
     pod: &'a str,
     /// Whether this front-end holds the lease.
@@ -255,8 +256,9 @@ impl<'a> Mailbox<'a> {
         }
     }
 
-    /// Reads the recent messages of the other side: the standbys' for a holder, and the holder's for a
-    /// standby. Returns `None` if the table is missing. Obstacles that only later releases know are skipped.
+    /// Reads the recent messages of the other side: standbys' offers to take over, or the lease holder's
+    /// request to be replaced. Returns `None` if their table is missing. Skips a message whose reason
+    /// (`obstacle`) only a later release of onepod knows.
     async fn read(&self, connection: &mut Conn) -> Result<Option<Vec<Message>>, MySqlError> {
         let Self {
             table, holds, lease, ..
@@ -296,8 +298,8 @@ impl<'a> Mailbox<'a> {
         }
     }
 
-    /// Creates the table. Its key includes the role, because a deleted pod may still run and hold the lease
-    /// while its replacement of the same name is a standby.
+    /// Creates the table `onepod_handover`. Its primary key includes `holds`, because a deleted pod may still
+    /// run and hold the lease while its replacement of the same name is a standby.
     async fn create(&self, connection: &mut Conn) -> Result<(), MySqlError> {
         let create = format!(
             "CREATE TABLE IF NOT EXISTS {} (pod VARCHAR(64) NOT NULL, holds BOOLEAN NOT NULL, lease VARBINARY(128) NOT NULL, \

@@ -1,10 +1,10 @@
-//! Identifies the front-end that holds the lease or the volume lock.
+//! Identifies the front-end that holds the lease or has the volume lock.
 
 use std::fmt;
 
 use jiff::Timestamp;
 
-/// A front-end that holds or wants the lease or the volume lock. Unknown fields are empty.
+/// A front-end that has or wants the lease or the volume lock. Unknown fields are empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Holder {
     /// The host name, which is the pod's name in Kubernetes.
@@ -22,9 +22,9 @@ impl Holder {
         format!("{:.0}", Timestamp::now())
     }
 
-    /// Describes this front-end as a holder from now on. Its `place` is the `pod_uid` if given, and otherwise
-    /// the id of the `volume` lock. A pod qualifies because a restarted container never runs beside the old
-    /// one.
+    /// Describes this front-end, with the current time as `since`. Its `place`, an id that no two running
+    /// front-ends share, is the `pod_uid` if given, and otherwise the id of the `volume` lock. A pod's uid is
+    /// such an id because a restarted container never runs beside the old one.
     pub fn this_pod(volume: Option<String>, pod_uid: Option<&str>) -> Self {
         let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
         // Keep only harmless characters, because the name is put into SQL statements and into a file.

@@ -12,8 +12,9 @@
 //!                                  after a reconnection     lost ◄───────────────────┘ another holder; row gone
 //! ```
 //!
-//! A holder also goes from held to lost by its own decision, if the holder cannot serve clients and a standby
-//! can (`handover`).
+//! "Same place" means that the candidate now has the holder's pod or volume lock, so the holder has ended.
+//! The "first chance" is 3 s in which the holder of an expired lease may still renew it. A holder also goes
+//! from held to lost by its own decision, if it cannot serve clients and a standby can (`handover`).
 
 use std::time::Duration;
 
@@ -28,12 +29,12 @@ pub(super) mod handover;
 /// outage that hit all front-ends, this time lets the holder renew first, which avoids a needless takeover.
 const FIRST_CHANCE: Duration = Duration::from_secs(3);
 
-/// The time between two reads of the lease counts toward [`FIRST_CHANCE`] only up to this limit, because the
-/// server may have been stalled during a longer interval.
+/// A waiting front-end must see the lease unchanged for [`FIRST_CHANCE`] before it claims the lease. The time
+/// between two reads counts only up to this limit, because the server may have been stalled for the rest.
 const MAX_STEP: Duration = Duration::from_secs(1);
 
-/// If two reads of the lease are further apart than this, the count toward [`FIRST_CHANCE`] restarts. A
-/// server that is merely slow answers within this time, or the request fails.
+/// If two reads of the lease are further apart than this, a waiting front-end forgets for how long it has
+/// seen the lease unchanged. A server that is merely slow answers within this time, or the request fails.
 const MAX_GAP: Duration = Duration::from_secs(5);
 
 /// The durations that govern a lease. The module `lease` shows them on a timeline.
@@ -102,8 +103,8 @@ impl Tenure {
     }
 
     /// Call this function if the lease's row cannot be written, but this connection has the named lock.
-    /// Returns whether the lock counts as a renewal. The lock does not count on an unconfirmed connection,
-    /// because another front-end may have held the lease while the lock was free.
+    /// Returns whether the lock counts as a renewal. It counts only if this connection has seen the holder's
+    /// token in the row, because another front-end may have held the lease while the lock was free.
     pub(super) fn kept_lock(&mut self, sent_at: Instant) -> bool {
         if self.is_confirmed {
             self.renewed_at = sent_at;
@@ -117,8 +118,9 @@ impl Tenure {
         self.is_confirmed = is_confirmed;
     }
 
-    /// Whether the holder may recreate a missing lease row while oned keeps running. After a reconnection or
-    /// the deadline it may not, because the database may have been lost, or changed by another front-end.
+    /// Whether the holder may recreate a missing lease row while oned keeps running. It may not after the
+    /// deadline, or on a new connection that has not seen the row: the database may have been lost, or
+    /// changed by another front-end.
     pub(super) fn may_claim_again(&self, now: Instant) -> bool {
         self.is_confirmed && now < self.deadline()
     }
@@ -163,7 +165,8 @@ impl Candidate {
         }
     }
 
-    /// Restarts the watch of the row after a failed request, since the holder's renewals may have failed too.
+    /// After a failed request, forgets for how long the lease was seen unchanged: the holder's renewals may
+    /// have failed too, and the holder should get time to renew before this front-end claims the lease.
     pub(super) fn interrupted(&mut self) {
         if let Some(seen) = &mut self.seen {
             seen.watched = Duration::ZERO;

@@ -20,8 +20,9 @@ use crate::mysql::{self, MySqlError};
 /// How often the new holder lists the sessions of other clients. Killed sessions usually end in milliseconds.
 const SESSIONS_INTERVAL: Duration = Duration::from_millis(50);
 
-/// If an expired lease's holder had no proxy, the new holder waits until that front-end has opened no session
-/// for this long. The time exceeds the renewal interval, so a live former holder has tried to renew by then.
+/// If an expired lease's holder had no database proxy to stop its writes, the new holder waits until that
+/// front-end has opened no session for this long. The time exceeds the renewal interval, so a former holder
+/// that still runs has tried to renew by then, and has noticed its loss.
 const QUIET_PERIOD: Duration = Duration::from_secs(5);
 
 /// A wait for other sessions is logged only after this time, because they usually end within milliseconds.
@@ -38,11 +39,13 @@ pub(super) struct Former<'a> {
 /// start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Suspects {
-    /// All sessions: the database never had a lease, so an OpenNebula without onepod may still be using it.
+    /// Wait for all sessions: the database never had a lease, so an OpenNebula without onepod may still use
+    /// it.
     All,
-    /// Large pools of connections, and running writes. This applies if no front-end has run for a while.
+    /// Wait for running writes and for connection pools that look like oned's. This applies if this front-end
+    /// has not seen the former holder renew the lease recently.
     Pools,
-    /// Only running writes, because the former holder has just been working beside the other clients.
+    /// Wait only for running writes: the former holder has just been working beside the other clients.
     Writes,
 }
 
@@ -50,17 +53,20 @@ pub(super) enum Suspects {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Recognition {
     Mark,
-    /// The server has no named locks to mark sessions with, so every session that uses the database at the
-    /// first check counts. The former holder's proxy lets no later session write.
+    /// The server has no named locks, by which onepod's database proxy marks its sessions. So the new holder
+    /// kills every session that it finds in the database at its first check. The former holder's proxy lets
+    /// no later session write.
     Database,
-    /// By the former holder's address, because that holder had no proxy or is of an earlier release. The new
-    /// holder waits until no session has come from that address for this long.
+    /// Sessions are recognized by their client address, because the former holder had no database proxy or
+    /// ran an earlier release of onepod. The new holder waits until that address has opened no session for
+    /// this long.
     Address(Duration),
 }
 
 impl Recognition {
     pub(super) fn of(former: &Row, verdict: Verdict, lock: NamedLock, server: &MySql) -> Self {
-        // A holder of an earlier release used a proxy only for TLS. Assume that it had the same settings.
+        // An earlier release of onepod, whose token has no duration, used a database proxy only for TLS.
+        // Assume that the former holder had the same TLS settings as this front-end.
         let had_proxy = former.token.duration().is_none() && server.tls().is_some();
         if former.token.is_proxied() && lock == NamedLock::Unsupported {
             Self::Database

@@ -137,7 +137,7 @@ impl HeldLease {
     async fn take_lock(&mut self, connection: &mut Conn) -> Result<(), RenewError> {
         self.tenure.set_confirmed(false);
         self.lock = named::take(connection, &self.lock_name).await?;
-        // Confirm the holder by reading the row, which works even while a dump blocks writes to the table.
+        // Read the row to check that the lease is still ours. Reading works even while a dump blocks writes.
         let row = self.lease.read(connection).await.unwrap_or_default();
         self.tenure
             .set_confirmed(row.is_some_and(|row| row.token == self.lease.token));
@@ -165,10 +165,10 @@ async fn in_time(work: impl Future<Output = Result<(), RenewError>>) -> Result<(
 /// Renews the lease in a background task, until this value is dropped.
 #[derive(Debug)]
 pub struct LeaseKeeper {
-    /// The task that renews the lease. If it gives way to a standby, it returns its connection for the
-    /// release.
+    /// The task that renews the lease. If it gives the lease up for a healthier standby, it returns its
+    /// database connection, on which the lease is then released.
     task: JoinHandle<Option<Conn>>,
-    /// Since when an obstacle has kept this front-end from serving clients, if there is an obstacle.
+    /// Since when this front-end has had a problem that keeps it from serving clients. `None` if it has none.
     unserved_since: watch::Receiver<Option<Instant>>,
     handle: LeaseHandle,
     state: watch::Receiver<LeaseState>,
@@ -232,7 +232,7 @@ impl LeaseKeeper {
         let release = async |connection: &mut Conn| {
             mysql::within(REQUEST_TIMEOUT, self.lease.release(connection, downtime)).await
         };
-        // Prefer the existing connection: this front-end may have given way because new connections fail.
+        // Prefer the existing connection: the lease may have been given up because new connections fail.
         if let Some(mut connection) = kept
             && release(&mut connection).await.is_ok()
         {
@@ -254,9 +254,9 @@ struct Renewer {
 }
 
 impl Renewer {
-    /// Renews the lease until the lease is lost or given up. After giving way to a standby, returns the
-    /// connection for the release. If left idle, that connection is closed by the server before the lease
-    /// expires.
+    /// Renews the lease until it is lost, or given up for a standby. In the second case, returns the
+    /// connection on which to release the lease. If left idle, that connection cannot block the standby with
+    /// its named lock, because the server closes it before the lease expires.
     async fn run(mut self, connection: Conn) -> Option<Conn> {
         let (mut connection, mut account, mut failures) = (Some(connection), self.server.clone(), 0);
         let reason = loop {
@@ -310,9 +310,9 @@ impl Renewer {
                 mysql::reconnect_delay(failures)
             };
             self.notifier.during(time::sleep(delay)).await;
-            // Leave a read-only server, because a new connection may reach the new primary. The old
-            // connection was kept during the delay, so that its named lock kept standbys out if the server
-            // became writable.
+            // Disconnect from a read-only server, because a new connection may reach the new primary. Do so
+            // only after the sleep above: if the server becomes writable during the sleep, the old
+            // connection's named lock keeps standbys from claiming the lease.
             if let Some(former) = connection.take_if(|_| is_read_only) {
                 let _ = self
                     .notifier
@@ -325,7 +325,8 @@ impl Renewer {
         None
     }
 
-    /// Renews the lease once, and reads the standbys' offers. Returns a reason if the lease must be given up.
+    /// Renews the lease once, and reads the standbys' offers to take over. Returns a reason if this front-end
+    /// must give the lease up.
     async fn renew(
         &mut self,
         connection: &mut Option<Conn>,

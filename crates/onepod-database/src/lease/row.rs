@@ -47,7 +47,7 @@ impl Row {
         }
     }
 
-    /// Describes for the status the lease that `claimant` holds after claiming this row, and why it was free.
+    /// Describes for `onepod status` the lease as it is after `claimant` has claimed it, and why it was free.
     pub(super) fn claimed_by(&self, claimant: &Holder) -> LeaseView {
         let reason = if self.generation == 0 {
             TakeoverReason::New

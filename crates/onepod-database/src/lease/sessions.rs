@@ -1,5 +1,5 @@
-//! Lists and ends other clients' sessions in `OpenNebula`'s database: sessions of the former lease holder,
-//! and sessions of an oned that ignores the lease.
+//! Lists and kills other clients' sessions in `OpenNebula`'s database. A new lease holder kills the sessions
+//! of the former holder, and waits for those of an oned that ignores the lease.
 
 use std::fmt;
 use std::time::Duration;
@@ -18,8 +18,9 @@ pub(super) const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 /// open 40 sessions by default, while a monitoring tool opens one or two.
 const OWN_POOL: usize = 4;
 
-/// This many active sessions of any other user from one address are taken as a sign of a running oned. The
-/// limit is higher because dashboards and reporting tools keep up to ten connections.
+/// This many active sessions from one address, of a database user other than oned's, are taken as a sign of a
+/// running oned. This limit is above [`OWN_POOL`] because dashboards and reporting tools keep up to ten
+/// connections.
 const OTHER_POOL: usize = 20;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,7 +31,7 @@ pub(super) struct Session {
     pub(super) address: String,
     /// Whether the session has selected `OpenNebula`'s database. One of oned's sessions selects no database.
     pub(super) has_database: bool,
-    /// Whether the session has the mark that onepod's proxy puts on each of its sessions for this database.
+    /// Whether the session has the named lock by which onepod's database proxy marks each of its sessions.
     pub(super) is_marked: bool,
     activity: Activity,
     /// For how many seconds the session has been in its current `activity`.

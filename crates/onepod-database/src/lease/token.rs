@@ -1,16 +1,17 @@
 //! The random token by which a holder recognizes its own lease. The token's beginning tells the next holder
 //! how the former holder was configured.
 //!
-//! The first letter is `p` if oned connects through the proxy, and `u` if oned connects directly. Three
-//! hexadecimal digits with the lease's duration in seconds follow, and then 28 random digits. Earlier
-//! releases write 32 random digits, and accept any text as a token.
+//! The first letter is `p` if oned connects through onepod's database proxy, and `u` if oned connects
+//! directly. Three hexadecimal digits with the lease's duration in seconds follow, and then 28 random digits.
+//! Earlier releases of onepod write 32 random digits, and accept any text as a token.
 
 use std::fmt;
 use std::time::Duration;
 
 use onepod_os::format;
 
-/// The first letters of tokens. Neither is a hexadecimal digit, so no token of an earlier release has them.
+/// The first letters of lease tokens. Neither is a hexadecimal digit, so neither can begin a token that an
+/// earlier release of onepod wrote.
 const PROXIED: char = 'p';
 const DIRECT: char = 'u';
 
@@ -29,8 +30,8 @@ impl Token {
         self.0.is_empty()
     }
 
-    /// Whether the holder used the proxy, which marks all its sessions and passes nothing on without the
-    /// lease.
+    /// Whether the holder's oned connected through onepod's database proxy. That proxy forwards no statement
+    /// without the lease, and marks its sessions so that the next holder can kill them.
     pub(super) fn is_proxied(&self) -> bool {
         self.0.starts_with(PROXIED) && self.duration().is_some()
     }

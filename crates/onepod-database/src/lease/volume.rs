@@ -1,7 +1,7 @@
-//! Locks the volume, because two pods on one volume would overwrite each other's files and a sqlite database.
+//! Locks the volume `/var/lib/one`: two pods on it would overwrite each other's files and a sqlite database.
 //!
-//! The lock is a `flock(2)`, which the kernel releases when the process ends. The locked file names the
-//! holder, for the messages of waiting pods. Somebody could delete that file, so the volume's directory is
+//! The lock is a `flock(2)`, which the kernel releases when the process ends. The locked file names its
+//! owner, for the messages of waiting pods. Somebody could delete that file, so the volume's directory is
 //! locked too, although on NFS a directory lock only works within one node. The caller decides whether a file
 //! system without locks is acceptable.
 
@@ -52,7 +52,7 @@ impl VolumeLock {
     }
 }
 
-/// Why the volume cannot be locked.
+/// Why the front-end's data volume (`/var/lib/one`) cannot be locked against other pods.
 #[derive(Debug, thiserror::Error)]
 pub enum VolumeLockError {
     #[error(transparent)]

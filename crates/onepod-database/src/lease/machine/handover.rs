@@ -7,24 +7,27 @@
 //!                                └─► that the holder is lost ─┴─ offers, again and again, while it is free of that obstacle
 //! ```
 //!
-//! If a problem hits both front-ends, the standby makes no offer, so the holder keeps the lease. Giving way
-//! works like any other loss of the lease, so a mistake here cannot let two front-ends write.
+//! An obstacle is a problem that keeps the holder from serving clients, and an offer is a standby's message
+//! that it can take over. If a problem hits both front-ends, the standby makes no offer, so the holder keeps
+//! the lease. Giving it up works like any other loss of it, so a mistake here cannot let two front-ends
+//! write.
 
 use std::time::Duration;
 
 use onepod_status::routing::Route;
 use tokio::time::Instant;
 
-/// How often the lease holder and the standbys read each other's messages.
+/// How often a standby repeats its offer to take over, and how often the lease holder reads such offers.
 pub(in crate::lease) const EXCHANGE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long a handover message stays valid. The grace periods of `NoConnection` and `Hung` are longer, so an
-/// offer made just before a problem hits both front-ends expires before it can move the lease.
+/// How long a lease holder's request to be replaced, or a standby's offer to take over, stays valid. For
+/// `NoConnection` and `Hung` an offer must last longer than this to move the lease. So an offer made just
+/// before such a problem hits both front-ends expires without effect.
 pub(in crate::lease) const MESSAGE_LIFETIME: Duration = Duration::from_secs(3);
 
-/// How long Kubernetes must have routed to a standby before the standby offers to replace an unreachable
-/// holder. After an outage of the Kubernetes API, all nodes can count as lost, and return one by one within
-/// 10 s. A standby whose node merely returns first must not take over.
+/// How long Kubernetes must have seen a standby as fit for clients before the standby offers to replace an
+/// unreachable lease holder. After an outage of the Kubernetes API, all nodes can count as lost, and return
+/// one by one within 10 s. A standby whose node merely returns first must not take over.
 const STEADY_TIME: Duration = Duration::from_secs(20);
 
 /// Why the lease holder cannot serve its clients.
@@ -46,10 +49,10 @@ impl Obstacle {
         Self::Unrouted,
     ];
 
-    /// How long both the obstacle and a standby's offer must last before the holder gives the lease up.
+    /// How long this problem and a standby's offer to take over must last before the lease is given up.
     fn grace_period(self) -> Duration {
         Duration::from_secs(match self {
-            // One second is enough, because Kubernetes has already waited before it reports these states.
+            // Give the lease up after only 1 s, because Kubernetes reports these states after its own delay.
             Self::PodDeleted | Self::NodeLost => 1,
             Self::NoConnection => 4,
             Self::Hung => 10,
@@ -58,8 +61,8 @@ impl Obstacle {
         })
     }
 
-    /// The state of the pod in Kubernetes that corresponds to this obstacle, if Kubernetes can see the
-    /// obstacle.
+    /// The state in which Kubernetes shows the lease holder's pod when the pod has this problem. `None` for a
+    /// problem that Kubernetes cannot see.
     fn route(self) -> Option<Route> {
         match self {
             Self::PodDeleted => Some(Route::Deleted),
@@ -105,19 +108,20 @@ pub(in crate::lease) enum Step {
     GiveWay(Obstacle),
 }
 
-/// The lease holder's state in the decision whether to give way to a standby.
+/// What the lease holder remembers in order to decide whether to give the lease up for a healthier standby.
 #[derive(Debug, Default)]
 pub(in crate::lease) struct Incumbent {
-    /// The obstacle for which a standby offers to take over, and when that offer was first and last seen.
+    /// The lease holder's problem for which a standby offers to take over, and when that offer was first and
+    /// last seen.
     offered: Option<(Obstacle, Instant, Instant)>,
-    /// Since when an obstacle has kept clients from being served, if there is an obstacle.
+    /// Since when a problem has kept the lease holder from serving clients. `None` if it has no problem.
     pub(in crate::lease) unserved_since: Option<Instant>,
 }
 
 impl Incumbent {
-    /// Decides the holder's next step. `offers` are the obstacles that some standby does not have. `route` is
-    /// this pod's state in Kubernetes, or `None` if this pod cannot ask Kubernetes. Only in that case does
-    /// the holder believe a standby's report of that state.
+    /// Decides whether the holder keeps the lease. `offers` are the problems for which standbys offer to take
+    /// over. `route` says whether Kubernetes sends clients to this pod, and is `None` if this pod cannot ask
+    /// Kubernetes. Only then does the holder believe what a standby reports about this pod's state.
     pub(in crate::lease) fn observe(
         &mut self,
         health: Health,
@@ -150,9 +154,9 @@ pub(in crate::lease) struct Successor {
 }
 
 impl Successor {
-    /// Returns the obstacle for which this standby offers to take over, provided that it can connect to the
-    /// database. `asked` is the obstacle that the holder reports. `own` and `holder` are the states of the
-    /// two pods in Kubernetes.
+    /// Returns the lease holder's problem, if this standby does not share it and so may offer to take over.
+    /// `asked` is the problem that the holder reports. `own` and `holder` say whether Kubernetes would send
+    /// clients to the standby's pod and to the holder's pod.
     pub(in crate::lease) fn observe(
         &mut self,
         asked: Option<Obstacle>,
@@ -165,7 +169,8 @@ impl Successor {
             .or(Some(now))
             .filter(|_| own == Some(Route::Routed));
         let is_better_off = |obstacle: &Obstacle| match obstacle {
-            // Outside of Kubernetes the standby's route is unknown, which must not prevent an offer.
+            // `own` says whether Kubernetes would send clients to this standby. Outside of Kubernetes it is
+            // `None`, and the standby must still be able to offer to take over.
             Obstacle::NoConnection | Obstacle::Hung => own.is_none_or(|own| own == Route::Routed),
             Obstacle::PodDeleted => self.routed_since.is_some(),
             Obstacle::NodeLost | Obstacle::Unrouted => {

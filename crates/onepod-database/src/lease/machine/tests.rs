@@ -91,7 +91,7 @@ enum Trouble {
     Errors { are_executed: bool },
     /// Requests and answers are delayed in the network until the fault ends.
     Delay,
-    /// The front-end's process is paused, and does nothing until the fault ends.
+    /// The front-end's process is frozen, and does nothing until the fault ends.
     Pause,
 }
 
@@ -122,7 +122,8 @@ struct FrontEnd {
     in_flight: Option<InFlight>,
     condition: Condition,
     sides: (Incumbent, Successor),
-    /// This front-end's last handover message: the lease's token, the obstacle, and the time of writing.
+    /// This front-end's last request to be replaced, or offer to take over: the lease's token, the holder's
+    /// problem, and the time of writing.
     message: Option<(Token, Obstacle, Instant)>,
 }
 
@@ -238,7 +239,7 @@ impl World {
         self.front_ends[index].in_flight = next;
     }
 
-    /// Simulates the handover messages that a front-end exchanges after each answer, as in `lease::handover`.
+    /// Simulates `lease::handover`: the holder asks to be replaced, or a standby offers to take over.
     fn exchange(&mut self, index: usize) {
         let (now, lease) = (self.now, self.row.token.clone());
         let holder = self

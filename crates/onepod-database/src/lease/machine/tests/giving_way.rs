@@ -46,8 +46,8 @@ fn condition() -> impl Strategy<Value = Condition> {
     })
 }
 
-/// Each obstacle with the seconds within which the holder gives way, according to docs/failover.md. The
-/// takeover needs up to 8 s more: 7 s until the lease expires, and one read of the lease.
+/// Each problem that keeps a lease holder from serving clients, with the seconds within which it gives the
+/// lease up (docs/failover.md). The takeover needs up to 8 s more: 7 s until the lease expires, and one read.
 fn obstacle() -> impl Strategy<Value = (Health, Route, u32)> {
     prop::sample::select(vec![
         (Health::Ready, Route::Deleted, 3),
