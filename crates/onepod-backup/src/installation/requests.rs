@@ -98,7 +98,7 @@ impl Requests {
         self.0.insert(digest(token));
     }
 
-    /// Records a request by its digest. A full SHA-256 is shortened to the stored length.
+    /// Records the digest of a user's request for a restore or an empty cloud, cut to the stored length.
     pub(crate) fn add_digest(&mut self, digest: &str) {
         self.0.insert(digest.get(..LENGTH).unwrap_or(digest).to_owned());
     }

@@ -192,8 +192,8 @@ async fn without_record(
     Some(found)
 }
 
-/// Creates the `Installation` record for an existing cloud that has none. If the cloud may have made backups
-/// before, the backups whose tags name no installation count as its own.
+/// Creates the `Installation` record for an existing cloud that has none. If the volume records a backup, or
+/// each front-end has its own volume, the backups whose tags name no installation count as the cloud's own.
 pub fn first(settings: &Settings, paths: &Paths) -> Installation {
     let mut first = Installation {
         id: installation::new_id(),

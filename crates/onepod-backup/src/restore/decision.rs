@@ -17,9 +17,9 @@ use crate::repository::select::{self, Requester};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Content {
     Nothing,
-    /// The incomplete tables of an earlier start at which oned began to create a new cloud.
+    /// The database has incomplete tables: oned began to create a new cloud in it, and was interrupted.
     Bootstrap,
-    /// A part of a backup, or of a dump given to `onepod import`, whose loading was interrupted.
+    /// The database has what was loaded before a restore, or a run of `onepod import`, was interrupted.
     Unfinished,
     Cloud,
 }
@@ -118,7 +118,7 @@ pub fn decide(facts: &Facts<'_>, backups: Listing<'_>) -> Decision {
         (Content::Unfinished, _, Some(request)) => plan(facts, request, backups)
             .map_or_else(|reason| Decision::Fail(reason.to_string()), Decision::Restore),
         (Content::Unfinished, _, None) => Decision::Fail("it has only a part of a backup".to_owned()),
-        // An earlier start has already decided to create a new cloud, so continue unless a request is new.
+        // An earlier start began to create a new cloud. Continue, unless a restore has been requested since.
         (Content::Bootstrap, ..)
             if whole.is_none_or(|request| facts.requests().state_of(request) != RequestState::New) =>
         {
@@ -189,7 +189,7 @@ fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> D
         )));
     }
     // The Helm chart's Job that fills the Kubernetes Secret may have generated an encryption key that fits no
-    // backup. That Job replaces the key only with `restore.overwrite`, so the advice must name that value.
+    // backup. That Job replaces the key only with `restore.overwrite`, so the message names that setting.
     let has_other_keys = reader
         .cloud
         .is_some_and(|cloud| !own.is_empty() && own.iter().all(|entry| entry.cloud != cloud));

@@ -235,7 +235,7 @@ struct Message {
 }
 
 /// Reads and writes the rows by which a lease holder asks to be replaced, and standbys offer to take over.
-/// Only a broken connection is an error, because the lease must keep working if the server refuses them.
+/// Only a broken connection is an error: the lease must keep working if the server refuses these statements.
 struct Mailbox<'a> {
     /// The table's name for SQL statements: `onepod_handover`, after the quoted name of its database.
     table: String,

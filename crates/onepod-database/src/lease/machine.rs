@@ -112,8 +112,8 @@ impl Tenure {
         self.is_confirmed
     }
 
-    /// Records whether the current connection has confirmed that no other front-end has held the lease since
-    /// this holder's claim.
+    /// Records whether a statement on the current database connection has shown that no other front-end has
+    /// held the lease since this holder's claim.
     pub(super) fn set_confirmed(&mut self, is_confirmed: bool) {
         self.is_confirmed = is_confirmed;
     }

@@ -122,8 +122,8 @@ struct FrontEnd {
     in_flight: Option<InFlight>,
     condition: Condition,
     sides: (Incumbent, Successor),
-    /// This front-end's last request to be replaced, or offer to take over: the lease's token, the holder's
-    /// problem, and the time of writing.
+    /// This front-end's last request to be replaced, or offer to take over: the lease's token, the reason
+    /// why the lease holder cannot serve its clients, and the time of writing.
     message: Option<(Token, Obstacle, Instant)>,
 }
 
