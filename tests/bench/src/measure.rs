@@ -82,7 +82,7 @@ pub(crate) fn all(run: &Run) -> Result<Vec<Table>> {
             continue;
         }
         print(&format!("bench: {name}"));
-        // A whole run takes an hour, so the other measurements still print their tables.
+        // A whole run takes over an hour, so the other measurements still print their tables.
         let tables = measure(&bench).unwrap_or_else(|error| {
             print(&format!("bench: {name}: {error:#}"));
             failed.push(name);
