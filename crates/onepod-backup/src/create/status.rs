@@ -10,7 +10,7 @@ use onepod_settings::Backup;
 use onepod_status::{BackupView, StatusBoard};
 
 /// Loads the backup status that earlier pods have saved on the volume, for the HTTP endpoint `/status`. If
-/// the saved status is missing or belongs to another repository, the status begins anew, without any backup.
+/// the saved status is missing or belongs to another repository, the new status has no backup.
 pub fn publish(backup: &Backup, paths: &Paths, board: &StatusBoard) {
     let repository = backup.repository.location();
     let kept = versioned::load::<BackupView>(&paths.backup_report()).unwrap_or_else(|error| {

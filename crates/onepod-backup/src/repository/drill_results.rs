@@ -39,7 +39,7 @@ pub async fn add(
         .await
 }
 
-/// Reads the newest result of a test restore among the `snapshots` of a cloud. `None` if there is none.
+/// Reads the newest result of a test restore among the `snapshots` of a cloud, if one has run.
 pub(crate) async fn last(
     restic: &Restic<'_>,
     snapshots: &[Snapshot],
