@@ -149,13 +149,13 @@ fn upload(release: &mut Release, certificate: &Certificate) -> Result<()> {
 
     let mut file = NamedTempFile::new()?;
     std::io::copy(&mut File::open("/dev/urandom")?.take(UPLOAD_SIZE), &mut file)?;
-    // Other scenarios change the routes and the network policies of this controller meanwhile. A limit on the size fails each time.
-    let answer = until("an upload through the controller", ROUTE_TIMEOUT, || {
-        let session = certificate.log_in(release)?;
-        let mut command = certificate.curl(address, "/fireedge/api/image/upload");
-        command.arg("--config").arg(session.path());
-        run(command.args(["--form", &format!("files=@{}", file.path().display())]))
-    })?;
+    // Other scenarios change the routes of this controller, so wait for the route. The upload itself is not
+    // repeated: a retry would hide the occasional 502 that `image/keep-alive.cjs` prevents.
+    let log_in = || certificate.log_in(release);
+    let session = until("a login through the controller", ROUTE_TIMEOUT, log_in)?;
+    let mut command = certificate.curl(address, "/fireedge/api/image/upload");
+    command.arg("--config").arg(session.path());
+    let answer = run(command.args(["--form", &format!("files=@{}", file.path().display())]))?;
     let parsed: Value = serde_json::from_str(&answer).unwrap_or_default();
     let uploaded = parsed["data"][0]
         .as_str()
