@@ -85,7 +85,8 @@ pub(super) async fn save(
     Ok(summary)
 }
 
-/// Replaces the content of the database by the dump in a snapshot. `old` is the path from [`keep_old`].
+/// Replaces the content of the database by the dump in a snapshot. `old` is the file, chosen by [`keep_old`],
+/// in which the replaced database is kept.
 pub(super) async fn restore(
     restic: &Restic<'_>,
     settings: &Settings,
@@ -102,8 +103,8 @@ pub(super) async fn restore(
             restic.read_into(snapshot, &name, file.reopen()?.into()).await?;
             file.as_file().sync_all()?;
             let suffix = old.and_then(Path::extension).and_then(|suffix| suffix.to_str());
-            // Keep the existing sqlite file under a new name even if `old` is `None`: after an interrupted
-            // restore, that file may still be the database that was in use.
+            // Keep the existing sqlite file under a new name even if the caller has not asked for that (`old`
+            // is `None`): after an interrupted restore, that file may still be the database that was in use.
             let suffix = suffix.map_or_else(|| format!("{OLD_SUFFIX}-{}", files::stamp()), str::to_owned);
             sqlite::set_aside(&paths.sqlite(), &suffix)?;
             file.persist(paths.sqlite())?;

@@ -12,7 +12,8 @@ use crate::repository::select::SelectError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
-    /// The database server has failed to read or write the stored `Installation`. A retry may succeed.
+    /// The database server has failed to read or write the row in which onepod stores the database's identity
+    /// (`Installation`). A retry may succeed.
     #[error("{0}")]
     Database(#[source] QueryError),
     #[error("{0}")]

@@ -26,23 +26,24 @@ use requests::Requests;
 #[serde(default)]
 pub struct Installation {
     pub id: String,
-    /// Where the installation runs, such as its namespace and Helm release. If the stored name differs from
-    /// the name in the settings, the volume was copied or moved.
+    /// Where the cloud runs, such as its namespace and Helm release. If the stored name differs from the name
+    /// in the settings, the volume was copied or moved.
     pub(crate) name: Option<String>,
     /// Whether this is a clone: a copy of a cloud, restored from a backup while the original still runs. A
     /// clone never acts on the original's hosts and datastores.
     pub is_clone: bool,
-    /// The id of the backup from which this installation was restored.
+    /// The id of the backup from which the database was restored. `None` if it was created empty or imported.
     pub(crate) restored_from: Option<String>,
-    /// The ids of other installations, each with a Unix time. The backups that such an installation made up
-    /// to that time count as backups of this installation.
+    /// The ids of earlier databases whose backups this one has inherited, each with a Unix time. Their
+    /// backups up to that time expire, and are chosen by `latest`, like this database's own backups.
     pub(crate) adopted: BTreeMap<String, i64>,
     pub requests: Requests,
     /// The id of the backup, or the source of `onepod import`, that is being loaded into the database. No
     /// front-end may use the database meanwhile.
     pub loading: Option<String>,
-    /// The ids of all restores and imports that have begun. A `RestoreMarker` file on a volume may still call
-    /// one of them unfinished. Once `loading` is `None`, such a file is out of date, and is ignored.
+    /// The ids of all restores and imports that have begun on this database. One front-end's volume may
+    /// record a restore as interrupted, although another front-end has repeated it since. A volume's record
+    /// with one of these ids is therefore ignored if the database itself shows no unfinished load.
     pub(crate) attempts: BTreeSet<String>,
 }
 
@@ -56,7 +57,8 @@ pub fn new_id() -> String {
 }
 
 impl Installation {
-    /// A new installation that replaces this one, but does not count this one's backups as its own.
+    /// The identity, with the new `id`, of a database that replaces this database without inheriting its
+    /// backups. The name and the handled restore requests carry over.
     pub(crate) fn afresh(&self, id: String) -> Self {
         Self {
             id,
@@ -67,7 +69,8 @@ impl Installation {
         }
     }
 
-    /// The record for the database after its content was replaced, by a restore of `backup` or by an import.
+    /// The new identity (`Installation`) that the database gets when a restore of `backup`, or an import, has
+    /// replaced its content.
     pub(crate) fn successor(
         &self,
         id: String,
@@ -81,8 +84,8 @@ impl Installation {
             next.restored_from = Some(backup.id.clone());
             next.requests.extend(&backup.requests);
         }
-        // The replaced installation makes no more backups, so the new one counts them as its own, unless only
-        // one of the two is a clone (a copy of a cloud that runs beside the original).
+        // The new database inherits the backups of the replaced one, so that they still expire. It does not
+        // if only one of the two is a clone (a copy of a cloud that runs beside the original).
         if self.is_clone == is_clone {
             next.adopted.clone_from(&self.adopted);
             next.adopt(&self.id, now);
@@ -90,8 +93,9 @@ impl Installation {
         next
     }
 
-    /// This installation with the name from the settings. A changed name means that it was copied or moved.
-    /// It then gets the new `id`, so that it never removes the earlier backups, which the original may need.
+    /// Sets the `name` of the place where the database is used, such as namespace and Helm release. If
+    /// another name was stored, the cloud was copied or moved. The database then gets the new `id`, so that
+    /// this front-end never removes the earlier backups, which the original cloud may need.
     pub(crate) fn named(mut self, name: Option<&str>, id: String) -> Self {
         let Some(name) = name else { return self };
         if self.name.as_deref().is_some_and(|own| own != name) {
@@ -102,18 +106,21 @@ impl Installation {
         self
     }
 
-    /// Makes the backups that the installation `other` has made until now count as this installation's own.
+    /// Inherits the backups that were made until `now` of the database with the id `other`. They then expire,
+    /// and are chosen by `latest`, like this database's own backups.
     pub(crate) fn adopt(&mut self, other: &str, now: Timestamp) {
         self.adopted.insert(other.to_owned(), now.as_second());
     }
 
-    /// Counts as this installation's own the backup `last`, and the earlier backups that its writer owned.
+    /// Inherits the backup `last`, the earlier backups of the same database, and those which that database
+    /// had inherited. They then expire like this database's own backups. Used by `onepod backup adopt`.
     pub fn adopt_until(&mut self, last: &Entry) {
         self.adopted.extend(last.adopted.clone());
         self.adopt(&last.installation, last.time);
     }
 
-    /// Whether this installation has written the backup, or has taken it over from another installation.
+    /// Whether the backup was made of this database, or inherited from a database that this one has replaced.
+    /// A front-end removes only such backups when they expire.
     pub(crate) fn owns(&self, backup: &Entry) -> bool {
         backup.installation == self.id || backup.is_in(&self.adopted)
     }
@@ -127,7 +134,8 @@ impl Installation {
     }
 }
 
-/// The restic tags that tell which installation has written a backup.
+/// The restic tags that tell of which database a backup was made: its id and name, whether it is a copy of a
+/// running cloud, whose backups it has inherited, and which restore requests it has handled.
 pub(super) fn tags_of(installation: &Installation) -> Vec<String> {
     let mut tags = vec![format!("installation={}", installation.id)];
     tags.extend(installation.name.iter().map(|name| format!("name={name}")));

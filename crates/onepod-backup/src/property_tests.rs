@@ -99,7 +99,7 @@ enum Step {
 struct Site {
     /// The Helm values of each revision of the release, oldest first.
     history: Vec<Values>,
-    /// The database's copy of the `Installation` record. `None` stands for an empty database.
+    /// The identity (`Installation`) that is stored in the simulated database. `None` for an empty database.
     database: Option<Installation>,
     volume: Option<Installation>,
     is_running: bool,

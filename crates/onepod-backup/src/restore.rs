@@ -136,7 +136,8 @@ impl<'a> Candidate<'a> {
     }
 
     /// Replaces the files on the volume, and also the database unless the request is for the volume only.
-    /// Returns the database's `Installation` record after the restore, and a report for the administrator.
+    /// Returns the identity (`Installation`) with which the database's next backups are tagged, and a report
+    /// for the administrator.
     pub async fn restore(
         self,
         installation: Option<Installation>,

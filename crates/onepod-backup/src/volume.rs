@@ -29,13 +29,15 @@ const NOT_RESTORED: [&str; 2] = ["/.onepod/timers", "/.onepod/installation.json"
 /// What the files that already exist on the volume belong to. This decides whether a restore replaces them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Existing {
-    /// The volume's files belong to the database that the restore replaces, so they are moved to `stale-*`.
+    /// The database is restored too, and the files that are already on the volume belong to the old database.
+    /// A file that is in the way of a restored file is moved to a directory named `stale-*`.
     Replaced,
-    /// The database is not restored, and may need the disk images and similar files that are on the volume.
+    /// Only the volume is restored. The database stays, and may need the disk images and similar files that
+    /// are already on the volume, so the backup's versions do not replace them.
     Newer,
-    /// A clone, a copy of a running cloud, is restored. Mounted files may be the original's, and must stay.
-    /// The front-end's private ssh keys are moved away, so that the clone cannot log in to the original's
-    /// hypervisors.
+    /// The restored cloud is a clone: a copy of a cloud that still runs. A mounted volume that already has
+    /// files may be shared with the original, so it is not restored. The front-end's private ssh keys are
+    /// moved away, so that the clone cannot log in to the original's hypervisors.
     OfOriginal,
 }
 

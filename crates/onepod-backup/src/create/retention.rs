@@ -34,7 +34,8 @@ pub(crate) fn expired<'a>(
     for (period, count) in keep {
         let mut last = own.clone();
         last.dedup_by_key(|entry| bucket(entry, *period, now));
-        // As in restic, the oldest backup is kept too while a rule has fewer backups than it asks for.
+        // As in restic, the oldest backup is kept too while a retention rule, such as "keep 12 monthly
+        // backups", finds fewer backups than it asks for.
         let last = last.iter().chain(own.last());
         kept.extend(last.take(usize::from(*count)).map(|entry| entry.id.as_str()));
     }

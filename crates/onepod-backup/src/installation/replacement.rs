@@ -17,7 +17,8 @@ use crate::repository::list::Entry;
 /// A restore or import in progress. Until `finish` or `undo`, the database is marked as incomplete.
 pub struct Replacement<'a> {
     marker: RestoreMarker,
-    /// The marker file and the `Installation` record as they were before `begin`. `undo` puts both back.
+    /// The volume's file about the last restore, and the stored identity of the database (`Installation`), as
+    /// they were before this restore or import began. `undo` puts both back.
     before: (Option<RestoreMarker>, Option<Installation>),
     installation: Installation,
     settings: &'a Settings,
@@ -25,8 +26,9 @@ pub struct Replacement<'a> {
 }
 
 impl<'a> Replacement<'a> {
-    /// Marks the database as incomplete. `installation` is the record of the database's present content, and
-    /// `what` names the new content: the id of the backup, or the source of `onepod import`.
+    /// Marks the database as half-loaded, so that no front-end starts on it. `installation` is the database's
+    /// stored identity before the load. `what` names the new content: the id of the backup, or the source of
+    /// `onepod import`.
     pub async fn begin(
         (token, what): (&str, &str),
         installation: Option<Installation>,
@@ -53,7 +55,8 @@ impl<'a> Replacement<'a> {
         })
     }
 
-    /// Reverts what `begin` has written. Call this function after the database has its former content again.
+    /// Takes back the mark that the database is half-loaded, on the volume and in the database. Call this
+    /// function after the database has its former content again.
     pub async fn undo(self) -> Result<(), BackupError> {
         let Self { settings, paths, .. } = self;
         match &self.before.0 {
@@ -66,9 +69,9 @@ impl<'a> Replacement<'a> {
         }
     }
 
-    /// Marks the database as complete, under a new `Installation` id. Call this function after the database
-    /// has its new content. A restore request in the settings is marked as done too, or the front-end's next
-    /// start would overwrite data that an administrator has just restored or imported by hand.
+    /// Call this after the database has its new content: lets front-ends use it again, and gives it a new id,
+    /// with which its backups are tagged. A restore request in the settings is marked as done too, or the
+    /// next start would overwrite data that an administrator has just restored or imported by hand.
     pub async fn finish(
         mut self,
         backup: Option<&Entry>,
@@ -86,8 +89,8 @@ impl<'a> Replacement<'a> {
         if let Some(request) = settings.restore() {
             next.requests.settle(request, RequestState::Done);
             // After a Helm rollback, an older onepod recognizes a finished restore only by the request's
-            // token in the marker file and in the table `onepod_restored`. Write both, or it would restore
-            // again.
+            // identifying word (`restore.token`), in the volume's file about the last restore and in the
+            // table `onepod_restored`. Write the word to both, or that onepod would restore again.
             self.marker.token.clone_from(&request.token);
             restored::record(&request.token, settings, paths).await?;
         }

@@ -16,7 +16,7 @@ use sha2::{Digest as _, Sha256};
 #[doc(hidden)]
 pub use RequestState as Standing;
 
-/// The number of hexadecimal digits that are kept of each request's SHA-256 digest.
+/// A handled request to restore or to start empty is stored as this many hex digits of its SHA-256 digest.
 const LENGTH: usize = 16;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +26,8 @@ pub struct Requests(BTreeSet<String>);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RequestState {
     New,
-    /// A front-end has started with the request, but restored nothing: overwriting was not permitted.
+    /// A front-end has started with this restore request, but restored nothing: the database was in use, and
+    /// `restore.overwrite` did not permit replacing it.
     Seen,
     /// The requested backup could not be used, and the front-end continued with its existing database.
     Failed,
@@ -47,7 +48,7 @@ impl Requests {
         self.state_of(request)
     }
 
-    /// Whether an earlier start has recorded this `state` for the request.
+    /// Whether an earlier start of the front-end has recorded the outcome `state` for this restore request.
     pub fn has(&self, request: &Restore, state: RequestState) -> bool {
         self.0.contains(&digest(&text(request, &request.token, state)))
     }
@@ -68,7 +69,9 @@ impl Requests {
 
     pub(crate) fn is_token_spent(&self, request: &Restore) -> bool {
         let has = |text: String| self.0.contains(&digest(&text));
-        // Older versions of onepod recorded `restore.token` and the selected backup apart, not as a pair.
+        // Whether the word that identifies this restore request (`restore.token`) was used for the same
+        // backup before. Older versions of onepod did not record which word went with which backup. For their
+        // restores, it is enough that this backup was restored at some time.
         let is_same_backup = if has(pair(&request.token, "")) {
             has(pair(&request.token, &request.selected))
         } else {
@@ -81,9 +84,9 @@ impl Requests {
         for token in [&request.token, &request.selected] {
             self.0.insert(digest(&text(request, token, state)));
             if state == RequestState::Done {
-                // Also record the token without the prefix that `text` may add. Otherwise, removing
-                // `volume_only` from a finished request would make a new request, which restores the
-                // database.
+                // Also record the word that identifies the restore request (`restore.token`) on its own,
+                // without the prefix `volume`. Otherwise, removing `restore.volumeOnly` from a finished
+                // request would look like a new request, and the database would be restored too.
                 self.add_token(token);
             }
         }
@@ -123,18 +126,19 @@ impl Requests {
 fn text(request: &Restore, token: &str, state: RequestState) -> String {
     match state {
         RequestState::Done if request.is_volume_only => format!("volume\n{token}"),
-        // No prefix: the digest must match the one that older versions of onepod wrote for a finished
-        // restore, in the table `onepod_restored`.
+        // A finished restore is recorded as the digest of the bare `restore.token`, as older versions of
+        // onepod did in the table `onepod_restored`. With any other text, their restores would be repeated.
         RequestState::Done => token.to_owned(),
-        // Include the selected backup, so that correcting a mistyped id makes a new request.
+        // The digest of a failed restore request includes the selected backup. Otherwise the request would
+        // still count as failed, and be ignored, after the user has corrected a mistyped backup id.
         RequestState::Failed => format!("failed\n{token}\n{}", request.selected),
         RequestState::Seen | RequestState::New => format!("seen\n{token}\n{}", request.selected),
     }
 }
 
-/// The text whose digest records that the request with this `restore.token` has restored the backup
-/// `selected`. An empty `selected` records only that the token's backup was recorded in this way, which older
-/// versions of onepod did not do.
+/// The text whose digest records that the restore request identified by `token` has restored the backup
+/// `selected`. A second digest, with an empty `selected`, shows that such a pair exists for the token. Older
+/// versions of onepod stored no pairs, so for their tokens a missing pair does not mean another backup.
 fn pair(token: &str, selected: &str) -> String {
     format!("pair\n{token}\n{selected}")
 }

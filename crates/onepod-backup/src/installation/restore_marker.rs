@@ -15,9 +15,9 @@ pub use RestoreMarker as Record;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestoreMarker {
     pub(crate) token: String,
-    /// The id of the backup, or the name of what was imported.
+    /// What the restore or import loads into the database: the id of a backup, or the source of the import.
     pub(crate) backup: String,
-    /// The target database, in the form in which messages name a database.
+    /// The database into which the restore or import loads, described as in messages to the administrator.
     pub database: String,
     pub(crate) complete: bool,
     /// The id of this restore or import, which is also in `Installation::attempts`.
@@ -31,18 +31,20 @@ impl Versioned for RestoreMarker {
 }
 
 impl RestoreMarker {
-    /// The value of the field `token` if `onepod import`, and not a restore, has written the marker.
+    /// The value of `RestoreMarker::token` if `onepod import`, and not a restore, loads the database.
     pub const IMPORT: &str = "import";
 
-    /// How the field `token` begins if a person has started the restore with the command `onepod restore`.
+    /// How `RestoreMarker::token`, which tells what has asked for a restore, begins if a person has run the
+    /// command `onepod restore`.
     pub const BY_HAND: &str = "by hand";
 
     pub(crate) fn load(paths: &Paths) -> Result<Option<Self>, BackupError> {
         Ok(versioned::load(&paths.restore_record())?)
     }
 
-    /// A marker which says that the backup or import `what` is only partly loaded into the database. It also
-    /// stands in for the marker of another front-end, whose volume this front-end cannot read.
+    /// Describes an unfinished load of the backup or import `what` into the database. Also used when only the
+    /// database shows that a load was interrupted, for example because the file that describes the load is on
+    /// the volume of another front-end.
     pub(crate) fn of_other_volume(what: &str, settings: &Settings, paths: &Paths) -> Self {
         Self {
             token: String::new(),

@@ -20,16 +20,19 @@ pub use {Stored as Memory, load as recall, save as store};
 
 #[derive(Debug)]
 pub struct Stored {
-    /// `None` if neither the database nor the volume shows that a cloud has existed here.
+    /// The database's stored identity, with which its backups are tagged. `None` if neither the database nor
+    /// the volume shows that a cloud has existed here.
     pub installation: Option<Installation>,
-    /// The marker of a restore or import that was interrupted, if there is one.
+    /// Describes the restore or import that was interrupted and may have left the database half-loaded, if
+    /// any.
     pub unfinished: Option<RestoreMarker>,
     /// Warnings that the starting front-end shows to the administrator.
     pub notes: Vec<String>,
 }
 
-/// Loads the `Installation` record from the database and the volume. Older versions of onepod stored none, so
-/// a missing record is derived from the traces of their restores and from OpenNebula's login files.
+/// Loads the database's stored identity (`Installation`) from the database and the volume, and detects an
+/// interrupted restore or import. If an older onepod has stored no identity, one is created when a finished
+/// restore or OpenNebula's login files show that a cloud has existed.
 pub async fn load(settings: &Settings, paths: &Paths) -> Result<Stored, BackupError> {
     let kept: Option<Installation> = versioned::load(&paths.installation())?;
     let stored = in_database(settings).await?;
@@ -112,7 +115,8 @@ pub async fn check_clone(
     )))
 }
 
-/// Loads the `Installation` record from the database, or else the volume. Fails before the first start.
+/// Loads the database's stored identity, with which its backups are tagged, from the database or else from
+/// the volume. Fails if neither has it, as when no front-end has started yet.
 pub async fn current(settings: &Settings, paths: &Paths) -> Result<Installation, BackupError> {
     let found = match in_database(settings).await? {
         Some(stored) => Some(stored),
@@ -142,8 +146,9 @@ pub async fn save(
     keep_on_volume(installation, paths)
 }
 
-/// Saves the `Installation` record on the volume only. A front-end that waits to take over (a standby) does
-/// so too: if the database is lost, only the volume tells that front-end that a cloud has existed.
+/// Saves the database's identity (`Installation`) on the volume, without writing to the database. A front-end
+/// that waits to take over (a standby) needs this copy: if the database is lost, only the volume tells that
+/// front-end that a cloud has existed.
 pub fn keep_on_volume(installation: &Installation, paths: &Paths) -> Result<(), BackupError> {
     if versioned::load(&paths.installation())?.as_ref() != Some(installation) {
         versioned::save(&paths.installation(), installation, 0o600)?;
@@ -161,7 +166,8 @@ pub async fn in_database(settings: &Settings) -> Result<Option<Installation>, Ba
     }
 }
 
-/// Derives the `Installation` record for a volume or database from an older onepod, which stored none.
+/// Creates the database's identity (`Installation`) if an older onepod, which stored none, has run here, and
+/// copies into it which restore requests are done. `None` if nothing shows that a cloud has existed.
 async fn without_record(
     marker: Option<&RestoreMarker>,
     settings: &Settings,
@@ -177,10 +183,13 @@ async fn without_record(
     for digest in &digests {
         found.requests.add_digest(digest);
     }
-    // Whether the last restore had a `restore.token`. The administrator may have removed that value while
-    // upgrading onepod, which must not make the same request look new.
+    // Whether the last restore was requested with an identifying word (`restore.token`). If the administrator
+    // removes only that word while upgrading onepod, the rest of the request must not look new, or the old
+    // backup would be restored again.
     let had_token = done.is_some_and(|done| !done.is_by_hand() && done.token.parse::<Selection>().is_err());
-    // An older onepod recorded only the `restore.token` of a restore, not its backup, so compare only tokens.
+    // Whether an older onepod has already carried out the restore request in the settings. It recorded only
+    // the word that identifies a request (`restore.token`), not the selected backup, so compare only that
+    // word.
     let is_done = |request: &&Restore| {
         had_token && request.token == request.selected
             || found.requests.has(request, RequestState::Done)
@@ -192,16 +201,18 @@ async fn without_record(
     Some(found)
 }
 
-/// Creates the `Installation` record for an existing cloud that has none. If the volume records a backup, or
-/// each front-end has its own volume, the backups whose tags name no installation count as the cloud's own.
+/// Creates the identity (`Installation`) for a database that has none yet. Backups of older versions of
+/// onepod carry no database id. They count as this database's own if the volume shows a successful backup, or
+/// if each front-end has its own volume.
 pub fn first(settings: &Settings, paths: &Paths) -> Installation {
     let mut first = Installation {
         id: installation::new_id(),
         name: settings.installation_name().map(str::to_owned),
         ..Installation::default()
     };
-    // If each front-end has its own volume, another front-end may have made backups that this volume's status
-    // does not show. So assume that there are some.
+    // Count the backups of older versions of onepod as this cloud's own, if the cloud has made any. If each
+    // front-end has its own volume, only another front-end's volume may show a successful backup, so assume
+    // that there was one.
     if status::has_success(paths) || settings.has_own_volume() {
         first.adopt(EARLIER, Timestamp::now());
     }
@@ -216,7 +227,8 @@ fn has_service_files(paths: &Paths) -> bool {
         .any(|name| name.ends_with("_auth") && name != "one_auth")
 }
 
-/// Removes the record of the installation from the database and the volume, as if no cloud had existed.
+/// Removes the database's stored identity (`Installation`) from the database and the volume, as if no cloud
+/// had existed.
 pub(crate) async fn erase(settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
     if let Database::MySql(server) = settings.database() {
         row::remove(server)

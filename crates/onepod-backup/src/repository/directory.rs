@@ -8,7 +8,8 @@ use onepod_os::files::{self, mounts};
 
 use crate::BackupError;
 
-/// The container image has this directory, so that a new Docker volume mounted there gets the same owner.
+/// Where a volume for backups is mounted. The container image has this directory, owned by oneadmin, because
+/// Docker gives a new volume the owner of its mount point. Otherwise root would own the volume.
 const MOUNT_POINT: &str = "/backup";
 
 /// The directories of a restic repository in which each backup creates files.

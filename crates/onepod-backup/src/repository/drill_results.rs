@@ -15,10 +15,12 @@ pub(crate) const TAG: &str = "opennebula-drill";
 
 const FILE: &str = "drill.json";
 
-/// How many results of test restores are kept for each installation name. Older results are removed.
+/// How many results of test restores are kept for each place where a cloud runs, such as a namespace and Helm
+/// release. Older results are removed.
 const KEPT: usize = 20;
 
-/// Saves the result of a test restore for the installation `name`, and removes the oldest results.
+/// Saves the result of a test restore in the repository, and removes the oldest results. `name` says where
+/// the tested cloud runs, such as its namespace and Helm release.
 pub async fn add(
     restic: &Restic<'_>,
     cloud: &str,

@@ -17,7 +17,8 @@ pub(crate) const DUMP_TAG: &str = "opennebula-dump";
 /// The restic tag of backups that a person has requested, as opposed to scheduled backups.
 pub(crate) const MANUAL_TAG: &str = "manual";
 
-/// The id that is assumed for backups without the tag `installation`, which older versions of onepod made.
+/// The database id that is assumed for a backup whose tags do not say of which database it was made. Older
+/// versions of onepod wrote no such tag (`installation`).
 pub(crate) const EARLIER: &str = "earlier";
 
 pub(crate) const CLONE_TAG: &str = "clone";
@@ -42,13 +43,15 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Whether `adopted` covers this backup: it lists the backup's writer, with the backup's time or later.
+    /// Whether this backup is among the inherited backups that `adopted` describes. `adopted` maps the id of
+    /// a database to the Unix time up to which that database's backups are inherited.
     pub(crate) fn is_in(&self, adopted: &BTreeMap<String, i64>) -> bool {
         let until = adopted.get(&self.installation);
         until.is_some_and(|until| self.time.as_second() <= *until)
     }
 
-    /// Names this backup in messages: its id, its time, and the installation that wrote the backup.
+    /// Names this backup in messages: its id, its time, and the id and name of the database that was backed
+    /// up.
     pub fn describe(&self) -> String {
         let name = self.name.as_ref().map(|name| format!(", {name}"));
         format!(

@@ -149,9 +149,9 @@ fn of_cloud<'a>(entries: &'a [Entry], requester: Requester<'_>) -> Result<Vec<&'
     Ok(entries.iter().filter(|entry| entry.cloud == cloud).collect())
 }
 
-/// The installations (histories of one database) among whose backups `latest` or a time chooses: `own`, or
-/// those that have taken over its backups. If `own` is `None` or has no backups, they are all installations
-/// whose backups no other one has taken over.
+/// The databases among whose backups `latest` or a time chooses. Normally that is `own`, the requester's
+/// database. If other databases have replaced `own` and inherited its backups, it is those instead. If `own`
+/// is `None` or has no backups, it is every database whose backups no successor has inherited.
 fn lines(backups: &[&Entry], own: Option<&Installation>) -> Vec<Installation> {
     let last: BTreeMap<&str, &Entry> = backups
         .iter()
@@ -169,8 +169,9 @@ fn lines(backups: &[&Entry], own: Option<&Installation>) -> Vec<Installation> {
     if let Some(own) = own
         && let Some(newest) = backups.iter().rfind(|entry| own.owns(entry))
     {
-        // Prefer an installation that has taken over the backups of `own`: a restore on another front-end may
-        // have replaced `own`, while this front-end's volume still names it.
+        // `own` is the requester's database, as this front-end's volume remembers it. A restore on another
+        // front-end may have replaced that database since. So prefer the successor, which lists the backups
+        // of `own` as inherited.
         heads.retain(|head| head.adopted.contains_key(&own.id) && newest.is_in(&head.adopted));
         if heads.is_empty() {
             return vec![own.clone()];
@@ -280,7 +281,8 @@ mod tests {
         entries[1].adopted.insert("a".to_owned(), adoption);
         assert_eq!(latest(&entries), "restored");
         assert_eq!(chosen(&entries, &Selection::Latest, requester), "restored");
-        // Installation `a` makes a backup after another one has taken over its backups, so `a` still runs.
+        // A restored database has replaced the database with the id `a`, and counts the backups of `a` as its
+        // own. Now `a` makes another backup, so both are in use, and `latest` is ambiguous.
         entries.push(entry("survivor", 4, "one", "a"));
         assert!(latest(&entries).starts_with("several installations"));
     }

@@ -1,8 +1,8 @@
 //! Decides whether a starting front-end keeps the database, restores a backup, creates an empty cloud, or
 //! refuses to continue. This module has no side effects.
 //!
-//! A database in use is replaced only on a new request that names that database. An empty database gets an
-//! older backup or a new cloud in the place of a lost one only on a new, explicit request.
+//! A database in use is replaced only by a new restore request whose `restore.overwrite` names that database.
+//! If a cloud's database was lost, only a new request restores an outdated backup or creates an empty cloud.
 
 use onepod_os::error::BoxError;
 use onepod_os::format;
@@ -19,7 +19,7 @@ pub enum Content {
     Nothing,
     /// The database has incomplete tables: oned began to create a new cloud in it, and was interrupted.
     Bootstrap,
-    /// The database has what was loaded before a restore, or a run of `onepod import`, was interrupted.
+    /// The database may be half-loaded: a restore, or a run of `onepod import`, was interrupted.
     Unfinished,
     Cloud,
 }
@@ -27,9 +27,11 @@ pub enum Content {
 #[derive(Debug, Clone, Copy)]
 pub struct Facts<'a> {
     pub content: Content,
-    /// The name of the database. A request must repeat this name to be allowed to overwrite the database.
+    /// The name of the database. A restore replaces a database in use only if the user has set
+    /// `restore.overwrite` to this name.
     pub database: &'a str,
-    /// What identifies this front-end's backups: its cloud's id, its name, and its `Installation` record.
+    /// What tells this front-end's backups from others in the repository: the id of its cloud, the name of
+    /// the place where it runs (such as namespace and Helm release), and the stored identity of its database.
     pub reader: Requester<'a>,
     pub request: Option<&'a Restore>,
     pub start_empty: Option<&'a str>,
@@ -80,8 +82,8 @@ impl Facts<'_> {
         installation.map(|own| own.requests.clone()).unwrap_or_default()
     }
 
-    /// The decision to keep a database in use, if the request is already handled or may not overwrite the
-    /// database. `None` if the request may be carried out, which depends on the backups.
+    /// The decision to keep a database in use, if the restore request was handled at an earlier start or
+    /// lacks the permission to overwrite. `None` if the decision needs the list of backups in the repository.
     fn without_backups(&self, request: &Restore) -> Option<Decision> {
         let name = self.database;
         match self.requests().state_of(request) {
@@ -145,7 +147,8 @@ fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> D
     let all = backups.unwrap_or_default();
     let own: Vec<&Entry> = all.iter().filter(|entry| reader.recognizes(entry, all)).collect();
     let mut requests = facts.requests();
-    // The tags of the backups still show the handled requests if both database and volume were lost.
+    // If both database and volume were lost, only the tags of the backups show which requests to restore or
+    // to start empty are already handled. Without them, a request left in the Helm values would look new.
     for backup in own.iter().filter(|backup| !backup.is_clone) {
         requests.extend(&backup.requests);
     }
@@ -194,8 +197,9 @@ fn fill(facts: &Facts<'_>, request: Option<&Restore>, backups: Listing<'_>) -> D
         .cloud
         .is_some_and(|cloud| !own.is_empty() && own.iter().all(|entry| entry.cloud != cloud));
     let overwrite = has_other_keys.then(|| format!(" and restore.overwrite={}", facts.database));
-    // With `latest`, the chart's Secrets Job copies a backup's encryption key into the Kubernetes Secret only
-    // if the backup is tagged with this installation's name. For a backup without a name, advise its id.
+    // With `restore.snapshot=latest`, the chart's Job that fills the Kubernetes Secret copies a backup's
+    // encryption key only if the backup's tag `name` matches this namespace and Helm release. So if the last
+    // backup has no such tag, advise selecting it by its id.
     let nameless = own.last().filter(|last| has_other_keys && last.name.is_none());
     let snapshot = nameless.map_or("latest", |last| &last.id);
     Decision::Wait(format!(
@@ -239,8 +243,8 @@ fn plan(facts: &Facts<'_>, request: &Restore, backups: Listing<'_>) -> Result<Bo
     }))
 }
 
-/// The `Installation` record for a new, empty cloud. The record gets the new `id`, unless an interrupted
-/// start of the front-end has already stored a record for this cloud.
+/// The identity (`Installation`) with which the backups of a new, empty cloud are tagged. It gets the new
+/// `id`, unless an interrupted start of the front-end has already stored an identity for this cloud.
 pub fn of_empty_cloud(facts: &Facts<'_>, id: String) -> Installation {
     let is_stored = |known: &Installation| {
         facts

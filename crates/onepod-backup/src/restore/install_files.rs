@@ -66,8 +66,9 @@ impl Placer<'_> {
         fs::rename(&source, &target).map_err(failed("move", &source))
     }
 
-    /// Moves an existing file or directory into `stale-*`, to make room for a restored one. It is deleted
-    /// instead if no front-end has ever run on the volume, and the container image has all of its files.
+    /// Makes room for a restored file: moves the existing `target` into a directory named `stale-*`. Deletes
+    /// `target` instead if no front-end has ever run on the volume, and `target` has only files that the
+    /// container image also provides.
     fn clear(&mut self, target: &Path, relative: &Path) -> Result<(), FileError> {
         if !self.is_in_use && !has_other_files(target, &self.paths.pristine_data().join(relative)) {
             let removed = if target.is_dir() && !target.is_symlink() {

@@ -46,8 +46,9 @@ pub(crate) fn validate<'a>(request: &Restore, requester: Requester<'_>, backups:
         &request.snapshot,
         if is_reinstalled { without_key } else { requester },
     );
-    // A backup's tags list the handled restore requests, except in backups of older versions of onepod. With
-    // only such backups, a request that is not listed may still be an old one.
+    // Whether the restore request is certainly new, and not left in the Helm values from an earlier restore.
+    // No backup's tags list it as handled, but that proves nothing if older versions of onepod, which wrote
+    // no such tags, made all backups.
     let is_new = is_reinstalled || own.iter().any(|entry| entry.installation != EARLIER);
     let backup = match selected {
         Ok(backup) if requester.cloud.is_none_or(|cloud| cloud == backup.cloud) => return Verdict::GoOn,
