@@ -20,15 +20,15 @@
 //!
 //! While the lease is suspended, the proxy between oned and the database (`proxy`) pauses oned. oned
 //! continues after the next renewal, and is killed if the lease is lost. `machine` has the decisions. A
-//! read-only server accepts no renewal and no claim either, so oned may read while a new connection finds the
-//! row unchanged.
+//! read-only server accepts no renewal, but no other front-end's claim either. So oned may keep reading from
+//! such a server, as long as each new connection shows that the row still names this holder.
 //!
 //! Why two front-ends cannot write at the same time:
 //!
 //! 1. Every change of the row is one `UPDATE` that succeeds only if nobody has changed the row since it was
 //!    read. Of two front-ends that claim the row, one fails. A Galera cluster checks this condition on all of
-//!    its nodes. A renewal succeeds only with the holder's token, so an oned that continues has had no
-//!    successor.
+//!    its nodes. A renewal succeeds only with the holder's token, so if a paused oned continues, no other
+//!    front-end has held the lease meanwhile.
 //! 2. The holder counts the deadline on its own monotonic clock, from *before* it sent the last successful
 //!    renewal. The server counts the duration from when it executed that renewal, which is later. So the
 //!    holder has stopped some seconds before another one may begin, whatever the network and the two clocks'
@@ -49,8 +49,8 @@
 //! volume, which the kernel releases only with the process, or a pod, whose containers never run at the same
 //! time.
 //!
-//! A dump that locks all tables also blocks renewals. On a single server the holder then keeps the database
-//! by a named lock of its connection (`named`).
+//! A dump that locks all tables also blocks renewals. On a single server the holder then keeps the lease,
+//! because its connection has a `GET_LOCK` lock without which nobody claims the lease (`named`).
 
 use tokio::sync::watch;
 
@@ -126,7 +126,8 @@ impl Guard {
         std::future::pending().await
     }
 
-    /// Waits while the lease is suspended. Returns true if the lease is held again, and false if it is lost.
+    /// Waits while the lease is suspended, which means that writing is forbidden because a renewal is
+    /// overdue. Returns true if the lease is held again, and false if it is lost.
     pub async fn is_held_again(&self) -> bool {
         let Some(mut state) = self.lease_state() else {
             return true;

@@ -1,6 +1,6 @@
 //! The stages of one start of a front-end, in three phases. Each phase returns what the next phase needs:
 //!
-//! 1. [`Start::prepare_volume`] creates the directories. One of several front-ends also waits for the lease.
+//! 1. [`Start::prepare_volume`] creates the directories, and waits for the lease if there are standbys.
 //! 2. [`Start::decide_content`] keeps, restores or initializes the database, and updates the driver scripts.
 //! 3. [`Start::validate_database`] refuses an unusable database. The other stages follow in a fixed order.
 
@@ -33,7 +33,7 @@ pub(crate) struct Start<'a> {
 pub(crate) enum PreparedVolume {
     /// A single front-end has locked its volume, if the file system supports locks. It takes the lease later.
     Locked(Option<VolumeLock>),
-    /// One of several front-ends has taken the lease, and has prepared the volume afterwards.
+    /// This front-end, one of several, has taken the lease first and has prepared the volume afterwards.
     AfterTakeover(Box<Takeover>),
     /// A standby has prepared its own volume, including the driver scripts, and has taken the lease
     /// afterwards.
@@ -44,7 +44,8 @@ pub(crate) enum PreparedVolume {
 pub(crate) struct Takeover {
     database: OpenDatabase,
     /// Set if OpenNebula's encryption key (`one_key`) could decrypt the database's values before the
-    /// takeover: the id of the installation that was in the database then.
+    /// takeover: the id of the OpenNebula installation that the database had then. If the id is unchanged
+    /// after the takeover, the key need not be checked again.
     key_fits: Option<String>,
 }
 
@@ -53,8 +54,9 @@ pub(crate) struct Takeover {
 pub(crate) struct DecidedContent {
     pub(crate) database: OpenDatabase,
     pub(crate) ready: Box<Ready>,
-    /// The id of the installation whose database OpenNebula's encryption key (`one_key`) could decrypt before
-    /// a takeover. Copied from [`Takeover`].
+    /// Set if OpenNebula's encryption key (`one_key`) was checked against the database before a takeover: the
+    /// id of the OpenNebula installation that the database had then. If the id is unchanged, the check of the
+    /// key is not repeated.
     key_fits: Option<String>,
 }
 
@@ -131,7 +133,8 @@ impl<'a> Start<'a> {
         Ok((content, self.board.stage("database")))
     }
 
-    /// Waits as a standby until this front-end holds the lease. The caller marks the returned stage as done.
+    /// Waits as a standby until this front-end holds the lease. The status shows the wait as the stage
+    /// `takeover`, which is returned still running: the caller must mark it as done.
     async fn take_over(&self, no_restore_pending: bool) -> Result<(Box<Takeover>, Stage), PrepareError> {
         let (settings, paths, board) = (self.settings, self.paths, self.board);
         board.expect_others();
@@ -179,8 +182,9 @@ impl<'a> Start<'a> {
         Ok(lock.unwrap_or_default())
     }
 
-    /// Updates OpenNebula's driver scripts (the remotes) on the volume from the container image, and returns
-    /// the unfinished stage `remotes`. A standby with its own volume may do this before it holds the lease.
+    /// Updates OpenNebula's driver scripts (the remotes) on the volume from the container image. A standby
+    /// with its own volume may do this before it holds the lease. Returns the status entry of this work (the
+    /// stage `remotes`), which the caller must mark as done.
     async fn own_remotes(&self) -> Result<Stage, PrepareError> {
         let stage = self.board.stage("remotes");
         let extra = onegate_proxy::extra_files(self.settings, self.paths).map_err(PrepareError::Remotes)?;
@@ -190,8 +194,9 @@ impl<'a> Start<'a> {
         Ok(stage)
     }
 
-    /// Updates the files of OpenNebula's packages in `/var/lib/one` other than the driver scripts, and ends
-    /// `stage`. Several front-ends may share these files, so a standby must not call this function.
+    /// Updates the files in `/var/lib/one` other than the driver scripts, such as the folder `oneks`, from
+    /// the container image, and marks the status entry `stage` as done. A standby must not call this
+    /// function, because the active front-end may be using the same files.
     async fn shared_remotes(&self, stage: Stage) -> Result<(), PrepareError> {
         let updated = remotes::update_others(self.paths, &stage).await;
         updated.map_err(PrepareError::Remotes)?;
@@ -205,8 +210,8 @@ impl<'a> Start<'a> {
     }
 
     /// Keeps the database, restores a backup into it, or lets oned initialize it. If the database is empty
-    /// although it once had data, the front-end releases the lease and waits instead of exiting, so that
-    /// Kubernetes shows the reason.
+    /// although it once had data, the front-end releases the lease and waits for data to appear. It does not
+    /// exit meanwhile, so that its unready pod keeps reporting the reason.
     async fn keep_restore_or_bootstrap(
         &self,
         volume: PreparedVolume,
@@ -246,7 +251,8 @@ impl<'a> Start<'a> {
     }
 
     /// Refuses a database that this front-end cannot use, starts the proxy between oned and the database, and
-    /// ends `stage`. Also returns the record that an interrupted schema migration has left, if there is one.
+    /// marks `stage`, the status entry of this work, as done. Returns the record that an interrupted schema
+    /// migration has left, if there is one, and the proxy.
     pub(crate) async fn validate_database(
         &self,
         content: &mut DecidedContent,
@@ -263,9 +269,9 @@ impl<'a> Start<'a> {
             Err(error) => stage.note(&format!("no backup can be made: {error}")),
             Ok(()) => {}
         }
-        // Check that OpenNebula's key (`one_key`) decrypts the database, unless that is known for this
-        // installation. While this front-end was a standby, the active one may have encrypted its first
-        // value, or restored a backup with another key.
+        // Check that OpenNebula's encryption key (`one_key`) decrypts the database's values, unless it did so
+        // before the takeover and the installation's id is unchanged. While this front-end was a standby, the
+        // active one may have encrypted its first value, or restored a backup with another key.
         if self.settings.has_standby() && content.key_fits.as_ref() != Some(&installation.id) {
             credentials::check_key(&database.settings, paths).await?;
         }
@@ -316,8 +322,9 @@ impl<'a> Start<'a> {
         interrupted: Option<Marker>,
     ) -> Result<(), PrepareError> {
         let stage = self.board.stage("migrate");
-        // Wait while the lease is suspended, because a suspension should abort only a migration that is
-        // already running. If the lease is lost for good, `migrate` reports the loss itself.
+        // If the lease's renewal is overdue, wait for it: `migrate` fails as soon as writing is forbidden,
+        // and would end this start needlessly. If the lease is lost for good, `migrate` reports the loss
+        // itself.
         database.guard.is_held_again().await;
         migrate::migrate(database, interrupted, self.paths, self.board, self.tools, &stage).await?;
         // Ignore a failed repair of oned's id counters: a background task repeats the repair every minute.

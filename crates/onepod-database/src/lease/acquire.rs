@@ -33,10 +33,10 @@ pub struct LeaseRequest {
     former: Option<(Row, Verdict)>,
     /// Compares this front-end's settings with the active front-end's. `None` for a single front-end.
     drift: Option<SettingsDrift>,
-    /// This standby's offers to replace a holder that cannot serve. `None` until the standby has seen a
-    /// holder.
+    /// The state with which this standby offers to replace a lease holder that cannot serve clients. `None`
+    /// until the standby has seen another front-end hold the lease.
     offering: Option<Offering>,
-    /// The id of the connection that had the server's named lock at the previous attempt.
+    /// The id of the other connection whose `GET_LOCK` lock last kept this front-end from claiming the lease.
     lock_holder: Option<u64>,
 }
 
@@ -63,7 +63,8 @@ impl LeaseRequest {
     ) -> Result<HeldLease, MySqlError> {
         self.candidate.interrupted();
         mysql::within(REQUEST_TIMEOUT, self.lease.set_timeouts(connection)).await?;
-        // Limit each attempt's time, or a standby's pod would stay ready while the database server hangs.
+        // Limit the time of each attempt to claim the lease, so that a hanging database server causes an
+        // error. Otherwise a standby would never notice the hang, and its pod would stay ready.
         let mut held = loop {
             match mysql::within(REQUEST_TIMEOUT, self.try_to_claim(connection, server, stage)).await? {
                 Ok(held) => break held,
@@ -127,8 +128,8 @@ impl LeaseRequest {
         let name = named::name(server);
         let lock = named::take(connection, &name).await?;
         if let NamedLock::HeldBy(id) = lock {
-            // Another connection has the server's named lock. Warn only if it still does at the next attempt,
-            // because another front-end may have taken the lock just now in order to claim the lease.
+            // Another connection has the `GET_LOCK` lock that goes with the lease. Report that only if it
+            // still does at the next attempt: another front-end may have just taken it to claim the lease.
             if self.lock_holder.replace(id) != Some(id) {
                 return Ok(Err(RETRY_INTERVAL));
             }

@@ -33,7 +33,8 @@ pub struct SettingsDrift {
     /// The name of the settings table for SQL statements, with the quoted name of its database.
     table: String,
     own: Digests,
-    /// The token of the lease holder that was compared last, and the names of the settings that differed.
+    /// The cached result of the last comparison of this front-end's settings with a lease holder's: the token
+    /// of that holder, and the names of the settings that differed.
     compared: Option<(String, Vec<String>)>,
 }
 

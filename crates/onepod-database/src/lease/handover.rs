@@ -80,8 +80,9 @@ impl Holding {
             Mailbox::new(server, lease, &lease.token),
         );
         let messages = mailbox.read(connection).await?;
-        // Create `onepod_handover` only once this front-end is ready. An earlier release of onepod would
-        // mistake a new database that has only this table for the database of another program.
+        // Create the table `onepod_handover` only when this front-end is ready, because oned's tables exist
+        // by then. An earlier release of onepod does not know this table, and would mistake a database that
+        // has it but lacks oned's tables for the database of another program.
         if messages.is_none() && health == Health::Ready {
             mailbox.create(connection).await?;
         }
@@ -242,7 +243,8 @@ struct Mailbox<'a> {
     pod: &'a str,
     /// Whether this front-end holds the lease.
     holds: bool,
-    /// The holder's token as a hexadecimal SQL literal, because somebody may have put any text into the row.
+    /// The lease holder's token as a hexadecimal SQL literal. The token comes from the lease's row, where
+    /// somebody may have put any text, such as quotes that would break the statement.
     lease: String,
 }
 
@@ -298,8 +300,9 @@ impl<'a> Mailbox<'a> {
         }
     }
 
-    /// Creates the table `onepod_handover`. Its primary key includes `holds`, because a deleted pod may still
-    /// run and hold the lease while its replacement of the same name is a standby.
+    /// Creates the table `onepod_handover`. The primary key includes `holds` (whether the row's writer holds
+    /// the lease), because a deleted pod may still run and hold the lease while its replacement of the same
+    /// name is a standby. The two would otherwise overwrite each other's row.
     async fn create(&self, connection: &mut Conn) -> Result<(), MySqlError> {
         let create = format!(
             "CREATE TABLE IF NOT EXISTS {} (pod VARCHAR(64) NOT NULL, holds BOOLEAN NOT NULL, lease VARBINARY(128) NOT NULL, \

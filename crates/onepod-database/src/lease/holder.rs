@@ -17,7 +17,7 @@ pub struct Holder {
 }
 
 impl Holder {
-    /// The current time in the format of the field `since`.
+    /// The current time in UTC and whole seconds, such as `2025-01-31T12:00:00Z`, for the field `since`.
     pub(super) fn now() -> String {
         format!("{:.0}", Timestamp::now())
     }

@@ -12,7 +12,9 @@
 //!                                  after a reconnection     lost ◄───────────────────┘ another holder; row gone
 //! ```
 //!
-//! "Same place" means that the candidate now has the holder's pod or volume lock, so the holder has ended.
+//! At the "deadline" a renewal is overdue, and the lease is "suspended": the holder may not write. If the
+//! lease's row is removed while the holder stays connected, the holder recreates the row. "Same place" means
+//! that the candidate runs in the holder's pod or has its lock on the volume, so the holder has ended.
 //! The "first chance" is 3 s in which the holder of an expired lease may still renew it. A holder also goes
 //! from held to lost by its own decision, if it cannot serve clients and a standby can (`handover`).
 
@@ -33,8 +35,9 @@ const FIRST_CHANCE: Duration = Duration::from_secs(3);
 /// between two reads counts only up to this limit, because the server may have been stalled for the rest.
 const MAX_STEP: Duration = Duration::from_secs(1);
 
-/// If two reads of the lease are further apart than this, a waiting front-end forgets for how long it has
-/// seen the lease unchanged. A server that is merely slow answers within this time, or the request fails.
+/// If two reads of the lease are further apart than this, a waiting front-end starts its wait for an
+/// unchanged lease again, because the holder may have been unable to renew during the gap too. A server that
+/// is merely slow answers within this time, or the request fails.
 const MAX_GAP: Duration = Duration::from_secs(5);
 
 /// The durations that govern a lease. The module `lease` shows them on a timeline.
@@ -45,9 +48,9 @@ pub(crate) struct Timing {
     /// The holder stops writing when this much time has passed since its last successful renewal.
     pub(super) deadline: Duration,
     pub(super) interval: Duration,
-    /// The server ends a session that is silent for this long, which frees the session's named lock. The time
-    /// is longer than `interval`, so a live holder keeps the lock. It is shorter than `duration`, so the lock
-    /// of a vanished machine never outlasts its lease.
+    /// The server ends a session that is silent for this long, which frees the session's `GET_LOCK` lock. The
+    /// time is longer than the interval between renewals, so a live lease holder keeps that lock. It is
+    /// shorter than the lease's duration, so the lock of a vanished machine never outlasts its lease.
     pub(super) session: Duration,
 }
 
@@ -66,7 +69,7 @@ impl Timing {
     }
 }
 
-/// The lease holder's own record of its last renewal, from which its deadline follows.
+/// The lease holder's own record of its last renewal, which determines until when it may write.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Tenure {
     timing: Timing,
@@ -85,7 +88,7 @@ impl Tenure {
         }
     }
 
-    /// The time at which the lease is suspended unless it is renewed before.
+    /// The time at which the holder must stop writing to the database, unless it renews the lease before.
     pub(super) fn deadline(&self) -> Instant {
         self.renewed_at + self.timing.deadline
     }
@@ -102,9 +105,9 @@ impl Tenure {
         (self.renewed_at, self.is_confirmed) = (sent_at, true);
     }
 
-    /// Call this function if the lease's row cannot be written, but this connection has the named lock.
-    /// Returns whether the lock counts as a renewal. It counts only if this connection has seen the holder's
-    /// token in the row, because another front-end may have held the lease while the lock was free.
+    /// Call this function if a renewal cannot write the lease's row, but this connection has the `GET_LOCK`
+    /// lock without which nobody claims the lease. Returns whether that counts as a renewal: only if this
+    /// connection saw our token in the row, as another front-end may have claimed while the lock was free.
     pub(super) fn kept_lock(&mut self, sent_at: Instant) -> bool {
         if self.is_confirmed {
             self.renewed_at = sent_at;
@@ -118,9 +121,9 @@ impl Tenure {
         self.is_confirmed = is_confirmed;
     }
 
-    /// Whether the holder may recreate a missing lease row while oned keeps running. It may not after the
-    /// deadline, or on a new connection that has not seen the row: the database may have been lost, or
-    /// changed by another front-end.
+    /// Whether the holder may recreate a missing lease row while oned keeps running. It may not if renewals
+    /// are so late that it had to stop writing, or on a new connection that has not seen the row: the
+    /// database may have been lost, or changed by another front-end.
     pub(super) fn may_claim_again(&self, now: Instant) -> bool {
         self.is_confirmed && now < self.deadline()
     }
@@ -148,10 +151,10 @@ pub(super) struct Candidate {
 #[derive(Debug)]
 struct Seen {
     row: Row,
-    /// When this front-end first read the row with its present content.
+    /// When this waiting front-end first read the lease's row with its present content.
     since: Instant,
     read_at: Instant,
-    /// For how long the row has been seen unchanged while the server worked without interruption.
+    /// For how long this waiting front-end has seen the lease's row unchanged, with no outage of the server.
     watched: Duration,
 }
 
@@ -173,8 +176,9 @@ impl Candidate {
         }
     }
 
-    /// Whether the former holder was seen to renew the lease recently. If so, the other clients that are
-    /// connected to the database have been working beside that holder, and are unlikely to be another oned.
+    /// Whether this front-end has recently seen the former holder renew the lease. If so, the database's
+    /// other clients have been connected beside a working front-end, and are assumed not to be a second oned.
+    /// Their connection pools then do not delay the takeover.
     pub(super) fn follows_live_holder(&self, now: Instant) -> bool {
         self.renewal_seen
             .is_some_and(|seen| now < seen + self.timing.duration * 3)
@@ -215,7 +219,8 @@ impl Candidate {
         self.knows_holder |= row.generation > 0;
         let duration = row.token.duration().unwrap_or(self.timing.duration);
         if is_new {
-            // The row is new because the database was replaced. Give the holder time to claim the row again.
+            // The lease had a holder, but its row is now blank, for example because a restore has replaced
+            // the database. That holder may still run, so give it time to claim the lease again.
             Verdict::Wait
         } else if row.token.is_empty() || row.is_abandoned(claimant) {
             Verdict::Vacant

@@ -34,7 +34,7 @@ pub(super) async fn take(connection: &mut Conn, name: &str) -> Result<NamedLock,
         .query_first(format!("SELECT GET_LOCK('{name}', 0)"))
         .await
     {
-        // The server rejected the statement; the session is still usable.
+        // Take any refusal of `GET_LOCK` to mean that the server lacks it. The connection remains usable.
         Err(Error::Server(_)) => return Ok(NamedLock::Unsupported),
         taken => taken?,
     };

@@ -1,4 +1,5 @@
-//! Tells the database proxy, the supervisor and the status page when the lease is renewed, suspended or lost.
+//! Tells the database proxy, the supervisor and the status page when the lease is renewed, lost, or
+//! suspended. While the lease is suspended, its renewal is overdue and nothing may write to the database.
 
 use std::time::Duration;
 
@@ -33,8 +34,8 @@ impl LeaseNotifier {
         }
     }
 
-    /// Waits for `work` to finish. If the lease's deadline passes meanwhile, announces that the lease is
-    /// suspended.
+    /// Waits for `work` to finish. If the permission to write runs out meanwhile because no renewal has
+    /// succeeded, announces that the lease is suspended, so that all writers stop.
     pub(super) async fn during<T>(&mut self, work: impl Future<Output = T>) -> T {
         let deadline = self.permit.borrow().write_until;
         let mut work = std::pin::pin!(work);

@@ -35,17 +35,18 @@ pub(super) struct Former<'a> {
     pub(super) suspects: Suspects,
 }
 
-/// Which active sessions of other clients may belong to an oned that ignores the lease, and so delay the
-/// start.
+/// Which active sessions of other database clients a new lease holder waits for before it writes, because
+/// they may belong to an oned that ignores the lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Suspects {
-    /// Wait for all sessions: the database never had a lease, so an OpenNebula without onepod may still use
-    /// it.
+    /// The new lease holder waits until all other clients' sessions have ended or are idle. The database
+    /// never had a lease, so an OpenNebula without onepod may still use it.
     All,
-    /// Wait for running writes and for connection pools that look like oned's. This applies if this front-end
-    /// has not seen the former holder renew the lease recently.
+    /// The new lease holder waits until no other client is writing or has a connection pool like oned's. This
+    /// applies if the former holder was not seen to renew recently: another oned may have started since.
     Pools,
-    /// Wait only for running writes: the former holder has just been working beside the other clients.
+    /// The new lease holder waits only for other clients' running writes. The former holder renewed the lease
+    /// recently, so the clients that were connected beside it are assumed not to be a second oned.
     Writes,
 }
 
@@ -53,13 +54,13 @@ pub(super) enum Suspects {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Recognition {
     Mark,
-    /// The server has no named locks, by which onepod's database proxy marks its sessions. So the new holder
-    /// kills every session that it finds in the database at its first check. The former holder's proxy lets
-    /// no later session write.
+    /// The server lacks `GET_LOCK`, by which onepod's database proxy marks its sessions. So the new lease
+    /// holder kills all sessions in the database when it first lists them. Later sessions of the former
+    /// holder cannot write, because its proxy forwards their statements only after another lease renewal.
     Database,
-    /// Sessions are recognized by their client address, because the former holder had no database proxy or
-    /// ran an earlier release of onepod. The new holder waits until that address has opened no session for
-    /// this long.
+    /// The former lease holder's sessions are recognized by its client address, because it had no database
+    /// proxy or ran an earlier release of onepod. The new holder kills those sessions, and waits until no new
+    /// one has come from that address for the given time.
     Address(Duration),
 }
 

@@ -255,8 +255,8 @@ struct Renewer {
 
 impl Renewer {
     /// Renews the lease until it is lost, or given up for a standby. In the second case, returns the
-    /// connection on which to release the lease. If left idle, that connection cannot block the standby with
-    /// its named lock, because the server closes it before the lease expires.
+    /// connection on which to release the lease. If the release never comes, the connection's `GET_LOCK` lock
+    /// cannot delay the standby, because the server closes the idle connection before the lease expires.
     async fn run(mut self, connection: Conn) -> Option<Conn> {
         let (mut connection, mut account, mut failures) = (Some(connection), self.server.clone(), 0);
         let reason = loop {

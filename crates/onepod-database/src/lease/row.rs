@@ -30,7 +30,8 @@ impl Row {
     }
 
     /// Whether the lease never had a holder, or its holder has certainly ended. The holder has ended if
-    /// `claimant` now has the holder's pod or volume lock, which two running front-ends cannot share.
+    /// `claimant` runs in the holder's pod or has the holder's lock on the volume, because two running
+    /// front-ends can share neither.
     pub(super) fn is_abandoned(&self, claimant: &Holder) -> bool {
         let place = &self.holder.place;
         self.generation == 0 || (!place.is_empty() && *place == claimant.place)

@@ -29,7 +29,8 @@ pub(super) struct Session {
     user: String,
     /// The client's address as the server sees it, without its port.
     pub(super) address: String,
-    /// Whether the session has selected `OpenNebula`'s database. One of oned's sessions selects no database.
+    /// Whether `OpenNebula`'s database is the session's default database. If false, the session has no
+    /// default database, but may still be oned's: oned keeps one such session open.
     pub(super) has_database: bool,
     /// Whether the session has the named lock by which onepod's database proxy marks each of its sessions.
     pub(super) is_marked: bool,

@@ -125,7 +125,8 @@ impl Lease {
                 self.table
             ))
             .await?;
-        // An unreleased lease expired one lease duration after its last renewal, so add that duration.
+        // The query gave the time since the lease expired. An unreleased lease was last renewed one lease
+        // duration before that, so add the duration to get the time since that renewal.
         let duration = if row.token.is_empty() {
             Duration::ZERO
         } else {
@@ -143,8 +144,9 @@ impl Lease {
         let Holder {
             pod, since, place, ..
         } = &self.claimant;
-        // The claim must work even if somebody has edited the row by hand. So the generation wraps around
-        // instead of overflowing, and the token is compared in hexadecimal.
+        // The claim must work even if somebody has edited the row by hand. So the count of claims
+        // (`generation`) wraps around instead of overflowing, and the old token is compared in hexadecimal,
+        // because quotes in it would break the statement.
         let claim = format!(
             "UPDATE {} SET generation = generation % {MAX_COUNT} + 1, beat = 0, token = '{}', pod = '{pod}', place = '{place}', \
              address = SUBSTRING_INDEX(USER(), '@', -1), since = '{since}', valid_until = UTC_TIMESTAMP(6) + INTERVAL {} \

@@ -1,5 +1,6 @@
-//! Tells the supervisor of the services when the database lease is suspended or lost. Pausing oned is not
-//! done here, but by the database proxy, on a thread that nothing else can block.
+//! Tells the supervisor of the services when the database lease is lost, or suspended because its renewal is
+//! overdue. During a suspension oned is paused so that it cannot write. That is not done here, but by the
+//! database proxy, on a thread that nothing else can block.
 
 use std::future;
 
@@ -25,8 +26,9 @@ pub(super) async fn follow(
                 LeaseState::Held => handle.set_fenced(false),
                 LeaseState::Fenced(reason) if prepared.proxy.is_some() => {
                     tracing::warn!("database: {reason}: writes wait until the lease is renewed");
-                    // A paused oned cannot handle SIGTERM. So when the pod begins to stop, tell the
-                    // supervisor that the lease is suspended, which makes the supervisor kill oned instead.
+                    // The database proxy pauses oned while the lease's renewal is overdue, and a paused oned
+                    // cannot handle SIGTERM. So if the pod begins to stop meanwhile, tell the supervisor that
+                    // writing is forbidden (`set_fenced`), which makes it kill oned instead.
                     let _ = readiness.wait_for(|now| *now == PodReadiness::Stopping).await;
                     handle.set_fenced(true);
                 }

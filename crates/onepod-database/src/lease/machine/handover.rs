@@ -2,15 +2,15 @@
 //! side effects.
 //!
 //! ```text
-//! holder    has an obstacle ──► asks ─────────────────────► same offer for a grace period ─────► gives way
+//! holder    has an obstacle ──► asks ─────────────────────► same offer for a grace period ─► gives up lease
 //! standby                        │ or sees in Kubernetes      ▲
 //!                                └─► that the holder is lost ─┴─ offers, again and again, while it is free of that obstacle
 //! ```
 //!
 //! An obstacle is a problem that keeps the holder from serving clients, and an offer is a standby's message
 //! that it can take over. If a problem hits both front-ends, the standby makes no offer, so the holder keeps
-//! the lease. Giving it up works like any other loss of it, so a mistake here cannot let two front-ends
-//! write.
+//! the lease. A holder that gives the lease up stops writing just as if the lease had been taken from it, so
+//! a wrong decision here cannot let two front-ends write.
 
 use std::time::Duration;
 
@@ -20,9 +20,9 @@ use tokio::time::Instant;
 /// How often a standby repeats its offer to take over, and how often the lease holder reads such offers.
 pub(in crate::lease) const EXCHANGE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long a lease holder's request to be replaced, or a standby's offer to take over, stays valid. For
-/// `NoConnection` and `Hung` an offer must last longer than this to move the lease. So an offer made just
-/// before such a problem hits both front-ends expires without effect.
+/// How long a lease holder's request to be replaced, or a standby's offer to take over, stays valid. If the
+/// holder is hung or cannot connect, it gives the lease up only after a standby has repeated its offer for
+/// longer than this. So an offer made just before the problem hits the standby too has no effect.
 pub(in crate::lease) const MESSAGE_LIFETIME: Duration = Duration::from_secs(3);
 
 /// How long Kubernetes must have seen a standby as fit for clients before the standby offers to replace an
@@ -49,14 +49,16 @@ impl Obstacle {
         Self::Unrouted,
     ];
 
-    /// How long this problem and a standby's offer to take over must last before the lease is given up.
+    /// How long the lease holder must have this problem, while a standby keeps offering to take over, before
+    /// the holder gives the lease up.
     fn grace_period(self) -> Duration {
         Duration::from_secs(match self {
             // Give the lease up after only 1 s, because Kubernetes reports these states after its own delay.
             Self::PodDeleted | Self::NodeLost => 1,
             Self::NoConnection => 4,
             Self::Hung => 10,
-            // Wait long, because Kubernetes sees that a pod has recovered only at the kubelet's next probe.
+            // Kubernetes sends the holder no clients. Wait long before giving the lease up: the pod may just
+            // have recovered, which Kubernetes sees only at the kubelet's next probe.
             Self::Unrouted => 45,
         })
     }
@@ -89,8 +91,8 @@ impl Obstacle {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::lease) enum Health {
     Ready,
-    /// The holder is not ready for a reason that another front-end would have too, such as a start, a slow
-    /// database or overload.
+    /// The lease holder is not ready, but a standby would do no better: for example, the holder is still
+    /// starting, the database is slow, or oned is overloaded.
     Busy,
     /// The holder needs a new connection to the database, and gets none.
     NoConnection,
@@ -119,9 +121,9 @@ pub(in crate::lease) struct Incumbent {
 }
 
 impl Incumbent {
-    /// Decides whether the holder keeps the lease. `offers` are the problems for which standbys offer to take
-    /// over. `route` says whether Kubernetes sends clients to this pod, and is `None` if this pod cannot ask
-    /// Kubernetes. Only then does the holder believe what a standby reports about this pod's state.
+    /// Decides whether the holder keeps the lease. `offers` are the holder's problems for which standbys
+    /// offer to take over. `route` says whether Kubernetes sends clients to this pod. If `route` is `None`,
+    /// this pod cannot ask Kubernetes, and believes what a standby reports about this pod instead.
     pub(in crate::lease) fn observe(
         &mut self,
         health: Health,
@@ -147,7 +149,8 @@ impl Incumbent {
     }
 }
 
-/// A standby's state in the decision whether to offer a takeover.
+/// What a standby remembers in order to decide whether to offer to replace the lease holder: since when
+/// Kubernetes has seen the standby's pod as fit for clients.
 #[derive(Debug, Default)]
 pub(in crate::lease) struct Successor {
     routed_since: Option<Instant>,

@@ -98,7 +98,7 @@ enum Trouble {
 #[derive(Debug)]
 enum Role {
     Candidate(Candidate),
-    /// The front-end holds the lease. The number is the generation of the lease that the front-end claimed.
+    /// The front-end holds the lease. The number is the lease's count of claims, including this one.
     Holder(Tenure, u64),
     Dead,
 }
@@ -130,7 +130,8 @@ struct FrontEnd {
 /// The simulated facts that decide whether a front-end could serve clients.
 #[derive(Debug, Clone, Copy)]
 struct Condition {
-    /// The front-end's health. For a standby, which runs no oned, only `NoConnection` makes a difference.
+    /// The simulated front-end's health. A standby runs no oned, so only `NoConnection` (it cannot connect to
+    /// the database) matters there: it keeps the standby from offering to take over.
     health: Health,
     route: Route,
     reaches_kubernetes: bool,

@@ -46,8 +46,9 @@ fn condition() -> impl Strategy<Value = Condition> {
     })
 }
 
-/// Each problem that keeps a lease holder from serving clients, with the seconds within which it gives the
-/// lease up (docs/failover.md). The takeover needs up to 8 s more: 7 s until the lease expires, and one read.
+/// Each problem that keeps a lease holder from serving clients, with the seconds within which the holder
+/// gives the lease up (docs/failover.md). The takeover needs up to 8 s more: 7 s until the lease expires, and
+/// 1 s for a standby to read the lease and claim it.
 fn obstacle() -> impl Strategy<Value = (Health, Route, u32)> {
     prop::sample::select(vec![
         (Health::Ready, Route::Deleted, 3),
