@@ -8,10 +8,13 @@
 //!     Ingress/opennebula:          # the object must exist
 //!       /spec/rules/0/host: a.org  # the field must equal this value
 //!       /spec/tls: null            # the field must be absent
+//!       /spec contains: [a.org]    # the field must exist, and its JSON must contain each of these texts
+//!       /spec lacks: ['"b"']       # the field must exist, and its JSON must contain none of them
 //!     Backup/*: null               # no such object may exist; `*` is the rest of the name
 //! ```
 //!
-//! Paths are JSON pointers. In a list, a step that is not a number selects the item with that name.
+//! Paths are JSON pointers. In a list, a step that is not a number selects the item with that name. The text of `config.yaml` is read
+//! as YAML, so a path can continue in it.
 
 use std::collections::BTreeMap;
 
@@ -23,6 +26,11 @@ use crate::{named, render};
 #[test]
 fn values_of_the_network_reach_their_fields() {
     check(include_str!("fields/network.yaml"));
+}
+
+#[test]
+fn addresses_reach_their_fields() {
+    check(include_str!("fields/addresses.yaml"));
 }
 
 #[test]
@@ -59,12 +67,28 @@ fn check(file: &str) {
                     found.len()
                 );
                 for object in found {
-                    for (path, expected) in fields.as_object().unwrap() {
-                        assert_eq!(field(object.value(), path), expected, "{place} at {path}");
+                    for (key, expected) in fields.as_object().unwrap() {
+                        check_field(object.value(), key, expected, &format!("{place} at {key}"));
                     }
                 }
             }
         }
+    }
+}
+
+fn check_field(object: &Value, key: &str, expected: &Value, place: &str) {
+    let (path, verb) = key.split_once(' ').unwrap_or((key, "equals"));
+    let found = field(object, path);
+    match verb {
+        "equals" => assert_eq!(&found, expected, "{place}"),
+        "contains" | "lacks" => {
+            assert!(!found.is_null(), "{place}: the field is absent");
+            for text in expected.as_array().unwrap() {
+                let is_there = found.to_string().contains(text.as_str().unwrap());
+                assert_eq!(is_there, verb == "contains", "{place}: {text} in {found}");
+            }
+        }
+        _ => panic!("{place}: unknown comparison"),
     }
 }
 
@@ -76,11 +100,14 @@ fn is_named(object: &Object, pattern: &str) -> bool {
     }
 }
 
-fn field<'a>(object: &'a Value, path: &str) -> &'a Value {
-    let steps = path.strip_prefix('/').unwrap().split('/');
-    steps.fold(object, |value, step| match (value, step.parse::<usize>()) {
-        (Value::Array(_), Ok(index)) => &value[index],
-        (Value::Array(_), Err(_)) => named(value, step),
-        _ => &value[step.replace("~1", "/")],
+fn field(object: &Value, path: &str) -> Value {
+    let steps = path.strip_prefix('/').unwrap().split_terminator('/');
+    steps.fold(object.clone(), |value, step| {
+        match (&value, step.parse::<usize>()) {
+            (Value::Array(_), Ok(index)) => value[index].clone(),
+            (Value::Array(_), Err(_)) => named(&value, step).clone(),
+            _ if step == "config.yaml" => serde_saphyr::from_str(value[step].as_str().unwrap()).unwrap(),
+            _ => value[step.replace("~1", "/")].clone(),
+        }
     })
 }

@@ -7,7 +7,6 @@
     reason = "helper functions fail the test too"
 )]
 
-mod addresses;
 mod alerts;
 mod aliases;
 mod backups;
@@ -20,7 +19,6 @@ mod earlier;
 mod examples;
 mod fields;
 mod flows;
-mod hypervisors;
 mod interface;
 mod monitoring;
 mod network;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use chart_tests::object::items;
 use serde_json::{Value, json};
 
-use crate::{find, front_end, names, of_kind, overrides, render, selects, settings, try_find};
+use crate::{find, names, of_kind, render, selects, settings};
 
 #[test]
 fn every_service_leads_to_a_port_of_the_front_end() {
@@ -37,38 +37,6 @@ fn every_service_leads_to_a_port_of_the_front_end() {
         }
         assert!(seen >= 5, "{seen}");
     }
-}
-
-#[test]
-fn a_release_without_grpc_has_no_port_for_it() {
-    let older = render(&json!({"image": {"tag": "7.0.0"}}));
-    assert_eq!(
-        find(&older, "Service", "opennebula-api")
-            .list("/spec/ports")
-            .len(),
-        1
-    );
-    assert!(!front_end(&older)["ports"].to_string().contains("2634"));
-    let policy = find(&older, "NetworkPolicy", "opennebula");
-    assert!(!policy.at("/spec").to_string().contains("2634"));
-}
-
-#[test]
-fn the_port_of_monitord_is_the_same_everywhere() {
-    let monitord = json!({"port": 30124, "advertisedAddress": "192.0.2.1"});
-    let objects = render(&json!({"monitord": monitord, "service": {"monitord": {"type": "NodePort"}}}));
-    let service = find(&objects, "Service", "opennebula-monitord-node-30124");
-    let ports = service.list("/spec/ports");
-    let protocols: Vec<_> = ports.iter().map(|port| &port["protocol"]).collect();
-    assert_eq!(protocols, ["TCP", "UDP"]);
-    for port in ports {
-        for field in ["port", "targetPort", "nodePort"] {
-            assert_eq!(port[field], 30124, "{field}");
-        }
-    }
-    assert!(front_end(&objects)["ports"].to_string().contains("30124"));
-    assert_eq!(settings(&objects)["OPENNEBULA_MONITOR_ADDRESS"], "192.0.2.1");
-    assert_eq!(overrides(&objects), json!({"monitord": {"NETWORK/PORT": 30124}}));
 }
 
 /// Helm 3 and `kubectl apply` merge a Service's ports by number: TCP and UDP on one number become one when the list changes.
@@ -105,27 +73,6 @@ fn a_service_with_two_protocols_on_one_port_never_changes_its_ports() {
         let numbers: BTreeSet<_> = ports.iter().map(|port| port["containerPort"].as_u64()).collect();
         assert_eq!(numbers.len(), ports.len(), "{} lists a port twice", set.name());
     }
-}
-
-#[test]
-fn a_disabled_service_has_no_objects_and_ports() {
-    for (name, disabled) in [
-        ("oneflow", "oneflow"),
-        ("onegate", "onegate"),
-        ("fireedge", "fireedge,guacd"),
-    ] {
-        let objects = render(&json!({name: {"enabled": false}}));
-        assert_eq!(settings(&objects)["ONEPOD_DISABLE"], disabled);
-        let service = try_find(&objects, "Service", &format!("opennebula-{name}"));
-        assert!(service.is_none(), "{:?}", names(&objects));
-        assert!(!front_end(&objects)["ports"].to_string().contains(name));
-        let test = find(&objects, "Pod", "opennebula-verify").pod().unwrap();
-        assert!(
-            !test["containers"][0]["args"].to_string().contains(name),
-            "{test}"
-        );
-    }
-    assert!(settings(&render(&json!({})))["ONEPOD_DISABLE"].is_null());
 }
 
 #[test]

@@ -7,7 +7,7 @@ use chart_tests::restricted::violations;
 use serde_json::{Value, json};
 
 use crate::defaults::everything;
-use crate::{find, front_end, named, of_kind, pod, render};
+use crate::{find, front_end, of_kind, render};
 
 /// The objects that create pods, with values that change the pods.
 static PODS: LazyLock<Vec<Object>> = LazyLock::new(|| {
@@ -194,22 +194,6 @@ fn a_new_version_of_the_chart_alone_restarts_no_pod() {
             "{template}"
         );
     }
-}
-
-#[test]
-fn uploads_to_a_volume_need_no_space_on_the_node() {
-    let volume = json!({"nfs": {"server": "nfs.example.org", "path": "/uploads"}});
-    let objects = render(&json!({"uploads": {"maxSize": "50G", "volume": volume}}));
-    assert_eq!(
-        named(&pod(&objects, "opennebula")["volumes"], "var-tmp")["nfs"],
-        volume["nfs"]
-    );
-    assert_eq!(
-        crate::overrides(&objects)["sunstone"]["max_upload_file_size"],
-        50_000_000_000_u64
-    );
-    let requests = &front_end(&objects)["resources"]["requests"];
-    assert_eq!(requests["ephemeral-storage"], "256Mi");
 }
 
 #[test]

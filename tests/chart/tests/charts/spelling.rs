@@ -3,7 +3,7 @@
 use chart_tests::helm;
 use serde_json::{Value, json};
 
-use crate::{HELMS, RELEASE, manifests_of_one_helm, objects, overrides, refuses, render};
+use crate::{HELMS, RELEASE, manifests_of_one_helm, objects, overrides, refuses};
 
 /// Renders values as they are written: it is Helm's YAML that changes numbers.
 fn render_text(values: &str) -> Result<String, helm::Error> {
@@ -78,12 +78,6 @@ fn overrides_beyond_the_size_limit_are_refused() {
         &json!({"config": {"oned": {"A": "a".repeat(300_000)}}}),
         &["256 KiB"],
     );
-}
-
-#[test]
-fn changes_of_lists_reach_onepod() {
-    let config = json!({"oned": {"VM_RESTRICTED_ATTR+": ["VC_POLICY"], "VM_MAD-": ["lxc"], "TM_MAD/ARGUMENTS+": "-d linstor"}});
-    assert_eq!(overrides(&render(&json!({"config": config}))), config);
 }
 
 #[test]

@@ -2,47 +2,26 @@
 
 use serde_json::{Value, json};
 
-use crate::{find, front_end, named, of_kind, pod, render};
-
-#[test]
-fn only_the_sidecar_that_labels_the_active_pod_has_a_token() {
-    let objects = render(&json!({
-        "replicas": 2, "persistence": {"accessModes": ["ReadWriteMany"]}, "metrics": {"enabled": true},
-    }));
-    let containers = &pod(&objects, "opennebula")["containers"];
-    let has_token = |name| {
-        named(containers, name)["volumeMounts"]
-            .to_string()
-            .contains("serviceaccount")
-    };
-    assert_eq!((has_token("opennebula"), has_token("route")), (false, true));
-}
+use crate::{find, of_kind, render};
 
 #[test]
 fn each_front_end_can_have_its_own_volume_beside_a_shared_one() {
     let objects = render(&json!({
         "replicas": 2, "persistence": {"size": "2Gi", "shared": {"enabled": true, "storageClass": "nfs"}},
     }));
-    let claims: Vec<_> = of_kind(&objects, "PersistentVolumeClaim")
-        .map(|claim| {
-            let text = |path: &str| claim.text(path).to_owned();
-            (
-                claim.name().to_owned(),
-                text("/spec/accessModes/0"),
-                text("/spec/resources/requests/storage"),
-            )
-        })
-        .filter(|(name, ..)| !name.contains("mariadb"))
-        .collect();
-    let expected = [
-        ("data-opennebula-0", "ReadWriteOnce", "2Gi"),
-        ("data-opennebula-1", "ReadWriteOnce", "2Gi"),
-        ("opennebula-shared", "ReadWriteMany", "100Gi"),
+    let claims = of_kind(&objects, "PersistentVolumeClaim").filter(|claim| !claim.name().contains("mariadb"));
+    let paths = [
+        "/metadata/name",
+        "/spec/accessModes/0",
+        "/spec/resources/requests/storage",
     ];
-    assert_eq!(
-        claims,
-        expected.map(|(a, b, c)| (a.to_owned(), b.to_owned(), c.to_owned()))
-    );
+    let claims: Vec<_> = claims.map(|claim| paths.map(|path| claim.text(path))).collect();
+    let expected = [
+        ["data-opennebula-0", "ReadWriteOnce", "2Gi"],
+        ["data-opennebula-1", "ReadWriteOnce", "2Gi"],
+        ["opennebula-shared", "ReadWriteMany", "100Gi"],
+    ];
+    assert_eq!(claims, expected);
 
     // Kubernetes refuses every change of the template, so no value has an effect on it.
     let template = |values: &Value| {
@@ -62,23 +41,4 @@ fn each_front_end_can_have_its_own_volume_beside_a_shared_one() {
     };
     let others = json!({"size": "9Gi", "storageClass": "fast", "accessModes": ["ReadWriteOncePod"], "annotations": {"a": "b"}});
     assert_eq!(template(&shared(json!({}))), template(&shared(others)));
-
-    let objects = render(&shared(json!({"enabled": false})));
-    assert!(
-        find(&objects, "StatefulSet", "opennebula")
-            .at("/spec/volumeClaimTemplates")
-            .is_null()
-    );
-    assert!(named(&pod(&objects, "opennebula")["volumes"], "data")["emptyDir"].is_object());
-    let mounts = &front_end(&objects)["volumeMounts"];
-    let datastores = mounts
-        .as_array()
-        .unwrap()
-        .iter()
-        .find(|mount| mount["mountPath"] == "/var/lib/one/datastores");
-    assert_eq!(datastores.unwrap()["subPath"], "datastores");
-    assert_eq!(
-        named(&pod(&objects, "opennebula")["volumes"], "shared-data")["persistentVolumeClaim"]["claimName"],
-        "images"
-    );
 }

@@ -164,3 +164,34 @@ Services lead to the active pod, which a sidecar labels:
       /rules/0: {apiGroups: [""], resources: [pods], resourceNames: [opennebula-0, opennebula-1], verbs: [get, patch]}
   - values: {}
     Role/opennebula-route: null
+
+Only the sidecar that labels the active pod has a token:
+  - values: {replicas: 2, persistence: {accessModes: [ReadWriteMany]}, metrics: {enabled: true}}
+    StatefulSet/opennebula:
+      /spec/template/spec/containers/opennebula/volumeMounts lacks: [serviceaccount]
+      /spec/template/spec/containers/route/volumeMounts contains: [serviceaccount]
+
+A release without gRPC has no port for it:
+  - values: {image: {tag: "7.0.0"}}
+    Service/opennebula-api: {/spec/ports/0/name: api, /spec/ports/1: null}
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: ["2634"]}
+    NetworkPolicy/opennebula: {/spec lacks: ["2634"]}
+
+A disabled service has no objects and ports:
+  - values: {oneflow: {enabled: false}}
+    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: oneflow}
+    Service/opennebula-oneflow: null
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: [oneflow]}
+    Pod/opennebula-verify: {/spec/containers/0/args lacks: [oneflow]}
+  - values: {onegate: {enabled: false}}
+    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: onegate}
+    Service/opennebula-onegate: null
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: [onegate]}
+    Pod/opennebula-verify: {/spec/containers/0/args lacks: [onegate]}
+  - values: {fireedge: {enabled: false}}
+    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: "fireedge,guacd"}
+    Service/opennebula-fireedge: null
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: [fireedge]}
+    Pod/opennebula-verify: {/spec/containers/0/args lacks: [fireedge]}
+  - values: {}
+    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: null}

@@ -162,3 +162,67 @@ The preflight does not stand in the way of a stop or a repair:
     Job/opennebula-preflight: null
   - values: {secretsJob: {hook: false}}
     Job/opennebula-preflight: null
+
+The anti-affinity follows the preset:
+  - values: {}
+    StatefulSet/opennebula:
+      /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/0/podAffinityTerm/topologyKey: kubernetes.io/hostname
+  - values: {podAntiAffinityPreset: hard}
+    StatefulSet/opennebula:
+      /spec/template/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0/topologyKey: kubernetes.io/hostname
+  - values: {podAntiAffinityPreset: ""}
+    StatefulSet/opennebula: {/spec/template/spec/affinity: null}
+  - values: {affinity: {podAffinity: {}}}
+    StatefulSet/opennebula: {/spec/template/spec/affinity: {podAffinity: {}}}
+
+A disruption budget can forbid drains, or be left out:
+  - values: {podDisruptionBudget: {maxUnavailable: 0}}
+    PodDisruptionBudget/opennebula: {/spec/maxUnavailable: 0}
+  - values: {podDisruptionBudget: {enabled: false}, mariadb: {podDisruptionBudget: {enabled: false}}}
+    PodDisruptionBudget/*: null
+
+In maintenance no service runs and the pod is not ready:
+  - values: {maintenance: {enabled: true}}
+    StatefulSet/opennebula:
+      /spec/template/spec/containers/0/command contains: [sleep infinity, "trap 'exit 0' TERM", onepod render]
+      /spec/template/spec/containers/0/readinessProbe/exec/command: [/usr/bin/false]
+      /spec/template/spec/containers/0/livenessProbe: null
+      /spec/template/spec/containers/0/startupProbe: null
+  - values: {}
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/command: null}
+
+# Kubernetes would create the directories of such a mount as root.
+Directories of mounts inside volumes are created by an init container:
+  - values:
+      extraVolumes: [{name: x, emptyDir: {}}]
+      extraVolumeMounts: [{name: x, mountPath: /srv/other}, {name: x, mountPath: /var/lib/one/datastores/100}]
+    StatefulSet/opennebula: &layout
+      /spec/template/spec/initContainers/0/name: layout
+      /spec/template/spec/initContainers/0/args: [layout]
+      /spec/template/spec/initContainers/0/volumeMounts: [{name: data, mountPath: /var/lib/one}, {name: etc, mountPath: /etc/one}]
+      /spec/template/spec/initContainers/0/securityContext/readOnlyRootFilesystem: true
+      /spec/template/spec/initContainers/1: null
+  - values:
+      extraVolumes: [{name: x, emptyDir: {}}]
+      extraVolumeMounts: [{name: x, mountPath: /srv/other}, {name: x, mountPath: /etc/one/auth/ldap_auth.conf}]
+    StatefulSet/opennebula: *layout
+  - values:
+      extraVolumes: [{name: x, emptyDir: {}}]
+      extraVolumeMounts: [{name: x, mountPath: /srv/other}, {name: x, mountPath: /var/lib/onedata}]
+    StatefulSet/opennebula: {/spec/template/spec/initContainers: null}
+  - values: {extraVolumes: [{name: x, emptyDir: {}}], extraVolumeMounts: []}
+    StatefulSet/opennebula: {/spec/template/spec/initContainers: null}
+
+Null disables a probe and is the default elsewhere:
+  - values:
+      probes: {liveness: null}
+      podSecurityContext: null
+      commonLabels: null
+      config: {oned: null}
+      service: {api: null, type: null}
+      persistence: {accessMode: null, annotations: null}
+      image: {registry: null}
+    StatefulSet/opennebula:
+      /spec/template/spec/containers/0/livenessProbe: null
+      /spec/template/spec/containers/0/readinessProbe/httpGet/path: /readyz
+      /spec/template/spec/containers/0/image contains: ['"docker.io/pablodelarco/']

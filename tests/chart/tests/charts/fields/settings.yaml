@@ -66,3 +66,130 @@ Purge and drivers are settings only when they are chosen:
   - values: {purge: {afterDays: 90, schedule: "CRON_TZ=Europe/Madrid 0 4 * * *"}}
     ConfigMap/opennebula:
       /data/ONEPOD_PURGE_SCHEDULE: "CRON_TZ=Europe/Madrid 0 4 * * *"
+
+Overrides are mounted as a file:
+  - values:
+      config: &everySection
+        oned:
+          SESSION_EXPIRATION_TIME: 1000000
+          "VM_MAD[NAME=kvm]/ARGUMENTS": "-t 15 -r 0 kvm"
+          SCHED_MAX_WND_TIME: "10"
+          RPC_LOG: true
+          USER_ENCRYPTED_ATTR: [SSH_PRIVATE_KEY]
+        monitord: {DB/CONNECTIONS: 20}
+        rank: {MEMORY_SYSTEM_DS_SCALE: 0.5}
+        oneflow: {log/level: 3}
+        onegate: {permissions/vm/update: false}
+        onehem: {concurrency: 20}
+        oneform: {expire_delta: 60}
+        oneks: {base_name: k}
+        fireedge: {guacd/port: 4823, session_expiration: 60}
+        sunstone: {supported_fs: [xfs]}
+    ConfigMap/opennebula-overrides: {/data/config.yaml: *everySection}
+    StatefulSet/opennebula: &mountsOverrides
+      /spec/template/spec/containers/0/env/ONEPOD_CONFIG/value: /etc/onepod/config.yaml
+      /spec/template/spec/containers/0/volumeMounts/overrides/mountPath: /etc/onepod
+  # A map of attributes adds a driver.
+  - values:
+      config: &drivers
+        oned: {"VM_MAD[NAME=dummy]": {EXECUTABLE: one_vmm_dummy, TYPE: xml}, DB/CONNECTIONS: 50}
+        monitord: {"IM_MAD[NAME=dummy]": {EXECUTABLE: one_im_sh, ARGUMENTS: "-r 3 dummy", THREADS: 0}}
+    ConfigMap/opennebula-overrides: {/data/config.yaml: *drivers}
+    StatefulSet/opennebula: *mountsOverrides
+  - values: {}
+    ConfigMap/opennebula-overrides: null
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/env lacks: ['"ONEPOD_CONFIG"']}
+
+Changes of lists reach onepod:
+  - values:
+      config: &lists
+        oned: {"VM_RESTRICTED_ATTR+": [VC_POLICY], "VM_MAD-": [lxc], "TM_MAD/ARGUMENTS+": "-d linstor"}
+    ConfigMap/opennebula-overrides: {/data/config.yaml: *lists}
+
+Debug sets log levels that are not set otherwise:
+  - values: {debug: true, config: {monitord: {LOG/DEBUG_LEVEL: 1}}}
+    ConfigMap/opennebula-overrides:
+      /data/config.yaml: {oned: {LOG/DEBUG_LEVEL: 5}, monitord: {LOG/DEBUG_LEVEL: 1}, rank: {LOG/DEBUG_LEVEL: 5}}
+
+# A file without any password is a ConfigMap, which more people can read.
+Overrides with passwords are a Secret:
+  - values: {config: {sunstone: {token_remote_support: hunter2hunter2}}}
+    "*": {/ lacks: [hunter2]}
+    ConfigMap/opennebula-overrides: null
+    Secret/opennebula-overrides: {/data contains: ['"config.yaml":"']}
+    StatefulSet/opennebula: &mountsSecret {/spec/template/spec/volumes/overrides/secret/secretName: opennebula-overrides}
+  - values: {config: {oned: {"VM_MAD[NAME=netapp]": {EXECUTABLE: x, NETAPP_PASSWORD: hunter2hunter2}}}}
+    "*": {/ lacks: [hunter2]}
+    ConfigMap/opennebula-overrides: null
+    Secret/opennebula-overrides: {/data contains: ['"config.yaml":"']}
+    StatefulSet/opennebula: *mountsSecret
+  - values: {config: {sunstone: {proxy: "http://me:hunter2hunter2@proxy.example.org:3128"}}}
+    "*": {/ lacks: [hunter2]}
+    ConfigMap/opennebula-overrides: null
+    Secret/opennebula-overrides: {/data contains: ['"config.yaml":"']}
+    StatefulSet/opennebula: *mountsSecret
+
+Host keys of hypervisors are mounted as a file:
+  - values: {ssh: {knownHosts: "node1 ssh-ed25519 AAAAC3Nza\n# the second\nnode2,192.0.2.2 ssh-rsa AAAAB3Nza"}}
+    ConfigMap/opennebula-known-hosts:
+      /data/known_hosts: &withLineBreak "node1 ssh-ed25519 AAAAC3Nza\n# the second\nnode2,192.0.2.2 ssh-rsa AAAAB3Nza\n"
+    StatefulSet/opennebula: &mountsHostKeys
+      /spec/template/spec/containers/0/env/SSH_KNOWN_HOSTS_FILE/value: /run/config/ssh/known_hosts
+      /spec/template/spec/containers/0/volumeMounts/known-hosts/mountPath: /run/config/ssh
+  - values: {ssh: {knownHosts: *withLineBreak}}
+    ConfigMap/opennebula-known-hosts: {/data/known_hosts: *withLineBreak}
+    StatefulSet/opennebula: *mountsHostKeys
+  - values: {}
+    ConfigMap/opennebula-known-hosts: null
+    StatefulSet/opennebula: {/spec/template/spec/containers/0/env lacks: [SSH_KNOWN_HOSTS_FILE]}
+
+Exclusions without a URL leave the user's variable alone:
+  - values: {proxy: {exclude: [.example.org]}, extraEnv: [{name: NO_PROXY, value: mine}]}
+    StatefulSet/opennebula: &noExclusions
+      /spec/template/spec/containers/0/env lacks: [".svc,.cluster.local,.example.org"]
+  - values: {proxy: {exclude: [.example.org]}, extraEnv: [{name: no_proxy, value: mine}]}
+    StatefulSet/opennebula: *noExclusions
+  - values: {proxy: {exclude: [.example.org]}, jobs: {extraEnv: [{name: NO_PROXY, value: mine}]}}
+    StatefulSet/opennebula: *noExclusions
+  - values: {proxy: {exclude: [.example.org]}, extraEnvFrom: [{secretRef: {name: my-proxy}}]}
+    StatefulSet/opennebula: *noExclusions
+
+Proxy, authorities and variables reach the front-end:
+  - values:
+      proxy: {url: "http://proxy:3128", exclude: [.example.org]}
+      extraCAs: [{configMapKeyRef: {name: a, key: b}}, {secretKeyRef: {name: a, key: b}}]
+      services:
+        environment:
+          all: [{name: A, value: "1"}]
+          oned: [{name: B, valueFrom: {secretKeyRef: {name: a, key: b}}}]
+    StatefulSet/opennebula:
+      /spec/template/spec/containers/0/env/HTTPS_PROXY/value: "http://proxy:3128"
+      /spec/template/spec/containers/0/env/NO_PROXY/value: .svc,.cluster.local,.example.org
+      /spec/template/spec/containers/0/env/ONEPOD_EXTRA_CAS/value: /run/config/ca
+      /spec/template/spec/containers/0/env/ONEPOD_ENV_all__A/value: "1"
+      /spec/template/spec/containers/0/env/ONEPOD_ENV_oned__B/valueFrom: {secretKeyRef: {name: a, key: b}}
+      /spec/template/spec/volumes/extra-cas/projected/sources:
+        - configMap: {name: a, items: [{key: b, path: "0.crt"}]}
+        - secret: {name: a, items: [{key: b, path: "1.crt"}]}
+
+# Passwords for LDAP are files of the user's Secrets; the URL for answers of SAML providers is that of the Ingress.
+Logins are in the configuration without passwords:
+  - values:
+      auth:
+        ldap: {servers: {main: {host: a, base: b, user: c, password: {secretKeyRef: {name: mine, key: word}}}}}
+        saml: {providers: {okta: {issuer: i, idp_cert: MIIB}}}
+      ingress: {enabled: true, hostname: one.example.org, tls: {enabled: true}}
+    ConfigMap/opennebula-overrides:
+      /data/config.yaml/auth/ldap/servers/main: {host: a, base: b, user: c, password_file: /run/secrets/ldap/main}
+      /data/config.yaml/auth/saml/acs_url: "https://one.example.org/fireedge/api/auth/acs"
+    StatefulSet/opennebula:
+      /spec/template/spec/volumes/ldap/projected/sources: [{secret: {name: mine, items: [{key: word, path: main}]}}]
+      /spec/template/spec/containers/0/volumeMounts/ldap/mountPath: /run/secrets/ldap
+  - values: {}
+    StatefulSet/opennebula: {/spec/template/spec lacks: [ldap]}
+
+# The rehearsal comes before the release's own Secret is changed.
+A rehearsal has the new files:
+  - values: {files: {/etc/one/vmm_exec/vmm_execrc: {content: "A=1\n"}}, upgrade: {rehearse: true}}
+    Secret/opennebula-rehearsal-files: {/metadata/annotations contains: [pre-upgrade]}
+    Job/opennebula-rehearsal: {/spec/template/spec contains: ['"opennebula-rehearsal-files"', ONEPOD_FILES]}

@@ -77,3 +77,107 @@ A single server of mariadb-operator is not a cluster, and its spec can be change
     ConfigMap/opennebula: {/data/DB_HOST: opennebula-db}
     Backup/*: null
     User/*: null
+
+Uploads to a volume need no space on the node:
+  - values: {uploads: {maxSize: 50G, volume: {nfs: &uploads {server: nfs.example.org, path: /uploads}}}}
+    StatefulSet/opennebula:
+      /spec/template/spec/volumes/var-tmp/nfs: *uploads
+      /spec/template/spec/containers/0/resources/requests/ephemeral-storage: 256Mi
+    ConfigMap/opennebula-overrides: {/data/config.yaml/sunstone/max_upload_file_size: 50000000000}
+
+A shared volume has the datastores, also without a volume for each front-end:
+  - values: {persistence: {enabled: false, shared: {enabled: true, existingClaim: images}}}
+    StatefulSet/opennebula:
+      /spec/volumeClaimTemplates: null
+      /spec/template/spec/volumes/data/emptyDir: {}
+      /spec/template/spec/volumes/shared-data/persistentVolumeClaim/claimName: images
+      /spec/template/spec/containers/0/volumeMounts contains:
+        - '{"mountPath":"/var/lib/one/datastores","name":"shared-data","subPath":"datastores"}'
+
+The server has the options that OpenNebula needs and those of the user:
+  - values: {mariadb: {options: {innodb-buffer-pool-size: 1073741824, max-connections: 400, skip-name-resolve: null}}}
+    StatefulSet/opennebula-mariadb:
+      /spec/template/spec/containers/0/args contains:
+        - '"--transaction-isolation=READ-COMMITTED"'
+        - '"--character-set-server=utf8mb4"'
+        - '"--max-connections=400"'
+        - '"--innodb-buffer-pool-size=1073741824"'
+      /spec/template/spec/containers/0/args lacks: [skip-name-resolve]
+
+The front-end connects to an external server:
+  - values:
+      mariadb: {enabled: false}
+      externalDatabase: &external
+        host: db.example.org
+        port: 3307
+        database: one
+        username: nebula
+        existingSecret: db
+        existingSecretKeys: {password: pw}
+    "*": {/metadata/name lacks: [mariadb]}
+    ConfigMap/opennebula:
+      /data/DB_HOST: db.example.org
+      /data/DB_PORT: "3307"
+      /data/DB_NAME: one
+      /data/DB_USER: nebula
+      /data/DB_TLS: null
+    StatefulSet/opennebula:
+      /spec/template/spec/volumes/database-secret/projected/sources: [{secret: {name: db, items: [{key: pw, path: password}]}}]
+
+The connection to an external server is encrypted with certificates of the user:
+  - values:
+      mariadb: {enabled: false}
+      externalDatabase:
+        <<: *external
+        tls: {mode: verify, caSecret: company, caSecretKeys: {certificate: root.pem}, clientSecret: nebula-tls}
+      upgrade: {rehearse: true}
+    ConfigMap/opennebula: {/data/DB_TLS: verify}
+    StatefulSet/opennebula:
+      /spec/template/spec/volumes/database-secret/projected/sources: &certificates
+        - secret: {name: company, items: [{key: root.pem, path: ca.crt}]}
+        - secret: {name: db, items: [{key: pw, path: password}]}
+        - secret: {name: nebula-tls, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
+      /spec/template/spec/containers/0/env/DB_TLS_CA_FILE/value: /run/secrets/database/ca.crt
+      /spec/template/spec/containers/0/env/DB_TLS_CERT_FILE/value: /run/secrets/database/tls.crt
+      /spec/template/spec/containers/0/env/DB_TLS_KEY_FILE/value: /run/secrets/database/tls.key
+    # The pod that takes a dump before an upgrade needs the same files.
+    Job/opennebula-rehearsal:
+      /spec/template/spec/volumes/database-secret/projected/sources: *certificates
+      /spec/template/spec/initContainers/dump/env/DB_TLS_CA_FILE/value: /run/secrets/database/ca.crt
+      /spec/template/spec/initContainers/dump/env/DB_TLS_CERT_FILE/value: /run/secrets/database/tls.crt
+      /spec/template/spec/initContainers/dump/env/DB_TLS_KEY_FILE/value: /run/secrets/database/tls.key
+
+mariadb-operator runs a Galera cluster with Secrets of the Job:
+  - values:
+      mariadb: {enabled: false}
+      mariadbOperator: {enabled: true, backup: {enabled: true}, storage: {size: 20Gi, storageClass: fast}}
+    "*": {/metadata/name lacks: [opennebula-mariadb]}
+    MariaDB/opennebula-db:
+      /apiVersion: k8s.mariadb.com/v1alpha1
+      /spec/replicas: 3
+      /spec/galera/enabled: true
+      /spec/storage: {size: 20Gi, storageClassName: fast}
+      /spec/myCnf contains: ['transaction-isolation=READ-COMMITTED\n']
+      /spec/rootPasswordSecretKeyRef: {name: opennebula-db, key: root-password}
+      /spec/username: null
+      /spec/database: null
+    Database/opennebula-db: {/spec/name: opennebula, /spec/characterSet: utf8mb4, /spec/cleanupPolicy: Skip}
+    User/opennebula-db:
+      /spec/name: oneadmin
+      /spec/passwordSecretKeyRef: {name: opennebula-db, key: password}
+      # The user needs at least 200.
+      /spec/maxUserConnections: 1000
+      /spec/cleanupPolicy: Skip
+    Grant/opennebula-db: {/spec/username: oneadmin, /spec/database: opennebula, /spec/cleanupPolicy: Skip}
+    Backup/opennebula-db:
+      /spec/mariaDbRef/name: opennebula-db
+      /spec/storage/persistentVolumeClaim/storageClassName: fast
+    Role/opennebula-secrets: {/rules/1/resourceNames contains: ['"opennebula-db"']}
+    ConfigMap/opennebula:
+      # Galera supports writes to several servers, OpenNebula does not.
+      /data/DB_HOST: opennebula-db-primary
+      /data/DB_TLS: verify
+    StatefulSet/opennebula:
+      /spec/template/spec/volumes/database-secret/projected/sources:
+        - secret: {name: opennebula-db, items: [{key: password, path: password}]}
+        - secret: {name: opennebula-db-ca-bundle, items: [{key: ca.crt, path: ca.crt}]}
