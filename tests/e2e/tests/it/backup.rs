@@ -5,13 +5,15 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
-use k8s_openapi::api::core::v1::{Pod, Secret, Service};
+use k8s_openapi::api::core::v1::Secret;
 use serde_json::{Value, json};
 use support::process;
 use support::wait::GiveUp;
 
+use crate::apply::apply;
 use crate::cluster::{Cluster, READY_TIMEOUT, until};
-use crate::pod::{describe, is_ready};
+use crate::expect::expect_words;
+use crate::pod::expect_ready;
 use crate::release::{PASSWORD, Release, scenario};
 use crate::shell::Shell;
 
@@ -21,9 +23,7 @@ const IMAGE: &str = "/var/lib/one/datastores/1/image-of-the-test";
 /// The user's Secret with the keys of the repository.
 const KEYS: &str = "opennebula-backup-keys";
 const REPOSITORY_PASSWORD: &str = "ThePasswordOfTheRepository3";
-/// An SFTP server, as any machine with OpenSSH is one.
-const SERVER: &str = "exec /usr/sbin/sshd -D -e -p 2222 -f /dev/null -h /keys/host -o PidFile=none -o UsePAM=no -o StrictModes=no \
-    -o AuthorizedKeysFile=/keys/authorized -o 'Subsystem=sftp internal-sftp'";
+const SERVER: &str = include_str!("backup_server.yaml");
 
 /// After `helm install` with two files of values, the same host and VM are there, and oneadmin has the same password and ssh key.
 #[scenario]
@@ -81,22 +81,14 @@ fn install_and_back_up(release: &mut Release, storage: &Storage) -> Result<()> {
         release.install_with_vm(&storage.values)
     })?;
     release.step("a server for backups", |release| {
-        let pod = release.front_end()?;
-        let image = pod
-            .spec
-            .and_then(|spec| spec.containers.into_iter().next()?.image);
-        start_server(
-            &storage.server,
-            &image.context("the pod has no image")?,
-            &storage.authorized,
-            &key()?.0,
-        )
+        start_server(storage, &release.image()?)
     })?;
     release.step("a backup", |release| {
         release.exec(&["touch", IMAGE])?;
-        let output = release.exec(&["onepod", "backup", "now"])?;
-        ensure!(output.contains("is complete after"), "{output}");
-        Ok(())
+        expect_words(
+            &release.exec(&["onepod", "backup", "now"])?,
+            &["is complete after"],
+        )
     })
 }
 
@@ -105,8 +97,7 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
     install_and_back_up(release, storage)?;
     let (before, original) = (secrets(release)?, release.status()?["installation"]["id"].clone());
     let mut shell = Shell::new(release)?;
-    let values = shell.directory.path().join("values.yaml");
-    fs::write(&values, release.values.to_string())?;
+    shell.write("values.yaml", &release.values.to_string())?;
     release.step("a clone", |release| {
         let clone = release.cluster.with_namespace(&format!("{}-clone", release.cluster.namespace));
         clone.create_namespace()?;
@@ -133,7 +124,7 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
             "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
         }]);
         release.values["replicas"] = json!(2);
-        fs::write(&values, release.values.to_string())?;
+        shell.write("values.yaml", &release.values.to_string())?;
         release.helm.install(&release.values)?;
         until("the reason in both pods", READY_TIMEOUT, || {
             for pod in ["opennebula-0", "opennebula-1"] {
@@ -194,10 +185,7 @@ fn lose_and_restore(release: &mut Release, storage: &Storage) -> Result<()> {
     release.step("restore", |release| {
         release.cluster.create::<Secret>(storage.keys.clone())?;
         let shell = Shell::new(release)?;
-        fs::write(
-            shell.directory.path().join("values.yaml"),
-            release.values.to_string(),
-        )?;
+        shell.write("values.yaml", &release.values.to_string())?;
         shell.play(PAGE, "## Restore into a new installation")?;
         release.wait_ready()
     })?;
@@ -260,45 +248,14 @@ fn key() -> Result<(String, String)> {
     Ok((fs::read_to_string(path)?, public))
 }
 
-fn start_server(cluster: &Cluster, image: &str, authorized: &str, host: &str) -> Result<()> {
+fn start_server(storage: &Storage, image: &str) -> Result<()> {
+    let cluster = &storage.server;
     cluster.create_namespace()?;
     cluster.create::<Secret>(json!({
         "metadata": {"name": "keys"},
-        "stringData": {"authorized": authorized, "host": host},
+        "stringData": {"authorized": storage.authorized, "host": key()?.0},
     }))?;
-    cluster.create::<Service>(json!({
-        "metadata": {"name": "backup"},
-        "spec": {"selector": {"app": "backup"}, "ports": [{"port": 2222}]},
-    }))?;
-    cluster.create::<Pod>(pod(image))?;
-    until("the server for backups", READY_TIMEOUT, || {
-        let pod = cluster.get::<Pod>("backup")?;
-        ensure!(is_ready(&pod), "{}", describe(&pod));
-        Ok(())
-    })
-}
-
-fn pod(image: &str) -> Value {
-    json!({
-        "metadata": {"name": "backup", "labels": {"app": "backup"}},
-        "spec": {
-            "securityContext": {
-                "runAsNonRoot": true, "runAsUser": 9869, "runAsGroup": 9869, "fsGroup": 9869,
-                "seccompProfile": {"type": "RuntimeDefault"},
-            },
-            "terminationGracePeriodSeconds": 1,
-            "containers": [{
-                "name": "sshd",
-                "image": image,
-                "command": ["sh", "-c", SERVER],
-                "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
-                "readinessProbe": {"tcpSocket": {"port": 2222}, "periodSeconds": 1},
-                "volumeMounts": [{"name": "keys", "mountPath": "/keys"}, {"name": "data", "mountPath": "/data"}],
-            }],
-            "volumes": [
-                {"name": "keys", "secret": {"secretName": "keys", "defaultMode": 0o440}},
-                {"name": "data", "emptyDir": {}},
-            ],
-        },
-    })
+    apply(cluster, &SERVER.replace("IMAGE", image))?;
+    let ready = || expect_ready(cluster.get("backup")?).map(drop);
+    until("the server for backups", READY_TIMEOUT, ready)
 }

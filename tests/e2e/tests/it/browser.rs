@@ -160,13 +160,7 @@ impl Browser {
 
     /// Closes the browser, which would outlive chromedriver.
     pub(crate) fn close(self) -> Result<()> {
-        call(
-            self.address,
-            "DELETE",
-            &format!("/session/{}", self.session),
-            &Value::Null,
-        )
-        .map(drop)
+        self.send("DELETE", "", &Value::Null).map(drop)
     }
 
     fn find(&self, selector: &str) -> Result<String> {
@@ -177,22 +171,17 @@ impl Browser {
             .to_owned())
     }
 
+    fn send(&self, method: &str, path: &str, parameters: &Value) -> Result<Value> {
+        let path = format!("/session/{}{path}", self.session);
+        call(self.address, method, &path, parameters)
+    }
+
     fn post(&self, path: &str, parameters: &Value) -> Result<Value> {
-        call(
-            self.address,
-            "POST",
-            &format!("/session/{}{path}", self.session),
-            parameters,
-        )
+        self.send("POST", path, parameters)
     }
 
     fn get(&self, path: &str) -> Result<Value> {
-        call(
-            self.address,
-            "GET",
-            &format!("/session/{}{path}", self.session),
-            &Value::Null,
-        )
+        self.send("GET", path, &Value::Null)
     }
 }
 

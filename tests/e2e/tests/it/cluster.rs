@@ -118,6 +118,16 @@ impl Cluster {
         Ok(self.wait(self.api().list(&ListParams::default()))?.items)
     }
 
+    /// The objects of a kind that is in no namespace.
+    pub(crate) fn list_global<K>(&self) -> Result<Vec<K>>
+    where
+        K: kube::Resource<DynamicType = ()> + Clone + Debug + DeserializeOwned,
+    {
+        Ok(self
+            .wait(Api::<K>::all(self.client()).list(&ListParams::default()))?
+            .items)
+    }
+
     pub(crate) fn names<K: Object>(&self) -> Result<Vec<String>> {
         let mut names: Vec<_> = self
             .list::<K>()?
@@ -206,8 +216,7 @@ impl Cluster {
             },
         )?;
         until("the end of the volumes", Duration::from_mins(3), || {
-            let volumes: Api<PersistentVolume> = Api::all(self.client());
-            let volumes = self.wait(volumes.list(&ListParams::default()))?.items;
+            let volumes = self.list_global::<PersistentVolume>()?;
             let own = |volume: &&PersistentVolume| {
                 let claim = volume.spec.as_ref().and_then(|spec| spec.claim_ref.as_ref());
                 claim.and_then(|claim| claim.namespace.as_ref()) == Some(&self.namespace)
@@ -353,12 +362,8 @@ impl Cluster {
 
     /// The internal address of the first node.
     pub(crate) fn node(&self, port: u16) -> Result<SocketAddr> {
-        let nodes: Api<Node> = Api::all(self.client());
-        let nodes = self.wait(nodes.list(&ListParams::default()))?.items;
-        let mut addresses = nodes
-            .into_iter()
-            .filter_map(|node| node.status?.addresses)
-            .flatten();
+        let nodes = self.list_global::<Node>()?.into_iter();
+        let mut addresses = nodes.filter_map(|node| node.status?.addresses).flatten();
         let address = addresses.find(|address| address.type_ == "InternalIP");
         let address = address.context("no node has an internal address")?;
         Ok(SocketAddr::new(address.address.parse()?, port))

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, until};
-use crate::pod::{describe, is_ready};
+use crate::pod::expect_ready;
 use crate::release::{CONTAINER, FRONT_END, Release};
 
 /// The ports on which the release's pods listen. A refusal of others would not prove a policy.
@@ -104,11 +104,7 @@ fn testable_flows() -> Result<Vec<Flow>> {
 
 /// Creates the pods that stand for others. They listen on the ports of the flows.
 fn create_ends(release: &Release, flows: &[Flow]) -> Result<BTreeMap<Place, End>> {
-    let front_end = release.front_end()?;
-    let mut containers = front_end.spec.iter().flat_map(|spec| &spec.containers);
-    let image = containers
-        .find_map(|container| container.image.clone())
-        .context("no image")?;
+    let image = release.image()?;
     let mut ends = vec![
         (Place::FrontEnd, release.cluster.clone(), FRONT_END, CONTAINER),
         (
@@ -144,12 +140,8 @@ fn create_ends(release: &Release, flows: &[Flow]) -> Result<BTreeMap<Place, End>
     }
     let end = |(place, cluster, pod, container): (Place, Cluster, &'static str, &'static str)| {
         let address = until(&format!("pod {pod}"), Duration::from_mins(2), || {
-            let found = cluster.get::<Pod>(pod)?;
-            ensure!(is_ready(&found), "{}", describe(&found));
-            found
-                .status
-                .and_then(|status| status.pod_ip)
-                .context("no address")
+            let status = expect_ready(cluster.get(pod)?)?.status;
+            status.and_then(|status| status.pod_ip).context("no address")
         })?;
         let end = End {
             cluster,

@@ -10,7 +10,7 @@ use support::wait::GiveUp;
 
 use crate::cluster::until;
 use crate::install::expect_no_leaks;
-use crate::pod::{describe, is_ready, restarts};
+use crate::pod::{describe, expect_ready, is_ready, restarts};
 use crate::release::{FRONT_END, HEALTH_PORT, Release};
 
 /// The StatefulSet of the database, and its Secret.
@@ -51,9 +51,7 @@ fn wrong_password(release: &mut Release) -> Result<()> {
     set(release, &right)?;
     release.cluster.refresh_volumes(FRONT_END)?;
     until("the pod ready", SECRET_TIMEOUT, || {
-        let pod = release.front_end()?;
-        ensure!(is_ready(&pod), "{}", describe(&pod));
-        Ok(())
+        expect_ready(release.front_end()?)
     })?;
     expect_recovered(release, &pod)
 }

@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use crate::cluster::until;
+use crate::expect::expect_words;
 use crate::release::{PASSWORD, Release};
 use crate::shell::Shell;
 
@@ -30,12 +31,9 @@ pub(crate) fn follow_instructions(release: &mut Release) -> Result<()> {
     ensure!(run("password")?.trim() == password, "it prints another password");
     run("start a VM")?;
     for (label, expected) in [("status", "oned"), ("objects", "pod/opennebula-0")] {
-        let output = run(label)?;
-        ensure!(output.contains(expected), "{label}: {output}");
+        expect_words(&run(label)?, &[expected]).context(label)?;
     }
     until("the VM runs", Duration::from_mins(2), || {
-        let list = run("see it run")?;
-        ensure!(list.contains(" runn ") && list.contains("dummy-host"), "{list}");
-        Ok(())
+        expect_words(&run("see it run")?, &[" runn ", "dummy-host"])
     })
 }

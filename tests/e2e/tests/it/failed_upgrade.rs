@@ -3,12 +3,13 @@
 use std::env;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Service;
 use serde_json::{Value, json};
 use support::opennebula::{Value as Argument, call_at};
 
 use crate::cluster::until;
+use crate::expect::expect_failure;
 use crate::release::{FRONT_END, PASSWORD, Release, dummy_drivers, scenario};
 use crate::shell::{Shell, blocks};
 
@@ -65,13 +66,13 @@ fn rejected(release: &Release, older: &str) -> Result<()> {
     let before = release.running()?;
     let invalid = json!([{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "Not_Valid"}}]);
     let mut values = newer("extraObjects", invalid);
-    expect_failure(release.helm.upgrade(&values), "Not_Valid")?;
+    expect_failure(release.helm.upgrade(&values), &["Not_Valid"])?;
     expect_working(release, older)?;
     values["upgrade"] = json!({"quiesce": {"hold": 3600}});
     let upgrade = release
         .helm
         .upgrade_with(&values, &[release.helm.rollback_flag()?]);
-    expect_failure(upgrade, "has been rolled back")?;
+    expect_failure(upgrade, &["has been rolled back"])?;
     expect_working(release, older)?;
     release.expect_undisturbed(&before)
 }
@@ -92,8 +93,9 @@ fn timeout(release: &mut Release, older: &str) -> Result<()> {
         90
     };
     let arguments = [release.helm.rollback_flag()?, &format!("--timeout={seconds}s")];
-    release
-        .replace_pod(|release| expect_failure(release.helm.upgrade_with(&values, &arguments), "deadline"))?;
+    release.replace_pod(|release| {
+        expect_failure(release.helm.upgrade_with(&values, &arguments), &["deadline"])
+    })?;
     let stages = release.status()?["stages"].to_string();
     ensure!(stages.contains("before it has accepted any change"), "{stages}");
     read(release, written)?;
@@ -116,7 +118,7 @@ fn late_failure(release: &Release, older: &str) -> Result<()> {
     let upgrade = release
         .helm
         .upgrade_with(&newer("extraObjects", hook), &arguments);
-    expect_failure(upgrade, "The cloud stays on OpenNebula")?;
+    expect_failure(upgrade, &["The cloud stays on OpenNebula"])?;
     expect_status(release, "pending-rollback")?;
     let running = version(release)?;
     ensure!(running != older, "OpenNebula {older} runs");
@@ -130,7 +132,7 @@ fn without_api(release: &mut Release) -> Result<()> {
     release
         .cluster
         .patch::<Service>(API_SERVICE, &selector(json!("has-it")))?;
-    expect_failure(release.helm.rollback_to(1), "The cloud stays on OpenNebula")?;
+    expect_failure(release.helm.rollback_to(1), &["The cloud stays on OpenNebula"])?;
     release
         .cluster
         .patch::<Service>(API_SERVICE, &selector(Value::Null))?;
@@ -179,17 +181,6 @@ fn container(release: &Release, script: &str) -> Result<Value> {
 fn commands(heading: &str) -> Result<String> {
     let block = blocks(PAGE, heading)?.into_iter().next();
     Ok(block.with_context(|| format!("{heading} has no commands"))?.1)
-}
-
-fn expect_failure(result: Result<()>, words: &str) -> Result<()> {
-    let Err(error) = result else {
-        bail!("Helm has succeeded");
-    };
-    ensure!(
-        format!("{error:#}").contains(words),
-        "without {words:?}: {error:#}"
-    );
-    Ok(())
 }
 
 fn expect_status(release: &Release, expected: &str) -> Result<()> {

@@ -25,7 +25,7 @@ pub(crate) struct Helm {
 impl Helm {
     /// `helm install` without any values.
     pub(crate) fn install_defaults(&self) -> Result<()> {
-        run(self.command("install").arg(RELEASE).arg(&self.chart)).map(drop)
+        run(&mut self.with_chart("install")).map(drop)
     }
 
     pub(crate) fn install(&self, values: &Value) -> Result<()> {
@@ -34,13 +34,7 @@ impl Helm {
 
     /// `helm install` with a file of values in the chart's folder.
     pub(crate) fn install_file(&self, values: &str) -> Result<()> {
-        let mut command = self.command("install");
-        run(command
-            .arg(RELEASE)
-            .arg(&self.chart)
-            .arg("--values")
-            .arg(self.chart.join(values)))
-        .map(drop)
+        self.with_file("install", &self.chart.join(values)).map(drop)
     }
 
     /// Values that are not given have the chart's defaults again.
@@ -81,12 +75,7 @@ impl Helm {
 
     /// `helm template` with a file of values.
     pub(crate) fn template(&self, values: &Path) -> Result<String> {
-        run(self
-            .command("template")
-            .arg(RELEASE)
-            .arg(&self.chart)
-            .arg("--values")
-            .arg(values))
+        self.with_file("template", values)
     }
 
     /// `helm rollback` to the previous revision.
@@ -115,14 +104,19 @@ impl Helm {
             .collect()
     }
 
+    fn with_file(&self, verb: &str, values: &Path) -> Result<String> {
+        run(self.with_chart(verb).arg("--values").arg(values))
+    }
+
     fn with_values(&self, verb: &str, values: &Value, more: &[&str]) -> Result<String> {
+        let mut command = self.with_chart(verb);
+        feed(command.args(["--values", "-"]).args(more), &values.to_string()) // JSON is YAML too
+    }
+
+    fn with_chart(&self, verb: &str) -> Command {
         let mut command = self.command(verb);
+        command.arg(RELEASE).arg(&self.chart);
         command
-            .arg(RELEASE)
-            .arg(&self.chart)
-            .args(["--values", "-"])
-            .args(more);
-        feed(&mut command, &values.to_string()) // JSON is YAML too
     }
 
     fn command(&self, verb: &str) -> Command {

@@ -14,6 +14,7 @@ use support::leaks::Text;
 
 use crate::cluster::{Cluster, Object, until};
 use crate::demo;
+use crate::expect::expect_words;
 use crate::release::{DUMMY, FRONT_END, HEALTH_PORT, Release, scenario};
 
 /// What the chart's Job creates. The search for leaks would prove nothing without them.
@@ -115,19 +116,12 @@ fn status(release: &mut Release) -> Result<()> {
         .cluster
         .request(FRONT_END, HEALTH_PORT, "/status", &browser)?
         .success()?;
-    for part in ["<!doctype html>", "oned", "fireedge"] {
-        ensure!(
-            page.to_lowercase().contains(part),
-            "\"{part}\" is not in the page: {page}"
-        );
-    }
+    expect_words(&page.to_lowercase(), &["<!doctype html>", "oned", "fireedge"])?;
     ensure!(
         !Service::list(&release.status()?)?.is_empty(),
         "/status has no services"
     );
-    let output = release.exec(&["onepod", "status"])?;
-    ensure!(output.contains("oned"), "onepod status: {output}");
-    Ok(())
+    expect_words(&release.exec(&["onepod", "status"])?, &["oned"])
 }
 
 /// No value of a Secret is in a log, in an object that shows configuration or environment of a pod, in an event, or in Helm's output.
@@ -188,11 +182,7 @@ fn kill_oned(release: &mut Release) -> Result<()> {
         );
         Ok(())
     })?;
-    release
-        .cluster
-        .request(FRONT_END, HEALTH_PORT, "/readyz", &[])?
-        .success()
-        .context("/readyz")?;
+    release.health("/readyz").context("/readyz")?;
     release.pyone::<Value>(&["logins", "--times", "30"])?;
     release.expect_same_container(&before.pod)?;
     release.check_vm()

@@ -38,6 +38,7 @@ mod connections;
 mod database;
 mod declared;
 mod demo;
+mod expect;
 mod failed_upgrade;
 mod forward;
 mod gitops;

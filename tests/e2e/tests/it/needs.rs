@@ -4,7 +4,7 @@
 use anyhow::{Result, bail};
 use k8s_openapi::api::storage::v1::StorageClass;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::api::{ApiResource, DynamicObject, ListParams};
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::{Api, ResourceExt as _};
 
 use crate::browser;
@@ -51,8 +51,7 @@ impl Need {
 }
 
 fn volumes_can_grow(cluster: &Cluster) -> Result<bool> {
-    let classes: Api<StorageClass> = Api::all(cluster.client());
-    let classes = cluster.wait(classes.list(&ListParams::default()))?.items;
+    let classes = cluster.list_global::<StorageClass>()?;
     let is_default = |class: &&StorageClass| {
         let annotation = class
             .annotations()
@@ -67,13 +66,8 @@ fn volumes_can_grow(cluster: &Cluster) -> Result<bool> {
 }
 
 fn has_gateway(cluster: &Cluster) -> Result<bool> {
-    let resource = ApiResource {
-        group: "gateway.networking.k8s.io".to_owned(),
-        version: "v1".to_owned(),
-        api_version: "gateway.networking.k8s.io/v1".to_owned(),
-        kind: "Gateway".to_owned(),
-        plural: "gateways".to_owned(),
-    };
+    let kind = GroupVersionKind::gvk("gateway.networking.k8s.io", "v1", "Gateway");
+    let resource = ApiResource::from_gvk_with_plural(&kind, "gateways");
     let gateways = Api::<DynamicObject>::namespaced_with(cluster.client(), GATEWAY.1, &resource);
     Ok(cluster.wait(gateways.get_opt(GATEWAY.0))?.is_some())
 }

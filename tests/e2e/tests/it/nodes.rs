@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::{Node, PersistentVolume, Pod};
-use kube::api::{ListParams, PostParams};
+use kube::api::PostParams;
 use kube::{Api, ResourceExt as _};
 use serde_json::json;
 use support::wait::pause;
 
 use crate::cluster::until;
-use crate::release::{HEALTH_PORT, Release, scenario};
+use crate::expect::expect_words;
+use crate::release::{Release, scenario};
 use crate::shell::Shell;
 use crate::writer::Writer;
 
@@ -177,10 +178,7 @@ fn measure(release: &Release, nodes: &Nodes, failure: Failure) -> Result<Outage>
             reported: 0.0,
         });
     }
-    let metrics = release
-        .cluster
-        .request(&release.active()?, HEALTH_PORT, "/metrics", &[])?
-        .success()?;
+    let metrics = release.health("/metrics")?;
     let sample = |name: &str| -> Result<f64> {
         let value = metrics.lines().find_map(|line| line.strip_prefix(name));
         Ok(value.with_context(|| name.to_owned())?.trim().parse()?)
@@ -203,8 +201,7 @@ fn spread(release: &Release) -> Result<()> {
         "nodes without taints of Kubernetes",
         Duration::from_mins(2),
         || {
-            let nodes: Api<Node> = Api::all(release.cluster.client());
-            let nodes = release.cluster.wait(nodes.list(&ListParams::default()))?.items;
+            let nodes = release.cluster.list_global::<Node>()?;
             let mut taints = nodes.into_iter().filter_map(|node| node.spec?.taints).flatten();
             ensure!(taints.all(|taint| taint.key == "worker"), "a node is tainted");
             Ok(())
@@ -223,11 +220,7 @@ fn spread(release: &Release) -> Result<()> {
     if first == second {
         until("the warning", Duration::from_secs(20), || {
             let status = release.exec(&["onepod", "status"])?;
-            ensure!(
-                status.contains(&format!("all front-ends are on node {first}")),
-                "{status}"
-            );
-            Ok(())
+            expect_words(&status, &[&format!("all front-ends are on node {first}")])
         })?;
         Shell::new(release)?.play(PAGE, "### Both front-ends on one node")?;
         let (first, second) = nodes()?;

@@ -1,5 +1,6 @@
 //! What a pod's status says.
 
+use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::{ContainerState, Pod};
 use kube::ResourceExt as _;
 
@@ -11,6 +12,12 @@ pub(crate) fn is_ready(pod: &Pod) -> bool {
         .flat_map(|status| status.conditions.iter().flatten());
     let mut ready = conditions.filter(|condition| condition.type_ == "Ready");
     pod.metadata.deletion_timestamp.is_none() && ready.any(|condition| condition.status == "True")
+}
+
+/// Returns the pod if it is ready; the error describes it.
+pub(crate) fn expect_ready(pod: Pod) -> Result<Pod> {
+    ensure!(is_ready(&pod), "{}", describe(&pod));
+    Ok(pod)
 }
 
 /// How often the pod's containers were restarted.

@@ -18,9 +18,10 @@ use support::leaks::Secrets;
 use support::python;
 
 use crate::cluster::{Cluster, READY_TIMEOUT, until};
+use crate::expect::expect_failure;
 use crate::helm::Helm;
 use crate::needs::Need;
-use crate::pod::{describe, is_ready, restarts};
+use crate::pod::{describe, expect_ready, is_ready, restarts};
 use crate::pyone;
 
 pub(crate) const FRONT_END: &str = "opennebula-0";
@@ -172,12 +173,7 @@ impl Release {
     pub(crate) fn refuses(&self, changes: &Value, words: &[&str]) -> Result<()> {
         let mut values = self.values.clone();
         merge(&mut values, changes);
-        let Err(error) = self.helm.upgrade(&values) else {
-            bail!("it is accepted");
-        };
-        let error = format!("{error:#}");
-        ensure!(words.iter().all(|word| error.contains(word)), "{error}");
-        Ok(())
+        expect_failure(self.helm.upgrade(&values), words)
     }
 
     /// Waits until all pods are ready, and one of several front-ends is active. One that takes over is ready for Kubernetes before its API
@@ -185,10 +181,7 @@ impl Release {
     pub(crate) fn wait_ready(&self) -> Result<()> {
         self.cluster.wait_ready()?;
         until("an active front-end", Duration::from_mins(2), || {
-            let answer = self
-                .cluster
-                .request(&self.active()?, HEALTH_PORT, "/readyz", &[])?;
-            answer.success().map(drop)
+            self.health("/readyz").map(drop)
         })
     }
 
@@ -229,12 +222,22 @@ impl Release {
         self.cluster.get(&self.active()?)
     }
 
+    /// The image of the front-end's container.
+    pub(crate) fn image(&self) -> Result<String> {
+        let containers = self.front_end()?.spec.unwrap_or_default().containers;
+        let image = containers.into_iter().find_map(|container| container.image);
+        image.context("the pod has no image")
+    }
+
+    /// The body of a path of the front-end's health endpoint, which must answer with 200.
+    pub(crate) fn health(&self, path: &str) -> Result<String> {
+        let answer = self.cluster.request(&self.active()?, HEALTH_PORT, path, &[])?;
+        answer.success()
+    }
+
     /// onepod's `/status`.
     pub(crate) fn status(&self) -> Result<Value> {
-        let status = self
-            .cluster
-            .request(&self.active()?, HEALTH_PORT, "/status", &[])?
-            .success()?;
+        let status = self.health("/status")?;
         serde_json::from_str(&status).with_context(|| format!("/status is {status}"))
     }
 
@@ -251,9 +254,7 @@ impl Release {
     /// Waits until the front-end is ready. It must be in the same container as before.
     pub(crate) fn expect_same_container(&self, before: &Pod) -> Result<()> {
         let now = until("the pod ready", Duration::from_mins(1), || {
-            let pod = self.front_end()?;
-            ensure!(is_ready(&pod), "{}", describe(&pod));
-            Ok(pod)
+            expect_ready(self.front_end()?)
         })?;
         ensure!(now.metadata.uid == before.metadata.uid, "the pod was replaced");
         ensure!(restarts(&now) == restarts(before), "the container was restarted");
@@ -294,7 +295,6 @@ impl Release {
         pyone::call(&self.python, api, &format!("oneadmin:{password}"), verb)
     }
 
-    /// The password in the Secret must be oneadmin's.
     /// Runs statements as root of the chart's MariaDB.
     pub(crate) fn sql(&self, statements: &str) -> Result<String> {
         let script =
@@ -305,6 +305,7 @@ impl Release {
             .success()
     }
 
+    /// The password in the Secret must be oneadmin's.
     pub(crate) fn login(&self) -> Result<()> {
         expect_oneadmin(&self.pyone(&["login"])?)
     }

@@ -61,6 +61,11 @@ impl Shell {
         run(&mut self.command(commands)?)
     }
 
+    /// Writes a file for the commands.
+    pub(crate) fn write(&self, name: &str, text: &str) -> Result<()> {
+        Ok(fs::write(self.directory.path().join(name), text)?)
+    }
+
     pub(crate) fn command(&self, commands: &str) -> Result<Command> {
         let directory = self.directory.path();
         let path = format!("{}:{}", directory.display(), std::env::var("PATH")?);
@@ -83,7 +88,7 @@ impl Shell {
                 language,
                 text.lines().next().and_then(|line| line.strip_prefix("# ")),
             ) {
-                ("yaml", Some(file)) => fs::write(self.directory.path().join(file), &text)?,
+                ("yaml", Some(file)) => self.write(file, &text)?,
                 ("", _) => outputs.push(self.run(&text).with_context(|| text.clone())?),
                 _ => {}
             }

@@ -12,6 +12,7 @@ use kube::api::{Patch, PatchParams};
 use serde_json::json;
 
 use crate::cluster::until;
+use crate::expect::expect_words;
 use crate::release::{Release, scenario};
 use crate::writer::Writer;
 
@@ -79,8 +80,7 @@ fn two_front_ends(release: &mut Release) -> Result<()> {
                     let logs = release.cluster.logs(&release.cluster.get(other)?);
                     let mut logs = logs.iter().filter(|(name, _)| name.ends_with("/route"));
                     let (_, log) = logs.next().context("no log")?;
-                    ensure!(log.contains("as active: ") && log.contains("forbidden"), "{log}");
-                    Ok(())
+                    expect_words(log, &["as active: ", "forbidden"])
                 },
             )?;
             let RoleBinding {

@@ -1,9 +1,10 @@
 //! The join script on hosts that differ from plain Debian. Each is a Debian host that has joined, and is then changed.
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 
 use super::Host;
 use super::joining::{expect_unchanged, onepod_host, run_checks};
+use crate::expect::{expect_failure, expect_words};
 use crate::shell::Shell;
 
 /// The node package was installed by hand. The script must bring back the same keys and ssh settings, and change nothing else.
@@ -13,11 +14,10 @@ pub(super) fn suse(host: &Host, script: &str) -> Result<()> {
             "rm -r /etc/ssh/ssh_config.d /etc/ssh/opennebula_known_hosts /var/lib/one/.ssh/authorized_keys && mv /etc/os-release /root
              printf '%s\\n' ID=opensuse-leap 'ID_LIKE=\"suse opensuse\"' VERSION_ID=16.0 >/etc/os-release",
         )?;
-        let output = host.run(script)?;
-        ensure!(
-            output.contains("keys and ssh are set up") && output.contains("libvirt answers"),
-            "{output}"
-        );
+        expect_words(
+            &host.run(script)?,
+            &["keys and ssh are set up", "libvirt answers"],
+        )?;
         host.run("mv /root/os-release /etc").map(drop)
     })
 }
@@ -28,11 +28,7 @@ pub(super) fn silent_libvirt(host: &Host, script: &str) -> Result<()> {
     host.run(&format!(
         "sed -i.good -e /^auth_unix_rw/d -e '1i auth_unix_rw = \"sasl\"' {FILE} && systemctl restart libvirtd"
     ))?;
-    let error = host.run(script).err().context("the script succeeds")?;
-    ensure!(
-        format!("{error:#}").contains("libvirt does not answer"),
-        "{error:#}"
-    );
+    expect_failure(host.run(script), &["libvirt does not answer"])?;
     host.run(&format!("mv {FILE}.good {FILE} && systemctl restart libvirtd"))
         .map(drop)
 }

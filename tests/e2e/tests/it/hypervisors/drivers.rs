@@ -10,6 +10,7 @@ use support::wait::until_every;
 
 use super::Hosts;
 use super::guest::{first_guest_url, show, wait_for_guest};
+use crate::expect::expect_words;
 use crate::release::{FRONT_END, PASSWORD, Release};
 use crate::shell::Shell;
 
@@ -42,9 +43,7 @@ pub(super) fn check(release: &mut Release, hosts: &Hosts, shell: &Shell) -> Resu
         shell.run(&format!(
             r#"echo 'NAME=utf8 DESCRIPTION="Málaga 東京"' | {EXEC} onetemplate create"#
         ))?;
-        let template = release.exec(&["onetemplate", "show", "utf8"])?;
-        ensure!(template.contains("Málaga 東京"), "{template}");
-        Ok(())
+        expect_words(&release.exec(&["onetemplate", "show", "utf8"])?, &["Málaga 東京"])
     })?;
     release.step("200 kB to OneFlow", |release| large_post(release))?;
     release.step("a chunked request to OneGate", |release| {
@@ -58,11 +57,7 @@ pub(super) fn check(release: &mut Release, hosts: &Hosts, shell: &Shell) -> Resu
         shell.run(&format!("echo {template} | {EXEC} onedatastore create"))?;
         until_every(POLL_INTERVAL, "the warning", POLL_TIMEOUT, || {
             let status = release.exec(&["onepod", "status"])?;
-            ensure!(
-                status.contains("automount") && status.contains("NFS_AUTO_ENABLE"),
-                "{status}"
-            );
-            Ok(())
+            expect_words(&status, &["automount", "NFS_AUTO_ENABLE"])
         })?;
         release.exec(&["onedatastore", "delete", "automount"]).map(drop)
     })?;

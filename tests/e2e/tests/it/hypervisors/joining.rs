@@ -9,6 +9,7 @@ use support::process::{Output, output};
 
 use super::{Host, Hosts, distributions};
 use crate::cluster::until;
+use crate::expect::expect_failure;
 use crate::release::{FRONT_END, Release, scenario};
 use crate::shell::Shell;
 
@@ -283,11 +284,7 @@ fn expect_all_ok(shell: &Shell, arguments: &str, hosts: usize) -> Result<()> {
 }
 
 fn expect_script_error(host: &Host, script: &str, reason: &str) -> Result<()> {
-    expect_unchanged(host, || {
-        let error = host.run(script).err().context("the script succeeds")?;
-        ensure!(format!("{error:#}").contains(reason), "{error:#}");
-        Ok(())
-    })
+    expect_unchanged(host, || expect_failure(host.run(script), &[reason]))
 }
 
 pub(super) fn expect_unchanged(host: &Host, action: impl FnOnce() -> Result<()>) -> Result<()> {

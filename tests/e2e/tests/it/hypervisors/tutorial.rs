@@ -10,6 +10,7 @@ use support::wait::until_every;
 use super::guest::{FIRST_GUEST, GUEST_TIMEOUT, NETWORK, first_guest_url, show, wait_for_guest};
 use super::{Host, Hosts, address, console, drivers, firewall, restart};
 use crate::cluster::until;
+use crate::expect::expect_words;
 use crate::release::{Release, scenario};
 use crate::shell::{Shell, blocks};
 
@@ -131,8 +132,7 @@ fn blocked_migration(release: &Release, hosts: &Hosts, shell: &Shell) -> Result<
     )?;
     hosts.first.run("nft delete table ip fault")?;
     let output = shell.run(&commands("## If a step fails")?)?;
-    ensure!(output.contains("Connection refused"), "{output}");
-    Ok(())
+    expect_words(&output, &["Connection refused"])
 }
 
 fn commands(heading: &str) -> Result<String> {
