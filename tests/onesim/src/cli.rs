@@ -119,23 +119,30 @@ impl<'a> Arguments<'a> {
     }
 }
 
+/// Prints the text of a tool, or its error behind `prefix`. Returns the exit code, which is `failure` after an error.
 #[expect(clippy::print_stdout, clippy::print_stderr, reason = "command line tools")]
+pub(crate) fn report(result: Result<String, String>, prefix: &str, failure: u8) -> u8 {
+    match result {
+        Ok(text) => {
+            println!("{text}");
+            0
+        }
+        Err(why) => {
+            eprintln!("{prefix}{why}");
+            failure
+        }
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "the usage of command line tools")]
 pub(crate) fn main(tool: &str, arguments: &[String]) -> u8 {
     let Some((command, rest)) = arguments.split_first() else {
         println!("## SYNOPSIS\n\n{tool} <command> [<args>] [<options>]");
         return 0;
     };
     let arguments = Arguments::parse(rest, FLAGS);
-    match Client::from_environment().and_then(|client| run(&client, tool, command, &arguments)) {
-        Ok(text) => {
-            println!("{text}");
-            0
-        }
-        Err(why) => {
-            eprintln!("{why}");
-            255
-        }
-    }
+    let result = Client::from_environment().and_then(|client| run(&client, tool, command, &arguments));
+    report(result, "", 255)
 }
 
 fn run(client: &Client, tool: &str, command: &str, arguments: &Arguments<'_>) -> Result<String, Failed> {
@@ -220,10 +227,8 @@ fn table(pool: &str) -> String {
             };
             format!("\n{id:>4} {name:<15} {state} {host}")
         });
-        return lines.fold("  ID NAME            STAT HOST".to_owned(), |table, line| {
-            table + &line
-        });
+        return format!("  ID NAME            STAT HOST{}", lines.collect::<String>());
     }
     let lines = objects.map(|object| format!("\n{:>4} {}", object.text_at("ID"), object.text_at("NAME")));
-    lines.fold("  ID NAME".to_owned(), |table, line| table + &line)
+    format!("  ID NAME{}", lines.collect::<String>())
 }

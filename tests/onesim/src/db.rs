@@ -38,6 +38,12 @@ impl fmt::Display for DbError {
     }
 }
 
+impl From<DbError> for String {
+    fn from(error: DbError) -> Self {
+        error.0
+    }
+}
+
 /// The columns of a row; NULL is an empty text.
 pub(crate) type TextRow = Vec<String>;
 

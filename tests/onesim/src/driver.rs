@@ -166,7 +166,5 @@ fn own_pool(place: &Place, conf: &Config) -> Result<Option<Db>, String> {
         return Ok(None);
     }
     let held = oned::held_connections(conf.get_in("DB", "CONNECTIONS", "15"));
-    Db::mysql(oned::mysql_address(&config), held)
-        .map(Some)
-        .map_err(|e| e.0)
+    Ok(Some(Db::mysql(oned::mysql_address(&config), held)?))
 }

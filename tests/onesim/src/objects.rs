@@ -211,33 +211,35 @@ fn disks(max: i64, used: i64) -> String {
 
 /// Adds what the dummy probes report: 8 CPUs, 16 GiB, 20 GiB of disk.
 pub(crate) fn monitored_dummy(body: &mut Element) {
-    let name = body.text_at("NAME").to_owned();
     body.set("PREV_STATE", body.text_at("STATE").to_owned());
     body.set("STATE", 2);
+    let attributes = [
+        ("CPUSPEED", "3200"),
+        ("HYPERVISOR", "dummy"),
+        ("MODELNAME", "Dummy(R) Core @ 3.2GHz"),
+    ];
+    add_probed(body, 16_777_216, 800, &disks(20480, 9720), &attributes);
+}
+
+/// Adds a host's capacity, with the memory in KiB and the CPU in percent, and the other attributes that its probes report.
+fn add_probed(body: &mut Element, memory: i64, cpu: i64, disks: &str, attributes: &[(&str, &str)]) {
     if let Some(share) = body.child_mut("HOST_SHARE") {
-        for (key, value) in [
-            ("TOTAL_MEM", 16_777_216),
-            ("TOTAL_CPU", 800),
-            ("MAX_MEM", 16_777_216),
-            ("MAX_CPU", 800),
-        ] {
-            share.set(key, value);
-        }
-        share.replace(element(&disks(20480, 9720)));
+        share.set("TOTAL_MEM", memory);
+        share.set("TOTAL_CPU", cpu);
+        share.set("MAX_MEM", memory);
+        share.set("MAX_CPU", cpu);
+        share.replace(element(disks));
     }
+    let name = body.text_at("NAME").to_owned();
     if let Some(template) = body.child_mut("TEMPLATE") {
-        for (key, value) in [
-            ("ARCH", "x86_64"),
-            ("CPUSPEED", "3200"),
-            ("HOSTNAME", name.as_str()),
-            ("HYPERVISOR", "dummy"),
-            ("MODELNAME", "Dummy(R) Core @ 3.2GHz"),
-            ("TOTALCPU", "800"),
-            ("TOTALMEMORY", "16777216"),
-        ] {
+        template.replace(Element::cdata("ARCH", "x86_64"));
+        template.replace(Element::cdata("HOSTNAME", name));
+        template.replace(Element::cdata("TOTALCPU", cpu));
+        template.replace(Element::cdata("TOTALMEMORY", memory));
+        for (key, value) in attributes {
             template.replace(Element::cdata(key, value));
         }
-        template.children.sort_by(|a, b| a.name.cmp(&b.name));
+        template.sort();
     }
 }
 
@@ -246,73 +248,40 @@ pub(crate) fn monitored_server(body: &mut Element) {
     const NODES: i64 = 2;
     const CORES: i64 = 16;
     const MEMORY: i64 = 512 << 20;
-    let vector = |name: &str, pairs: &[(&str, String)]| {
-        let mut element = Element::new(name);
-        element.children = pairs
-            .iter()
-            .map(|(name, text)| Element::cdata(name, text))
-            .collect();
-        element
+    const MODELS: &str =
+        "486 pentium Nehalem Westmere SandyBridge IvyBridge Haswell Broadwell Skylake-Server EPYC EPYC-Rome";
+    const MACHINES: &str = "pc-i440fx-7.2 pc q35 pc-q35-7.2 pc-q35-7.1 pc-q35-7.0 pc-q35-6.2 microvm";
+    let core = |core: i64| {
+        Element::new("CORE")
+            .with(Element::cdata(
+                "CPUS",
+                format!("{core}:-1,{}:-1", core + NODES * CORES),
+            ))
+            .with(Element::cdata("DEDICATED", "NO"))
+            .with(Element::cdata("FREE", 2))
+            .with(Element::cdata("ID", core))
     };
-    let mut nodes = Element::new("NUMA_NODES");
-    for node in 0..NODES {
-        let mut element = Element::new("NODE");
-        for core in node * CORES..(node + 1) * CORES {
-            element.children.push(vector(
-                "CORE",
-                &[
-                    ("CPUS", format!("{core}:-1,{}:-1", core + NODES * CORES)),
-                    ("DEDICATED", "NO".to_owned()),
-                    ("FREE", "2".to_owned()),
-                    ("ID", core.to_string()),
-                ],
-            ));
-        }
-        let memory = [
-            ("DISTANCE", format!("{node} {}", 1 - node)),
-            ("TOTAL", (MEMORY / NODES).to_string()),
-            ("USAGE", "0".to_owned()),
-        ];
-        element.children.push(vector("MEMORY", &memory));
-        element.children.push(Element::cdata("NODE_ID", node));
-        nodes.children.push(element);
-    }
+    let node = |node: i64| {
+        let memory = Element::new("MEMORY")
+            .with(Element::cdata("DISTANCE", format!("{node} {}", 1 - node)))
+            .with(Element::cdata("TOTAL", MEMORY / NODES))
+            .with(Element::cdata("USAGE", 0));
+        Element::parent("NODE", (node * CORES..(node + 1) * CORES).map(core))
+            .with(memory)
+            .with(Element::cdata("NODE_ID", node))
+    };
+    let attributes = [
+        ("CGROUPS_VERSION", "2"),
+        ("CPUSPEED", "2900"),
+        ("HYPERVISOR", "kvm"),
+        ("KVM_CPU_MODELS", MODELS),
+        ("KVM_MACHINES", MACHINES),
+        ("MODELNAME", "AMD EPYC 7543 32-Core Processor"),
+        ("VERSION", "7.0.0"),
+    ];
+    add_probed(body, MEMORY, 6400, &disks(1_900_000, 350_000), &attributes);
     if let Some(share) = body.child_mut("HOST_SHARE") {
-        for (name, value) in [
-            ("TOTAL_MEM", MEMORY),
-            ("TOTAL_CPU", 6400),
-            ("MAX_MEM", MEMORY),
-            ("MAX_CPU", 6400),
-        ] {
-            share.set(name, value);
-        }
-        share.replace(element(&disks(1_900_000, 350_000)));
-        share.replace(nodes);
-    }
-    let name = body.text_at("NAME").to_owned();
-    if let Some(template) = body.child_mut("TEMPLATE") {
-        for (key, value) in [
-            ("ARCH", "x86_64"),
-            ("CGROUPS_VERSION", "2"),
-            ("CPUSPEED", "2900"),
-            ("HOSTNAME", &name),
-            ("HYPERVISOR", "kvm"),
-            (
-                "KVM_CPU_MODELS",
-                "486 pentium Nehalem Westmere SandyBridge IvyBridge Haswell Broadwell Skylake-Server EPYC EPYC-Rome",
-            ),
-            (
-                "KVM_MACHINES",
-                "pc-i440fx-7.2 pc q35 pc-q35-7.2 pc-q35-7.1 pc-q35-7.0 pc-q35-6.2 microvm",
-            ),
-            ("MODELNAME", "AMD EPYC 7543 32-Core Processor"),
-            ("TOTALCPU", "6400"),
-            ("TOTALMEMORY", &MEMORY.to_string()),
-            ("VERSION", "7.0.0"),
-        ] {
-            template.replace(Element::cdata(key, value));
-        }
-        template.children.sort_by(|a, b| a.name.cmp(&b.name));
+        share.replace(Element::parent("NUMA_NODES", (0..NODES).map(node)));
     }
 }
 
@@ -421,16 +390,15 @@ pub(crate) fn vm(
     on_hold: bool,
 ) -> Element {
     let mut inside = template.to_xml("TEMPLATE");
-    let mut outside = Element::new("USER_TEMPLATE");
     inside.children.retain(|attribute| attribute.name != "NAME");
     let is_outside = |attribute: &mut Element| !VM_ATTRIBUTES.split(' ').any(|name| name == attribute.name);
-    outside.children = inside.children.extract_if(.., is_outside).collect();
+    let outside = Element::parent("USER_TEMPLATE", inside.children.extract_if(.., is_outside));
     inside.children.push(Element::cdata(
         "AUTOMATIC_REQUIREMENTS",
         "(CLUSTER_ID = 0) & !(PUBLIC_CLOUD = YES) & !(PIN_POLICY = PINNED)",
     ));
     inside.children.push(Element::cdata("VMID", oid));
-    inside.children.sort_by(|a, b| a.name.cmp(&b.name));
+    inside.sort();
     let state = if on_hold { 2 } else { 1 };
     let rest = format!(
         "{}<LAST_POLL>0</LAST_POLL><STATE>{state}</STATE><LCM_STATE>0</LCM_STATE><PREV_STATE>{state}</PREV_STATE>\
@@ -462,31 +430,21 @@ pub(crate) fn history(vm: i64, host: &Element, datastore: &Element, now: i64) ->
 /// The short form of a VM in the answer of `one.vmpool.info` (7.0.2, `to_xml_short` in `src/vm`).
 pub(crate) fn short_vm(body: &Element) -> Element {
     let copy = |root: &str, from: &Element, names: &str, with_cdata: &[&str]| {
-        let mut element = Element::new(root);
-        element.children = names
-            .split(' ')
-            .map(|name| Element {
-                cdata: with_cdata.contains(&name),
-                ..Element::leaf(name, from.text_at(name))
-            })
-            .collect();
-        element
+        let leaf = |name| Element {
+            cdata: with_cdata.contains(&name),
+            ..Element::leaf(name, from.text_at(name))
+        };
+        Element::parent(root, names.split(' ').map(leaf))
     };
     // Vectors have all their values as CDATA, and the names of the first list only with a value.
     let vector = |from: &Element, optional: &str, names: &str| {
-        let mut element = Element::new(&from.name);
         let optional = optional.split(' ').filter(|name| !from.text_at(name).is_empty());
         let names = optional.chain(names.split(' ').filter(|name| !name.is_empty()));
-        element.children = names
-            .map(|name| Element::cdata(name, from.text_at(name)))
-            .collect();
-        element
+        let children = names.map(|name| Element::cdata(name, from.text_at(name)));
+        Element::parent(&from.name, children)
     };
     let mut records = Element::new("HISTORY_RECORDS");
-    if let Some(last) = body
-        .child("HISTORY_RECORDS")
-        .and_then(|records| records.children.last())
-    {
+    if let Some(last) = body.items("HISTORY_RECORDS").last() {
         let names = "OID SEQ HOSTNAME HID CID DS_ID VM_MAD TM_MAD ACTION";
         let with_cdata = ["HOSTNAME", "VM_MAD", "TM_MAD", "ACTION"];
         records.children.push(copy("HISTORY", last, names, &with_cdata));

@@ -14,7 +14,7 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 
 use crate::clock;
 use crate::config::Config;
-use crate::db::{Db, MysqlAddress};
+use crate::db::{Db, DbError, MysqlAddress};
 use crate::log::Log;
 use crate::place::Place;
 use crate::release::Release;
@@ -233,7 +233,7 @@ fn open_database(place: &Place, config: &Config, log: &Log) -> Result<Db, String
     let db = match config.get_in("DB", "BACKEND", "") {
         "sqlite" => {
             let timeout = config.get_in("DB", "TIMEOUT", "").parse().unwrap_or(2500);
-            Db::sqlite(&place.var().join("one.db"), timeout).map_err(|e| e.0)?
+            Db::sqlite(&place.var().join("one.db"), timeout)?
         }
         "mysql" => {
             let connections = config.get_in("DB", "CONNECTIONS", "25");
@@ -268,6 +268,14 @@ pub(crate) fn mysql_address(config: &Config) -> MysqlAddress {
         user: key("USER", "oneadmin"),
         password: key("PASSWD", "oneadmin"),
         name: key("DB_NAME", "opennebula"),
+    }
+}
+
+/// Connects to the database of oned.conf, which must exist, for a tool that works beside oned.
+pub(crate) fn existing_database(place: &Place, config: &Config, timeout_ms: u64) -> Result<Db, DbError> {
+    match config.get_in("DB", "BACKEND", "") {
+        "sqlite" => Db::sqlite(&place.var().join("one.db"), timeout_ms),
+        _ => Db::existing_mysql(mysql_address(config)),
     }
 }
 

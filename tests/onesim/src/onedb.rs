@@ -341,13 +341,10 @@ impl Tool<'_> {
     }
 
     fn write_version(&self, table: &str, from: &str, to: &str) -> Result<(), String> {
-        let last = self
-            .db
-            .value(&format!("SELECT MAX(oid) FROM {table}"), &[])
-            .map_err(|e| e.0)?;
+        let last = self.db.value(&format!("SELECT MAX(oid) FROM {table}"), &[])?;
         let last: i64 = last.and_then(|oid| oid.parse().ok()).unwrap_or(0);
         let comment = format!("Database migrated from {from} to {to} by onedb command.");
-        schema::add_version(&self.db, table, last + 1, to, &comment).map_err(|e| e.0)
+        Ok(schema::add_version(&self.db, table, last + 1, to, &comment)?)
     }
 
     /// Needs the release's schema, and makes a backup. Exit code 1 for errors in the database exists since 7.2.

@@ -8,6 +8,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use tempfile::TempDir;
+
 mod build;
 mod contents;
 mod places;
@@ -24,18 +26,9 @@ struct Options {
     restic: Option<PathBuf>,
 }
 
-#[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line tool")]
 pub(crate) fn main(arguments: &[String]) -> u8 {
-    match options(arguments).and_then(|options| run(&options)) {
-        Ok(text) => {
-            println!("{text}");
-            0
-        }
-        Err(why) => {
-            eprintln!("onesim package: {why}");
-            1
-        }
-    }
+    let result = options(arguments).and_then(|options| run(&options));
+    crate::cli::report(result, "onesim package: ", 1)
 }
 
 fn options(arguments: &[String]) -> Result<Options, Failed> {
@@ -72,11 +65,9 @@ fn run(options: &Options) -> Result<String, Failed> {
         fs::create_dir_all(&pool).map_err(at(&pool))?;
         let packages = contents::packages(release, options.time_scale.as_deref(), restic.as_deref())?;
         let stage = temporary_folder()?;
-        let built = packages
-            .iter()
-            .try_for_each(|package| package.build(release, &stage, &pool));
-        let _ = fs::remove_dir_all(&stage);
-        built?;
+        for package in &packages {
+            package.build(release, stage.path(), &pool)?;
+        }
         repository::index(&root, &keys)?;
         report.push(format!(
             "{} packages of release {release} in {}",
@@ -95,12 +86,13 @@ pub(crate) fn at(path: &Path) -> impl FnOnce(std::io::Error) -> Failed {
     move |error| format!("{}: {error}", path.display())
 }
 
-/// A new folder that only this user can read.
-fn temporary_folder() -> Result<PathBuf, Failed> {
-    let path = std::env::temp_dir().join(format!("onesim-{:016x}", rand::random::<u64>()));
-    fs::create_dir(&path).map_err(at(&path))?;
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o700)).map_err(at(&path))?;
-    Ok(path)
+/// A new folder that only this user can read. It is removed when the value is dropped.
+fn temporary_folder() -> Result<TempDir, Failed> {
+    let mut builder = tempfile::Builder::new();
+    builder
+        .prefix("onesim-")
+        .permissions(fs::Permissions::from_mode(0o700));
+    builder.tempdir().map_err(|error| error.to_string())
 }
 
 /// Runs a program and returns its output; the error is its stderr.

@@ -5,12 +5,12 @@
 
 use std::fmt::Write as _;
 
-use crate::cli::Arguments;
+use crate::cli::{Arguments, report};
 use crate::clock;
 use crate::config::Config;
-use crate::db::{Db, DbError};
+use crate::db::DbError;
 use crate::objects::{self, CLUSTER, DATASTORE, HOST, IMAGE, Kind, NETWORK, Owner, USER, VM};
-use crate::oned::{bootstrap::add_driver_attributes, mysql_address};
+use crate::oned::{bootstrap::add_driver_attributes, existing_database};
 use crate::place::Place;
 use crate::store::{Row, Store};
 use crate::template::Template;
@@ -21,18 +21,9 @@ const USAGE: &str = "usage: onesim populate --hosts N --vms N [--datastores N] [
 /// Rows that are in memory at a time.
 const BATCH: usize = 1000;
 
-#[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line tool")]
 pub(crate) fn main(arguments: &[String]) -> u8 {
-    match Sizes::parse(arguments).and_then(|sizes| run(&sizes)) {
-        Ok(text) => {
-            println!("{text}");
-            0
-        }
-        Err(why) => {
-            eprintln!("onesim populate: {why}");
-            1
-        }
-    }
+    let result = Sizes::parse(arguments).and_then(|sizes| run(&sizes));
+    report(result, "onesim populate: ", 1)
 }
 
 /// How many objects are added.
@@ -75,14 +66,8 @@ impl Sizes {
 fn run(sizes: &Sizes) -> Result<String, String> {
     let place = Place::from_environment();
     let config = Config::load(&place)?;
-    let db = match config.get_in("DB", "BACKEND", "") {
-        "sqlite" => Db::sqlite(&place.var().join("one.db"), 10_000),
-        _ => Db::existing_mysql(mysql_address(&config)),
-    };
-    let store = Store {
-        db: db.map_err(|error| error.0)?,
-    };
-    fill(&store, &config, sizes).map_err(|error| error.0)?;
+    let db = existing_database(&place, &config, 10_000)?;
+    fill(&Store { db }, &config, sizes)?;
     Ok(format!(
         "added {} hosts, {} virtual machines, {} datastores and {} networks",
         sizes.hosts, sizes.vms, sizes.datastores, sizes.networks
@@ -171,7 +156,7 @@ fn add(store: &Store, kind: Kind, members: &str, objects: &[Element]) -> Result<
 }
 
 fn history_row(vm: &Element) -> Option<Row> {
-    let record = vm.child("HISTORY_RECORDS")?.children.last()?;
+    let record = vm.items("HISTORY_RECORDS").last()?;
     Some(vec![
         ("vid", vm.text_at("ID").to_owned()),
         ("seq", record.text_at("SEQ").to_owned()),
@@ -420,14 +405,10 @@ impl Cloud {
             self.images.now,
             false,
         );
-        for (name, value) in [
-            ("STATE", state),
-            ("PREV_STATE", state),
-            ("LCM_STATE", lcm_state),
-            ("PREV_LCM_STATE", lcm_state),
-        ] {
-            vm.set(name, value);
-        }
+        vm.set("STATE", state);
+        vm.set("PREV_STATE", state);
+        vm.set("LCM_STATE", lcm_state);
+        vm.set("PREV_LCM_STATE", lcm_state);
         if has_host {
             vm.set("DEPLOY_ID", format!("one-{oid}"));
             let datastore = pick(&mut self.system_datastores, number)?;

@@ -22,18 +22,12 @@ impl Template {
     /// Calls also take templates as XML.
     pub(crate) fn of_xml(root: &Element) -> Self {
         let value = |element: &Element| {
-            let keys = element
-                .children
-                .iter()
-                .filter(|key| key.cdata || !key.text.is_empty());
             if element.children.is_empty() {
-                Value::Single(element.text.trim().to_owned())
-            } else {
-                Value::Vector(
-                    keys.map(|key| (key.name.clone(), key.text.trim().to_owned()))
-                        .collect(),
-                )
+                return Value::Single(element.text.trim().to_owned());
             }
+            let has_value = |key: &&Element| key.cdata || !key.text.is_empty();
+            let pair = |key: &Element| (key.name.clone(), key.text.trim().to_owned());
+            Value::Vector(element.children.iter().filter(has_value).map(pair).collect())
         };
         let attributes = root
             .children
@@ -102,14 +96,13 @@ impl Template {
             element.children.push(match value {
                 Value::Single(text) => Element::cdata(name, text),
                 Value::Vector(pairs) => {
-                    let mut child = Element::new(name);
-                    child.children = pairs.iter().map(|(k, v)| Element::cdata(k, v)).collect();
-                    child.children.sort_by(|a, b| a.name.cmp(&b.name));
+                    let mut child = Element::parent(name, pairs.iter().map(|(k, v)| Element::cdata(k, v)));
+                    child.sort();
                     child
                 }
             });
         }
-        element.children.sort_by(|a, b| a.name.cmp(&b.name));
+        element.sort();
         element
     }
 }

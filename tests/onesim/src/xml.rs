@@ -40,6 +40,13 @@ impl Element {
         }
     }
 
+    pub(crate) fn parent(name: &str, children: impl IntoIterator<Item = Self>) -> Self {
+        Self {
+            children: children.into_iter().collect(),
+            ..Self::new(name)
+        }
+    }
+
     /// The same element with one more child.
     pub(crate) fn with(mut self, child: Self) -> Self {
         self.children.push(child);
@@ -52,6 +59,11 @@ impl Element {
 
     pub(crate) fn child_mut(&mut self, name: &str) -> Option<&mut Self> {
         self.children.iter_mut().find(|c| c.name == name)
+    }
+
+    /// The children of a child, such as the ids in `VMS`; none if the child is missing.
+    pub(crate) fn items(&self, name: &str) -> &[Self] {
+        self.child(name).map_or(&[], |list| &list.children)
     }
 
     /// The text at a path such as `TEMPLATE/CPU`; empty when there is none.
@@ -70,6 +82,11 @@ impl Element {
             Some(child) => child.text = text.to_string(),
             None => self.children.push(Self::leaf(name, text)),
         }
+    }
+
+    /// Real answers have the attributes of a template in the order of their names.
+    pub(crate) fn sort(&mut self) {
+        self.children.sort_by(|a, b| a.name.cmp(&b.name));
     }
 
     /// Replaces the first child of the same name, or appends.

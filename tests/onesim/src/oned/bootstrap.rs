@@ -3,13 +3,12 @@
 //! The order matters to those who prepare the files: `one_key` exists before the database is changed, the user pool creates
 //! the services' password files, and these must not exist while user 0 does not.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
 
 use super::session::sha256;
-use super::{create_auth_directory, random_hex};
+use super::{create_auth_directory, create_new, random_hex};
 use crate::config::Config;
 use crate::db::{Db, DbError};
 use crate::log::Log;
@@ -205,14 +204,7 @@ fn users(store: &Store, place: &Place, release: &Release, log: &Log) -> Result<S
                 path.display()
             )));
         }
-        let mut options = OpenOptions::new();
-        let created = options
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(&path);
-        created
+        create_new(&path, 0o600)
             .and_then(|mut out| writeln!(out, "serveradmin:{secret}"))
             .map_err(|_| refuse(format!("Could not create configuration file {}", path.display())))?;
     }

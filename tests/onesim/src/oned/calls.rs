@@ -48,11 +48,15 @@ impl Failure {
             object: -1,
         }
     }
+
+    fn internal(text: impl Into<String>) -> Self {
+        Self::new(code::INTERNAL, text)
+    }
 }
 
 impl From<DbError> for Failure {
     fn from(error: DbError) -> Self {
-        Self::new(code::INTERNAL, format!("Database error: {error}"))
+        Self::internal(format!("Database error: {error}"))
     }
 }
 
@@ -94,7 +98,7 @@ impl Context<'_> {
                 "Cannot parse template: {} at line {}, columns 0:0",
                 e.message, e.line
             );
-            Failure::new(code::INTERNAL, text)
+            Failure::internal(text)
         })
     }
 
@@ -116,7 +120,7 @@ impl Context<'_> {
             Some(oid) => format!("NAME is already taken by {} {oid}.", kind.root),
             None => return Ok(()),
         };
-        Err(Failure::new(code::INTERNAL, text))
+        Err(Failure::internal(text))
     }
 }
 
@@ -210,10 +214,7 @@ pub(crate) fn dispatch(oned: &Oned, call: &Call, client: IpAddr) -> Option<Value
             oned.log.line("ReM", 'D', &line);
             let _one_at_a_time = oned.turn.lock();
             if is_refused_in_disabled_zone(method) && is_disabled(oned) {
-                Err(Failure::new(
-                    code::INTERNAL,
-                    "Cannot process request, zone disabled",
-                ))
+                Err(Failure::internal("Cannot process request, zone disabled"))
             } else {
                 run(&Context { oned, caller, call })
             }

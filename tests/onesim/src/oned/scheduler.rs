@@ -145,13 +145,9 @@ pub(crate) fn monitor_datastore(oned: &Oned, mut datastore: Element) -> Result<(
 
 /// As the dummy driver reports it.
 pub(crate) fn set_space(datastore: &mut Element) {
-    for (name, value) in [
-        ("TOTAL_MB", 4_796_800),
-        ("FREE_MB", 3_333_260),
-        ("USED_MB", 1_429_920),
-    ] {
-        datastore.set(name, value);
-    }
+    datastore.set("TOTAL_MB", 4_796_800);
+    datastore.set("FREE_MB", 3_333_260);
+    datastore.set("USED_MB", 1_429_920);
 }
 
 fn place(oned: &Oned, scheduler: &mut Scheduler) -> Result<(), DbError> {
@@ -197,7 +193,7 @@ fn choose(oned: &Oned, vm: &Element) -> Result<Result<(Element, Element), &'stat
         return Ok(Err("Cannot dispatch VM: No system datastores found"));
     };
     let mut hosts = oned.store.all(HOST)?.into_iter();
-    let clusters = datastore.child("CLUSTERS").cloned().unwrap_or_default().children;
+    let clusters = datastore.items("CLUSTERS");
     let is_near = |host: &Element| clusters.iter().any(|id| id.text == host.text_at("CLUSTER_ID"));
     let host = hosts.find(|host| host.text_at("STATE") == "2" && is_near(host));
     Ok(host
@@ -250,14 +246,10 @@ pub(crate) fn deploy(
         vms.children.push(Element::leaf("ID", oid));
     }
     store.update(HOST, &host)?;
-    for (name, value) in [
-        ("STATE", ACTIVE),
-        ("PREV_STATE", ACTIVE),
-        ("LCM_STATE", last),
-        ("PREV_LCM_STATE", BOOT),
-    ] {
-        vm.set(name, value);
-    }
+    vm.set("STATE", ACTIVE);
+    vm.set("PREV_STATE", ACTIVE);
+    vm.set("LCM_STATE", last);
+    vm.set("PREV_LCM_STATE", BOOT);
     store.update(VM, &vm)?;
     Ok(last)
 }

@@ -4,8 +4,6 @@
 //! services' secret, and its first 32 characters are the AES-256-CBC key of the token: a service with another secret
 //! cannot log in, and FireEdge answers 500.
 
-use std::fmt::Write as _;
-
 use sha2::Digest as _;
 
 use super::encryption::decrypt;
@@ -16,10 +14,7 @@ use crate::store::Store;
 use crate::xml::Element;
 
 pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut out, byte| {
-        let _ = write!(out, "{byte:02x}");
-        out
-    })
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 pub(crate) fn sha256(text: &str) -> String {

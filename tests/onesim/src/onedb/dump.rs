@@ -27,8 +27,8 @@ impl Backend {
     pub(super) fn connect(&self) -> Result<Db, String> {
         match self {
             Self::Sqlite(file) if !file.exists() => Err(format!("File {} doesn't exist", file.display())),
-            Self::Sqlite(file) => Db::sqlite(file, 2500).map_err(|e| e.0),
-            Self::Mysql(address, _) => Db::existing_mysql(address.clone()).map_err(|e| e.0),
+            Self::Sqlite(file) => Ok(Db::sqlite(file, 2500)?),
+            Self::Mysql(address, _) => Ok(Db::existing_mysql(address.clone())?),
         }
     }
 
@@ -51,8 +51,7 @@ impl Backend {
             Self::Sqlite(database) => {
                 let tables = self
                     .connect()?
-                    .query("SELECT name FROM sqlite_master WHERE type = 'table'", &[])
-                    .map_err(|e| e.0)?;
+                    .query("SELECT name FROM sqlite_master WHERE type = 'table'", &[])?;
                 let tables = tables.iter().flatten();
                 let drops: Vec<String> = tables
                     .map(|table| format!("DROP TABLE IF EXISTS \"{table}\";\n"))

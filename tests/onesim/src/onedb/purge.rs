@@ -10,16 +10,13 @@ use jiff::tz::TimeZone;
 use crate::cli::Arguments;
 use crate::config::Config;
 use crate::db::Db;
-use crate::oned::mysql_address;
+use crate::oned::existing_database;
 use crate::place::Place;
 
 pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
     let (db, period) = (connect()?, period(arguments)?);
     let mut output = String::new();
-    for row in db
-        .query("SELECT oid, short_body FROM vm_pool WHERE state = 6", &[])
-        .map_err(|error| error.0)?
-    {
+    for row in db.query("SELECT oid, short_body FROM vm_pool WHERE state = 6", &[])? {
         let [id, body] = &row[..] else {
             continue;
         };
@@ -28,12 +25,8 @@ pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
             .and_then(|(_, rest)| rest.split('<').next()?.parse().ok());
         if period.contains(&ended.unwrap_or(0)) {
             let _ = write!(output, "VM with ID: {id} purged \r");
-            for statement in [
-                "DELETE FROM vm_pool WHERE oid = ?",
-                "DELETE FROM history WHERE vid = ?",
-            ] {
-                db.run(statement, &[id]).map_err(|error| error.0)?;
-            }
+            db.run("DELETE FROM vm_pool WHERE oid = ?", &[id])?;
+            db.run("DELETE FROM history WHERE vid = ?", &[id])?;
         }
     }
     Ok((output, 0))
@@ -47,10 +40,9 @@ pub(super) fn history(arguments: &Arguments<'_>) -> Result<(String, u8), String>
          AND seq + 2 <= (SELECT MAX(seq) FROM history WHERE vid = h.vid)",
         period.start, period.end
     );
-    for row in db.query(&old, &[]).map_err(|error| error.0)? {
+    for row in db.query(&old, &[])? {
         if let [id, number] = &row[..] {
-            db.run("DELETE FROM history WHERE vid = ? AND seq = ?", &[id, number])
-                .map_err(|error| error.0)?;
+            db.run("DELETE FROM history WHERE vid = ? AND seq = ?", &[id, number])?;
         }
     }
     Ok((String::new(), 0))
@@ -58,12 +50,7 @@ pub(super) fn history(arguments: &Arguments<'_>) -> Result<(String, u8), String>
 
 fn connect() -> Result<Db, String> {
     let place = Place::from_environment();
-    let config = Config::load(&place)?;
-    let db = match config.get_in("DB", "BACKEND", "") {
-        "sqlite" => Db::sqlite(&place.var().join("one.db"), 2500),
-        _ => Db::existing_mysql(mysql_address(&config)),
-    };
-    db.map_err(|error| error.0)
+    Ok(existing_database(&place, &Config::load(&place)?, 2500)?)
 }
 
 fn period(arguments: &Arguments<'_>) -> Result<Range<i64>, String> {

@@ -238,12 +238,9 @@ const IPAM_ACTIONS: &str =
     "allocate_address free_address get_address register_address_range unregister_address_range";
 
 /// The actions of a driver, which have nothing to do.
-fn actions(folder: &str, names: &'static str) -> impl Iterator<Item = (String, Item)> {
-    let names = names.split(' ').map(move |name| format!("{folder}/{name}"));
-    let names: Vec<String> = names.collect();
-    names
-        .into_iter()
-        .map(|path| file(&path, asset!("remotes/driver"), 0o755))
+fn actions(folder: &'static str, names: &'static str) -> impl Iterator<Item = (String, Item)> {
+    let action = move |name| file(&format!("{folder}/{name}"), asset!("remotes/driver"), 0o755);
+    names.split(' ').map(action)
 }
 
 /// Folder of the migration tool.
@@ -313,9 +310,7 @@ fn postinst(package: &str) -> Option<String> {
 fn program() -> Result<Vec<u8>, Failed> {
     let program = std::env::current_exe().map_err(|e| e.to_string())?;
     let folder = temporary_folder()?;
-    let stripped = folder.join("onesim");
+    let stripped = folder.path().join("onesim");
     let strip = output(Command::new("strip").arg("-o").arg(&stripped).arg(&program));
-    let bytes = fs::read(if strip.is_ok() { &stripped } else { &program }).map_err(at(&program));
-    let _ = fs::remove_dir_all(&folder);
-    bytes
+    fs::read(if strip.is_ok() { &stripped } else { &program }).map_err(at(&program))
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use sha2::Digest as _;
+use tempfile::TempDir;
 
 use super::build::architecture;
 use super::{Failed, at, output, temporary_folder};
@@ -13,7 +14,7 @@ use crate::oned::session::hex;
 
 /// A signing key that exists as long as this value.
 pub(super) struct Keys {
-    home: PathBuf,
+    home: TempDir,
 }
 
 impl Keys {
@@ -37,7 +38,7 @@ impl Keys {
 
     fn gpg(&self) -> Command {
         let mut command = Command::new("gpg");
-        command.env("GNUPGHOME", &self.home);
+        command.env("GNUPGHOME", self.home.path());
         command.args([
             "--batch",
             "--yes",
@@ -70,10 +71,9 @@ impl Drop for Keys {
         // Ends the agent that gpg started for this folder.
         let _ = output(
             Command::new("gpgconf")
-                .env("GNUPGHOME", &self.home)
+                .env("GNUPGHOME", self.home.path())
                 .args(["--kill", "all"]),
         );
-        let _ = fs::remove_dir_all(&self.home);
     }
 }
 

@@ -11,7 +11,7 @@ fn dump(conf: &str) -> String {
     let front = FrontEnd::new();
     front.file("etc/oned.conf", conf);
     front.ok("oned -i");
-    let text = fs::read_to_string(front.path("var/config")).unwrap();
+    let text = front.read("var/config");
     text.replace(front.path("var").to_str().unwrap(), "/var/lib/one")
 }
 

@@ -1,6 +1,8 @@
 //! oned with a MariaDB server: unreachable, refusing, lost, and with the real tables.
 
-use crate::front_end::{CREATE_HOST, FrontEnd, PASSWORD, until};
+use rustix::process::Signal;
+
+use crate::front_end::{CREATE_HOST, FrontEnd, PASSWORD, assert_contains, until};
 use crate::mariadb::{self, MariaDb, USER};
 
 #[test]
@@ -9,8 +11,7 @@ fn an_unreachable_or_refusing_server_ends_the_start() {
     let front = FrontEnd::new();
     let assert_refused = |vector: &str, reason: &str| {
         front.configure(vector);
-        let text = front.refused_start();
-        assert!(text.contains(reason), "{text}");
+        let text = front.fails("oned -f", &[reason]);
         assert!(!text.contains("wrong"), "the password is not printed: {text}");
     };
     let vector = server.vector(USER, mariadb::PASSWORD);
@@ -64,16 +65,11 @@ fn a_lost_database_looks_like_a_wrong_password_until_it_is_back() {
     let mut running = server.start(&front);
     front.configure(&server.vector(USER, mariadb::PASSWORD));
     let mut oned = front.up();
-    running.signal("KILL");
+    running.signal(Signal::KILL);
     running.ended();
     let answer = front.call("one.system.version", &format!("oneadmin:{PASSWORD}"), &[]);
-    for part in [
-        "<boolean>0</boolean>",
-        "[one.system.version] User couldn't be authenticated, aborting call.",
-        "<i4>256</i4>",
-    ] {
-        assert!(answer.contains(part), "{part} in {answer}");
-    }
+    let refusal = "[one.system.version] User couldn't be authenticated, aborting call.";
+    assert_contains(&answer, &["<boolean>0</boolean>", refusal, "<i4>256</i4>"]);
     assert!(oned.child.try_wait().unwrap().is_none(), "oned keeps running");
     let _again = server.start(&front);
     until("oned answers again", || front.session_is_valid(PASSWORD));

@@ -5,13 +5,15 @@
     reason = "a test starts the daemon and is its only parent"
 )]
 
-use std::fs;
+use std::fs::{self, File};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Output, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use rustix::process::Signal;
 use support::http::{Answer, send_within};
+use support::process;
 
 /// The limit of every wait in these tests.
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -41,6 +43,14 @@ pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
     while !holds() {
         assert!(begin.elapsed() < TIMEOUT, "timeout: {what}");
         std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// Fails unless the text contains all of these parts.
+#[track_caller]
+pub(crate) fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "{part:?} is not in: {text}");
     }
 }
 
@@ -127,6 +137,10 @@ impl FrontEnd {
         self.path(name).display().to_string()
     }
 
+    pub(crate) fn read(&self, inside: &str) -> String {
+        fs::read_to_string(self.path(inside)).unwrap()
+    }
+
     pub(crate) fn auth(&self, name: &str) -> PathBuf {
         self.path("var/.one").join(name)
     }
@@ -161,7 +175,7 @@ impl FrontEnd {
     pub(crate) fn run_with(&self, arguments: &[&str], environment: &[(&str, &str)]) -> (i32, String) {
         let mut command = self.command(PROGRAM);
         command.args(arguments).envs(environment.iter().copied());
-        outcome(&command.output().unwrap())
+        outcome(&mut command)
     }
 
     /// Runs a command that must succeed and returns its output.
@@ -171,22 +185,21 @@ impl FrontEnd {
         output
     }
 
-    /// Runs `oned -f`, which must fail with 255, and returns its output.
-    pub(crate) fn refused_start(&self) -> String {
-        let (code, output) = self.run("oned -f");
-        assert_eq!(code, 255, "{output}");
+    /// Runs a command that must fail with 255 and print all of these parts; returns its output.
+    pub(crate) fn fails(&self, line: &str, parts: &[&str]) -> String {
+        let (code, output) = self.run(line);
+        assert_eq!(code, 255, "{line}: {output}");
+        assert_contains(&output, parts);
         output
     }
 
     /// Starts a program; its stderr goes to the file `stderr`.
     pub(crate) fn spawn(&self, command: &mut Command) -> Daemon {
-        let mut options = fs::OpenOptions::new();
-        let log = options
+        let log = File::options()
             .create(true)
             .append(true)
-            .open(self.path("stderr"))
-            .unwrap();
-        let spawned = command.stdout(Stdio::null()).stderr(log).spawn();
+            .open(self.path("stderr"));
+        let spawned = command.stdout(Stdio::null()).stderr(log.unwrap()).spawn();
         let missing = "a program is missing: apt-get install ruby nodejs mariadb-server (make test does)";
         Daemon {
             child: spawned.expect(missing),
@@ -240,15 +253,8 @@ pub(crate) struct Daemon {
 }
 
 impl Daemon {
-    pub(crate) fn signal(&self, name: &str) {
-        let id = self.child.id().to_string();
-        assert!(
-            Command::new("kill")
-                .args(["-s", name, &id])
-                .status()
-                .unwrap()
-                .success()
-        );
+    pub(crate) fn signal(&self, signal: Signal) {
+        process::signal(self.child.id(), signal).unwrap();
     }
 
     /// Waits for the exit status.
@@ -262,7 +268,7 @@ impl Daemon {
     }
 
     pub(crate) fn stop(&mut self) -> ExitStatus {
-        self.signal("TERM");
+        self.signal(Signal::TERM);
         self.ended()
     }
 }
@@ -289,11 +295,8 @@ pub(crate) fn http(port: u16, request: &str, headers: &str, body: &str) -> Optio
     .ok()
 }
 
-/// Exit code, and stdout with stderr.
-pub(crate) fn outcome(output: &Output) -> (i32, String) {
-    let text = [output.stdout.as_slice(), &output.stderr].concat();
-    (
-        output.status.code().unwrap_or(-1),
-        String::from_utf8_lossy(&text).into_owned(),
-    )
+/// Runs a program to its end; returns its exit code, and stdout with stderr.
+pub(crate) fn outcome(command: &mut Command) -> (i32, String) {
+    let output = process::output(command).unwrap();
+    (output.code, output.text())
 }

@@ -1,14 +1,12 @@
 //! A real MariaDB on loopback, in a folder of its own.
-#![expect(
-    clippy::disallowed_methods,
-    reason = "a test starts the server and is its only parent"
-)]
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::front_end::{Daemon, FrontEnd, free_port, outcome, until};
+use support::process::run;
+
+use crate::front_end::{Daemon, FrontEnd, free_port, until};
 
 pub(crate) const USER: &str = "oneadmin";
 pub(crate) const PASSWORD: &str = "Dbpassword1";
@@ -39,8 +37,7 @@ impl MariaDb {
         fs::create_dir(server.folder.path().join("tmp")).unwrap();
         let mut install = program("/usr/bin/mariadb-install-db");
         install.args(["--auth-root-authentication-method=normal", "--skip-test-db"]);
-        let (code, text) = outcome(&install.args(server.data_options()).output().unwrap());
-        assert_eq!(code, 0, "{text}");
+        run(install.args(server.data_options())).unwrap();
         server
     }
 
@@ -84,20 +81,8 @@ impl MariaDb {
     /// The output of a statement; `None` when it failed.
     fn try_sql(&self, sql: &str) -> Option<String> {
         let mut command = program("/usr/bin/mariadb");
-        command.args([
-            "-h",
-            "127.0.0.1",
-            "-u",
-            USER,
-            "-N",
-            "-B",
-            "-e",
-            sql,
-            "-P",
-            &self.port.to_string(),
-        ]);
-        let (code, text) = outcome(&command.env("MYSQL_PWD", PASSWORD).output().unwrap());
-        (code == 0).then_some(text)
+        command.args(["-h", "127.0.0.1", "-P", &self.port.to_string(), "-u", USER]);
+        run(command.args(["-N", "-B", "-e", sql]).env("MYSQL_PWD", PASSWORD)).ok()
     }
 
     pub(crate) fn sql(&self, sql: &str) -> String {

@@ -26,19 +26,17 @@ fn oned_refuses_another_schema_version_and_onedb_upgrades_it() {
     let front = bootstrapped();
     assert_eq!(front.run("onedb version").0, 0);
     set_version(&front, "6.10.0");
-    let text = front.refused_start();
-    for part in [
-        "Database version mismatch. Check oned.log.",
-        "needs DB version '7.0.0', and existing DB version is '6.10.0'.",
-    ] {
-        assert!(text.contains(part), "{text}");
-    }
+    let versions = "needs DB version '7.0.0', and existing DB version is '6.10.0'.";
+    front.fails(
+        "oned -f",
+        &["Database version mismatch. Check oned.log.", versions],
+    );
     assert_eq!(front.run("onedb version").0, 2);
     front.ok("onedb upgrade");
     assert_eq!(front.run("onedb version").0, 0);
     front.up().stop();
     set_version(&front, "7.2.0");
-    assert!(front.refused_start().contains("Database version mismatch"));
+    front.fails("oned -f", &["Database version mismatch"]);
     assert_eq!(front.run("onedb version").0, 3);
 }
 
@@ -46,23 +44,17 @@ fn oned_refuses_another_schema_version_and_onedb_upgrades_it() {
 fn a_missing_migrator_is_an_error() {
     let front = bootstrapped();
     set_version(&front, "5.12.0");
-    let (code, text) = front.run("onedb upgrade");
-    assert!(
-        code == 255 && text.contains("missing migration descriptors"),
-        "{text}"
-    );
+    front.fails("onedb upgrade", &["missing migration descriptors"]);
 
     // The tool is installed without the package of the migrators.
     set_version(&front, "6.10.0");
     fs::create_dir_all(front.path("lib/ruby/onedb")).unwrap();
-    let (code, text) = front.run("onedb upgrade --no-backup");
-    assert!(
-        code == 255
-            && text.contains("Database already uses version 6.10.0")
-            && text.contains("missing migration descriptors")
-            && !text.contains("No backup has been restored"),
-        "{text}"
-    );
+    let parts = [
+        "Database already uses version 6.10.0",
+        "missing migration descriptors",
+    ];
+    let text = front.fails("onedb upgrade --no-backup", &parts);
+    assert!(!text.contains("No backup has been restored"), "{text}");
     assert_eq!(front.run("onedb version").0, 2);
 }
 
@@ -70,11 +62,7 @@ fn a_missing_migrator_is_an_error() {
 fn onedb_refuses_to_upgrade_while_oned_runs() {
     let front = FrontEnd::new();
     let mut oned = front.up();
-    let (code, text) = front.run("onedb upgrade");
-    assert!(
-        code == 255 && text.contains("First stop OpenNebula. Lock file found"),
-        "{text}"
-    );
+    front.fails("onedb upgrade", &["First stop OpenNebula. Lock file found"]);
     oned.stop();
     front.ok("onedb upgrade");
 }
@@ -88,10 +76,9 @@ fn a_default_charset_other_than_that_of_the_tables_is_refused() {
     front.up().stop();
     assert_eq!(front.run("onedb version").0, 0);
     server.sql("ALTER DATABASE opennebula CHARACTER SET utf8mb4");
-    let (code, text) = front.run("onedb version");
-    assert!(
-        code == 255 && text.contains("Table and database charset (utf8mb4, latin1) differs"),
-        "{text}"
+    front.fails(
+        "onedb version",
+        &["Table and database charset (utf8mb4, latin1) differs"],
     );
 }
 
@@ -104,24 +91,10 @@ fn onedb_cannot_log_in_with_a_blank_in_the_password() {
     front.configure(&server.vector("blank", "two words"));
     // oned can.
     front.up().stop();
-    let (code, text) = front.run("onedb version");
-    assert!(code == 255 && text.contains("Access denied"), "{text}");
-    let port = server.port.to_string();
+    front.fails("onedb version", &["Access denied"]);
+    let line = format!("onedb version -t mysql -S 127.0.0.1 -P {}", server.port);
     for (user, password, expected) in [("blank", "two words", 255), (USER, mariadb::PASSWORD, 0)] {
-        let arguments = [
-            "onedb",
-            "version",
-            "-t",
-            "mysql",
-            "-S",
-            "127.0.0.1",
-            "-P",
-            &port,
-            "-u",
-            user,
-            "-p",
-            password,
-        ];
+        let arguments: Vec<_> = line.split(' ').chain(["-u", user, "-p", password]).collect();
         assert_eq!(front.run_with(&arguments, &[]).0, expected, "{user}");
     }
 }
@@ -185,12 +158,8 @@ fn onedb_migrates_without_a_secret_in_any_argument() {
     assert_eq!((run("version", &[]).0, run("fsck --dry", &[]).0), (0, 0));
     assert_eq!(copy(&format!("restore {dump}")).0, 255, "needs -f");
     // Without the preloaded file the server refuses the placeholder for the password.
-    assert_eq!(
-        front
-            .run(&format!("onedb version -S 127.0.0.1 -P {port} -u blank -p none"))
-            .0,
-        255
-    );
+    let line = format!("onedb version -S 127.0.0.1 -P {port} -u blank -p none");
+    assert_eq!(front.run(&line).0, 255);
 }
 
 #[test]

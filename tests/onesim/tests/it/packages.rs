@@ -1,12 +1,11 @@
 //! The .debs and their signed repository.
-#![expect(clippy::disallowed_methods, reason = "the tests run dpkg-deb and gpg")]
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::front_end::{PROGRAM, outcome};
+use crate::front_end::{PROGRAM, assert_contains, outcome};
 
 const NAMES: [&str; 11] = [
     "opennebula",
@@ -23,7 +22,7 @@ const NAMES: [&str; 11] = [
 ];
 
 fn run(program: &str, arguments: &[&str]) -> (i32, String) {
-    outcome(&Command::new(program).args(arguments).output().unwrap())
+    outcome(Command::new(program).args(arguments))
 }
 
 fn output(program: &str, arguments: &[&str]) -> String {
@@ -78,12 +77,8 @@ fn the_repository_is_signed_and_has_the_vendors_names_and_paths() {
     let index = fs::read_to_string(dist.join("opennebula/binary-amd64/Packages")).unwrap();
     let mut all = String::new();
     for name in NAMES {
-        for line in [
-            format!("Package: {name}\n"),
-            format!("Filename: pool/opennebula/{name}_7.0.0-1_amd64.deb\n"),
-        ] {
-            assert!(index.contains(&line), "{line}");
-        }
+        let file = format!("Filename: pool/opennebula/{name}_7.0.0-1_amd64.deb\n");
+        assert_contains(&index, &[&format!("Package: {name}\n"), &file]);
         all += &output("dpkg-deb", &["-c", &deb(&root, name, "7.0.0")]);
     }
     assert_eq!(index.matches("Version: 7.0.0-1\n").count(), NAMES.len());

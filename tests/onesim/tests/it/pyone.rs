@@ -1,12 +1,11 @@
 //! A client that is not ours: `pyone` from `PyPI` logs in, creates a host and a VM, and sees it running.
-#![expect(clippy::disallowed_methods, reason = "the test runs Python")]
 
 use std::path::Path;
 use std::process::Command;
 
-use support::python;
+use support::{process, python};
 
-use crate::front_end::{FrontEnd, PASSWORD, outcome};
+use crate::front_end::{FrontEnd, PASSWORD};
 
 const REQUIREMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../e2e/scripts/requirements.txt");
 
@@ -24,6 +23,5 @@ fn pyone_brings_a_vm_to_running() {
     );
     let mut scenario = Command::new(programs.join("python"));
     scenario.args(["-c", include_str!("scenario.py"), &endpoint, &session]);
-    let (code, text) = outcome(&scenario.output().unwrap());
-    assert_eq!(code, 0, "{text}");
+    process::run(&mut scenario).unwrap();
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::front_end::{CREATE_HOST, CREATE_VM, FrontEnd, until};
+use crate::front_end::{CREATE_HOST, CREATE_VM, FrontEnd, assert_contains, until};
 
 pub(crate) const RUNNING: &str = "<STATE>3</STATE><LCM_STATE>3</LCM_STATE>";
 
@@ -75,9 +75,8 @@ fn a_vm_does_not_boot_without_a_hypervisor_driver() {
             .ok("onevm list -x")
             .contains("<STATE>3</STATE><LCM_STATE>36</LCM_STATE>")
     });
-    let log = front.log();
-    assert!(
-        log.contains("deploy_action, error getting driver no-such-driver"),
-        "{log}"
+    assert_contains(
+        &front.log(),
+        &["deploy_action, error getting driver no-such-driver"],
     );
 }

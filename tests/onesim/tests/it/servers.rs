@@ -8,7 +8,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use support::http::Answer;
 
-use crate::front_end::{Daemon, FrontEnd, PASSWORD, PROGRAM, assets, free_port, http, until};
+use crate::front_end::{
+    Daemon, FrontEnd, PASSWORD, PROGRAM, assert_contains, assets, free_port, http, until,
+};
 
 /// Writes the configuration of a server with its port and oned's.
 fn configure(front: &FrontEnd, name: &str, port: u16) {
@@ -32,8 +34,7 @@ fn configure(front: &FrontEnd, name: &str, port: u16) {
 fn a_port_may_begin_with_a_packaged_one() {
     let front = FrontEnd::new();
     configure(&front, "oneflow", 26164);
-    let text = fs::read_to_string(front.path("etc/oneflow-server.conf")).unwrap();
-    assert!(text.contains(":port: 26164\n"), "{text}");
+    assert_contains(&front.read("etc/oneflow-server.conf"), &[":port: 26164\n"]);
 }
 
 /// Starts a configured server.
@@ -58,12 +59,8 @@ fn serve_in(front: &FrontEnd, name: &str, environment: &[(&str, &str)]) -> (u16,
     let port = free_port();
     configure(front, name, port);
     let daemon = start(front, name, environment);
-    listening(port);
-    (port, daemon)
-}
-
-fn listening(port: u16) {
     until("the server listens", || http(port, "GET /", "", "").is_some());
+    (port, daemon)
 }
 
 fn basic(password: &str) -> String {
@@ -166,7 +163,7 @@ fn each_answer_is_a_line_in_the_log() {
             status(port, request, "Host: localhost\r\n");
         }
         assert_eq!(server.stop().code(), Some(0));
-        fs::read_to_string(front.path("var").join(format!("{name}.log"))).unwrap()
+        front.read(&format!("var/{name}.log"))
     });
     for (log, part) in [
         (&flow, " [I]: 127.0.0.1 - - ["),
@@ -178,7 +175,7 @@ fn each_answer_is_a_line_in_the_log() {
         (&gate, "] \"GET /nothing HTTP/1.1\" 400 43 "),
         (&gate, "] \"TRACE /nothing HTTP/1.1\" 404 "),
     ] {
-        assert!(log.contains(part), "{part} in {log}");
+        assert_contains(log, &[part]);
     }
     assert_eq!(gate.matches("support this feature").count(), 1, "{gate}");
 }
@@ -189,11 +186,7 @@ fn a_server_without_its_secret_does_not_start() {
     for name in ["oneflow", "onegate"] {
         configure(&front, name, free_port());
         assert_eq!(start(&front, name, &[]).ended().code(), Some(255), "{name}");
-        let log = front.log();
-        assert!(
-            log.contains("No such file") && log.contains(&format!("{name}_auth")),
-            "{log}"
-        );
+        assert_contains(&front.log(), &["No such file", &format!("{name}_auth")]);
     }
 }
 
@@ -221,13 +214,10 @@ fn oneks_exits_with_1_until_tproxy_has_both_ports() {
             Some(1),
             "{configured:?}"
         );
-        let log = fs::read_to_string(front.path("var/oneks.log")).unwrap();
+        let log = front.read("var/oneks.log");
         let file = front.path("var/remotes/etc/vnm/OpenNebulaNetwork.conf");
         let reason = format!("TPROXY has no service_port {missing} in {}", file.display());
-        assert!(
-            log.contains("[E] [SRV]: Server initialization failed: ") && log.contains(&reason),
-            "{log}"
-        );
+        assert_contains(&log, &["[E] [SRV]: Server initialization failed: ", &reason]);
     }
 }
 
@@ -243,8 +233,7 @@ fn oneform_and_oneks_authenticate_users() {
         let (port, mut server) = serve(&front, name);
         let statuses = ["", &basic("wrong"), &basic(PASSWORD)].map(|headers| status(port, "GET /", headers));
         assert_eq!(statuses, [401, 401, 200], "{name}");
-        let log = fs::read_to_string(front.path("var").join(format!("{name}.log"))).unwrap();
-        assert!(log.contains(line), "{log}");
+        assert_contains(&front.read(&format!("var/{name}.log")), &[line]);
         assert_eq!(server.stop().code(), Some(0));
     }
 }

@@ -6,7 +6,9 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::front_end::{FrontEnd, PASSWORD, PROGRAM, http, until};
+use rustix::process::Signal;
+
+use crate::front_end::{FrontEnd, PASSWORD, PROGRAM, assert_contains, http, until};
 
 fn mode(path: &Path) -> u32 {
     fs::metadata(path).unwrap().permissions().mode() & 0o777
@@ -14,8 +16,7 @@ fn mode(path: &Path) -> u32 {
 
 /// Asserts that `oned -f` fails with this message and removes its lock.
 fn assert_refused(front: &FrontEnd, message: &str) {
-    let text = front.refused_start();
-    assert!(text.contains(message), "{message} in {text}");
+    front.fails("oned -f", &[message]);
     assert!(!front.lock().exists(), "a failed start removes the lock");
 }
 
@@ -24,10 +25,7 @@ fn the_first_start_creates_the_observed_files() {
     let front = FrontEnd::new();
     let _oned = front.up();
     assert_eq!(mode(&front.auth("one_key")), 0o600);
-    assert_eq!(
-        fs::read_to_string(front.auth("one_key")).unwrap().trim().len(),
-        64
-    );
+    assert_eq!(front.read("var/.one/one_key").trim().len(), 64);
     let line = fs::read_to_string(front.auth("sunstone_auth")).unwrap();
     let secret = line.trim().strip_prefix("serveradmin:").unwrap();
     assert!(secret.len() == 64 && secret.chars().all(|c| c.is_ascii_hexdigit()));
@@ -36,13 +34,8 @@ fn the_first_start_creates_the_observed_files() {
         assert_eq!(mode(&front.auth(name)), 0o600, "{name}");
     }
     assert!(!front.auth("oneform_auth").exists(), "7.0 has no such service");
-    let config = fs::read_to_string(front.path("var/config")).unwrap();
-    for line in [
-        "DB=BACKEND=***",
-        "\nTM_MAD_CONF=CLONE_TARGET=SYSTEM,DS_MIGRATE=YES,LN_TARGET=NONE,NAME=dummy,SHARED=YES\n",
-    ] {
-        assert!(config.contains(line), "{line} in {config}");
-    }
+    let driver = "\nTM_MAD_CONF=CLONE_TARGET=SYSTEM,DS_MIGRATE=YES,LN_TARGET=NONE,NAME=dummy,SHARED=YES\n";
+    assert_contains(&front.read("var/config"), &["DB=BACKEND=***", driver]);
     assert!(front.lock().exists(), "the lock exists while oned runs");
 
     let later = FrontEnd::of_release("7.4.0");
@@ -55,8 +48,7 @@ fn drivers_of_7_4_need_a_home_directory() {
     let front = FrontEnd::of_release("7.4.0");
     let mut oned = front.spawn(front.command(PROGRAM).args(["oned", "-f"]).env_remove("HOME"));
     assert_eq!(oned.child.wait().unwrap().code(), Some(255));
-    let log = front.log();
-    assert!(log.contains("Could not start the Marketplace Manager"), "{log}");
+    assert_contains(&front.log(), &["Could not start the Marketplace Manager"]);
 }
 
 #[test]
@@ -115,15 +107,14 @@ fn start_and_stop_take_the_fixed_times() {
 fn a_killed_daemon_leaves_its_lock_which_prevents_the_next_start() {
     let front = FrontEnd::new();
     let mut oned = front.up();
-    oned.signal("KILL");
+    oned.signal(Signal::KILL);
     oned.ended();
     assert_eq!(fs::read(front.lock()).unwrap(), b"", "the lock has no pid");
-    let text = front.refused_start();
     let message = format!(
         "Error: Cannot start oned, opening lock file {}",
         front.lock().display()
     );
-    assert!(text.contains(&message), "{text}");
+    front.fails("oned -f", &[&message]);
     assert!(front.lock().exists(), "another's lock stays");
     // The drivers end with the daemon.
     until("the monitor daemon has ended", || {
@@ -230,10 +221,7 @@ fn the_api_serves_only_its_path_and_method() {
     assert_eq!(http(front.port, "POST /", "", "").unwrap().status, 404);
     assert_eq!(http(front.port, "GET /RPC2", "", "").unwrap().status, 405);
     let head = http(front.port, "POST /RPC2", "", "<x/>").unwrap().head;
-    assert!(
-        head.contains("server: Xmlrpc-c_Abyss/1.33.14") && head.contains("connection: close"),
-        "{head}"
-    );
+    assert_contains(&head, &["server: Xmlrpc-c_Abyss/1.33.14", "connection: close"]);
     for port in [front.hook_port, front.monitor_port] {
         assert!(
             TcpStream::connect(("127.0.0.1", port)).is_ok(),

@@ -2,19 +2,15 @@
 
 use std::fs;
 
-use crate::front_end::{FrontEnd, PASSWORD};
+use crate::front_end::{FrontEnd, PASSWORD, assert_contains};
 
 #[test]
 fn a_failed_call_exits_with_255() {
     let front = FrontEnd::new();
-    let assert_failed = |reason: &str| {
-        let (code, text) = front.run("oneuser list");
-        assert!(code == 255 && text.contains(reason), "{text}");
-    };
-    assert_failed("Failed to open TCP connection");
+    front.fails("oneuser list", &["Failed to open TCP connection"]);
     let _oned = front.up();
     front.write_auth("one_auth", "oneadmin:wrong\n");
-    assert_failed("User couldn't be authenticated");
+    front.fails("oneuser list", &["User couldn't be authenticated"]);
 }
 
 #[test]
@@ -63,11 +59,7 @@ fn the_lists_show_the_objects_of_a_new_installation() {
         ("onehost", &["ID", "NAME"]),
         ("onevm", &["ID", "NAME"]),
     ] {
-        let list = front.ok(&format!("{tool} list"));
-        assert!(
-            expected.iter().all(|text| list.contains(text)),
-            "{expected:?} in {list}"
-        );
+        assert_contains(&front.ok(&format!("{tool} list")), expected);
     }
     front.ok("oneshowback calculate");
 }

@@ -39,7 +39,7 @@ pub(super) fn find(name: &str) -> Option<Method> {
 
 /// The user and the resource of an ACL for each grant of a VDC.
 fn rules(vdc: &Element) -> Vec<[i64; 2]> {
-    let list = |name| vdc.child(name).into_iter().flat_map(|list| &list.children);
+    let list = |name| vdc.items(name).iter();
     let mut resources = Vec::new();
     for (name, bit) in [("HOSTS", 37), ("VNETS", 38), ("DATASTORES", 44)] {
         for item in list(name).chain(list("CLUSTERS")) {

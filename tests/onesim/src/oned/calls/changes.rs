@@ -36,8 +36,8 @@ pub(super) fn find(name: &str) -> Option<Method> {
         ("cluster", "addhost") => |c, _| join_cluster(c, HOST, c.int(2)?, c.int(1)?),
         ("cluster", "adddatastore") => |c, _| join_cluster(c, DATASTORE, c.int(2)?, c.int(1)?),
         ("cluster", "addvnet") => |c, _| join_cluster(c, NETWORK, c.int(2)?, c.int(1)?),
-        ("cluster", "deldatastore") => |c, _| leave_cluster(c, DATASTORE, c.int(2)?, c.int(1)?),
-        ("cluster", "delvnet") => |c, _| leave_cluster(c, NETWORK, c.int(2)?, c.int(1)?),
+        ("cluster", "deldatastore") => |c, _| set_in_cluster(c, DATASTORE, c.int(2)?, c.int(1)?, Member::Out),
+        ("cluster", "delvnet") => |c, _| set_in_cluster(c, NETWORK, c.int(2)?, c.int(1)?, Member::Out),
         _ => return None,
     };
     let kind = *ALL.iter().find(|kind| kind.call == object)?;
@@ -102,13 +102,13 @@ fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
         context.template(2)?.to_xml("TEMPLATE"),
     );
     if context.int(3)? == 1 {
-        let mut kept = body.child("TEMPLATE").cloned().unwrap_or_default().children;
+        let mut kept = body.items("TEMPLATE").to_vec();
         kept.retain(|attribute| new.child(&attribute.name).is_none());
         new.children.extend(kept);
     }
     new.children
         .retain(|attribute| attribute.cdata || !attribute.children.is_empty());
-    new.children.sort_by(|a, b| a.name.cmp(&b.name));
+    new.sort();
     for name in ["IM_MAD", "VM_MAD", "DS_MAD", "TM_MAD"] {
         if let (Some(_), Some(driver)) = (body.child(name), new.child(name)) {
             body.replace(driver.clone());
@@ -124,11 +124,8 @@ fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
 fn delete(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
     let (oid, body) = (context.int(1)?, context.object(kind, context.int(1)?)?);
     // What oned 7.4.0 refuses. It deletes a user with possessions, and an image that a template names.
-    let has = |list: &str| body.child(list).is_some_and(|list| !list.children.is_empty());
-    let is_member = |user: &Element| {
-        user.child("GROUPS")
-            .is_some_and(|list| list.children.iter().any(|id| id.text == oid.to_string()))
-    };
+    let has = |list: &str| !body.items(list).is_empty();
+    let is_member = |user: &Element| user.items("GROUPS").iter().any(|id| id.text == oid.to_string());
     let is_used = match kind {
         CLUSTER => ["HOSTS", "DATASTORES", "VNETS"].into_iter().any(has),
         GROUP => context.store().all(USER)?.iter().any(is_member),
@@ -141,13 +138,12 @@ fn delete(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
         ));
     }
     let clusters = body
-        .child("CLUSTERS")
-        .map_or(&[][..], |list| &list.children)
+        .items("CLUSTERS")
         .iter()
         .chain(body.child("CLUSTER_ID"))
         .filter(|_| kind != VDC);
     for cluster in clusters.filter_map(|id| id.text.parse().ok()) {
-        leave_cluster(context, kind, oid, cluster)?;
+        set_in_cluster(context, kind, oid, cluster, Member::Out)?;
     }
     if let (IMAGE, Some(datastore)) = (kind, body.number_at("DATASTORE_ID")) {
         set_member(context, DATASTORE, datastore, ("IMAGES", oid), Member::Out)?;
@@ -215,37 +211,28 @@ pub(super) fn set_primary_group(context: &Context<'_>, user: i64, group: i64) ->
 
 pub(super) fn join_cluster(context: &Context<'_>, kind: Kind, oid: i64, cluster: i64) -> Result<(), Failure> {
     if kind == HOST {
-        leave_cluster(
-            context,
-            kind,
-            oid,
-            context.object(kind, oid)?.number_at("CLUSTER_ID").unwrap_or(0),
-        )?;
+        let old = context.object(kind, oid)?.number_at("CLUSTER_ID").unwrap_or(0);
+        set_in_cluster(context, kind, oid, old, Member::Out)?;
         let name = context.object(CLUSTER, cluster)?;
         edit(context, kind, oid, |body| {
             body.set("CLUSTER_ID", cluster);
             body.set("CLUSTER", name.text_at("NAME"));
         })?;
     }
-    set_member(
-        context,
-        CLUSTER,
-        cluster,
-        (&format!("{}S", kind.root), oid),
-        Member::In,
-    )?;
-    set_member(context, kind, oid, ("CLUSTERS", cluster), Member::In)
+    set_in_cluster(context, kind, oid, cluster, Member::In)
 }
 
-fn leave_cluster(context: &Context<'_>, kind: Kind, oid: i64, cluster: i64) -> Result<(), Failure> {
-    set_member(
-        context,
-        CLUSTER,
-        cluster,
-        (&format!("{}S", kind.root), oid),
-        Member::Out,
-    )?;
-    set_member(context, kind, oid, ("CLUSTERS", cluster), Member::Out)
+/// Changes the lists of both: the cluster's, and the object's.
+fn set_in_cluster(
+    context: &Context<'_>,
+    kind: Kind,
+    oid: i64,
+    cluster: i64,
+    member: Member,
+) -> Result<(), Failure> {
+    let list = format!("{}S", kind.root);
+    set_member(context, CLUSTER, cluster, (&list, oid), member)?;
+    set_member(context, kind, oid, ("CLUSTERS", cluster), member)
 }
 
 fn rules(context: &Context<'_>) -> Outcome {
@@ -259,8 +246,7 @@ fn rules(context: &Context<'_>) -> Outcome {
         let bits =
             bits.map(|(name, bits)| Element::leaf(name, format!("{:x}", bits.parse::<i64>().unwrap_or(0))));
         let id = row.iter().take(1).map(|oid| Element::leaf("ID", oid));
-        pool.children
-            .push(id.chain(bits).fold(Element::new("ACL"), Element::with));
+        pool.children.push(Element::parent("ACL", id.chain(bits)));
     }
     Ok(pool.render().into())
 }
@@ -270,8 +256,8 @@ fn add_rule(context: &Context<'_>) -> Outcome {
     let oid = context.store().last_id("acl") + 1;
     let mut row = vec![("oid", oid.to_string()), ("zone", "0".to_owned())];
     for (at, column) in [(1, "userset"), (2, "resource"), (3, "rights")] {
-        let bits = i64::from_str_radix(context.text(at)?, 16)
-            .map_err(|_| Failure::new(code::INTERNAL, "Rule is malformed"))?;
+        let bits =
+            i64::from_str_radix(context.text(at)?, 16).map_err(|_| Failure::internal("Rule is malformed"))?;
         row.push((column, bits.to_string()));
     }
     context.store().insert_rows("acl", &[row])?;
@@ -281,9 +267,7 @@ fn add_rule(context: &Context<'_>) -> Outcome {
 
 fn delete_rule(context: &Context<'_>) -> Outcome {
     let oid = context.int(1)?;
-    context
-        .store()
-        .db
-        .query(&format!("DELETE FROM acl WHERE oid = {oid}"), &[])?;
+    let sql = format!("DELETE FROM acl WHERE oid = {oid}");
+    context.store().db.run(&sql, &[])?;
     Ok(oid.into())
 }

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 use std::thread::JoinHandle;
 
-use super::{Context, Failure, Outcome, code};
+use super::{Context, Failure, Outcome};
 use crate::clock;
 use crate::db::DbError;
 use crate::objects::{self, DATASTORE, IMAGE};
@@ -28,7 +28,7 @@ pub(super) fn allocate(context: &Context<'_>) -> Outcome {
     if is_url {
         read_beginning(&path);
         curl(&["--head", &path])
-            .map_err(|error| Failure::new(code::INTERNAL, format!("Cannot parse image SIZE: {error}")))?;
+            .map_err(|error| Failure::internal(format!("Cannot parse image SIZE: {error}")))?;
     }
     let oid = context.store().next_id(IMAGE)?;
     let mut image = objects::image(oid, &context.caller, &name, &datastore, None, clock::now());

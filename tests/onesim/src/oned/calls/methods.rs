@@ -115,9 +115,7 @@ fn act_on_vm(context: &Context<'_>) -> Outcome {
         let text = format!("the action {action} is not simulated");
         return Err(Failure::new(code::XML_RPC_API, text));
     }
-    let mut vm = context.object(VM, oid)?;
-    vm.set("STATE", DONE);
-    context.store().update(VM, &vm)?;
+    changes::edit(context, VM, oid, |vm| vm.set("STATE", DONE))?;
     Ok(oid.into())
 }
 
@@ -140,10 +138,8 @@ fn recover_vm(context: &Context<'_>) -> Outcome {
 }
 
 fn enable_zone(context: &Context<'_>) -> Outcome {
-    let oid = context.int(1)?;
-    let mut zone = context.object(ZONE, oid)?;
-    zone.set("STATE", i64::from(!context.flag(2)));
-    context.store().update(ZONE, &zone)?;
+    let (oid, state) = (context.int(1)?, i64::from(!context.flag(2)));
+    changes::edit(context, ZONE, oid, |zone| zone.set("STATE", state))?;
     Ok(oid.into())
 }
 
@@ -208,7 +204,7 @@ fn allocate_user(context: &Context<'_>) -> Outcome {
     let (name, driver) = (context.text(1)?, context.text(3)?);
     context.check_name(USER, name)?;
     let stored = stored_password(context.text(2)?, driver)
-        .map_err(|refusal| Failure::new(code::INTERNAL, format!("{refusal}.")))?;
+        .map_err(|refusal| Failure::internal(format!("{refusal}.")))?;
     let oid = context.store().next_id(USER)?;
     let body = objects::user(oid, name, &stored, driver, 1, &random_hex());
     context.store().insert(USER, &body)?;
@@ -235,7 +231,7 @@ fn allocate_host(context: &Context<'_>) -> Outcome {
         let text = format!(
             "Error allocating a new host. Invalid HOSTNAME, '{wrong}' is invalid character for a HOSTNAME"
         );
-        return Err(Failure::new(code::INTERNAL, text));
+        return Err(Failure::internal(text));
     }
     context.check_name(HOST, name)?;
     let oid = context.store().next_id(HOST)?;
@@ -260,9 +256,8 @@ fn set_host_status(context: &Context<'_>) -> Outcome {
 
 fn allocate_datastore(context: &Context<'_>) -> Outcome {
     let mut template = context.template(1)?;
-    let name = template.get("NAME").unwrap_or_default().to_owned();
+    let name = template.take("NAME");
     context.check_name(DATASTORE, &name)?;
-    template.attributes.retain(|(name, _)| name != "NAME");
     let kind = template.get("TYPE").unwrap_or("IMAGE_DS").to_uppercase();
     template.set("TYPE", kind);
     add_driver_attributes(&mut template, &context.oned.config);
@@ -284,10 +279,7 @@ fn deploy_vm(context: &Context<'_>) -> Outcome {
     );
     let driver = host.text_at("VM_MAD");
     if context.oned.config.named("VM_MAD", driver, "NAME").is_none() {
-        return Err(Failure::new(
-            code::INTERNAL,
-            format!("Cannot find vmm driver: {driver}"),
-        ));
+        return Err(Failure::internal(format!("Cannot find vmm driver: {driver}")));
     }
     deploy(
         context.oned,
@@ -311,7 +303,7 @@ fn create_vm(context: &Context<'_>, template: &Template, prefix: &str, on_hold: 
         let value = template.get(name).and_then(|v| v.trim().parse::<f64>().ok());
         if value.is_none_or(|value| value <= 0.0) {
             let text = format!("{name} attribute must be a positive {kind} value.");
-            return Err(Failure::new(code::INTERNAL, text));
+            return Err(Failure::internal(text));
         }
     }
     let oid = context.store().next_id(VM)?;

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::changes::{Member, edit, join_cluster};
-use super::{Context, Failure, Outcome, code};
+use super::{Context, Failure, Outcome};
 use crate::objects::{self, NETWORK};
 use crate::xml::Element;
 
@@ -12,10 +12,7 @@ pub(super) fn allocate(context: &Context<'_>) -> Outcome {
     let (name, is_automatic) = (template.take("NAME"), template.take("AUTOMATIC_VLAN_ID") == "YES");
     context.check_name(NETWORK, &name)?;
     if template.get("VN_MAD").is_none() {
-        return Err(Failure::new(
-            code::INTERNAL,
-            "No VN_MAD in template for Virtual Network.",
-        ));
+        return Err(Failure::internal("No VN_MAD in template for Virtual Network."));
     }
     let oid = context.store().next_id(NETWORK)?;
     for (name, default) in [
@@ -61,13 +58,11 @@ pub(super) fn add_range(context: &Context<'_>) -> Outcome {
             ("MAC", mac),
             ("SHARED", "NO".to_owned()),
         ];
-        let added: Vec<_> = added
-            .into_iter()
-            .filter(|(name, _)| range.child(name).is_none())
-            .collect();
-        range
-            .children
-            .extend(added.into_iter().map(|(name, value)| Element::cdata(name, value)));
+        for (name, value) in added {
+            if range.child(name).is_none() {
+                range.children.push(Element::cdata(name, value));
+            }
+        }
         ranges.push(range);
     })
 }
@@ -135,7 +130,7 @@ pub(super) fn hold(context: &Context<'_>, member: Member) -> Outcome {
 
 fn given(context: &Context<'_>, vector: &str) -> Result<Element, Failure> {
     let found = context.template(2)?.to_xml("TEMPLATE").child(vector).cloned();
-    found.ok_or_else(|| Failure::new(code::INTERNAL, format!("Wrong {vector} definition.")))
+    found.ok_or_else(|| Failure::internal(format!("Wrong {vector} definition.")))
 }
 
 fn ranges(context: &Context<'_>, change: impl FnOnce(&mut Vec<Element>)) -> Outcome {
