@@ -57,24 +57,8 @@ enum Verb {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Run {
-    /// The stripped program as the image has it
-    #[arg(long)]
-    onepod: PathBuf,
-    /// The unpacked image of the front-end (`cargo xtask faults` unpacks it)
-    #[arg(long)]
-    rootfs: Option<PathBuf>,
-    /// The same with real OpenNebula
-    #[arg(long)]
-    real_rootfs: Option<PathBuf>,
-    /// Virtual machines of the largest cloud with real OpenNebula
-    #[arg(long, default_value_t = measure::scale::VENDORS_VMS)]
-    vms: u32,
-    /// How long the idle front-end is watched
-    #[arg(long, default_value_t = 2)]
-    minutes: u32,
-    /// A Python with the packages of tests/bench/exporter/requirements.txt, for the peer of the metrics
-    #[arg(long)]
-    python: Option<PathBuf>,
+    #[command(flatten)]
+    bench: measure::Bench,
     /// Also writes the tables of a whole run to this file, and a plot beside it
     #[arg(long)]
     report: Option<PathBuf>,

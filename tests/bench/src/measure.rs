@@ -37,17 +37,26 @@ const MEASUREMENTS: [Measurement; 10] = [
     ("probe", probe::measure),
 ];
 
-#[derive(Debug)]
+#[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Bench {
-    pub(crate) onepod: PathBuf,
-    /// The unpacked image, if there is one.
-    pub(crate) rootfs: Option<PathBuf>,
-    /// The same with real OpenNebula.
-    pub(crate) real_rootfs: Option<PathBuf>,
-    pub(crate) minutes: u32,
-    pub(crate) vms: u32,
-    /// With the packages of the peers, if there is one.
-    pub(crate) python: Option<PathBuf>,
+    /// The stripped program as the image has it
+    #[arg(long)]
+    onepod: PathBuf,
+    /// The unpacked image of the front-end (`cargo xtask faults` unpacks it)
+    #[arg(long)]
+    rootfs: Option<PathBuf>,
+    /// The same with real OpenNebula
+    #[arg(long)]
+    real_rootfs: Option<PathBuf>,
+    /// Virtual machines of the largest cloud with real OpenNebula
+    #[arg(long, default_value_t = scale::VENDORS_VMS)]
+    vms: u32,
+    /// How long the idle front-end is watched
+    #[arg(long, default_value_t = 2)]
+    minutes: u32,
+    /// A Python with the packages of tests/bench/exporter/requirements.txt, for the peer of the metrics
+    #[arg(long)]
+    python: Option<PathBuf>,
 }
 
 impl Bench {
@@ -59,18 +68,9 @@ impl Bench {
 }
 
 pub(crate) fn all(run: &Run) -> Result<Vec<Table>> {
-    let onepod = run
-        .onepod
-        .canonicalize()
-        .with_context(|| format!("--onepod {}", run.onepod.display()))?;
-    let bench = Bench {
-        onepod,
-        rootfs: run.rootfs.clone(),
-        real_rootfs: run.real_rootfs.clone(),
-        minutes: run.minutes,
-        vms: run.vms,
-        python: run.python.clone(),
-    };
+    let mut bench = run.bench.clone();
+    let onepod = bench.onepod.canonicalize();
+    bench.onepod = onepod.with_context(|| format!("--onepod {}", bench.onepod.display()))?;
     let (mut all, mut failed) = (Vec::new(), Vec::new());
     // The page starts with the longest ones. They run last, so that a failure of another one shows early.
     for (name, measure) in MEASUREMENTS.into_iter().rev() {
@@ -112,8 +112,8 @@ fn introduction(run: &Run) -> String {
         "# Benchmarks\n\nWritten by one run of `make bench`, with the options `--vms {} --minutes {}`; the machine: {}.\n\
          The figures hold only for this machine, so compare the ratios to the first line of a table. Figures with simulated OpenNebula only show\n\
          onepod's own share; [what is tested](../tested-on.md) says which real packages ran. [Performance](../performance.md) explains the goals that are missed.\n",
-        run.vms,
-        run.minutes,
+        run.bench.vms,
+        run.bench.minutes,
         machine::describe()
     )
 }
