@@ -18,46 +18,14 @@ impl Default for Hosts {
     fn default() -> Self {
         use Sample::{Count, Number};
         Self(Table::new(&[
-            (
-                "opennebula_host_state",
-                "Host state 0:init 2:monitored 3:error 4:disabled 8:offline",
-                Number(1, 1.0),
-            ),
-            (
-                "opennebula_host_mem_total_bytes",
-                "Total memory capacity",
-                Number(2, KIB),
-            ),
-            (
-                "opennebula_host_mem_maximum_bytes",
-                "Total memory capacity considering overcommitment",
-                Number(3, KIB),
-            ),
-            (
-                "opennebula_host_mem_usage_bytes",
-                "Total memory capacity allocated to VMs",
-                Number(4, KIB),
-            ),
-            (
-                "opennebula_host_cpu_total_ratio",
-                "Total CPU capacity",
-                Number(5, 1.0),
-            ),
-            (
-                "opennebula_host_cpu_maximum_ratio",
-                "Total CPU capacity considering overcommitment",
-                Number(6, 1.0),
-            ),
-            (
-                "opennebula_host_cpu_usage_ratio",
-                "Total CPU capacity allocated to VMs",
-                Number(7, 1.0),
-            ),
-            (
-                "opennebula_host_vms",
-                "Number of VMs allocated to the host",
-                Count(&[8]),
-            ),
+            ("opennebula_host_state", Number(1, 1.0)),
+            ("opennebula_host_mem_total_bytes", Number(2, KIB)),
+            ("opennebula_host_mem_maximum_bytes", Number(3, KIB)),
+            ("opennebula_host_mem_usage_bytes", Number(4, KIB)),
+            ("opennebula_host_cpu_total_ratio", Number(5, 1.0)),
+            ("opennebula_host_cpu_maximum_ratio", Number(6, 1.0)),
+            ("opennebula_host_cpu_usage_ratio", Number(7, 1.0)),
+            ("opennebula_host_vms", Count(&[8])),
         ]))
     }
 }
@@ -89,10 +57,7 @@ impl PoolMetrics for Hosts {
 
 impl Hosts {
     pub(super) fn end(self) -> Vec<Gauge> {
-        self.0.end(
-            "opennebula_host_total",
-            "Total number of hosts defined in OpenNebula",
-        )
+        self.0.end("opennebula_host_total")
     }
 }
 
@@ -110,26 +75,10 @@ impl Default for Datastores {
     fn default() -> Self {
         use Sample::{Count, Number};
         let table = Table::new(&[
-            (
-                "opennebula_datastore_total_bytes",
-                "Total capacity of the datastore",
-                Number(3, MIB),
-            ),
-            (
-                "opennebula_datastore_used_bytes",
-                "Capacity being used in the datastore",
-                Number(4, MIB),
-            ),
-            (
-                "opennebula_datastore_free_bytes",
-                "Available capacity in the datastore",
-                Number(5, MIB),
-            ),
-            (
-                "opennebula_datastore_images",
-                "Number of images stored in the datastore",
-                Count(&[6]),
-            ),
+            ("opennebula_datastore_total_bytes", Number(3, MIB)),
+            ("opennebula_datastore_used_bytes", Number(4, MIB)),
+            ("opennebula_datastore_free_bytes", Number(5, MIB)),
+            ("opennebula_datastore_images", Count(&[6])),
         ]);
         Self {
             table,
@@ -178,10 +127,7 @@ impl Datastores {
     }
 
     pub(super) fn end(self) -> Vec<Gauge> {
-        self.table.end(
-            "opennebula_datastore_total",
-            "Total number of datastores defined in OpenNebula",
-        )
+        self.table.end("opennebula_datastore_total")
     }
 }
 
@@ -189,10 +135,7 @@ pub(super) struct Networks(Gauge);
 
 impl Default for Networks {
     fn default() -> Self {
-        Self(Gauge::new(
-            "opennebula_vnet_free_lease_ratio",
-            "Fraction of free leases in each VNet Address Range",
-        ))
+        Self(Gauge::new("opennebula_vnet_free_lease_ratio"))
     }
 }
 

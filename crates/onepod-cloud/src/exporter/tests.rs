@@ -106,7 +106,7 @@ async fn machines_have_chosen_labels_and_their_last_backup() {
 #[test]
 fn an_unreadable_pool_keeps_its_values_for_one_interval() {
     let mut pool = Reading::new("hosts", Duration::from_mins(1));
-    let metric = |value| Ok(vec![Gauge::single("a", "b", "", value)]);
+    let metric = |value| Ok(vec![Gauge::single("opennebula_vm_total", "", value)]);
     pool.update(metric(1.0));
     for (age, number) in [(60, 1), (120, 0)] {
         pool.read_at = Some(Timestamp::now() - Duration::from_secs(age));
@@ -114,8 +114,5 @@ fn an_unreadable_pool_keeps_its_values_for_one_interval() {
         assert_eq!((pool.text.len(), pool.is_current), (number, false));
     }
     pool.update(metric(2.0));
-    assert_eq!(
-        (pool.text.concat().ends_with(b"\na 2\n"), pool.is_current),
-        (true, true)
-    );
+    assert!(pool.text.concat().ends_with(b"\nopennebula_vm_total 2\n") && pool.is_current);
 }
