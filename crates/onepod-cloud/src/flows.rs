@@ -8,7 +8,7 @@ use one_xmlrpc::{Client, Error, Object, Pool};
 use onepod_status::{ObjectKind, OperationView};
 use serde::Deserialize;
 
-use crate::operations::Details;
+use crate::operations::{self, Details};
 
 /// A service that has not changed for this long waits for something that may never come, such as a host.
 const PROGRESS_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
@@ -108,9 +108,7 @@ async fn creating(
     let visit = |service: &Object| {
         let body = Body::of(service);
         let state = body.creating().filter(|state| is_wanted(&body, state));
-        found.extend(
-            state.map(|state| OperationView::new(ObjectKind::Service, service.parse(0).unwrap_or(-1), state)),
-        );
+        found.extend(state.map(|state| operations::view(ObjectKind::Service, service, state)));
     };
     client.objects(&SERVICES, visit).await?;
     Ok(found)

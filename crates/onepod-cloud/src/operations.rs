@@ -116,11 +116,12 @@ const fn virtual_machines(method: &'static str, state: i32) -> Pool {
 
 fn of_vm(vm: &Object) -> Option<OperationView> {
     let name = vm_operation(vm.parse(1)?, vm.parse(2).unwrap_or(0))?;
-    Some(OperationView::new(
-        ObjectKind::Vm,
-        vm.parse(0).unwrap_or(-1),
-        name,
-    ))
+    Some(view(ObjectKind::Vm, vm, name))
+}
+
+/// The first wanted value of `object` must be its id.
+pub(crate) fn view(kind: ObjectKind, object: &Object, state: &str) -> OperationView {
+    OperationView::new(kind, object.parse(0).unwrap_or(-1), state)
 }
 
 /// The name of a state of virtual machines in which a driver works.
@@ -157,11 +158,7 @@ const IMAGES: Pool = Pool {
 
 fn of_image(image: &Object) -> Option<OperationView> {
     let name = image_operation(image.parse(1)?)?;
-    Some(OperationView::new(
-        ObjectKind::Image,
-        image.parse(0).unwrap_or(-1),
-        name,
-    ))
+    Some(view(ObjectKind::Image, image, name))
 }
 
 /// The name of a state of images in which a driver works.

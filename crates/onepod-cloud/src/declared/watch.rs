@@ -200,19 +200,14 @@ impl Schedule {
     /// grow with the time since the first attempt.
     fn follow(&mut self, state: DeclaredState, now: Instant) {
         let age = now - self.since;
+        let soon = (age / 8).clamp(PENDING_INTERVALS.0, PENDING_INTERVALS.1);
         let (pass, wait) = match state {
             _ if self.pass == Pass::Check => (Pass::Check, DRIFT_INTERVAL),
             DeclaredState::InSync | DeclaredState::Drifted | DeclaredState::Blocked => {
                 (Pass::Check, DRIFT_INTERVAL)
             }
-            DeclaredState::Pending => (
-                Pass::Continue,
-                (age / 8).clamp(PENDING_INTERVALS.0, PENDING_INTERVALS.1),
-            ),
-            DeclaredState::Paused => (
-                self.pass,
-                (age / 8).clamp(PENDING_INTERVALS.0, PENDING_INTERVALS.1),
-            ),
+            DeclaredState::Pending => (Pass::Continue, soon),
+            DeclaredState::Paused => (self.pass, soon),
             DeclaredState::Failed | DeclaredState::Invalid => {
                 (Pass::Apply, age.clamp(RETRY_INTERVALS.0, RETRY_INTERVALS.1))
             }
@@ -223,9 +218,12 @@ impl Schedule {
 
 #[cfg(test)]
 mod tests {
+    use super::DeclaredState::{Drifted, Failed, InSync, Paused, Pending};
+    use super::Pass::{Apply, Check, Continue};
     use super::*;
 
-    fn passes(states: &[DeclaredState]) -> Vec<(Pass, u64)> {
+    /// The pass that follows each state, and the seconds until that pass.
+    fn passes(states: &[DeclaredState]) -> (Vec<Pass>, Vec<u64>) {
         let mut schedule = Schedule::new(Instant::now());
         let next = |state: &DeclaredState| {
             let now = schedule.due;
@@ -237,30 +235,13 @@ mod tests {
 
     #[test]
     fn failures_are_retried_with_backoff() {
-        let waits: Vec<_> = passes(&[DeclaredState::Failed; 10])
-            .into_iter()
-            .map(|(_, wait)| wait)
-            .collect();
+        let (_, waits) = passes(&[Failed; 10]);
         assert_eq!(waits, [10, 10, 20, 40, 80, 160, 320, 640, 900, 900]);
     }
 
     #[test]
     fn a_download_is_reported_before_it_is_repeated_and_drift_is_only_reported() {
-        use DeclaredState::{Drifted, Failed, InSync, Paused, Pending};
-        let passes: Vec<_> = passes(&[Paused, Pending, Failed, InSync, Drifted, Failed])
-            .into_iter()
-            .map(|(pass, _)| pass)
-            .collect();
-        assert_eq!(
-            passes,
-            [
-                Pass::Apply,
-                Pass::Continue,
-                Pass::Apply,
-                Pass::Check,
-                Pass::Check,
-                Pass::Check
-            ]
-        );
+        let (passes, _) = passes(&[Paused, Pending, Failed, InSync, Drifted, Failed]);
+        assert_eq!(passes, [Apply, Continue, Apply, Check, Check, Check]);
     }
 }
