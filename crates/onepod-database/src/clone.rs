@@ -23,7 +23,7 @@ pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String
         .fold("body".to_owned(), |body, driver| {
             format!("REPLACE({body}, '<{driver}><![CDATA[', '<{driver}><![CDATA[{NO_DRIVER}')")
         });
-    for (id, datastore) in objects::datastores(settings, paths).await? {
+    for (datastore, id) in objects::datastores(settings, paths).await? {
         if !objects::is_local(&datastore) && !datastore.contains(NO_DRIVER) {
             statements.push(format!(
                 "UPDATE datastore_pool SET body = {body} WHERE oid = {id}"

@@ -186,32 +186,22 @@ mod tests {
 
     #[test]
     fn requires_one_unicode_charset_for_all_tables() {
-        for (default, collations, invalid, convertible) in [
-            ("utf8mb4", vec!["utf8mb4_uca1400_ai_ci"], false, true),
-            ("utf8mb3", vec!["utf8_general_ci"], false, true),
-            ("utf8mb4", vec!["utf8mb3_bin"], true, true),
-            ("utf8mb4", vec!["utf8mb3_bin", "utf8mb4_bin"], true, true),
-            ("utf8mb4", vec!["utf8mb4_bin", "latin1_swedish_ci"], true, false),
-            ("latin1", vec!["latin1_swedish_ci"], true, false),
-            ("latin1", vec![], true, true),
+        for (default, collations, invalid, convertible, needs_conversion) in [
+            ("utf8mb4", "utf8mb4_uca1400_ai_ci", false, true, false),
+            ("utf8mb3", "utf8_general_ci", false, true, true),
+            ("utf8mb4", "utf8mb3_bin", true, true, true),
+            ("utf8mb4", "utf8mb3_bin utf8mb4_bin", true, true, true),
+            ("utf8mb4", "utf8mb4_bin latin1_swedish_ci", true, false, false),
+            ("latin1", "latin1_swedish_ci", true, false, false),
+            ("latin1", "", true, true, false),
         ] {
-            let table = |collation: &&str| ("vm_pool".to_owned(), Some((*collation).to_owned()), ());
-            let tables: Vec<_> = collations.iter().map(table).collect();
+            let table = |collation: &str| ("vm_pool".to_owned(), Some(collation.to_owned()), ());
+            let tables: Vec<_> = collations.split_whitespace().map(table).collect();
             let charsets = Charsets::new(Some(default), &tables);
-            assert_eq!(charsets.are_invalid(), invalid, "{default} {collations:?}");
-            assert_eq!(
-                charsets.are_convertible(),
-                convertible,
-                "{default} {collations:?}"
-            );
-            let has_utf8mb3 = collations
-                .iter()
-                .any(|collation| collation.starts_with("utf8") && !collation.starts_with("utf8mb4"));
-            assert_eq!(
-                charsets.need_conversion(),
-                convertible && has_utf8mb3,
-                "{default} {collations:?}"
-            );
+            let case = format!("{default} {collations:?}");
+            assert_eq!(charsets.are_invalid(), invalid, "{case}");
+            assert_eq!(charsets.are_convertible(), convertible, "{case}");
+            assert_eq!(charsets.need_conversion(), needs_conversion, "{case}");
         }
         assert!(!Charsets::default().are_invalid(), "sqlite");
     }

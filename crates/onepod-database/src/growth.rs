@@ -54,10 +54,8 @@ pub async fn history_records(settings: &Settings, paths: &Paths) -> Result<u64, 
 
 async fn count(rows: &str, settings: &Settings, paths: &Paths) -> Result<u64, QueryError> {
     let count = format!("SELECT '', CAST(COUNT(*) AS CHAR) FROM {rows}");
-    Ok(numbers(&count, settings, paths)
-        .await?
-        .map(|(_, count)| count)
-        .sum())
+    let rows = query::numbers::<u64>(&count, settings, paths).await?;
+    Ok(rows.iter().map(|(_, count)| count).sum())
 }
 
 /// By the server's estimate, which needs no look at the rows.
@@ -72,22 +70,11 @@ async fn bytes(settings: &Settings, paths: &Paths) -> Result<BTreeMap<String, u6
         }
     };
     let mut tables = BTreeMap::new();
-    for (table, bytes) in numbers(sizes, settings, paths).await? {
+    for (table, bytes) in query::numbers::<u64>(sizes, settings, paths).await? {
         let name = GROWING_TABLES.into_iter().find(|name| *name == table);
         *tables.entry(name.unwrap_or("other").to_owned()).or_default() += bytes;
     }
     Ok(tables)
-}
-
-async fn numbers(
-    query: &str,
-    settings: &Settings,
-    paths: &Paths,
-) -> Result<impl Iterator<Item = (String, u64)>, QueryError> {
-    let rows = query::pairs(query, settings, paths).await?;
-    Ok(rows
-        .into_iter()
-        .filter_map(|(name, number)| Some((name, number.parse().ok()?))))
 }
 
 #[cfg(test)]

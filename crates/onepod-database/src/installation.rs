@@ -1,10 +1,8 @@
 //! The row that says which installation a database on a server belongs to, for front-ends that do not share a volume.
 
-use mysql_async::Error;
-use mysql_async::prelude::Queryable as _;
 use onepod_settings::MySql;
 
-use super::mysql::{self, MySqlError, code};
+use super::mysql::{self, MySqlError};
 use crate::tables::INSTALLATION;
 
 pub async fn read(server: &MySql) -> Result<Option<String>, MySqlError> {
@@ -13,17 +11,7 @@ pub async fn read(server: &MySql) -> Result<Option<String>, MySqlError> {
         server.name()
     );
     mysql::with_connection(server, async |connection| {
-        mysql::within(mysql::REQUEST_TIMEOUT, async {
-            match connection.query_first(query).await {
-                Err(Error::Server(error))
-                    if matches!(error.code, code::NO_SUCH_TABLE | code::NO_SUCH_DATABASE) =>
-                {
-                    Ok(None)
-                }
-                row => Ok(row?),
-            }
-        })
-        .await
+        mysql::first_row(connection, query).await
     })
     .await
 }

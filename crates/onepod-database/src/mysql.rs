@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use mysql_async::prelude::Queryable as _;
-use mysql_async::{Conn, Error};
+use mysql_async::prelude::{FromRow, Queryable as _};
+use mysql_async::{Conn, Error, Row};
 use onepod_settings::MySql;
 
 use super::bootstrap::Mark;
@@ -27,12 +27,20 @@ pub(crate) const QUERY_TIMEOUT: Duration = Duration::from_mins(10);
 pub async fn check_privileges(connection: &mut Conn, server: &MySql) -> Result<(), MySqlError> {
     // A database's name is an identifier without quotes: the settings accept no other.
     let query = format!("SELECT oid FROM `{}`.user_pool WHERE oid = 0", server.name());
+    first_row::<Row>(connection, query).await.map(drop)
+}
+
+/// `None` also if the table or the database is missing.
+pub(super) async fn first_row<T: FromRow + Send + 'static>(
+    connection: &mut Conn,
+    query: String,
+) -> Result<Option<T>, MySqlError> {
     within(REQUEST_TIMEOUT, async {
-        match connection.query_drop(query).await {
+        match connection.query_first(query).await {
             Err(Error::Server(error))
                 if matches!(error.code, code::NO_SUCH_TABLE | code::NO_SUCH_DATABASE) =>
             {
-                Ok(())
+                Ok(None)
             }
             result => Ok(result?),
         }

@@ -23,11 +23,8 @@ pub async fn count(settings: &Settings, paths: &Paths) -> Result<Objects, String
     if counts.is_empty() {
         return Ok(Objects::new());
     }
-    let rows = query::pairs(&counts.join(" UNION ALL "), settings, paths).await?;
-    let numbers = rows
-        .into_iter()
-        .filter_map(|(pool, number)| Some((pool, number.parse().ok()?)));
-    Ok(numbers.collect())
+    let rows = query::numbers(&counts.join(" UNION ALL "), settings, paths).await?;
+    Ok(rows.into_iter().collect())
 }
 
 /// Each pair of `STATE` and `LCM_STATE` that a virtual machine in one of the two states has.
@@ -50,8 +47,8 @@ pub async fn local_images(settings: &Settings, paths: &Paths) -> Result<Vec<Loca
     let datastores = datastores(settings, paths).await?;
     let local: Vec<i64> = datastores
         .iter()
-        .filter(|(_, body)| is_local(body))
-        .map(|(id, _)| *id)
+        .filter(|(body, _)| is_local(body))
+        .map(|(_, id)| *id)
         .collect();
     let rows = query::pairs("SELECT name, body FROM image_pool ORDER BY oid", settings, paths).await?;
     let image = |(name, body): (String, String)| {
@@ -67,18 +64,10 @@ pub async fn local_images(settings: &Settings, paths: &Paths) -> Result<Vec<Loca
     Ok(rows.into_iter().filter_map(image).collect())
 }
 
-/// Id and XML of each datastore.
-pub(super) async fn datastores(settings: &Settings, paths: &Paths) -> Result<Vec<(i64, String)>, QueryError> {
-    let rows = query::pairs(
-        "SELECT CAST(oid AS CHAR), body FROM datastore_pool",
-        settings,
-        paths,
-    )
-    .await?;
-    Ok(rows
-        .into_iter()
-        .filter_map(|(id, body)| Some((id.parse().ok()?, body)))
-        .collect())
+/// XML and id of each datastore.
+pub(super) async fn datastores(settings: &Settings, paths: &Paths) -> Result<Vec<(String, i64)>, QueryError> {
+    let all = "SELECT body, CAST(oid AS CHAR) FROM datastore_pool";
+    query::numbers(all, settings, paths).await
 }
 
 /// Whether the drivers of a datastore work on the front-end's own files, unless a virtual machine is involved.

@@ -102,13 +102,7 @@ impl Proxy {
             relay: Arc::new(Relay::new(server, lease_handle)),
             oned: None,
         };
-        let traffic = Traffic(Arc::clone(&acceptor.relay));
-        let task = tokio::spawn(acceptor.run());
-        Ok(Some(Self {
-            socket,
-            task,
-            traffic,
-        }))
+        Ok(Some(acceptor.spawn(socket)))
     }
 
     /// For the pod, also on the server's port: a client of `MariaDB` that gets a port as an argument, as from `onedb`, takes no socket
@@ -135,13 +129,7 @@ impl Proxy {
             oned: supervision.map(|supervision| Oned::new(supervision, &relay)),
             relay,
         };
-        let traffic = Traffic(Arc::clone(&acceptor.relay));
-        let task = runtime.spawn(acceptor.run());
-        Ok(Self {
-            socket,
-            task,
-            traffic,
-        })
+        Ok(acceptor.spawn(socket))
     }
 
     pub fn traffic(&self) -> Traffic {
@@ -168,6 +156,15 @@ struct Acceptor {
 }
 
 impl Acceptor {
+    /// Runs in the runtime that the caller has entered.
+    fn spawn(self, socket: PathBuf) -> Proxy {
+        Proxy {
+            socket,
+            traffic: Traffic(Arc::clone(&self.relay)),
+            task: tokio::spawn(self.run()),
+        }
+    }
+
     async fn run(mut self) {
         let mut sessions = JoinSet::new();
         loop {

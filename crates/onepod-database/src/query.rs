@@ -1,6 +1,7 @@
 //! Short statements on `OpenNebula`'s database, in words that `MariaDB`, `MySQL` and sqlite understand.
 
 use std::path::PathBuf;
+use std::str::FromStr;
 
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, MySql, Settings};
@@ -53,6 +54,17 @@ pub(super) async fn pairs(
         .await
         .map_err(|error| error.with_server(server)),
     }
+}
+
+/// The rows of [`pairs`] whose second text is a number.
+pub(super) async fn numbers<N: FromStr>(
+    query: &str,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Vec<(String, N)>, QueryError> {
+    let rows = pairs(query, settings, paths).await?.into_iter();
+    let parsed = rows.filter_map(|(text, number)| Some((text, number.parse().ok()?)));
+    Ok(parsed.collect())
 }
 
 /// Executes statements that return nothing.

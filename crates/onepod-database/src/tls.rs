@@ -271,4 +271,4 @@ fn certificate_problem(problem: &CertificateError, server: &MySql) -> String {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -46,39 +46,13 @@ fn split_row(row: &[u8]) -> Option<Vec<&[u8]>> {
 mod tests {
     use super::*;
 
-    fn query(statement: &str) -> Option<String> {
-        count_own_rows(statement.as_bytes()).map(|query| String::from_utf8(query).unwrap())
-    }
-
     #[test]
-    fn an_object_is_compared_by_its_id_and_its_body() {
-        assert_eq!(
-            query(
-                r"INSERT INTO vm_pool (oid, name, body, body_json) VALUES (7,'a'', \\','<V>\'), (</V>','{}')"
-            )
-            .unwrap(),
-            r"SELECT COUNT(*) FROM vm_pool WHERE oid <=> 7 AND body <=> '<V>\'), (</V>'"
-        );
-    }
-
-    #[test]
-    fn a_row_without_a_body_is_compared_whole() {
-        assert_eq!(
-            query("INSERT INTO cluster_datastore_relation (cid, oid) VALUES (0,101)").unwrap(),
-            "SELECT COUNT(*) FROM cluster_datastore_relation WHERE cid <=> 0 AND oid <=> 101"
-        );
-    }
-
-    #[test]
-    fn other_statements_have_no_query() {
-        for statement in [
-            "UPDATE t SET a = ') VALUES ('",
-            "INSERT INTO t VALUES (1)",
-            "INSERT INTO t (a) VALUES (1), (2)",
-            "INSERT INTO t (a, b) VALUES (NOW(), 2)",
-            "INSERT INTO t (a) VALUES ('1)",
-        ] {
-            assert_eq!(query(statement), None, "{statement}");
+    fn only_an_insert_of_one_row_has_a_query() {
+        let lines = include_str!("own_rows.txt").lines();
+        for line in lines.filter(|line| !line.starts_with('#')) {
+            let (statement, expected) = line.split_once(" => ").unwrap();
+            let query = count_own_rows(statement.as_bytes()).unwrap_or(b"none".to_vec());
+            assert_eq!(String::from_utf8(query).unwrap(), expected, "{statement}");
         }
     }
 }

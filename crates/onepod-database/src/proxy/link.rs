@@ -12,7 +12,7 @@ use tokio::time::{self, Instant};
 use super::fail_stop::{End, FailStop, Request};
 use super::insert;
 use super::pool::{Connection, Profile};
-use super::statement::{Attempts, Failure, Kind, Verdict, is_passing};
+use super::statement::{Attempts, Kind, Verdict, is_passing};
 use crate::cache::{Access, Lookup};
 use crate::mysql::{self, MySqlError};
 use crate::server::session_mark;
@@ -87,8 +87,8 @@ impl<'a> Link<'a> {
             let mut sent = request.send(&mut connection.session, kind).await;
             let mut verdict = match sent.as_deref().map(error_in) {
                 Ok(None) => Verdict::Report,
-                Ok(Some(error)) => attempts.judge(Failure::Error(&error)),
-                Err(_) => attempts.judge(Failure::NoAnswer),
+                Ok(Some(error)) => attempts.judge(Some(&error)),
+                Err(_) => attempts.judge(None),
             };
             if verdict == Verdict::ReadBack {
                 (verdict, sent) = read_back(request, &mut connection.session, sent).await;

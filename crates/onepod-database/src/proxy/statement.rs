@@ -116,13 +116,6 @@ impl Kind {
     }
 }
 
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Failure<'a> {
-    Error(&'a ServerError),
-    /// The connection has ended without an answer.
-    NoAnswer,
-}
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// oned gets the failure.
@@ -152,12 +145,9 @@ impl Attempts {
         }
     }
 
-    pub(super) fn judge(&mut self, failure: Failure<'_>) -> Verdict {
+    /// `error` is `None` if the connection has ended without an answer.
+    pub(super) fn judge(&mut self, error: Option<&ServerError>) -> Verdict {
         self.failed = self.failed.saturating_add(1);
-        let error = match failure {
-            Failure::Error(error) => Some(error),
-            Failure::NoAnswer => None,
-        };
         let is_passing = error.is_none_or(is_passing);
         match (self.kind, error) {
             (Kind::Write | Kind::Schema | Kind::Lookup | Kind::Search, _) if is_passing => Verdict::Repeat,
@@ -214,11 +204,7 @@ mod tests {
                     message: String::new(),
                     state: (*state).to_owned(),
                 };
-                attempts.judge(if *code == 0 {
-                    Failure::NoAnswer
-                } else {
-                    Failure::Error(&error)
-                })
+                attempts.judge((*code != 0).then_some(&error))
             })
             .find(|verdict| *verdict != Verdict::Repeat)
     }

@@ -1,7 +1,6 @@
 //! Handshakes with servers that have right and wrong certificates.
 
 use std::fs;
-use std::path::Path;
 
 use onepod_settings::Database;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair, date_time_ymd};
@@ -48,7 +47,7 @@ fn server(certificate: &(String, String), clients: Option<&Authority>) -> Arc<Se
     Arc::new(builder.with_single_cert(chain, key).unwrap())
 }
 
-fn mysql(host: &str, tls: &[(&str, &str)]) -> MySql {
+pub(crate) fn mysql(host: &str, tls: &[(&str, &str)]) -> MySql {
     let database = [("DB_BACKEND", "mysql"), ("DB_HOST", host), ("DB_PASSWORD", "pw")];
     match scratch::settings(&[&database, tls].concat()).database() {
         Database::MySql(server) => server.clone(),
@@ -81,35 +80,21 @@ async fn connect(host: &str, tls: &[(&str, &str)], server: &Arc<ServerConfig>) -
 async fn each_mode_accepts_what_it_promises() {
     let (known, other) = (authority(), authority());
     let pem = known.pem();
-    for (certificate, host, require, verify_ca, verify) in [
-        (issue(&known, "db", 2999), "db", "", "", ""),
-        (issue(&known, "192.0.2.7", 2999), "192.0.2.7", "", "", ""),
-        (
-            issue(&known, "one", 2999),
-            "db",
-            "",
-            "",
-            "not valid for \"db\" (its names are one); set DB_HOST to a name in the certificate, or DB_TLS=verify-ca",
-        ),
-        (
-            issue(&known, "db", 2001),
-            "db",
-            "",
-            "has expired on 2001-02-03T00:00:00Z; renew it on the server",
-            "has expired on 2001-02-03T00:00:00Z; renew it on the server",
-        ),
-        (
-            issue(&other, "db", 2999),
-            "db",
-            "",
-            "not signed by an authority in DB_TLS_CA;",
-            "not signed by an authority in DB_TLS_CA;",
-        ),
+    let misnamed = "not valid for \"db\" (its names are one); set DB_HOST to a name in the certificate, or DB_TLS=verify-ca";
+    let expired = "has expired on 2001-02-03T00:00:00Z; renew it on the server";
+    let unsigned = "not signed by an authority in DB_TLS_CA;";
+    // The problem with each of the two modes that check the certificate.
+    for (certificate, host, verify_ca, verify) in [
+        (issue(&known, "db", 2999), "db", "", ""),
+        (issue(&known, "192.0.2.7", 2999), "192.0.2.7", "", ""),
+        (issue(&known, "one", 2999), "db", "", misnamed),
+        (issue(&known, "db", 2001), "db", expired, expired),
+        (issue(&other, "db", 2999), "db", unsigned, unsigned),
     ] {
         let server = server(&certificate, None);
         let authorities = ("DB_TLS_CA", &*pem);
         for (settings, expected) in [
-            (&[("DB_TLS", "require")][..], require),
+            (&[("DB_TLS", "require")][..], ""),
             (&[("DB_TLS", "verify-ca"), authorities], verify_ca),
             (&[("DB_TLS", "verify"), authorities], verify),
         ] {
@@ -165,17 +150,16 @@ async fn new_connections_use_changed_files_unless_they_are_invalid() {
     let [old_server, new_server] = [&old, &new].map(|one| server(&issue(one, "db", 2999), None));
     let dir = TempDir::new().unwrap();
     let file = dir.path().join("ca.crt");
-    let write = |file: &Path, text: &str| fs::write(file, text).unwrap();
-    write(&file, &old.pem());
+    fs::write(&file, old.pem()).unwrap();
     let path = file.display().to_string();
     let client = mysql("db", &[("DB_TLS", "verify"), ("DB_TLS_CA_FILE", &path)]);
     let configurations = Configurations::new(client.tls().unwrap().clone());
     handshake(&client, &configurations, &old_server).await.unwrap();
     for broken in ["", "-----BEGIN CERTIFICATE-----\n"] {
-        write(&file, broken);
+        fs::write(&file, broken).unwrap();
         handshake(&client, &configurations, &old_server).await.unwrap();
     }
-    write(&file, &new.pem());
+    fs::write(&file, new.pem()).unwrap();
     handshake(&client, &configurations, &old_server)
         .await
         .unwrap_err();

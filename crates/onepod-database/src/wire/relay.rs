@@ -46,14 +46,7 @@ impl Relay {
         match self.log_in(&mut client, &mut number).await {
             Ok(server) => {
                 // Either side may close the connection at any time.
-                let _ = copy(
-                    client,
-                    server,
-                    self.lease_handle.as_ref(),
-                    &self.activity,
-                    &self.cache,
-                )
-                .await;
+                let _ = self.copy(client, server).await;
                 Ok(())
             }
             Err(error) => {
@@ -91,6 +84,67 @@ impl Relay {
         }
         accept(client, &login, &session.accepted).await?;
         Ok(session.stream.into_inner())
+    }
+
+    /// With a `lease_handle`, the first request waits until the lease was renewed after the login: the next
+    /// front-end ends every session that it finds, so that none of an old holder can write later. Later requests
+    /// only pass while the lease is held.
+    async fn copy(&self, client: impl Stream, server: impl Stream) -> io::Result<()> {
+        let (mut from_client, mut to_client) = tokio::io::split(client);
+        let (mut from_server, mut to_server) = tokio::io::split(server);
+        // The tables that the last request may change, and what marks the request as in flight until its answer begins.
+        let last_request = Mutex::new((Tables::NONE, None));
+        let last_request = || last_request.lock().unwrap_or_else(PoisonError::into_inner);
+        let requests = async {
+            let (mut buffer, mut is_first) = (Vec::with_capacity(2 * BUFFER_SIZE), true);
+            while from_client.read_buf(&mut buffer).await? > 0 {
+                {
+                    let (tables, unanswered) = &mut *last_request();
+                    // What follows an unanswered part may continue that part, whatever it looks like.
+                    *tables = if unanswered.is_none() {
+                        Access::of_bytes(&buffer).changes()
+                    } else {
+                        Tables::ALL
+                    };
+                    *unanswered = Some((self.activity.begin(), self.cache.begin_change(*tables)));
+                }
+                let may_send = match &self.lease_handle {
+                    None => true,
+                    Some(lease_handle) if is_first => lease_handle.renewed().await,
+                    // Not for ever: this session may have locked the table of the lease, as a dump does.
+                    Some(lease_handle) => {
+                        time::timeout(REQUEST_TIMEOUT, lease_handle.held()).await == Ok(true)
+                    }
+                };
+                if !may_send {
+                    break;
+                }
+                to_server.write_all(&buffer).await?;
+                to_server.flush().await?;
+                buffer.clear();
+                is_first = false;
+            }
+            to_server.shutdown().await
+        };
+        let answers = async {
+            let mut buffer = Vec::with_capacity(2 * BUFFER_SIZE);
+            while from_server.read_buf(&mut buffer).await? > 0 {
+                {
+                    let (tables, unanswered) = &mut *last_request();
+                    // A request with several results still runs after the first one.
+                    self.cache.clear(*tables);
+                    *unanswered = None;
+                }
+                to_client.write_all(&buffer).await?;
+                to_client.flush().await?;
+                buffer.clear();
+            }
+            Ok(())
+        };
+        tokio::select! {
+            ended = requests => ended,
+            ended = answers => ended,
+        }
     }
 }
 
@@ -132,71 +186,6 @@ async fn copy_login(
     }
 }
 
-/// With a `lease_handle`, the first request waits until the lease was renewed after the login: the next
-/// front-end ends every session that it finds, so that none of an old holder can write later. Later requests
-/// only pass while the lease is held.
-async fn copy(
-    client: impl AsyncRead + AsyncWrite,
-    server: impl AsyncRead + AsyncWrite,
-    lease_handle: Option<&LeaseHandle>,
-    activity: &Activity,
-    cache: &Cache,
-) -> io::Result<()> {
-    let (mut from_client, mut to_client) = tokio::io::split(client);
-    let (mut from_server, mut to_server) = tokio::io::split(server);
-    // The tables that the last request may change, and what marks the request as in flight until its answer begins.
-    let last_request = Mutex::new((Tables::NONE, None));
-    let last_request = || last_request.lock().unwrap_or_else(PoisonError::into_inner);
-    let requests = async {
-        let (mut buffer, mut is_first) = (Vec::with_capacity(2 * BUFFER_SIZE), true);
-        while from_client.read_buf(&mut buffer).await? > 0 {
-            {
-                let (tables, unanswered) = &mut *last_request();
-                // What follows an unanswered part may continue that part, whatever it looks like.
-                *tables = if unanswered.is_none() {
-                    Access::of_bytes(&buffer).changes()
-                } else {
-                    Tables::ALL
-                };
-                *unanswered = Some((activity.begin(), cache.begin_change(*tables)));
-            }
-            let may_send = match lease_handle {
-                None => true,
-                Some(lease_handle) if is_first => lease_handle.renewed().await,
-                // Not for ever: this session may have locked the table of the lease, as a dump does.
-                Some(lease_handle) => time::timeout(REQUEST_TIMEOUT, lease_handle.held()).await == Ok(true),
-            };
-            if !may_send {
-                break;
-            }
-            to_server.write_all(&buffer).await?;
-            to_server.flush().await?;
-            buffer.clear();
-            is_first = false;
-        }
-        to_server.shutdown().await
-    };
-    let answers = async {
-        let mut buffer = Vec::with_capacity(2 * BUFFER_SIZE);
-        while from_server.read_buf(&mut buffer).await? > 0 {
-            {
-                let (tables, unanswered) = &mut *last_request();
-                // A request with several results still runs after the first one.
-                cache.clear(*tables);
-                *unanswered = None;
-            }
-            to_client.write_all(&buffer).await?;
-            to_client.flush().await?;
-            buffer.clear();
-        }
-        Ok(())
-    };
-    tokio::select! {
-        ended = requests => ended,
-        ended = answers => ended,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use tokio::io::duplex;
@@ -204,6 +193,7 @@ mod tests {
 
     use super::*;
     use crate::lease_handle::Permit;
+    use crate::tls::tests::mysql;
 
     #[tokio::test(start_paused = true)]
     async fn commands_need_the_lease() {
@@ -217,16 +207,8 @@ mod tests {
             });
             let lease_handle = LeaseHandle::new(receiver);
             let wanted = std::sync::Arc::clone(&lease_handle.wanted);
-            let copying = tokio::spawn(async move {
-                copy(
-                    client,
-                    server,
-                    Some(&lease_handle),
-                    &Activity::default(),
-                    &Cache::default(),
-                )
-                .await
-            });
+            let relay = Relay::new(&mysql("db", &[]), Some(lease_handle));
+            let copying = tokio::spawn(async move { relay.copy(client, server).await });
             write(&mut program, 0, b"\x03DELETE").await.unwrap();
             wanted.notified().await;
             if has_lease {
