@@ -107,16 +107,17 @@ pub(crate) fn flat<'a>(name: &str, items: &'a [Item], is_numbered: bool) -> BTre
         };
         match item {
             Item::Text(text) => drop(texts.insert(path, text.as_str())),
-            Item::Vector(vector) => {
-                texts.extend(
-                    vector
-                        .iter()
-                        .map(|(key, text)| (format!("{path}.{key}"), text.as_str())),
-                );
-            }
+            Item::Vector(vector) => texts.extend(flat_keys(&path, vector)),
         }
     }
     texts
+}
+
+/// The texts of the vector at `path` by their paths.
+pub(crate) fn flat_keys<'a>(path: &str, vector: &'a Vector) -> impl Iterator<Item = (String, &'a str)> {
+    vector
+        .iter()
+        .map(move |(key, text)| (format!("{path}.{key}"), &**text))
 }
 
 /// Whether oned keeps this name as it is.

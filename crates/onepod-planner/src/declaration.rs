@@ -112,6 +112,16 @@ impl Declaration {
     pub(crate) fn get(&self, kind: Kind, name: &str) -> Option<&Declared> {
         self.objects.get(&(kind, name.to_owned()))
     }
+
+    pub(crate) fn all(&self, kind: Kind) -> impl Iterator<Item = (&String, &Declared)> {
+        let objects = self.objects.iter().filter(move |(key, _)| key.0 == kind);
+        objects.map(|((_, name), declared)| (name, declared))
+    }
+
+    /// The `owner` of an object, if the object is declared with one.
+    pub(crate) fn owner(&self, kind: Kind, name: &str) -> Option<&str> {
+        self.get(kind, name)?.owner.as_deref()
+    }
 }
 
 impl Declared {
@@ -137,25 +147,17 @@ impl Declared {
 
     /// All texts of its attributes and ranges by their paths.
     pub(crate) fn texts(&self) -> Vec<(String, &str)> {
-        let mut vectors: Vec<_> = self
-            .ranges
-            .iter()
-            .enumerate()
-            .map(|(index, range)| (format!("AR[{index}]"), &range.keys))
-            .collect();
-        let mut texts = Vec::new();
+        let (mut texts, mut of_vectors) = (Vec::new(), Vec::new());
+        for (index, range) in self.ranges.iter().enumerate() {
+            of_vectors.extend(attributes::flat_keys(&format!("AR[{index}]"), &range.keys));
+        }
         for (name, wanted) in &self.attributes {
             match wanted {
                 Wanted::Exactly(items) => texts.extend(attributes::flat(name, items, items.len() > 1)),
-                Wanted::Keys(keys) => vectors.push((name.clone(), keys)),
+                Wanted::Keys(keys) => of_vectors.extend(attributes::flat_keys(name, keys)),
             }
         }
-        for (name, keys) in vectors {
-            texts.extend(
-                keys.iter()
-                    .map(|(key, text)| (format!("{name}.{key}"), text.as_str())),
-            );
-        }
+        texts.extend(of_vectors);
         texts
     }
 

@@ -235,18 +235,20 @@ impl Writer<'_> {
     fn options(&self, kind: Kind, object: &Object) -> Vec<(&'static str, String)> {
         let (key, parent_kind) = parent(kind);
         let name = |kind, id| self.state.name(kind, id);
-        let mut parents: Vec<_> = object
-            .parents
-            .iter()
-            .map(|id| name(parent_kind, Some(*id)))
-            .collect();
+        let mut parents = self.state.names(parent_kind, &object.parents);
         parents.sort_by_key(|parent| {
             (
                 kind == Kind::User && *parent != name(Kind::Group, object.group),
                 *parent,
             )
         });
-        let parents = parents.into_iter().map(scalar).collect::<Vec<_>>().join(", ");
+        let joined = |names: Vec<&str>| names.into_iter().map(scalar).collect::<Vec<_>>().join(", ");
+        let list = |names: Vec<&str>| format!("[{}]", joined(names));
+        let parents = if key.ends_with('s') {
+            list(parents)
+        } else {
+            joined(parents)
+        };
         let text = |text: &str| {
             if text.is_empty() {
                 String::new()
@@ -254,22 +256,9 @@ impl Writer<'_> {
                 scalar(text)
             }
         };
-        let list = |names: Vec<&str>| {
-            format!(
-                "[{}]",
-                names.into_iter().map(scalar).collect::<Vec<_>>().join(", ")
-            )
-        };
         let held: Vec<_> = object.ranges.iter().flat_map(ranges::held).collect();
         let mut all = vec![
-            (
-                key,
-                if key.ends_with('s') {
-                    format!("[{parents}]")
-                } else {
-                    parents
-                },
-            ),
+            (key, parents),
             ("app", text(object.attributes.text("FROM_APP_NAME"))),
             ("driver", text(object.field("AUTH_DRIVER"))),
             (

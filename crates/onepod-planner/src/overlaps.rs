@@ -65,13 +65,7 @@ struct Range {
 
 /// Each overlap that involves a declared network, and whether the declaration causes it.
 pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bool)> {
-    let clusters = |network: &Object| {
-        network
-            .parents
-            .iter()
-            .map(|id| state.name(Kind::Cluster, Some(*id)))
-            .collect()
-    };
+    let clusters = |network: &Object| state.names(Kind::Cluster, &network.parents);
     let segment = |network: &Object| Segment::of(&network.name, &network.attributes, clusters(network));
     let unlisted = |name: &str, keys: &Vector, is_changed| Range {
         path: Kind::Network.path(name),
@@ -80,12 +74,8 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
         is_changed,
     };
     let (mut networks, mut seen) = (Vec::new(), Vec::new());
-    for ((kind, name), declared) in declaration
-        .objects
-        .iter()
-        .filter(|((kind, _), _)| *kind == Kind::Network)
-    {
-        let existing = state.declared(*kind, name, declared);
+    for (name, declared) in declaration.all(Kind::Network) {
+        let existing = state.declared(Kind::Network, name, declared);
         // A network with leases is not deleted.
         seen.extend(
             existing
@@ -105,14 +95,7 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
         let new = Segment::of(existing.map_or(name, |old| &old.name), &attributes, names);
         let is_moved = existing.is_none_or(|old| segment(old) != new);
         let old = existing.map_or(&[][..], |old| &old.ranges);
-        let matches = ranges::matches(
-            &declared
-                .ranges
-                .iter()
-                .map(|range| &range.keys)
-                .collect::<Vec<_>>(),
-            old,
-        );
+        let matches = ranges::matches(&declared.ranges, old);
         let others = old
             .iter()
             .enumerate()
@@ -122,7 +105,7 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
             let before = found.map(|found| old[found].clone()).unwrap_or_default();
             let keys = merged(&before, &range.keys);
             all.extend((!range.is_absent).then(|| Range {
-                path: format!("{}.AR[{index}]", kind.path(name)),
+                path: format!("{}.AR[{index}]", Kind::Network.path(name)),
                 is_listed: true,
                 is_changed: is_moved || ranges::size(&keys) > ranges::size(&before) || found.is_none(),
                 keys,

@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::ops::RangeInclusive;
 
 use crate::attributes::{Vector, get};
+use crate::declaration::Range;
 
 pub(crate) const TYPES: [&str; 6] = ["IP4", "IP6", "IP6_STATIC", "IP4_6", "IP4_6_STATIC", "ETHER"];
 
@@ -36,16 +37,13 @@ pub(crate) fn label(range: &Vector) -> &str {
 }
 
 /// The index of the existing range for each declared one.
-pub(crate) fn matches(declared: &[&Vector], existing: &[Vector]) -> Vec<Option<usize>> {
+pub(crate) fn matches(declared: &[Range], existing: &[Vector]) -> Vec<Option<usize>> {
     let mut found = vec![None; declared.len()];
     let is_named = |range: &Vector| first_address(range).is_some();
     // Without a first address, an existing range with the same keys is meant, wherever it stands in the list.
     for (needs_name, needs_keys) in [(true, true), (true, false), (false, true), (false, false)] {
-        for (index, range) in declared
-            .iter()
-            .enumerate()
-            .filter(|(_, range)| is_named(range) == needs_name)
-        {
+        let all = declared.iter().map(|range| &range.keys).enumerate();
+        for (index, range) in all.filter(|(_, range)| is_named(range) == needs_name) {
             let (key, value) = first_address(range).unwrap_or(("TYPE", get(range, "TYPE")));
             let is_meant = |other: &usize| {
                 let has = |key: &str, value: &str| is_same(key, value, get(&existing[*other], key));

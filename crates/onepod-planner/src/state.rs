@@ -217,6 +217,10 @@ impl State {
             .map_or("", |object| &object.name)
     }
 
+    pub(crate) fn names(&self, kind: Kind, ids: &[i32]) -> Vec<&str> {
+        ids.iter().map(|id| self.name(kind, Some(*id))).collect()
+    }
+
     /// An attribute of a VM template with one spelling for its references: by name and owner. `owner` is for names without one.
     pub(crate) fn by_name(&self, attribute: &str, items: &[Item], owner: Option<i32>) -> Vec<Item> {
         let mut items = items.to_vec();

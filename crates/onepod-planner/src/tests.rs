@@ -31,6 +31,12 @@ fn parse(yaml: &str) -> Result<Declaration, Invalid> {
     })
 }
 
+/// The plan of a pass that neither retries a download nor deletes again.
+fn try_plan(cloud: &str, state: &State) -> Result<Plan, Invalid> {
+    let declaration = parse(&format!("cloud: {cloud}")).unwrap();
+    plan(&declaration, state, Options::default())
+}
+
 fn planned(cloud: &str, state: &State) -> Vec<Change> {
     let options = Options {
         retries_downloads: true,
@@ -54,6 +60,10 @@ fn text(change: &Change, argument: usize) -> &str {
         Argument::Text(text) => text,
         _ => panic!("argument {argument} is not a text"),
     }
+}
+
+fn reason(change: &Change) -> &str {
+    change.hold.as_ref().unwrap().reason()
 }
 
 fn template(owner: i32, name: &str, attributes: &str) -> String {
@@ -100,27 +110,19 @@ fn the_examples_are_valid_and_can_begin() {
 }
 
 #[test]
-fn a_tenants_object_of_the_same_name_is_not_taken() {
-    let state = state(&template(2, "t", ""));
-    assert_eq!(
-        methods(&planned("{templates: {t: {CPU: 1}}}", &state)),
-        ["one.template.allocate"]
-    );
-    assert_eq!(
-        methods(&planned("{templates: {t: {ensure: absent}}}", &state)),
-        [""; 0]
-    );
-    let own = planned(
-        "{users: {tenant: {}}, templates: {t: {CPU: 1, owner: tenant}}}",
-        &state,
-    );
-    assert_eq!(methods(&own), ["one.template.update"]);
-    let of_oneadmin = self::state(&template(0, "t", ""));
-    let absent = planned(
-        "{users: {tenant: {}}, templates: {t: {ensure: absent, owner: tenant}}}",
-        &of_oneadmin,
-    );
-    assert_eq!(methods(&absent), [""; 0]);
+fn objects_and_values_lead_to_their_calls() {
+    for case in include_str!("tests/calls.txt").split("\n\n").skip(1) {
+        let mut lines = case.lines().filter(|line| !line.starts_with('#'));
+        let state = state(lines.next().unwrap());
+        for line in lines {
+            let (cloud, expected) = line.split_once(" =>").unwrap();
+            assert_eq!(
+                methods(&planned(cloud, &state)).join(" "),
+                expected.trim(),
+                "{line}"
+            );
+        }
+    }
 }
 
 #[test]
@@ -138,8 +140,11 @@ fn a_map_keeps_other_keys_and_a_list_is_exact() {
 
 #[test]
 fn an_absent_name_does_not_mean_one_in_another_case() {
-    let declaration = parse("cloud: {templates: {t: {ensure: absent}}}").unwrap();
-    let plan = plan(&declaration, &state(&template(0, "T", "")), Options::default()).unwrap();
+    let plan = try_plan(
+        "{templates: {t: {ensure: absent}}}",
+        &state(&template(0, "T", "")),
+    )
+    .unwrap();
     assert_eq!((plan.changes.len(), plan.deleted.len()), (0, 1));
 }
 
@@ -184,11 +189,7 @@ fn what_contradicts_the_cloud_is_refused() {
         state("<CLUSTER><ID>1</ID><NAME>old</NAME></CLUSTER><QUOTA_VM_ATTRIBUTE>VCPU</QUOTA_VM_ATTRIBUTE>");
     for line in include_str!("tests/refused_by_the_state.txt").lines().skip(1) {
         let (cloud, path) = line.split_once(" => ").unwrap();
-        let result = plan(
-            &parse(&format!("cloud: {cloud}")).unwrap(),
-            &state,
-            Options::default(),
-        );
+        let result = try_plan(cloud, &state);
         assert!(
             result.is_err_and(|error| error.0.len() == 1 && error.0[0].path == path),
             "{cloud}"
@@ -198,69 +199,31 @@ fn what_contradicts_the_cloud_is_refused() {
 
 #[test]
 fn what_is_declared_and_of_no_use_is_a_warning() {
-    let objects = "<HOST><ID>0</ID><NAME>kvm</NAME><HOST_SHARE><TOTAL_CPU>0</TOTAL_CPU></HOST_SHARE>\
-        <TEMPLATE><VM_MAD>kvm</VM_MAD></TEMPLATE></HOST>\
-        <HOST><ID>1</ID><NAME>lxc</NAME><HOST_SHARE><TOTAL_CPU>0</TOTAL_CPU></HOST_SHARE></HOST>\
-        <DATASTORE><ID>2</ID><NAME>d</NAME><TEMPLATE><TYPE>IMAGE_DS</TYPE></TEMPLATE></DATASTORE>\
-        <IMAGE><ID>0</ID><UID>0</UID><GID>0</GID><NAME>i</NAME><STATE>1</STATE><PERMISSIONS/></IMAGE>\
-        <VMTEMPLATE><ID>0</ID><UID>0</UID><GID>1</GID><NAME>t</NAME><PERMISSIONS><GROUP_U>1</GROUP_U></PERMISSIONS>\
-        <TEMPLATE><DISK><IMAGE>i</IMAGE></DISK></TEMPLATE></VMTEMPLATE>";
-    let declaration =
-        parse("cloud: {hosts: {kvm: {}, lxc: {}}, datastores: {d: {}}, templates: {t: {}}}").unwrap();
-    let warnings = plan(&declaration, &state(objects), Options::default())
-        .unwrap()
-        .warnings;
+    let cloud = "{hosts: {kvm: {}, lxc: {}}, datastores: {d: {}}, templates: {t: {}}}";
+    let state = state(include_str!("tests/of_no_use.xml"));
+    let warnings = try_plan(cloud, &state).unwrap().warnings;
     let words = [
         "kvm has never been monitored, and gets no guests. `onepod host check kvm`",
         "lxc has never been monitored, and gets no guests. Its errors are in",
         "d has no system datastore",
         "not its image i",
     ];
-    assert!(
-        words
-            .iter()
-            .zip(0..)
-            .all(|(words, index)| warnings[index].contains(words)),
-        "{warnings:?}"
-    );
+    for (index, words) in words.iter().enumerate() {
+        assert!(warnings[index].contains(words), "{warnings:?}");
+    }
 }
 
 #[test]
 fn numbers_of_a_file_keep_their_digits() {
-    let declaration = parse("cloud: {networks: {n: {VLAN_ID: 0100, VENDOR: 8086}}}").unwrap();
-    let plan = plan(&declaration, &state(""), Options::default()).unwrap();
-    assert!(
-        ["[0100]", "[8086]"]
-            .iter()
-            .all(|typed| text(&plan.changes[0], 0).contains(typed))
-    );
+    let plan = try_plan("{networks: {n: {VLAN_ID: 0100, VENDOR: 8086}}}", &state("")).unwrap();
+    let sent = text(&plan.changes[0], 0);
+    assert!(sent.contains("[0100]") && sent.contains("[8086]"), "{sent}");
     assert!(plan.warnings[0].starts_with("cloud.networks.n.VLAN_ID: Helm reads"));
 }
 
 #[test]
-fn one_apply_releases_an_address_and_shrinks_its_range() {
-    let range =
-        "<AR><TYPE>IP4</TYPE><IP>192.0.2.1</IP><SIZE>8</SIZE><ALLOCATED> 7 73014444031</ALLOCATED></AR>";
-    let state = state(&format!(
-        "<VNET><ID>0</ID><UID>0</UID><NAME>n</NAME><STATE>1</STATE><AR_POOL>{range}</AR_POOL></VNET>"
-    ));
-    let changes = planned(
-        "{networks: {n: {held: [], AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 4}}}}",
-        &state,
-    );
-    assert_eq!(methods(&changes), ["one.vn.release", "one.vn.update_ar"]);
-}
-
-#[test]
 fn a_deletion_is_remembered_until_its_object_is_declared_again() {
-    let run = |cloud: &str, state: &State| {
-        plan(
-            &parse(&format!("cloud: {cloud}")).unwrap(),
-            state,
-            Options::default(),
-        )
-        .unwrap()
-    };
+    let run = |cloud: &str, state: &State| try_plan(cloud, state).unwrap();
     let absent = "{templates: {t: {ensure: absent}}}";
     let mut recreated = state(&template(0, "t", ""));
     recreated.deleted = run(absent, &state("")).deleted;
@@ -276,7 +239,7 @@ fn a_slave_changes_no_user() {
     state.follows_master = true;
     let changes = planned("{users: {new: {}, tenant: {}}, clusters: {own: {}}}", &state);
     assert_eq!(methods(&changes), ["one.cluster.allocate"]);
-    assert!(changes.len() == 2 && changes[0].hold.as_ref().unwrap().reason().contains("master"));
+    assert!(changes.len() == 2 && reason(&changes[0]).contains("master"));
 }
 
 #[test]
@@ -294,30 +257,7 @@ fn an_image_comes_from_the_app_of_its_marketplace() {
         "NAME = \"i\"\nFROM_APP = \"5\"\nTYPE=\"OS\"\n\n"
     );
     let changes = planned("{images: {i: {app: Alpine}}}", &state);
-    assert!(
-        changes[0]
-            .hold
-            .as_ref()
-            .unwrap()
-            .reason()
-            .contains("several apps")
-    );
-}
-
-#[test]
-fn a_failed_image_is_deleted_only_without_a_file() {
-    let image = |source: &str| {
-        state(&format!(
-            "<IMAGE><ID>3</ID><UID>0</UID><NAME>i</NAME><STATE>5</STATE><SOURCE>{source}</SOURCE></IMAGE>"
-        ))
-    };
-    let cloud = "{images: {i: {PATH: 'http://a/b'}}}";
-    assert_eq!(methods(&planned(cloud, &image(""))), ["one.image.delete"]);
-    assert_eq!(
-        methods(&planned(cloud, &image("/var/lib/one/datastores/1/a"))),
-        [""; 0]
-    );
-    assert_eq!(methods(&planned("{images: {i: {}}}", &image(""))), [""; 0]);
+    assert!(reason(&changes[0]).contains("several apps"));
 }
 
 #[test]
@@ -326,12 +266,9 @@ fn secrets_are_in_no_plan_and_no_export() {
     let existing = "<TEMPLATE><A>0ld</A><B>s3cret</B><DB_PASS>0ld</DB_PASS><CONTEXT><TOKEN>YES</TOKEN></CONTEXT></TEMPLATE>";
     let state = state(&template(0, "t", existing));
     let shown = serde_json::to_string(&planned(cloud, &state)).unwrap();
-    assert!(
-        !["s3cret", "n3w", "0ld"]
-            .iter()
-            .any(|secret| shown.contains(secret)),
-        "{shown}"
-    );
+    for secret in ["s3cret", "n3w", "0ld"] {
+        assert!(!shown.contains(secret), "{shown}");
+    }
     let Export { yaml, warnings } = export(&state, &["s3cret".to_owned()].into());
     assert!(
         !yaml.contains("s3cret") && !yaml.contains("DB_PASS") && yaml.contains("TOKEN"),

@@ -5,12 +5,20 @@ use std::collections::BTreeMap;
 use onepod_settings::table::nearest_of;
 
 use super::{Declaration, Declared, Problem, Range, Reference, Wanted};
-use crate::attributes::{Item, get};
+use crate::attributes::{Item, Vector, get};
 use crate::state::IMAGE_TYPES;
 use crate::{Kind, State, access, overlaps, quotas, ranges};
 
 /// The key below an object, and what is wrong with it.
 type Finding = (String, String);
+
+struct Findings(Vec<Finding>);
+
+impl Findings {
+    fn add(&mut self, key: &str, message: &str) {
+        self.0.push((key.to_owned(), message.to_owned()));
+    }
+}
 
 pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
     let mut problems = Vec::new();
@@ -24,18 +32,15 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
         }
         problems.extend(name_problem(kind, name, declared).map(|message| Problem::new(&path, message)));
         let references = declared.references(kind).into_iter();
-        let mut findings: Vec<_> = references
-            .filter_map(|reference| unknown(reference, declared, declaration))
-            .collect();
-        findings.extend(of_kind(kind, declared));
-        findings.extend(of_access(kind, declared));
+        let unknown = references.filter_map(|reference| unknown(reference, declared, declaration));
+        let mut findings = Findings(unknown.collect());
+        of_kind(kind, declared, &mut findings);
+        of_access(kind, declared, &mut findings);
         if let Some(old) = &declared.renamed_from
             && declaration.get(kind, old).is_some()
         {
-            findings.push((
-                "renamedFrom".to_owned(),
-                format!("{} is declared too: remove one", kind.path(old)),
-            ));
+            let message = format!("{} is declared too: remove one", kind.path(old));
+            findings.add("renamedFrom", &message);
         }
         for (index, range) in declared.ranges.iter().enumerate() {
             let first = ranges::first_address(&range.keys);
@@ -45,18 +50,18 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
             if first.is_some()
                 && let Some(other) = declared.ranges[..index].iter().position(is_same)
             {
-                findings.push((
-                    format!("AR[{index}]"),
-                    format!("begins like AR[{other}]: remove one"),
-                ));
+                findings.add(
+                    &format!("AR[{index}]"),
+                    &format!("begins like AR[{other}]: remove one"),
+                );
             }
-            findings.extend(of_range(range).map(|(key, message)| (format!("AR[{index}].{key}"), message)));
+            if let Some((key, message)) = of_range(range) {
+                findings.add(&format!("AR[{index}].{key}"), &message);
+            }
         }
-        problems.extend(
-            findings
-                .into_iter()
-                .map(|(key, message)| Problem::new(format!("{path}.{key}"), message)),
-        );
+        for (key, message) in findings.0 {
+            problems.push(Problem::new(format!("{path}.{key}"), message));
+        }
     }
     problems.extend(
         overlaps::find(declaration, &State::default())
@@ -110,10 +115,8 @@ fn unknown(reference: Reference<'_>, from: &Declared, declaration: &Declaration)
             kind.path(name)
         ),
         None if reference.owner.is_none() && !kind.built_in().contains(&name) => {
-            let declared = declaration.objects.keys().filter(|(other, _)| *other == kind);
-            let names = declared
-                .map(|(_, name)| name.as_str())
-                .chain(kind.built_in().iter().copied());
+            let declared = declaration.all(kind).map(|(name, _)| name.as_str());
+            let names = declared.chain(kind.built_in().iter().copied());
             let advice = match nearest_of(name, names) {
                 Some(nearest) => format!("did you mean {nearest:?}?"),
                 None => format!("add it to cloud.{}, as {{}} if it exists already", kind.section()),
@@ -125,97 +128,74 @@ fn unknown(reference: Reference<'_>, from: &Declared, declaration: &Declaration)
     Some((reference.key, message))
 }
 
-fn of_kind(kind: Kind, declared: &Declared) -> Vec<Finding> {
+fn of_kind(kind: Kind, declared: &Declared, findings: &mut Findings) {
     let has = |name: &str| !declared.text(name).is_empty();
     let is = |name: &str, word: &str| declared.text(name).eq_ignore_ascii_case(word);
     let is_other = |name: &str, words: &[&str]| has(name) && !words.iter().any(|word| is(name, word));
     let is_copied = has("PATH") || declared.app.is_some();
     let password = declared.password.as_deref().unwrap_or_default();
-    let rules = match kind {
-        Kind::User => vec![
-            (
-                "groups",
-                declared.parents.as_ref().is_some_and(Vec::is_empty),
-                "must name the primary group at least",
-            ),
-            (
-                "password",
-                password.contains(char::is_whitespace),
-                "must not contain blanks",
-            ),
-            (
-                "password",
-                password.len() > 256 && declared.driver.is_none(),
-                "must have at most 256 bytes",
-            ),
-            (
-                "PASSWORD",
-                has("PASSWORD"),
-                "would be an attribute that others can read: write password",
-            ),
-        ],
-        Kind::Datastore => vec![
-            (
-                "TYPE",
-                is_other("TYPE", &["IMAGE_DS", "SYSTEM_DS", "FILE_DS", "BACKUP_DS"]),
-                "must be IMAGE_DS, SYSTEM_DS, FILE_DS or BACKUP_DS",
-            ),
-            (
-                "DS_MAD",
-                is("TYPE", "SYSTEM_DS") && has("DS_MAD"),
-                "a system datastore has only TM_MAD: remove it",
-            ),
-        ],
-        Kind::Network => vec![
-            (
-                "VLAN_ID",
-                has("VLAN_ID") && is("AUTOMATIC_VLAN_ID", "YES"),
-                "AUTOMATIC_VLAN_ID chooses it: remove one",
-            ),
-            (
-                "OUTER_VLAN_ID",
-                has("OUTER_VLAN_ID") && is("AUTOMATIC_OUTER_VLAN_ID", "YES"),
-                "AUTOMATIC_OUTER_VLAN_ID chooses it: remove one",
-            ),
-        ],
-        Kind::Image => vec![
-            (
-                "TYPE",
-                is_other("TYPE", &IMAGE_TYPES),
-                "must be OS, CDROM, DATABLOCK, KERNEL, RAMDISK, CONTEXT or FILESYSTEM",
-            ),
-            (
-                "PERSISTENT",
-                is_other("PERSISTENT", &["YES", "NO"]),
-                "must be YES or NO",
-            ),
-            (
-                "app",
-                has("PATH") && declared.app.is_some(),
-                "an image has either PATH or app: remove one",
-            ),
-            (
-                "marketplace",
-                declared.marketplace.is_some() && declared.app.is_none(),
-                "needs app, the appliance's name",
-            ),
-            (
-                "SIZE",
-                is_copied && has("SIZE"),
-                "follows from the file: set it in a template's DISK instead",
-            ),
-            (
-                "FORMAT",
-                is_copied && has("FORMAT"),
-                "follows from the file: remove it",
-            ),
-        ],
-        _ => Vec::new(),
-    };
-    let broken = rules.into_iter().filter(|(_, is_broken, _)| *is_broken);
-    broken
-        .map(|(key, _, message)| (key.to_owned(), message.to_owned()))
-        .collect()
+    match kind {
+        Kind::User => {
+            if declared.parents.as_ref().is_some_and(Vec::is_empty) {
+                findings.add("groups", "must name the primary group at least");
+            }
+            if password.contains(char::is_whitespace) {
+                findings.add("password", "must not contain blanks");
+            }
+            if password.len() > 256 && declared.driver.is_none() {
+                findings.add("password", "must have at most 256 bytes");
+            }
+            if has("PASSWORD") {
+                findings.add(
+                    "PASSWORD",
+                    "would be an attribute that others can read: write password",
+                );
+            }
+        }
+        Kind::Datastore => {
+            if is_other("TYPE", &["IMAGE_DS", "SYSTEM_DS", "FILE_DS", "BACKUP_DS"]) {
+                findings.add("TYPE", "must be IMAGE_DS, SYSTEM_DS, FILE_DS or BACKUP_DS");
+            }
+            if is("TYPE", "SYSTEM_DS") && has("DS_MAD") {
+                findings.add("DS_MAD", "a system datastore has only TM_MAD: remove it");
+            }
+        }
+        Kind::Network => {
+            if has("VLAN_ID") && is("AUTOMATIC_VLAN_ID", "YES") {
+                findings.add("VLAN_ID", "AUTOMATIC_VLAN_ID chooses it: remove one");
+            }
+            if has("OUTER_VLAN_ID") && is("AUTOMATIC_OUTER_VLAN_ID", "YES") {
+                findings.add("OUTER_VLAN_ID", "AUTOMATIC_OUTER_VLAN_ID chooses it: remove one");
+            }
+        }
+        Kind::Image => {
+            if is_other("TYPE", &IMAGE_TYPES) {
+                findings.add(
+                    "TYPE",
+                    "must be OS, CDROM, DATABLOCK, KERNEL, RAMDISK, CONTEXT or FILESYSTEM",
+                );
+            }
+            if is_other("PERSISTENT", &["YES", "NO"]) {
+                findings.add("PERSISTENT", "must be YES or NO");
+            }
+            if has("PATH") && declared.app.is_some() {
+                findings.add("app", "an image has either PATH or app: remove one");
+            }
+            if declared.marketplace.is_some() && declared.app.is_none() {
+                findings.add("marketplace", "needs app, the appliance's name");
+            }
+            if is_copied && has("SIZE") {
+                findings.add(
+                    "SIZE",
+                    "follows from the file: set it in a template's DISK instead",
+                );
+            }
+            if is_copied && has("FORMAT") {
+                findings.add("FORMAT", "follows from the file: remove it");
+            }
+        }
+        _ => {}
+    }
 }
 
 /// The first problem of a range.
@@ -263,104 +243,99 @@ fn of_range(range: &Range) -> Option<Finding> {
 }
 
 /// The problems of quotas, of rules, and of the options that give rights.
-fn of_access(kind: Kind, declared: &Declared) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    let mut add = |is_wrong: bool, key: &str, message: &str| {
-        findings.extend(is_wrong.then(|| (key.to_owned(), message.to_owned())));
-    };
+fn of_access(kind: Kind, declared: &Declared, findings: &mut Findings) {
     let list = |key| declared.lists.get(key).into_iter().flatten();
     let is_resource = |name: &String| access::resources().any(|(known, _)| known == name);
-    add(
-        !list("create").all(is_resource),
-        "create",
-        "must list resources of an ACL, such as [VM, IMAGE, TEMPLATE]",
-    );
-    if let Some(groups) = &declared.parents {
-        let is_foreign = list("adminOf").any(|name| !groups.contains(name));
-        add(is_foreign, "adminOf", "must name only groups of this user");
+    if !list("create").all(is_resource) {
+        findings.add(
+            "create",
+            "must list resources of an ACL, such as [VM, IMAGE, TEMPLATE]",
+        );
+    }
+    if let Some(groups) = &declared.parents
+        && list("adminOf").any(|name| !groups.contains(name))
+    {
+        findings.add("adminOf", "must name only groups of this user");
     }
     for (path, text) in declared.texts() {
         let name = path.split(['[', '.']).next().unwrap_or_default();
         let key = path.rsplit('.').next();
-        // oned would store it as an attribute like any other, and limit nothing.
-        if let Some(meant) =
-            nearest_of(name, quotas::ATTRIBUTES).filter(|meant| *meant != name && name != path)
-        {
-            add(
-                quotas::is_quota(kind, meant) && !text.is_empty(),
-                &path,
-                &format!("is no quota: did you mean {meant}?"),
-            );
+        if text.is_empty() {
+            continue;
         }
-        if quotas::is_quota(kind, name) && key != Some("ID") && !text.is_empty() {
+        // oned would store it as an attribute like any other, and limit nothing.
+        if let Some(meant) = nearest_of(name, quotas::ATTRIBUTES)
+            && meant != name
+            && name != path
+            && quotas::is_quota(kind, meant)
+        {
+            findings.add(&path, &format!("is no quota: did you mean {meant}?"));
+        }
+        if quotas::is_quota(kind, name) && key != Some("ID") {
             let limit = text.parse().unwrap_or(f64::NAN);
             let is_limit = limit >= 0.0 && limit.is_finite() || text == "-1" || text == "-2";
-            add(
-                !is_limit || name == path,
-                &path,
-                "must be a limit such as {VMS: 4}: a number, with sizes in MiB, or -2 for none",
-            );
-            add(
-                is_limit && limit.fract() > 0.0 && key.is_some_and(quotas::is_count),
-                &path,
-                "must be a whole number",
-            );
-            if let Some(keys) = quotas::keys(name).filter(|_| name != path) {
-                add(
-                    !keys.iter().any(|known| key == Some(known)),
+            if !is_limit || name == path {
+                let message = "must be a limit such as {VMS: 4}: a number, with sizes in MiB, or -2 for none";
+                findings.add(&path, message);
+            }
+            if is_limit && limit.fract() > 0.0 && key.is_some_and(quotas::is_count) {
+                findings.add(&path, "must be a whole number");
+            }
+            if let Some(keys) = quotas::keys(name).filter(|_| name != path)
+                && !keys.iter().any(|known| key == Some(known))
+            {
+                findings.add(&path, &format!("must be one of ID, {}", keys.join(", ")));
+            }
+            if key == Some("CLUSTER_IDS") {
+                findings.add(
                     &path,
-                    &format!("must be one of ID, {}", keys.join(", ")),
+                    "cannot be declared: use `oneuser quota` or `onegroup quota`",
                 );
             }
-            add(
-                key == Some("CLUSTER_IDS"),
-                &path,
-                "cannot be declared: use `oneuser quota` or `onegroup quota`",
-            );
         }
     }
     for (name, wanted) in &declared.attributes {
         let Wanted::Exactly(items) = wanted else { continue };
         for (index, item) in items.iter().enumerate() {
             let Item::Vector(keys) = item else { continue };
-            let path = |key| format!("{name}[{index}].{key}");
-            let is = |key, words: &str| {
-                words
-                    .split(' ')
-                    .any(|word| word.eq_ignore_ascii_case(get(keys, key)))
-            };
-            add(
-                quotas::is_quota(kind, name) && name != "VM_QUOTA" && !keys.contains_key("ID"),
-                &path("ID"),
-                "must name an object",
-            );
+            let mut add = |key: &str, message: &str| findings.add(&format!("{name}[{index}].{key}"), message);
+            if quotas::is_quota(kind, name) && name != "VM_QUOTA" && !keys.contains_key("ID") {
+                add("ID", "must name an object");
+            }
             if (kind, name.as_str()) == (Kind::SecurityGroup, "RULE") {
-                for (key, words) in [
-                    ("PROTOCOL", "TCP UDP ICMP ICMPV6 IPSEC ALL"),
-                    ("RULE_TYPE", "INBOUND OUTBOUND"),
-                ] {
-                    add(!is(key, words), &path(key), &format!("must be one of {words}"));
-                }
-                // oned ignores other keys, so that a rule with PORT would open all ports.
-                let known = "PROTOCOL RULE_TYPE RANGE IP SIZE NETWORK_ID ICMP_TYPE ICMPV6_TYPE";
-                for key in keys.keys() {
-                    add(
-                        !known.split(' ').any(|other| other == key),
-                        &path(key),
-                        &format!("must be one of {known}"),
-                    );
-                }
-                let is_valid =
-                    !keys.contains_key("RANGE") || is("PROTOCOL", "TCP UDP") && are_ports(get(keys, "RANGE"));
-                add(
-                    !is_valid,
-                    &path("RANGE"),
-                    "must have up to 15 ports of TCP or UDP without blanks, such as \"22,8000:8080\"",
-                );
+                of_rule(keys, add);
             }
         }
     }
-    findings
+}
+
+/// Calls `add` with each wrong key in a rule of a security group, and with its problem.
+fn of_rule(keys: &Vector, mut add: impl FnMut(&str, &str)) {
+    let is = |key, words: &str| {
+        words
+            .split(' ')
+            .any(|word| word.eq_ignore_ascii_case(get(keys, key)))
+    };
+    for (key, words) in [
+        ("PROTOCOL", "TCP UDP ICMP ICMPV6 IPSEC ALL"),
+        ("RULE_TYPE", "INBOUND OUTBOUND"),
+    ] {
+        if !is(key, words) {
+            add(key, &format!("must be one of {words}"));
+        }
+    }
+    // oned ignores other keys, so that a rule with PORT would open all ports.
+    let known = "PROTOCOL RULE_TYPE RANGE IP SIZE NETWORK_ID ICMP_TYPE ICMPV6_TYPE";
+    for key in keys
+        .keys()
+        .filter(|key| !known.split(' ').any(|other| other == *key))
+    {
+        add(key, &format!("must be one of {known}"));
+    }
+    if keys.contains_key("RANGE") && !(is("PROTOCOL", "TCP UDP") && are_ports(get(keys, "RANGE"))) {
+        let message = "must have up to 15 ports of TCP or UDP without blanks, such as \"22,8000:8080\"";
+        add("RANGE", message);
+    }
 }
 
 /// As `SecurityGroup::is_valid` of 7.4.0.

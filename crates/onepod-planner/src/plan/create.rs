@@ -85,12 +85,8 @@ pub(super) fn plan(draft: &mut Draft<'_>) {
             // oned counts the ids up, so the order decides them.
             let is_before =
                 |other: &Declared| other.id.is_some_and(|id| declared.id.is_none_or(|own| id < own));
-            for ((_, name), _) in draft
-                .declaration
-                .objects
-                .iter()
-                .filter(|(_, other)| is_before(other))
-            {
+            let declaration = draft.declaration;
+            for (name, _) in declaration.all(kind).filter(|(_, other)| is_before(other)) {
                 draft.resolve(kind, name);
             }
             vec![template, cluster]

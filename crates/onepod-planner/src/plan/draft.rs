@@ -109,6 +109,12 @@ impl<'a> Draft<'a> {
         self.hold(Hold::Failed(reason.into()));
     }
 
+    /// Notes a problem with a key of this object, for which nothing of the declaration is applied.
+    pub(super) fn refuse(&mut self, key: &str, message: &str) {
+        let path = format!("{}.{key}", self.change.path);
+        self.problems.push(Problem::new(path, message));
+    }
+
     pub(super) fn refuse_change(&mut self, key: &str) {
         let noun = self.kind.noun();
         self.fail(format!(
@@ -119,11 +125,7 @@ impl<'a> Draft<'a> {
     /// The object that a reference means. Without it, this change is held.
     pub(super) fn resolve(&mut self, kind: Kind, name: &str) -> Option<&'a Object> {
         let declared = self.declaration.get(kind, name);
-        let found = self.state.find(
-            kind,
-            name,
-            declared.and_then(|declared| declared.owner.as_deref()),
-        );
+        let found = self.state.find(kind, name, self.declaration.owner(kind, name));
         // A group with users counts as finished.
         let found = found.filter(|group| {
             kind != Kind::Group || declared.is_none() || !update::is_new_group(group, self.state)
@@ -183,10 +185,7 @@ impl<'a> Draft<'a> {
     pub(super) fn with_ids(&mut self, attribute: &str, items: &mut [Item]) -> bool {
         let mut is_complete = true;
         ids::rewrite(attribute, items, |kind, name| {
-            let owner = self
-                .declaration
-                .get(kind, name)
-                .and_then(|declared| declared.owner.as_deref());
+            let owner = self.declaration.owner(kind, name);
             let found = ids::is_name(name).then(|| self.state.find(kind, name, owner))?;
             if found.is_none() {
                 (is_complete, self.awaited) = (false, Some(kind.path(name)));
@@ -199,9 +198,9 @@ impl<'a> Draft<'a> {
     /// Refuses a change to an id that no object has, unless an object of that kind is still to be created. oned would accept that id.
     pub(super) fn refuse_unknown_ids(&mut self) {
         let is_coming = |kind: Kind| {
-            let mut objects = self.declaration.objects.iter();
-            objects.any(|((other, name), declared)| {
-                *other == kind && !declared.is_absent && self.state.declared(kind, name, declared).is_none()
+            let mut objects = self.declaration.all(kind);
+            objects.any(|(name, declared)| {
+                !declared.is_absent && self.state.declared(kind, name, declared).is_none()
             })
         };
         for Difference { key, to, .. } in &self.change.differences {
@@ -258,10 +257,7 @@ impl<'a> Draft<'a> {
         for (attribute, key, kind) in REFERENCES {
             for item in wanted.0.get_mut(attribute).into_iter().flatten() {
                 let Item::Vector(device) = item else { continue };
-                let owner = self
-                    .declaration
-                    .get(kind, attributes::get(device, key))
-                    .and_then(|target| target.owner.as_deref());
+                let owner = self.declaration.owner(kind, attributes::get(device, key));
                 let owner = owner.map_or(Some(ONEADMIN), |owner| {
                     self.resolve(Kind::User, owner).map(|user| user.id)
                 });

@@ -71,12 +71,8 @@ pub(super) fn record(
             _ => add(name, wanted.is_some(), name, &format!("write {name}: \"\"")),
         }
     }
-    let listed: Vec<_> = declared
-        .iter()
-        .flat_map(|declared| &declared.ranges)
-        .map(|range| &range.keys)
-        .collect();
-    let matches = ranges::matches(&listed, &object.ranges);
+    let listed = declared.map_or(&[][..], |declared| &declared.ranges);
+    let matches = ranges::matches(listed, &object.ranges);
     for (index, range) in object.ranges.iter().enumerate() {
         let (key, first) = ranges::first_address(range).unwrap_or_default();
         let removal = format!("add {{{key}: \"{first}\", ensure: absent}} to AR");

@@ -4,7 +4,6 @@
 use super::Argument::{Int, Text};
 use super::Draft;
 use crate::attributes::{Attributes, Item, Vector, get, merged};
-use crate::declaration::Problem;
 use crate::ranges;
 use crate::state::Object;
 
@@ -19,8 +18,7 @@ pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
         }
     }
     let existing = &existing;
-    let keys: Vec<_> = declared.iter().map(|range| &range.keys).collect();
-    let matches = ranges::matches(&keys, existing);
+    let matches = ranges::matches(declared, existing);
     let mut order: Vec<_> = declared.iter().zip(&matches).enumerate().collect();
     // Addresses become free before another range takes them.
     order.sort_by_key(|(_, (range, found))| (!range.is_absent, found.is_none()));
@@ -45,17 +43,10 @@ pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
                 .iter()
                 .any(|(at, _)| ranges::index_of(range, address) == Some(*at))
         };
-        if keys
-            .iter()
-            .copied()
-            .chain(existing)
-            .all(|range| ranges::index_of(range, address).is_none())
-        {
-            let path = format!("{}.held[{index}]", draft.change.path);
-            draft.problems.push(Problem::new(
-                path,
-                "must be an address of one of the network's ranges",
-            ));
+        let mut all = declared.iter().map(|range| &range.keys).chain(existing);
+        if all.all(|range| ranges::index_of(range, address).is_none()) {
+            let message = "must be an address of one of the network's ranges";
+            draft.refuse(&format!("held[{index}]"), message);
         } else if let Some(network) = network.filter(|_| !existing.iter().any(is_held)) {
             draft.differs("held", "", address);
             draft.call("one.vn.hold", lease(network, address));
@@ -118,12 +109,11 @@ fn set(draft: &mut Draft<'_>, key: &str, declared: &Vector, found: Option<&Vecto
     // `update_ar` replaces all attributes of the range.
     let mut wanted = merged(existing, &differing);
     wanted.remove("ALLOCATED");
-    let path = format!("{}.{key}", draft.change.path);
     let leased = ranges::leased_size(existing);
     if ranges::size(&wanted).is_some_and(|size| size < leased) {
         let message =
             format!("must be {leased} or more, because of the range's leases: `onevnet show` lists them");
-        draft.problems.push(Problem::new(format!("{path}.SIZE"), message));
+        draft.refuse(&format!("{key}.SIZE"), &message);
     }
     let template = Attributes([("AR".to_owned(), vec![Item::Vector(wanted)])].into());
     Some((

@@ -9,7 +9,7 @@ use crate::access::DEFAULT_RESOURCES;
 use crate::attributes::{Attributes, Item, Vector, merged};
 use crate::declaration::parent;
 use crate::state::Object;
-use crate::{Kind, Problem, State, quotas};
+use crate::{Kind, State, quotas};
 
 /// The attributes of a datastore that say how its files are stored.
 pub(super) const DRIVERS: [&str; 2] = ["DS_MAD", "TM_MAD"];
@@ -85,10 +85,7 @@ pub(super) fn check_rename(draft: &mut Draft<'_>, existing: Option<&Object>) {
         && !draft.state.deleted.contains(&digest)
     {
         let message = format!("both {old:?} and {:?} exist: choose another name", draft.name);
-        draft.problems.push(Problem::new(
-            format!("{}.renamedFrom", draft.change.path),
-            message,
-        ));
+        draft.refuse("renamedFrom", &message);
     }
 }
 
@@ -231,10 +228,7 @@ fn parents(draft: &mut Draft<'_>, object: &Object) {
     let wanted = draft.ids(parent_kind, names);
     let mut existing = object.parents.clone();
     existing.sort_by_key(|id| Some(*id) != object.group || kind != Kind::User);
-    let existing_names: Vec<_> = existing
-        .iter()
-        .map(|id| state.name(parent_kind, Some(*id)))
-        .collect();
+    let existing_names = state.names(parent_kind, &existing);
     let is_other_primary =
         kind == Kind::User && existing_names.first().copied() != names.first().map(String::as_str);
     let has_all = names.iter().all(|name| existing_names.contains(&name.as_str()));

@@ -19,13 +19,7 @@ struct Model {
 impl Model {
     fn state(&self) -> State {
         let document = |((element, id), attributes): (&(&str, i32), &Attributes)| {
-            let ranges = self
-                .ranges
-                .get(id)
-                .into_iter()
-                .flatten()
-                .cloned()
-                .map(Item::Vector);
+            let ranges = self.ranges[id].iter().cloned().map(Item::Vector);
             let ranges = Attributes([("AR".to_owned(), ranges.collect())].into()).to_xml();
             let ranges = ranges
                 .replace("TEMPLATE>", "AR_POOL>")
@@ -94,20 +88,14 @@ impl Model {
 
     /// The number of ranges and the held addresses of each network.
     fn networks(&self) -> BTreeMap<&str, (usize, BTreeSet<&str>)> {
-        let networks = self.objects.iter().filter(|((element, _), _)| *element == "VNET");
-        let network = |((_, id), attributes): (&(_, i32), _)| {
-            let held = self.ranges[id]
-                .iter()
-                .filter(|range| range.contains_key("ALLOCATED"));
-            (
-                Attributes::text(attributes, "NAME"),
-                (
-                    self.ranges[id].len(),
-                    held.map(|range| get(range, "IP")).collect(),
-                ),
-            )
-        };
-        networks.map(network).collect()
+        let mut networks = BTreeMap::new();
+        for ((_, id), attributes) in self.objects.iter().filter(|(key, _)| key.0 == "VNET") {
+            let ranges = &self.ranges[id];
+            let held = ranges.iter().filter(|range| range.contains_key("ALLOCATED"));
+            let held = held.map(|range| get(range, "IP")).collect();
+            networks.insert(attributes.text("NAME"), (ranges.len(), held));
+        }
+        networks
     }
 }
 
