@@ -68,44 +68,11 @@ fn configuration(host_key: &Path, authorized_keys: &Path, user: Option<&str>) ->
         .map(|user| format!("AllowUsers {user}\n"))
         .unwrap_or_default();
     format!(
-        "# Written by onepod at each start.\n\
-         Port {PORT}\n\
-         HostKey {}\n\
-         PidFile none\n\
-         UsePAM no\n\
-         \n\
-         {allowed}\
-         AuthenticationMethods publickey\n\
-         PasswordAuthentication no\n\
-         KbdInteractiveAuthentication no\n\
-         AuthorizedKeysFile {}\n\
-         # The root of a volume belongs to root and is open to the pod's group; this container has no other users.\n\
-         StrictModes no\n\
-         \n\
-         Subsystem sftp internal-sftp\n\
-         # Copies to a third machine use the forwarded agent.\n\
-         AllowAgentForwarding yes\n\
-         AllowTcpForwarding no\n\
-         AllowStreamLocalForwarding no\n\
-         GatewayPorts no\n\
-         X11Forwarding no\n\
-         PermitTunnel no\n\
-         PermitTTY no\n\
-         PermitUserRC no\n\
-         PermitUserEnvironment no\n\
-         SetEnv TMP={RUBY_TEMPORARY} LANG=C.UTF-8\n\
-         PrintMotd no\n\
-         \n\
-         # Drivers start many copies at the same time, and share connections.\n\
-         MaxStartups 100:30:300\n\
-         MaxSessions 100\n\
-         # Ends the sessions of hypervisors that have disappeared.\n\
-         ClientAliveInterval 60\n",
-        quoted(host_key),
-        quoted(authorized_keys)
+        include_str!("sshd_config.txt"),
+        port = PORT,
+        host_key = host_key.display(),
+        allowed = allowed,
+        authorized_keys = authorized_keys.display(),
+        temporary = RUBY_TEMPORARY,
     )
-}
-
-fn quoted(path: &Path) -> String {
-    format!("\"{}\"", path.display())
 }
