@@ -9,6 +9,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use scratch::{self, Scratch};
 
 use super::*;
+use crate::saved_files::put;
 
 /// An image and a volume.
 struct Front {
@@ -78,11 +79,7 @@ impl Front {
     fn start(&self) -> Reported {
         let board = StatusBoard::new();
         let stage = board.stage("remotes");
-        tokio::runtime::Builder::new_current_thread()
-            .build()
-            .unwrap()
-            .block_on(update(&self.extra, &self.root.paths, &board, &stage))
-            .unwrap();
+        block_on(update(&self.extra, &self.root.paths, &board, &stage)).unwrap();
         let report = board.status().remotes.unwrap();
         Reported {
             notes: scratch::notes(&board),
@@ -102,15 +99,14 @@ impl Front {
         for (path, content) in files {
             put(&paths.pristine_data().join(path), content);
         }
-        let stage = board.stage("remotes");
-        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        runtime.block_on(async {
-            // As the stage layout does, which is all that earlier releases did.
-            files::copy::tree(&paths.pristine_data(), &paths.data(), &BTreeSet::new())
-                .await
-                .unwrap();
-            update_others(paths, &stage).await.unwrap();
-        });
+        // As the stage layout does, which is all that earlier releases did.
+        block_on(files::copy::tree(
+            &paths.pristine_data(),
+            &paths.data(),
+            &BTreeSet::new(),
+        ))
+        .unwrap();
+        block_on(update_others(paths, &board.stage("remotes"))).unwrap();
         scratch::notes(&board)
     }
 
@@ -154,10 +150,9 @@ impl Front {
     }
 }
 
-fn put(path: &Path, content: &str) -> PathBuf {
-    fs::create_dir_all(path.parent().unwrap()).unwrap();
-    fs::write(path, content).unwrap();
-    path.to_owned()
+fn block_on<T>(work: impl Future<Output = T>) -> T {
+    let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+    runtime.block_on(work)
 }
 
 /// What a start reports.
@@ -480,20 +475,17 @@ fn other_packaged_files_follow_the_release_unless_the_user_has_changed_them() {
 fn other_packaged_files_without_a_manifest_are_replaced_and_kept_aside() {
     let front = Front::new("7.4.1", &[]);
     let paths = &front.root.paths;
-    for (path, content) in [
-        (SPEC, "old or mine"),
-        (FAMILY, "same"),
-        (STATE, "DISABLED"),
-        (KEY, "mine"),
-    ] {
+    // Each file with its content on the volume, and in the release.
+    let contents = [
+        (SPEC, "old or mine", "new"),
+        (FAMILY, "same", "same"),
+        (STATE, "DISABLED", "ENABLED"),
+        (KEY, "mine", "of a script"),
+    ];
+    for (path, content, _) in contents {
         put(&paths.data().join(path), content);
     }
-    let release = [
-        (SPEC, "new"),
-        (FAMILY, "same"),
-        (STATE, "ENABLED"),
-        (KEY, "of a script"),
-    ];
+    let release = contents.map(|(path, _, content)| (path, content));
     let notes = front.start_with_others(&release);
     let found = [SPEC, STATE, KEY].map(|path| front.on_volume(path).unwrap());
     assert_eq!(found, ["new", "DISABLED", "mine"]);

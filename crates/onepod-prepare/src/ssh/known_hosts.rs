@@ -20,42 +20,29 @@ pub(super) struct Merged {
 
 /// Puts the pinned lines before the learned lines of a file.
 pub(super) fn merge(file: &str, pinned: &str) -> Merged {
-    let mut text = String::new();
     let pinned: Vec<&str> = pinned.lines().filter(|line| !line.trim().is_empty()).collect();
-    if !pinned.is_empty() {
-        for line in std::iter::once(&BEGIN).chain(&pinned).chain(&[END]) {
-            text.push_str(line);
-            text.push('\n');
-        }
-    }
     let pins: Vec<Line<'_>> = pinned.iter().filter_map(|line| Line::parse(line)).collect();
-    let mut displaced = Vec::new();
-    for line in learned(file) {
-        if Line::parse(line).is_some_and(|line| line.contradicts(&pins)) {
-            displaced.push(line.to_owned());
-        } else {
-            text.push_str(line);
-            text.push('\n');
-        }
+    let is_displaced = |line: &&str| Line::parse(line).is_some_and(|line| line.contradicts(&pins));
+    let (displaced, mut lines): (Vec<_>, Vec<_>) = learned(file).into_iter().partition(is_displaced);
+    if !pinned.is_empty() {
+        lines = [&[BEGIN][..], &pinned, &[END], &lines].concat();
     }
-    Merged { text, displaced }
+    Merged {
+        text: lines.iter().map(|line| format!("{line}\n")).collect(),
+        displaced: displaced.into_iter().map(str::to_owned).collect(),
+    }
 }
 
 /// The lines of a file without those that an earlier start pinned. If the end of that block is missing, all lines stay.
 fn learned(file: &str) -> Vec<&str> {
-    let lines: Vec<&str> = file.lines().collect();
+    let mut lines: Vec<&str> = file.lines().collect();
     let begin = lines.iter().position(|line| *line == BEGIN);
     let end = lines.iter().position(|line| *line == END);
     match (begin, end) {
-        (Some(begin), Some(end)) if begin < end => {
-            let (before, after) = (lines.get(..begin), lines.get(end + 1..));
-            [before, after].into_iter().flatten().flatten().copied().collect()
-        }
-        _ => lines
-            .into_iter()
-            .filter(|line| ![BEGIN, END].contains(line))
-            .collect(),
+        (Some(begin), Some(end)) if begin < end => drop(lines.drain(begin..=end)),
+        _ => lines.retain(|line| ![BEGIN, END].contains(line)),
     }
+    lines
 }
 
 /// A line with the key of a host. Lines with a marker (authorities, revoked keys) do not bind a host to one key.
@@ -168,10 +155,6 @@ fn hmac_sha1(key: &[u8], text: &[u8]) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    fn kept(file: &str, pinned: &str) -> bool {
-        merge(file, pinned).displaced.is_empty()
-    }
-
     #[test]
     fn pinned_lines_come_first_and_the_next_start_replaces_them() {
         let first = merge("# mine\nhost2 ssh-rsa L2\n", "host1 ssh-ed25519 P1\n").text;
@@ -202,8 +185,8 @@ mod tests {
         for case in include_str!("learned_keys.txt").lines().skip(1) {
             let (lines, stays) = case.split_once(" => ").unwrap();
             let (learned, pinned) = lines.split_once(" / ").unwrap();
-            let pinned = pinned.replace("\\n", "\n");
-            assert_eq!(kept(learned, &pinned).to_string(), stays, "{case}");
+            let merged = merge(learned, &pinned.replace("\\n", "\n"));
+            assert_eq!(merged.displaced.is_empty().to_string(), stays, "{case}");
         }
     }
 
@@ -229,23 +212,5 @@ mod tests {
         // Backtracking over all stars would take forever.
         assert!(!matches("*a".repeat(200).as_bytes(), &[b'a'; 150]));
         assert!(!matches(("*a".repeat(60) + "b").as_bytes(), &[b'a'; 250]));
-    }
-
-    // From `ssh-keygen -H` for the name "kvm-host-1".
-    const HASHED: &str = "|1|QmOWRGtEzSkkouq3R3s+UuT3GnY=|sECKtlqsPUMnhydBJ6eCf5bl80Y=";
-
-    #[test]
-    fn recognises_hashed_names() {
-        for (learned, pinned, stays) in [
-            (HASHED, "kvm-host-1", false),
-            (HASHED, "kvm-host-2", true),
-            ("kvm-host-1", HASHED, false),
-            ("kvm-host-2", HASHED, true),
-            (HASHED, HASHED, false),
-            ("|1|not base64|x", "h1", true),
-        ] {
-            let (file, pins) = (format!("{learned} ssh-rsa L"), format!("{pinned} ssh-ed25519 P"));
-            assert_eq!(kept(&file, &pins), stays, "{learned} / {pinned}");
-        }
     }
 }

@@ -4,10 +4,10 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::PathBuf;
 
-use scratch::{self, Scratch};
-use tempfile::TempDir;
+use scratch::{self, Scratch, ways};
 
 use super::*;
+use crate::saved_files::{put, run, save};
 
 /// A volume with an empty `.ssh`.
 struct Volume {
@@ -21,13 +21,9 @@ impl Volume {
         for directory in [paths.ssh_dir(), paths.own_data(), paths.run_onepod()] {
             files::private_directory(&directory).unwrap();
         }
-        fs::create_dir_all(paths.passwd().parent().unwrap()).unwrap();
         let uid = rustix::process::geteuid().as_raw();
-        fs::write(
-            paths.passwd(),
-            format!("nobody:x:65534:65534::/:/bin/sh\noneadmin:x:{uid}:0::/:/bin/sh\n"),
-        )
-        .unwrap();
+        let users = format!("nobody:x:65534:65534::/:/bin/sh\noneadmin:x:{uid}:0::/:/bin/sh\n");
+        put(&paths.passwd(), users);
         Self { root }
     }
 
@@ -41,9 +37,7 @@ impl Volume {
 
     /// Sets the client configuration that the packages recommend.
     fn recommend(&self, configuration: &str) {
-        let path = self.root.paths.vendor_ssh_config();
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, configuration).unwrap();
+        put(&self.root.paths.vendor_ssh_config(), configuration);
     }
 
     fn prepare(&self, key: Option<&SshKey>) -> bool {
@@ -201,13 +195,9 @@ fn authorized_keys_only_grows() {
 // Front-ends from before ed25519 have RSA and ECDSA keys.
 #[test]
 fn accepts_given_keys_of_every_type() {
-    for (kind, name) in [
-        ("rsa", "id_rsa"),
-        ("ecdsa", "id_ecdsa"),
-        ("ed25519", "id_ed25519"),
-    ] {
-        let (private, public) = keygen(&["-t", kind]);
-        let volume = Volume::new();
+    for kind in ["rsa", "ecdsa", "ed25519"] {
+        let (private, public) = keygen(&format!("-C me@there -t {kind}"));
+        let (volume, name) = (Volume::new(), &format!("id_{kind}"));
         assert!(volume.prepare(Some(&SshKey::parse(&private).unwrap())));
         assert_eq!(volume.text(&format!("{name}.pub")), public);
         assert_eq!(volume.text("authorized_keys"), public);
@@ -220,7 +210,7 @@ fn accepts_given_keys_of_every_type() {
 fn reads_keys_with_a_short_secret_number() {
     let mut short = 0;
     for _ in 0..24 {
-        let (private, public) = keygen(&["-t", "ecdsa", "-b", "521"]);
+        let (private, public) = keygen("-C me@there -t ecdsa -b 521");
         if ::ssh_key::PrivateKey::from_openssh(&private).is_err() {
             short += 1;
         }
@@ -233,21 +223,46 @@ fn reads_keys_with_a_short_secret_number() {
 }
 
 /// The private and the public key that `ssh-keygen` makes.
-#[expect(clippy::disallowed_methods, reason = "tests have no reaper of their own")]
-fn keygen(arguments: &[&str]) -> (String, String) {
-    let dir = TempDir::new().unwrap();
-    let path = dir.path().join("key");
-    let status = std::process::Command::new("ssh-keygen")
-        .args(["-q", "-N", "", "-C", "me@there", "-f"])
-        .arg(&path)
-        .args(arguments)
-        .status()
-        .unwrap();
-    assert!(status.success(), "ssh-keygen {arguments:?}");
-    (
-        fs::read_to_string(&path).unwrap(),
-        fs::read_to_string(path.with_added_extension("pub")).unwrap(),
-    )
+fn keygen(options: &str) -> (String, String) {
+    let root = Scratch::new();
+    let path = root.paths.root().join("key");
+    run(&format!("ssh-keygen -q -N '' {options} -f"), &path);
+    (fs::read_to_string(&path).unwrap(), run("ssh-keygen -y -f", &path))
+}
+
+#[test]
+fn openssh_reads_private_keys_and_known_hosts_however_they_were_saved() {
+    for options in ["-t ed25519", "-t rsa -b 2048 -m PEM", "-t rsa -b 2048 -m PKCS8"] {
+        let (key, public) = keygen(&format!("-C '' {options}"));
+        let mut keys = Vec::from(ways(&key));
+        keys.push(("indented", key.replace('\n', "\n  ").into()));
+        keys.push(("in one line", key.replace('\n', "\\n").into()));
+        let hosts = ways(&format!("kvm-1 {public}kvm-2 {public}"));
+        for ((way, key), (_, hosts)) in keys.iter().zip(hosts.iter().cycle()) {
+            let volume = Volume::new();
+            let (key, hosts) = (save(&volume.root, "key", key), save(&volume.root, "hosts", hosts));
+            let given = [("SSH_PRIVATE_KEY_FILE", &*key), ("SSH_KNOWN_HOSTS_FILE", &*hosts)];
+            volume.prepare_with(&given);
+            let key = scratch::settings(&given).ssh_key().unwrap().clone();
+            let installed = run("ssh-keygen -y -f", volume.path(key.file_name()));
+            assert_eq!(installed, public, "{options}, {way}");
+            assert_eq!(key.identity(), public.trim(), "{options}, {way}");
+            for host in ["kvm-1", "kvm-2"] {
+                let found = run(&format!("ssh-keygen -F {host} -f"), volume.path("known_hosts"));
+                let line = format!("{host} {}", public.trim());
+                assert!(found.contains(&line), "{way}: {found}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_key_that_an_earlier_release_has_installed_with_crlf_is_repaired() {
+    let (volume, (key, public)) = (Volume::new(), keygen("-C '' -t ed25519"));
+    let path = volume.path("id_ed25519");
+    files::write(&path, key.replace('\n', "\r\n").as_bytes(), 0o600).unwrap();
+    volume.prepare(None);
+    assert_eq!(run("ssh-keygen -y -f", &path), public);
 }
 
 #[test]
@@ -256,17 +271,13 @@ fn the_client_configuration_follows_the_release_until_the_user_changes_it() {
     for recommended in ["Host *\n  ControlMaster no\n", "Host *\n  ControlPersist 70s\n"] {
         volume.recommend(recommended);
         volume.prepare(None);
-        assert_eq!(
-            (volume.text("config").as_str(), volume.mode("config")),
-            (recommended, 0o600)
-        );
+        assert_eq!(volume.text("config"), recommended);
+        assert_eq!(volume.mode("config"), 0o600);
     }
     volume.put("config", mine);
     volume.prepare(None);
-    assert_eq!(
-        (volume.text("config").as_str(), volume.notes().as_str()),
-        (mine, "")
-    );
+    assert_eq!(volume.text("config"), mine);
+    assert_eq!(volume.notes(), "");
     // The release changes it as well.
     volume.recommend("Host *\n  ControlPersist 90s\n");
     volume.prepare(None);
@@ -348,9 +359,7 @@ fn the_client_configuration_of_the_setting_has_precedence() {
     volume.prepare(None);
     volume.put("config", "Host mine\n");
     let given = volume.root.paths.root().join("given");
-    let path = given.join("var/lib/one/.ssh/config");
-    fs::create_dir_all(path.parent().unwrap()).unwrap();
-    fs::write(&path, "Host given\n").unwrap();
+    put(&given.join("var/lib/one/.ssh/config"), "Host given\n");
     let given = [("ONEPOD_FILES", given.to_str().unwrap())];
     for _ in 0..2 {
         volume.prepare_with(&given);

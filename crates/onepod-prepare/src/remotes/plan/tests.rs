@@ -120,59 +120,20 @@ fn release(tree: &Tree) -> OldRelease {
 }
 
 /// Checks what a complete update leaves: the tree, what was moved aside, and the reported differences.
-#[track_caller]
-fn check([old, new, here]: [&str; 3], [expected, aside, reported]: [&str; 3]) {
-    let old = Some(release(&tree(old))).filter(|old| !old.tree.is_empty());
-    let mut volume = Volume::new(&tree(here));
-    let plan = volume.update(old.as_ref(), &tree(new), usize::MAX);
-    assert_eq!(volume.tree, tree(expected));
-    assert_eq!(Tree::from_iter(volume.aside), tree(aside));
-    let differences = plan.differences.iter();
-    let differences = differences.map(|(path, kind)| format!("{}:{}", path.display(), kind.name()));
-    assert_eq!(differences.collect::<Vec<_>>().join(" "), reported);
-}
-
 #[test]
-fn configuration_follows_the_release_until_the_user_changes_it() {
-    check(
-        [
-            "etc/same=1 etc/changed=1 etc/both=1 etc/dropped=1 hooks/dropped-and-changed=1",
-            "etc/same=2 etc/changed=1 etc/both=2",
-            "etc/same=1 etc/changed=9 etc/both=9 etc/dropped=1 hooks/dropped-and-changed=9 hooks/own/alert.sh=9x",
-        ],
-        [
-            "etc/same=2 etc/changed=9 etc/both=9 hooks/dropped-and-changed=9 hooks/own/alert.sh=9x",
-            "",
-            "etc/both:conflict etc/changed:changed hooks/dropped-and-changed:changed hooks/own:added",
-        ],
-    );
-}
-
-#[test]
-fn restores_a_lost_executable_bit_without_moving_the_file() {
-    let (new, here, next) = ("vmm/deploy=1x", "vmm/deploy=1", "vmm/deploy/kvm=2x");
-    check(["", new, here], [new, "", ""]);
-    // The next release has a directory there.
-    check([new, next, here], [next, "", ""]);
-}
-
-#[test]
-fn directories_and_files_replace_each_other() {
-    let (old, new) = ("lib/a=1x lib/b/c=1x qemu=->kvm", "lib=2x qemu/deploy=2x");
-    check([old, new, old], [new, "", ""]);
-    // A directory with a file of the user's is moved aside as a whole.
-    let here = format!("{old} lib/mine=9x");
-    let aside = "lib/a=1x lib/b/c=1x lib/mine=9x";
-    check([old, new, &here], [new, aside, "lib:replaced"]);
-}
-
-#[test]
-fn leaves_mounts_alone() {
-    let here = "im/probes/a=mount vmm/deploy=mount";
-    check(
-        ["im/probes/a=1x vmm/deploy=1x", "im/probes=2x vmm/deploy=2x", here],
-        [here, "", "im/probes:mounted vmm/deploy:mounted"],
-    );
+fn updates_have_their_results() {
+    for case in include_str!("updates.txt").split("\n\n").skip(1) {
+        let field = |name: &str| case.lines().find_map(|line| line.strip_prefix(name)).unwrap();
+        let old = Some(release(&tree(field("old:")))).filter(|old| !old.tree.is_empty());
+        let mut volume = Volume::new(&tree(field("volume:")));
+        let plan = volume.update(old.as_ref(), &tree(field("new:")), usize::MAX);
+        assert_eq!(volume.tree, tree(field("result:")), "{case}");
+        assert_eq!(Tree::from_iter(volume.aside), tree(field("aside:")), "{case}");
+        let differences = plan.differences.iter();
+        let differences = differences.map(|(path, kind)| format!("{}:{}", path.display(), kind.name()));
+        let reported = differences.collect::<Vec<_>>().join(" ");
+        assert_eq!(reported, field("reported:").trim(), "{case}");
+    }
 }
 
 fn path() -> impl Strategy<Value = PathBuf> {
@@ -220,12 +181,7 @@ fn trees() -> impl Strategy<Value = (Option<OldRelease>, Tree, Tree)> {
 }
 
 /// Checks that every file that no release brought still exists, in its place or aside.
-fn nothing_is_lost(
-    old: Option<&OldRelease>,
-    new: &Tree,
-    here: &Tree,
-    volume: &Volume,
-) -> Result<(), TestCaseError> {
+fn nothing_is_lost(old: Option<&OldRelease>, new: &Tree, here: &Tree, volume: &Volume) {
     for (path, entry) in here {
         let shipped = |tree: &Tree| {
             tree.get(path)
@@ -236,18 +192,12 @@ fn nothing_is_lost(
         }
         let kept =
             volume.tree.get(path) == Some(entry) || volume.aside.contains(&(path.clone(), entry.clone()));
-        prop_assert!(kept, "{path:?} {entry:?} is lost");
+        assert!(kept, "{path:?} {entry:?} is lost");
     }
-    Ok(())
 }
 
 /// Checks that everything that is not reported as the user's is this release's.
-fn the_rest_is_this_release(
-    new: &Tree,
-    here: &Tree,
-    volume: &Volume,
-    plan: &Plan,
-) -> Result<(), TestCaseError> {
+fn the_rest_is_this_release(new: &Tree, here: &Tree, volume: &Volume, plan: &Plan) {
     let kept = plan
         .differences
         .iter()
@@ -255,22 +205,21 @@ fn the_rest_is_this_release(
     let kept: Vec<_> = kept.map(|(path, _)| path).collect();
     let is_kept = |path: &Path| kept.iter().any(|kept| path.starts_with(kept));
     for (path, entry) in new {
-        prop_assert!(
+        assert!(
             is_kept(path) || volume.tree.get(path) == Some(entry),
             "{path:?} is not updated"
         );
     }
     for path in volume.tree.keys() {
         let contains_kept = kept.iter().any(|kept| kept.starts_with(path));
-        prop_assert!(
+        assert!(
             is_kept(path) || contains_kept || new.contains_key(path),
             "{path:?} is left over"
         );
     }
     for (path, _) in here.iter().filter(|(_, entry)| **entry == Entry::Mount) {
-        prop_assert_eq!(volume.tree.get(path), Some(&Entry::Mount));
+        assert_eq!(volume.tree.get(path), Some(&Entry::Mount));
     }
-    Ok(())
 }
 
 proptest! {
@@ -280,8 +229,8 @@ proptest! {
     fn loses_nothing_of_the_users_and_updates_the_rest((old, new, here) in trees()) {
         let mut volume = Volume::new(&here);
         let plan = volume.update(old.as_ref(), &new, usize::MAX);
-        nothing_is_lost(old.as_ref(), &new, &here, &volume)?;
-        the_rest_is_this_release(&new, &here, &volume, &plan)?;
+        nothing_is_lost(old.as_ref(), &new, &here, &volume);
+        the_rest_is_this_release(&new, &here, &volume, &plan);
     }
 
     #[test]
@@ -301,8 +250,8 @@ proptest! {
         let mut volume = Volume::new(&here);
         volume.update(old.as_ref(), &new, cut);
         let plan = volume.update(old.as_ref(), &new, usize::MAX);
-        nothing_is_lost(old.as_ref(), &new, &here, &volume)?;
-        the_rest_is_this_release(&new, &here, &volume, &plan)?;
+        nothing_is_lost(old.as_ref(), &new, &here, &volume);
+        the_rest_is_this_release(&new, &here, &volume, &plan);
         prop_assert_eq!(volume, whole);
     }
 }
