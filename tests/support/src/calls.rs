@@ -41,7 +41,7 @@ impl Run {
 pub fn cloud(front_end: &Container, arguments: &str, kill: Kill) -> Result<Run> {
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let proxy = listener.local_addr()?;
-    let shell = |script: &str| front_end.exec(&[], &["sh", "-c", script])?.success();
+    let shell = |script: &str| front_end.run(&["sh", "-c", script]);
     // Its end is a request too, so that nothing waits for a call that never comes.
     shell(&format!(
         "(sh -c 'echo $$ >/tmp/pid; exec onepod cloud {arguments} --api http://{proxy}/RPC2' >/tmp/output 2>&1

@@ -3,7 +3,7 @@
 use std::fs::{self, File, Permissions};
 use std::net::SocketAddr;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{ChildStdout, Command, Stdio};
 use std::time::Duration;
 
@@ -16,6 +16,7 @@ use crate::image::Image;
 use crate::namespaces;
 use crate::pod::{Pod, Timeouts};
 use crate::process::{self, Output, Running};
+use crate::text::expect;
 use crate::wait::{GiveUp, INTERVAL, until, until_every};
 
 /// How long a service that was killed may take until it is ready again.
@@ -94,10 +95,8 @@ impl Container {
             .environment
             .get("ONEPOD_LISTEN")
             .map_or("127.0.0.1:8080", String::as_str);
-        let mut command = Command::new("runc");
+        let mut command = runc(&state);
         command
-            .arg("--root")
-            .arg(&state)
             .args(["run", "--bundle"])
             .arg(&dir)
             .arg("--pid-file")
@@ -141,13 +140,7 @@ impl Container {
     /// Lets all of its processes stand still, or continue.
     pub fn freeze(&self, is_frozen: bool) -> Result<()> {
         let verb = if is_frozen { "pause" } else { "resume" };
-        process::run(
-            Command::new("runc")
-                .arg("--root")
-                .arg(&self.state)
-                .args([verb, &self.id]),
-        )
-        .map(drop)
+        process::run(runc(&self.state).args([verb, &self.id])).map(drop)
     }
 
     /// Its exit code once it has exited.
@@ -168,6 +161,12 @@ impl Container {
         let code = self.wait()?;
         ensure!(code == 0, "exit code {code} after SIGTERM");
         Ok(())
+    }
+
+    /// Sends SIGKILL and waits until it exits; returns the exit code.
+    pub fn kill(&mut self) -> Result<i32> {
+        self.signal(Signal::KILL)?;
+        self.wait()
     }
 
     /// What it has written so far.
@@ -232,19 +231,14 @@ impl Container {
 
     /// Waits until the pod is not ready for a reason that contains all of these words; returns the reason.
     pub fn wait_unready(&mut self, words: &[&str]) -> Result<String> {
-        until(
-            &format!("/readyz 503 with {words:?}"),
-            self.timeouts.ready,
-            || {
-                self.expect_running()?;
-                let Answer { status, body, .. } = self.get("/readyz")?;
-                ensure!(
-                    status == 503 && words.iter().all(|word| body.contains(word)),
-                    "{status} {body}"
-                );
-                Ok(body)
-            },
-        )
+        let what = format!("/readyz 503 with {words:?}");
+        until(&what, self.timeouts.ready, || {
+            self.expect_running()?;
+            let Answer { status, body, .. } = self.get("/readyz")?;
+            ensure!(status == 503, "{status} {body}");
+            expect(&body, words)?;
+            Ok(body)
+        })
     }
 
     /// Waits until its output contains a text, and returns soon enough to interrupt what follows it.
@@ -319,15 +313,26 @@ impl Container {
         })
     }
 
+    /// Runs a program in the container that must succeed; returns its standard output.
+    pub fn run(&self, arguments: &[&str]) -> Result<String> {
+        self.exec(&[], arguments)?.success()
+    }
+
     /// Runs a program in the container, as `kubectl exec` does, with variables beside the container's own.
     pub fn exec(&self, environment: &[(&str, &str)], arguments: &[&str]) -> Result<Output> {
-        let mut command = Command::new("runc");
-        command.arg("--root").arg(&self.state).arg("exec");
+        let mut command = runc(&self.state);
+        command.arg("exec");
         for (name, value) in environment {
             command.arg("--env").arg(format!("{name}={value}"));
         }
         process::output(command.arg(&self.id).args(arguments))
     }
+}
+
+fn runc(state: &Path) -> Command {
+    let mut command = Command::new("runc");
+    command.arg("--root").arg(state);
+    command
 }
 
 impl Drop for Container {

@@ -1,8 +1,10 @@
-//! One request on one connection, without proxies and redirects, and without onepod's own client.
+//! One request on one connection, without proxies and redirects, and without onepod's own client; and stand-ins for servers.
 
 use std::fmt::{self, Write as _};
-use std::io::{ErrorKind, Read as _};
-use std::net::SocketAddr;
+use std::io::{BufRead as _, BufReader, ErrorKind, Read as _, Write as _};
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::sync::mpsc::{self, Receiver};
+use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
@@ -134,9 +136,31 @@ fn is_of_connecting(error: &Error) -> bool {
     }
 }
 
+/// The lines of the head of a client's request.
+#[must_use]
+pub fn read_head(client: &TcpStream) -> Vec<String> {
+    let lines = BufReader::new(client).lines().map_while(Result::ok);
+    lines.take_while(|line| !line.is_empty()).collect()
+}
+
+/// Gives every request the same answer until the test's process ends. Returns the heads of the requests.
+#[must_use]
+pub fn answer_all(listener: TcpListener, status: &str, body: &str) -> Receiver<String> {
+    let length = body.len();
+    let answer = format!("HTTP/1.1 {status}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}");
+    let (sender, requests) = mpsc::channel();
+    thread::spawn(move || {
+        for mut client in listener.incoming().flatten() {
+            let _ = sender.send(read_head(&client).concat());
+            let _ = client.write_all(answer.as_bytes());
+        }
+    });
+    requests
+}
+
 #[test]
 fn only_a_failed_connection_is_certain() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     let error = || send_within(Duration::from_millis(500), address, "POST", "/", &[], "x").unwrap_err();
     assert!(!error().is::<NotConnected>());
@@ -146,10 +170,9 @@ fn only_a_failed_connection_is_certain() {
 
 #[test]
 fn an_upgrade_ends_with_its_head() {
-    use std::io::Write as _;
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    let server = std::thread::spawn(move || {
+    let server = thread::spawn(move || {
         let (mut stream, _) = listener.accept().unwrap();
         assert!(stream.read(&mut [0; 1024]).unwrap() > 0);
         let head = b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n\r\n\x01";

@@ -106,6 +106,14 @@ impl Image {
         Ok(())
     }
 
+    /// The same for an option of the form `PLACE=FILE`.
+    pub fn replace_by_option(&self, option: &str) -> Result<()> {
+        let (place, file) = option
+            .split_once('=')
+            .context("a replacement must be PLACE=FILE")?;
+        self.replace(place, Path::new(file))
+    }
+
     /// Puts a script in the place of a program, which is `PROGRAM.image` until [`Self::restore_program`].
     pub fn replace_program(&self, path: &str, script: &str) -> Result<()> {
         let (program, original) = (self.root.join(path), self.root.join(format!("{path}.image")));

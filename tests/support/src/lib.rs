@@ -23,5 +23,6 @@ pub mod python;
 pub mod random;
 pub mod relay;
 pub mod testbed;
+pub mod text;
 pub mod traffic;
 pub mod wait;

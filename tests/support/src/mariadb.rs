@@ -62,8 +62,8 @@ impl Database {
     /// Copies the template and starts the server.
     pub fn start_new(dir: &Path, template: &Path) -> Result<Self> {
         fs::create_dir_all(dir)?;
-        process::run(Command::new("cp").arg("-a").arg(template.join("data")).arg(dir))?;
-        process::run(Command::new("chmod").args(["-R", "a+rwX"]).arg(dir.join("data")))?;
+        process::run_line("cp -a", &[&template.join("data"), dir])?;
+        process::run_line("chmod -R a+rwX", &[&dir.join("data")])?;
         let mut database = Self {
             options: Vec::new(),
             dir: dir.to_owned(),
@@ -111,11 +111,16 @@ impl Database {
         })
     }
 
+    /// Kills the server and starts it again.
+    pub fn restart(&mut self) -> Result<()> {
+        self.kill();
+        self.start()
+    }
+
     /// Starts the server again on another address, and only there.
     pub fn move_to(&mut self, address: &str) -> Result<()> {
-        self.kill();
         address.clone_into(&mut self.address);
-        self.start()
+        self.restart()
     }
 
     /// Kills the server, and gives its data a file system of so many MiB.
@@ -125,7 +130,7 @@ impl Database {
         fs::rename(&data, &copy)?;
         fs::create_dir(&data)?;
         namespaces::mount_memory(&data, &format!("size={mebibytes}m,mode=777"))?;
-        process::run(Command::new("cp").arg("-a").arg(copy.join(".")).arg(&data)).map(drop)
+        process::run_line("cp -a", &[&copy.join("."), &data])
     }
 
     /// Fills the file system of [`Self::move_to_own_disk`] while `work` runs.
@@ -240,6 +245,13 @@ impl Database {
             "SELECT version FROM {NAME}.local_db_versioning ORDER BY oid DESC LIMIT 1"
         ))?;
         Ok(version.trim().to_owned())
+    }
+
+    /// Fails unless the schema has this version.
+    pub fn expect_schema(&self, version: &str) -> Result<()> {
+        let found = self.schema()?;
+        ensure!(found == version, "the schema is {found}, not {version}");
+        Ok(())
     }
 
     /// Changes the recorded version of the schema.

@@ -115,17 +115,12 @@ pub fn command() -> Command {
 
 /// Brings up the loopback interface of a new network namespace.
 pub fn loopback() -> Result<()> {
-    process::run(Command::new("ip").args(["link", "set", "lo", "up"])).map(drop)
+    process::run_line("ip link set lo up", &[])
 }
 
 /// Mounts a file system in memory, which is gone with the mount namespace.
 pub fn mount_memory(dir: &Path, options: &str) -> Result<()> {
-    process::run(
-        Command::new("mount")
-            .args(["-t", "tmpfs", "-o", options, "tmpfs"])
-            .arg(dir),
-    )
-    .map(drop)
+    process::run_line(&format!("mount -t tmpfs -o {options} tmpfs"), &[dir])
 }
 
 /// A new name for the control group of a container.

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
+use self::Value::{Bool, Empty, Int, Text};
 use crate::http::{self, Answer};
 use crate::pod::ONEADMIN;
 use crate::random::word;
@@ -50,7 +51,7 @@ pub fn call_within(
     method: &str,
     arguments: &[Value<'_>],
 ) -> Result<String> {
-    let arguments = [Value::Text(session)]
+    let arguments = [Text(session)]
         .iter()
         .chain(arguments)
         .map(encode)
@@ -70,16 +71,16 @@ pub fn call_within(
 
 fn encode(value: &Value<'_>) -> String {
     let inner = match value {
-        Value::Int(number) => format!("<i4>{number}</i4>"),
-        Value::Bool(value) => format!("<boolean>{}</boolean>", i32::from(*value)),
-        Value::Text(text) => {
+        Int(number) => format!("<i4>{number}</i4>"),
+        Bool(value) => format!("<boolean>{}</boolean>", i32::from(*value)),
+        Text(text) => {
             let text = text
                 .replace('&', "&amp;")
                 .replace('<', "&lt;")
                 .replace('>', "&gt;");
             format!("<string>{text}</string>")
         }
-        Value::Empty => "<array><data></data></array>".to_owned(),
+        Empty => "<array><data></data></array>".to_owned(),
     };
     format!("<param><value>{inner}</value></param>")
 }
@@ -145,24 +146,12 @@ impl TestData {
     /// Creates them by the API.
     pub fn create(session: &str) -> Result<Self> {
         let mark = word(16);
-        let user = [
-            Value::Text(&mark),
-            Value::Text(&word(24)),
-            Value::Text("core"),
-            Value::Empty,
-        ];
-        let user = call(session, "one.user.allocate", &user)?.parse()?;
+        let user = call(session, "one.user.allocate", &new_user(&mark, &word(24)))?.parse()?;
         // oned encrypts this attribute with one_key.
         let attribute = format!("SSH_PASSPHRASE = \"{mark}\"");
-        let update = [Value::Int(user), Value::Text(&attribute), Value::Int(1)];
+        let update = [Int(user), Text(&attribute), Int(1)];
         call(session, "one.user.update", &update)?;
-        let host = [
-            Value::Text(&mark),
-            Value::Text("kvm"),
-            Value::Text("kvm"),
-            Value::Int(-1),
-        ];
-        call(session, "one.host.allocate", &host)?;
+        call(session, "one.host.allocate", &new_host(&mark))?;
         let vm = allocate_vm(session, &format!("NAME = \"{mark}\"\nMARK = \"{mark}\""))?;
         Ok(Self { mark, user, vm })
     }
@@ -176,14 +165,14 @@ impl TestData {
                 "{method}: what was created before the fault is missing"
             );
         }
-        let user = [Value::Int(self.user), Value::Bool(true)];
+        let user = [Int(self.user), Bool(true)];
         let user = call(session, "one.user.info", &user)?;
         let passphrase = format!("<SSH_PASSPHRASE><![CDATA[{}]]></SSH_PASSPHRASE>", self.mark);
         ensure!(
             user.contains(&passphrase),
             "an encrypted attribute cannot be read"
         );
-        let vm = call(session, "one.vm.info", &[Value::Int(self.vm), Value::Bool(false)])?;
+        let vm = call(session, "one.vm.info", &[Int(self.vm), Bool(false)])?;
         let mark = format!("<MARK><![CDATA[{}]]></MARK>", self.mark);
         ensure!(vm.contains(&mark), "VM {} is not the one of before", self.vm);
         Ok(())
@@ -209,14 +198,22 @@ impl TestData {
     }
 }
 
+/// The arguments of `one.user.allocate` for a user who logs in with a password.
+#[must_use]
+pub fn new_user<'a>(name: &'a str, password: &'a str) -> [Value<'a>; 4] {
+    [Text(name), Text(password), Text("core"), Empty]
+}
+
+/// The arguments of `one.host.allocate` for a host with KVM in the default cluster.
+#[must_use]
+pub fn new_host(name: &str) -> [Value<'_>; 4] {
+    [Text(name), Text("kvm"), Text("kvm"), Int(-1)]
+}
+
 /// Creates a VM on hold from these lines of a template; returns its id.
 pub fn allocate_vm(session: &str, template: &str) -> Result<i64> {
     let template = format!("{template}\nCPU = 1\nMEMORY = 64\n");
-    let id = call(
-        session,
-        "one.vm.allocate",
-        &[Value::Text(&template), Value::Bool(true)],
-    )?;
+    let id = call(session, "one.vm.allocate", &[Text(&template), Bool(true)])?;
     id.parse().with_context(|| format!("id of a VM: {id}"))
 }
 
@@ -241,7 +238,7 @@ mod tests {
 
     #[test]
     fn arguments_are_escaped() {
-        let encoded = encode(&Value::Text("a<b&c"));
+        let encoded = encode(&Text("a<b&c"));
         assert_eq!(
             encoded,
             "<param><value><string>a&lt;b&amp;c</string></value></param>"

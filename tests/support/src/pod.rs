@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt as _, chown, symlink};
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 
 use crate::leaks::{Text, texts_below};
+use crate::text::expect;
 use crate::{mariadb, namespaces, process};
 
 /// The image's user and group.
@@ -196,20 +196,17 @@ impl Pod {
 
     /// Gives it a network of its own, with this address, in which the test has the other one.
     pub fn join_network(&mut self, name: &'static str, address: &str, test: &str) -> Result<()> {
-        let (address, test) = (format!("{address}/24"), format!("{test}/24"));
         keep_names_of_networks()?;
-        for command in [
-            &["netns", "add", name][..],
-            &[
-                "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name,
-            ],
-            &["address", "add", &test, "dev", name],
-            &["link", "set", name, "up"],
-            &["-n", name, "address", "add", &address, "dev", "eth0"],
-            &["-n", name, "link", "set", "eth0", "up"],
-            &["-n", name, "link", "set", "lo", "up"],
+        for line in [
+            format!("ip netns add {name}"),
+            format!("ip link add {name} type veth peer name eth0 netns {name}"),
+            format!("ip address add {test}/24 dev {name}"),
+            format!("ip link set {name} up"),
+            format!("ip -n {name} address add {address}/24 dev eth0"),
+            format!("ip -n {name} link set eth0 up"),
+            format!("ip -n {name} link set lo up"),
         ] {
-            process::run(Command::new("ip").args(command))?;
+            process::run_line(&line, &[])?;
         }
         self.network = Some(name);
         Ok(())
@@ -234,6 +231,19 @@ impl Pod {
     /// Sets a variable of its containers.
     pub fn set(&mut self, name: &str, value: &str) {
         self.environment.insert(name.to_owned(), value.to_owned());
+    }
+
+    /// Replaces the database server by `SQLite` in its settings.
+    pub fn use_sqlite(&mut self) {
+        self.environment.retain(|name, _| !name.starts_with("DB_"));
+        self.set("DB_BACKEND", "sqlite");
+    }
+
+    /// Gives it this text as `ONEPOD_CONFIG`, on a volume of its own.
+    pub fn set_config(&mut self, yaml: &str) -> Result<()> {
+        self.add_volume("/site")?;
+        self.set("ONEPOD_CONFIG", "/site/config.yaml");
+        Ok(fs::write(self.path("-site/config.yaml"), yaml)?)
     }
 
     /// A file of the pod on the machine.
@@ -320,14 +330,7 @@ impl Pod {
 
     /// Fails unless the termination message contains all of these words.
     pub fn expect_message(&self, words: &[&str]) -> Result<()> {
-        let message = self.termination_message();
-        for word in words {
-            ensure!(
-                message.contains(word),
-                "\"{word}\" is not in the termination message: {message}"
-            );
-        }
-        Ok(())
+        expect(&self.termination_message(), words).context("the termination message")
     }
 
     /// Everything that its containers wrote where people read it: logs, outputs, the termination message, the configuration on

@@ -16,6 +16,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::text::expect;
+
 /// A process in the background. It is killed when this is dropped.
 #[derive(Debug)]
 pub struct Running {
@@ -96,6 +98,18 @@ impl Output {
         Ok(self.stdout)
     }
 
+    /// Fails unless it exited with this code, and has all of these words in one of its outputs.
+    pub fn expect_exit(&self, code: i32, words: &[&str]) -> Result<()> {
+        ensure!(self.code == code, "exit code {}: {}", self.code, self.text());
+        expect(&self.text(), words)
+    }
+
+    /// The same for words that must be in its standard error.
+    pub fn expect_error(&self, code: i32, words: &[&str]) -> Result<()> {
+        self.expect_exit(code, words)?;
+        expect(&self.stderr, words)
+    }
+
     /// Both outputs.
     #[must_use]
     pub fn text(&self) -> String {
@@ -118,6 +132,12 @@ pub fn feed(command: &mut Command, input: &str) -> Result<String> {
     output_of(command, input)?
         .success()
         .with_context(|| shown(command))
+}
+
+/// Runs a command line that must succeed. Spaces separate its words, so paths, which may contain spaces, follow as arguments of their own.
+pub fn run_line(line: &str, paths: &[&Path]) -> Result<()> {
+    let (program, arguments) = line.split_once(' ').context("a line without arguments")?;
+    run(Command::new(program).args(arguments.split(' ')).args(paths)).map(drop)
 }
 
 fn output_of(command: &mut Command, input: &str) -> Result<Output> {

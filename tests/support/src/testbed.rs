@@ -76,8 +76,7 @@ impl TestBed {
         let authority = Authority::new()?;
         self.database
             .set_certificate(&authority.issue(pod::DATABASE_HOST)?)?;
-        self.database.kill();
-        self.database.start()?;
+        self.database.restart()?;
         self.pod.trust(&authority.certificate)
     }
 
@@ -86,10 +85,30 @@ impl TestBed {
         Container::start(&self.image, &mut self.pod, Stdout::File)
     }
 
-    /// Starts a container, waits until all services have started, and creates data that can be lost.
-    pub fn start_with_data(&mut self) -> Result<Container> {
+    /// The same with another command than the pod's.
+    pub fn start_command(&mut self, command: &[&str]) -> Result<Container> {
+        let command = command.iter().map(|word| (*word).to_owned()).collect();
+        let usual = std::mem::replace(&mut self.pod.command, command);
+        let container = self.start();
+        self.pod.command = usual;
+        container
+    }
+
+    /// Starts a container in another pod, and waits for nothing.
+    pub fn start_other(&self, pod: &mut Pod) -> Result<Container> {
+        Container::start(&self.image, pod, Stdout::File)
+    }
+
+    /// Starts a container, and waits until all services have started.
+    pub fn start_services(&mut self) -> Result<Container> {
         let mut front_end = self.start()?;
         front_end.wait_started()?;
+        Ok(front_end)
+    }
+
+    /// Starts a container, waits until all services have started, and creates data that can be lost.
+    pub fn start_with_data(&mut self) -> Result<Container> {
+        let front_end = self.start_services()?;
         self.create_data()?;
         Ok(front_end)
     }
@@ -101,20 +120,21 @@ impl TestBed {
 
     /// Starts a container, and fails unless it starts all services and has lost no data.
     pub fn start_again(&mut self) -> Result<Container> {
-        let mut front_end = self.start()?;
-        front_end.wait_started()?;
+        let front_end = self.start_services()?;
         self.check_data()?;
         Ok(front_end)
+    }
+
+    /// The same with empty emptyDirs, as in a pod that replaces the last one.
+    pub fn start_in_new_pod(&mut self) -> Result<Container> {
+        self.pod.replace_empty_dirs()?;
+        self.start_again()
     }
 
     /// Starts oned without onepod, as the packages would, on the files of a front-end that has run and stopped.
     pub fn start_plain_oned(&mut self) -> Result<Container> {
         let oned = "onepod render && exec env -u RUBYLIB -u MALLOC_MMAP_THRESHOLD_ HOME=/var/lib/one oned -f";
-        let plain = ["/bin/sh", "-c", oned];
-        let usual = std::mem::replace(&mut self.pod.command, plain.map(str::to_owned).to_vec());
-        let container = self.start();
-        self.pod.command = usual;
-        let mut container = container?;
+        let mut container = self.start_command(&["/bin/sh", "-c", oned])?;
         until("oned", self.pod.timeouts.ready, || {
             container.expect_running()?;
             self.call("one.user.info", &[Value::Int(-1)])
@@ -149,6 +169,19 @@ impl TestBed {
     /// Calls the API as oneadmin.
     pub fn call(&self, method: &str, arguments: &[Value<'_>]) -> Result<String> {
         opennebula::call(&self.session(), method, arguments)
+    }
+
+    /// Runs statements as the database's administrator; returns the rows without the blanks around them.
+    pub fn query(&self, statements: &str) -> Result<String> {
+        Ok(self.database.query(statements)?.trim().to_owned())
+    }
+
+    /// Gives the database and the pod a new password of letters and digits, and returns it.
+    pub fn rotate_database_password(&mut self) -> Result<String> {
+        let password = word(24);
+        self.database.grant(&password)?;
+        self.pod.set_database_password(&password)?;
+        Ok(password)
     }
 
     /// Creates a user, a host, a VM and files of a user.
@@ -204,20 +237,12 @@ impl TestBed {
         let watcher = ProcessWatcher::start();
         let result = test(self);
         self.learn_secrets();
-        let texts = || {
-            self.pod
-                .written()
-                .into_iter()
-                .chain([("MariaDB's log".to_owned(), self.database.log())])
-        };
-        result
-            .and_then(|()| {
-                self.secrets
-                    .expect_absent(watcher.texts().into_iter().chain(self.pod.written()))
-            })
-            .map_err(|error| {
-                self.secrets
-                    .failure(&self.secrets.redacted_tails(texts()), &error)
-            })
+        let written = self.pod.written();
+        let seen = watcher.texts().into_iter().chain(written.clone());
+        let result = result.and_then(|()| self.secrets.expect_absent(seen));
+        let logs = written
+            .into_iter()
+            .chain([("MariaDB's log".to_owned(), self.database.log())]);
+        result.map_err(|error| self.secrets.failure(&self.secrets.redacted_tails(logs), &error))
     }
 }
