@@ -1,23 +1,11 @@
 //! Second backups, restores and copies share a repository: each installation removes only what it wrote, and a clone leaves its
 //! original alone.
 
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, ensure};
-use support::container::{Container, Stdout};
-use support::opennebula::{Value, allocate_vm};
-use support::process;
-use support::testbed::TestBed;
-use support::wait::until;
-
-use crate::backup::{back_up, configure, lose_everything, restart, set_secret};
-use crate::declared;
-use crate::fault;
-use crate::purge;
+use crate::backup::{back_up, configure, list, lose_everything, restart, restore_after_loss, set_secret};
+use crate::keys::generate;
+use crate::prelude::*;
 use crate::repository::{give, restic};
+use crate::{declared, purge};
 
 /// Replaces `ssh`: notes whom it was to reach.
 const RECORDING_SSH: &str = "#!/bin/bash\necho \"$*\" >>/tmp/ssh-calls\nexit 255\n";
@@ -29,12 +17,10 @@ fn only_own_expired_backups_are_removed(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
     let front_end = bed.start_with_data()?;
     // With this in the backup, a restored front-end would make up for the runs since then.
-    fs::write(
-        bed.pod.volume().join(".onepod/timers/backup"),
-        "2020-01-01T00:00:00Z run\n",
-    )?;
+    let runs = bed.pod.volume().join(".onepod/timers/backup");
+    fs::write(&runs, "2020-01-01T00:00:00Z run\n")?;
     let first = back_up(&front_end)?;
-    fs::remove_file(bed.pod.volume().join(".onepod/timers/backup"))?;
+    fs::remove_file(runs)?;
     let own = installation(&front_end)?;
     let expired = plant(bed, &front_end, &own, "2020-01-01")?;
     let foreign = [
@@ -72,48 +58,28 @@ fn a_successor_adopts_backups(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     let (original, first) = (installation(&front_end)?, back_up(&front_end)?);
     front_end.stop()?;
-    drop(front_end);
 
-    lose_everything(bed)?;
-    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    let mut front_end = bed.start_again()?;
+    let mut front_end = restore_after_loss(bed)?;
     front_end.wait_output("as the replacement of the original")?;
     let second = back_up(&front_end)?;
     front_end.stop()?;
-    drop(front_end);
 
     lose_everything(bed)?;
     bed.expect_refusal(1, &["several installations", &first, &second])?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &second);
     let mut front_end = bed.start_again()?;
-    let backups = list(&front_end)?;
-    let row = backups
-        .lines()
-        .find(|row| row.starts_with(&second))
-        .context("no row")?;
+    let row = row(&front_end, |row| row.starts_with(&second))?;
     let between = row.split_whitespace().rev().nth(2).context("no installation")?;
     let unknown = front_end.exec(&[], &["onepod", "backup", "adopt", "nobody"])?;
-    ensure!(
-        unknown.code == 64 && unknown.stderr.contains(&original),
-        "{}",
-        unknown.text()
-    );
+    unknown.expect_error(64, &[&original])?;
     for other in [original.as_str(), between] {
-        front_end
-            .exec(&[], &["onepod", "backup", "adopt", other])?
-            .success()?;
+        front_end.run(&["onepod", "backup", "adopt", other])?;
     }
     let third = back_up(&front_end)?;
     front_end.stop()?;
-    drop(front_end);
 
-    lose_everything(bed)?;
-    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    let mut front_end = bed.start_again()?;
-    ensure!(
-        front_end.status()?["installation"]["restored_from"] == third,
-        "another backup"
-    );
+    let mut front_end = restore_after_loss(bed)?;
+    expect_restored_from(&front_end, &third)?;
     front_end.stop()
 }
 
@@ -132,37 +98,26 @@ fn a_clone_refuses_the_originals_data(bed: &mut TestBed) -> Result<()> {
     clone.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
     let mut expect_refusal = || {
         clone.replace_empty_dirs()?;
-        let mut refused = Container::start(&bed.image, &mut clone, Stdout::File)?;
-        let (code, output) = (refused.wait()?, refused.output());
-        ensure!(
-            code == 1 && output.contains("at production/opennebula"),
-            "{output}"
-        );
-        Ok(())
+        let mut refused = bed.start_other(&mut clone)?;
+        ensure!(refused.wait()? == 1, "{}", refused.output());
+        expect(&refused.output(), &["at production/opennebula"])
     };
     expect_refusal()?;
     original.stop()?;
-    drop(original);
     expect_refusal()?;
-    bed.pod.replace_empty_dirs()?;
-    bed.start_again()?.stop()
+    bed.start_in_new_pod()?.stop()
 }
 
 /// A clone with the original's values and ssh key reaches no host, runs nothing by itself, and its backups are nobody's `latest`.
 #[fault]
 fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
-    let key = bed.pod.path("key");
-    process::run(
-        Command::new("ssh-keygen")
-            .args(["-q", "-t", "ed25519", "-N", "", "-f"])
-            .arg(&key),
-    )?;
-    set_secret(bed, "SSH_PRIVATE_KEY", &fs::read_to_string(&key)?)?;
+    let key = generate(&bed.pod.path("key"))?;
+    set_secret(bed, "SSH_PRIVATE_KEY", &key)?;
     bed.image.replace_program("usr/bin/ssh", RECORDING_SSH)?;
     let mut front_end = bed.start_with_data()?;
     let remote = "NAME = remote\nDS_MAD = fs\nTM_MAD = shared\nBRIDGE_LIST = storage.invalid";
-    let remote = bed.call("one.datastore.allocate", &[Value::Text(remote), Value::Int(-1)])?;
+    let remote = bed.call("one.datastore.allocate", &[Text(remote), Int(-1)])?;
     let is_real = bed.has_real_packages_for("a clone runs no scheduled action");
     let vm = add_hook_and_action(bed, is_real)?;
     let public = fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))?;
@@ -172,7 +127,6 @@ fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
         Ok(fs::metadata(&calls)?)
     })?;
     front_end.stop()?;
-    drop(front_end);
 
     lose_everything(bed)?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
@@ -181,34 +135,25 @@ fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_again()?;
     declared::wait_for(&front_end, "paused")?;
     let refusal = front_end.exec(&[], &["onepod", "cloud", "apply"])?;
-    ensure!(
-        refusal.code == 1 && refusal.stderr.contains("is a clone"),
-        "{refusal:?}"
-    );
+    refusal.expect_error(1, &["is a clone"])?;
     // It stays a clone without the setting.
     bed.pod.environment.remove("ONEPOD_RESTORE_CLONE");
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "1");
     ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
     let mut front_end = restart(bed, front_end)?;
-    let status = front_end.exec(&[], &["onepod", "status"])?.success()?;
-    ensure!(
-        status.contains(&format!("a clone from backup {original}")),
-        "{status}"
-    );
+    let status = front_end.run(&["onepod", "status"])?;
+    expect(&status, &[&format!("a clone from backup {original}")])?;
     purge::add_finished(bed, "sought", &purge::days_ago(9))?;
     purge::purge(&front_end)?;
     ensure!(purge::finished(bed)? == "sought", "a clone has purged");
-    let left = bed.database.query(
+    let left = bed.query(
             "USE opennebula; SELECT (SELECT COUNT(*) FROM host_pool WHERE state <> 8) + (SELECT COUNT(*) FROM hook_pool) + \
              (SELECT COUNT(*) FROM schedaction_pool WHERE time > done)",
         )?;
-    ensure!(left.trim() == "0", "{left} hosts, hooks and actions are left");
+    ensure!(left == "0", "{left} hosts, hooks and actions are left");
     for (id, driver) in [(remote.parse()?, "clone-of-fs"), (1, "fs")] {
-        let datastore = bed.call("one.datastore.info", &[Value::Int(id)])?;
-        ensure!(
-            datastore.contains(&format!("<DS_MAD><![CDATA[{driver}]]>")),
-            "{datastore}"
-        );
+        let datastore = bed.call("one.datastore.info", &[Int(id)])?;
+        expect(&datastore, &[&format!("<DS_MAD><![CDATA[{driver}]]>")])?;
     }
     ensure!(
         fs::read_to_string(bed.pod.volume().join(".ssh/id_ed25519.pub"))? != public,
@@ -219,7 +164,7 @@ fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
         // oned has come to the datastore, and an action that is added now has run while the original's has not.
         front_end.wait_output("Datastore driver 'clone-of-fs' not available")?;
         let witness = allocate_vm(&bed.session(), "NAME = witness")?;
-        schedule_release(bed, witness)?;
+        schedule_release(bed, witness, 1_000_000_000)?;
         until("the scheduler of actions", Duration::from_mins(1), || {
             ensure!(!is_on_hold(bed, witness)?, "it has not run");
             Ok(())
@@ -228,7 +173,6 @@ fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
     }
     ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
     front_end.stop()?;
-    drop(front_end);
 
     lose_everything(bed)?;
     let mut front_end = bed.start_again()?;
@@ -245,14 +189,13 @@ fn add_hook_and_action(bed: &TestBed, is_real: bool) -> Result<i64> {
     let vm = allocate_vm(&bed.session(), "NAME = scheduled")?;
     if is_real {
         let hook = "NAME = hook\nTYPE = api\nCALL = \"one.vm.allocate\"\nCOMMAND = \"/usr/bin/ssh\"\nARGUMENTS = hook.invalid";
-        bed.call("one.hook.allocate", &[Value::Text(hook)])?;
-        let action = "SCHED_ACTION = [ACTION = release, TIME = 2000000000]";
-        bed.call("one.vm.schedadd", &[Value::Int(vm), Value::Text(action)])?;
+        bed.call("one.hook.allocate", &[Text(hook)])?;
+        schedule_release(bed, vm, 2_000_000_000)?;
         // The dump of the backup makes it due, so that the original does not run it.
         let dump = "#!/bin/bash\nset -o pipefail\n\"$0.image\" \"$@\" | sed s/2000000000/1000000000/g\n";
         bed.image.replace_program("usr/bin/mysqldump", dump)?;
     } else {
-        bed.database.query(
+        bed.query(
             "USE opennebula; INSERT INTO hook_pool (oid, name) VALUES (0, 'hook'); \
              CREATE TABLE IF NOT EXISTS schedaction_pool (oid INTEGER PRIMARY KEY, time INTEGER, done INTEGER); \
              INSERT INTO schedaction_pool (oid, time, done) VALUES (0, 1000000000, -1)",
@@ -261,15 +204,14 @@ fn add_hook_and_action(bed: &TestBed, is_real: bool) -> Result<i64> {
     Ok(vm)
 }
 
-fn schedule_release(bed: &TestBed, vm: i64) -> Result<()> {
-    let action = "SCHED_ACTION = [ACTION = release, TIME = 1000000000]";
-    bed.call("one.vm.schedadd", &[Value::Int(vm), Value::Text(action)])
-        .map(drop)
+fn schedule_release(bed: &TestBed, vm: i64, time: u32) -> Result<()> {
+    let action = format!("SCHED_ACTION = [ACTION = release, TIME = {time}]");
+    bed.call("one.vm.schedadd", &[Int(vm), Text(&action)]).map(drop)
 }
 
 fn is_on_hold(bed: &TestBed, vm: i64) -> Result<bool> {
     Ok(bed
-        .call("one.vm.info", &[Value::Int(vm), Value::Bool(false)])?
+        .call("one.vm.info", &[Int(vm), Bool(false)])?
         .contains("<STATE>2</STATE>"))
 }
 
@@ -300,23 +242,17 @@ fn a_backup_of_an_earlier_release_is_restored(bed: &mut TestBed) -> Result<()> {
         let own = format!("installation={},manual", installation(&front_end)?);
         restic(bed, &["tag", "--tag", "opennebula", "--remove", &own])?;
         fs::remove_file(bed.pod.volume().join(".onepod/installation.json"))?;
-        bed.database.query("DROP TABLE opennebula.onepod_installation")?;
+        bed.query("DROP TABLE opennebula.onepod_installation")?;
     }
     front_end.stop()?;
-    drop(front_end);
     if earlier.is_some() {
         install(bed, &bed.pod.path(""))?;
     }
     let mut front_end = bed.start_again()?;
     let upgraded = back_up(&front_end)?;
-    let backups = list(&front_end)?;
-    let row = backups
-        .lines()
-        .find(|row| row.contains("earlier"))
-        .context("it is gone")?;
+    let row = row(&front_end, |row| row.contains("earlier"))?;
     let old = row.split_whitespace().next().context("no id")?;
     front_end.stop()?;
-    drop(front_end);
     for (selection, expected) in [(old, old), ("latest", &upgraded)] {
         lose_everything(bed)?;
         bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", selection);
@@ -329,10 +265,7 @@ fn a_backup_of_an_earlier_release_is_restored(bed: &mut TestBed) -> Result<()> {
             !left.exists(),
             "the files of an interrupted restore stay on the volume"
         );
-        ensure!(
-            front_end.status()?["installation"]["restored_from"] == expected,
-            "{selection}"
-        );
+        expect_restored_from(&front_end, expected)?;
         front_end.stop()?;
     }
     Ok(())
@@ -346,8 +279,19 @@ fn installation(front_end: &Container) -> Result<String> {
         .to_owned())
 }
 
-fn list(front_end: &Container) -> Result<String> {
-    front_end.exec(&[], &["onepod", "backup", "list"])?.success()
+fn expect_restored_from(front_end: &Container, backup: &str) -> Result<()> {
+    let installation = &front_end.status()?["installation"];
+    ensure!(installation["restored_from"] == backup, "{installation}");
+    Ok(())
+}
+
+/// The first row in the list of backups that fulfils a condition.
+fn row(front_end: &Container, is_sought: impl Fn(&str) -> bool) -> Result<String> {
+    let backups = list(front_end)?;
+    let row = backups.lines().find(|row| is_sought(row));
+    Ok(row
+        .with_context(|| format!("no such row in {backups}"))?
+        .to_owned())
 }
 
 /// Adds what looks like a scheduled backup of this cloud from that day. Returns its id.
@@ -361,21 +305,8 @@ fn plant(bed: &TestBed, front_end: &Container, installation: &str, day: &str) ->
         text("release")
     );
     let file = bed.pod.path("hosts").display().to_string();
-    restic(
-        bed,
-        &[
-            "backup",
-            "--time",
-            &format!("{day} 12:00:00"),
-            "--tag",
-            &tags,
-            &file,
-        ],
-    )?;
-    let backups = list(front_end)?;
-    let row = backups
-        .lines()
-        .find(|row| row.contains(day))
-        .context("it is not listed")?;
+    let time = format!("{day} 12:00:00");
+    restic(bed, &["backup", "--time", &time, "--tag", &tags, &file])?;
+    let row = row(front_end, |row| row.contains(day))?;
     Ok(row.split_whitespace().next().unwrap_or_default().to_owned())
 }

@@ -1,25 +1,18 @@
 //! Everything is lost but the backups, or a backup or restore breaks half-way.
 
-use std::fs::{self, File, Permissions};
-use std::io::{Read as _, Write as _};
-use std::net::{Shutdown, TcpListener, TcpStream};
+use std::fs::Permissions;
+use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::sync::mpsc;
-use std::thread;
-use std::time::Duration;
+use std::sync::mpsc::Receiver;
 
-use anyhow::{Context as _, Result, ensure};
-use support::container::Container;
-use support::process::{self, Running};
-use support::python;
-use support::testbed::TestBed;
-use support::wait::{pause, until};
+use support::leaks::files_below;
+use support::process::{Output, Running};
+use support::{http, python, relay};
 
-use crate::fault;
 use crate::import::start_maintenance;
+use crate::keys::generate;
 use crate::migration::OLDER;
+use crate::prelude::*;
 use crate::repository::{RESTIC, STOPPING_RESTIC, kill_half_way};
 
 /// All printable characters of ASCII but for a blank.
@@ -43,26 +36,17 @@ const BROKEN_ONEDB: &str = "#!/bin/bash\nif [ \"$1\" = upgrade ]; then\n  echo \
 fn restored_after_total_loss(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
     let mut front_end = bed.start_with_data()?;
-    front_end
-        .exec(&[], &["mkdir", "/var/lib/one/stale-1"])?
-        .success()?;
+    front_end.run(&["mkdir", "/var/lib/one/stale-1"])?;
     back_up(&front_end)?;
-    let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
+    let list = list(&front_end)?;
     ensure!(list.lines().count() == 2, "one backup in:\n{list}");
-    front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
+    front_end.run(&["onepod", "backup", "verify"])?;
     // As in a database that oned has begun again.
-    bed.database.query("DROP TABLE opennebula.onepod_installation")?;
-    let refused = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(
-        refused.code == 1 && refused.text().contains("emptied or replaced"),
-        "{}",
-        refused.text()
-    );
+    bed.query("DROP TABLE opennebula.onepod_installation")?;
+    try_backup(&front_end)?.expect_exit(1, &["emptied or replaced"])?;
     front_end.stop()?;
 
-    lose_everything(bed)?;
-    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    let mut front_end = bed.start_again()?;
+    let mut front_end = restore_after_loss(bed)?;
     let notes = notes(&front_end)?;
     ensure!(notes.is_empty(), "{notes}");
     ensure!(
@@ -79,29 +63,18 @@ fn restored_after_total_loss(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn a_restore_by_hand_is_not_overwritten(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
-    let mut front_end = bed.start_with_data()?;
-    back_up(&front_end)?;
-    front_end.stop()?;
+    create_backed_up(bed)?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
     bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
     let mut maintenance = start_maintenance(bed)?;
     let refused = maintenance.exec(&[], &["onepod", "restore", "latest"])?;
-    ensure!(
-        refused.code == 1 && refused.text().contains("--overwrite opennebula"),
-        "{}",
-        refused.text()
-    );
-    maintenance
-        .exec(&[], &["onepod", "restore", "latest", "--overwrite", "opennebula"])?
-        .success()?;
+    refused.expect_exit(1, &["--overwrite opennebula"])?;
+    maintenance.run(&["onepod", "restore", "latest", "--overwrite", "opennebula"])?;
     maintenance.stop()?;
-    bed.database
-        .query("REPLACE INTO opennebula.pool_control VALUES ('host_pool', 4711)")?;
+    bed.query("REPLACE INTO opennebula.pool_control VALUES ('host_pool', 4711)")?;
 
     let mut front_end = bed.start_again()?;
-    let ids = bed
-        .database
-        .query("SELECT last_oid FROM opennebula.pool_control")?;
+    let ids = bed.query("SELECT last_oid FROM opennebula.pool_control")?;
     ensure!(ids.contains("4711"), "the start has restored the backup again");
     front_end.stop()
 }
@@ -111,9 +84,7 @@ fn a_restore_by_hand_is_not_overwritten(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn killed_restore_is_repeated(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
-    let mut front_end = bed.start_with_data()?;
-    back_up(&front_end)?;
-    front_end.stop()?;
+    create_backed_up(bed)?;
 
     lose_everything(bed)?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
@@ -123,12 +94,10 @@ fn killed_restore_is_repeated(bed: &mut TestBed) -> Result<()> {
         let mut front_end = bed.start()?;
         kill_half_way(&bed.pod, &front_end)?;
         front_end.wait()?;
-        drop(front_end);
         bed.pod.replace_empty_dirs()?;
         bed.image.restore_program(program)?;
     }
-    bed.database
-        .query("CREATE TABLE opennebula.vm_pool (oid INTEGER PRIMARY KEY)")?;
+    bed.query("CREATE TABLE opennebula.vm_pool (oid INTEGER PRIMARY KEY)")?;
 
     bed.pod.environment.remove("ONEPOD_RESTORE_SNAPSHOT");
     bed.expect_refusal(1, &["restore", "was interrupted", "ONEPOD_RESTORE_SNAPSHOT"])?;
@@ -141,19 +110,16 @@ fn killed_restore_is_repeated(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn restore_that_would_lose_data_is_refused(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     back_up(&front_end)?;
     bed.create_data()?;
     front_end.stop()?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
     let mut front_end = bed.start_again()?;
-    let notes = notes(&front_end)?;
-    ensure!(notes.contains("ONEPOD_RESTORE_OVERWRITE=opennebula"), "{notes}");
+    expect(&notes(&front_end)?, &["ONEPOD_RESTORE_OVERWRITE=opennebula"])?;
     front_end.stop()?;
     bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     bed.check_writable()?;
     ensure!(
         bed.check_database().is_err(),
@@ -176,7 +142,7 @@ fn restore_that_would_lose_data_is_refused(bed: &mut TestBed) -> Result<()> {
     bed.image.write(schema, &older, 0o644)?;
     bed.expect_refusal(1, &["is newer than", "Use an image of that release"])?;
     ensure!(
-        bed.database.query("SHOW TABLES IN opennebula")?.trim() == "onepod_lease",
+        bed.query("SHOW TABLES IN opennebula")? == "onepod_lease",
         "the database was changed"
     );
     Ok(())
@@ -191,25 +157,14 @@ fn failed_backup_leaves_nothing(bed: &mut TestBed) -> Result<()> {
         "usr/bin/mysqldump",
         "#!/bin/bash\n/usr/bin/mysqldump.image \"$@\" | head -c 5000\necho 'Lost connection' >&2\nexit 2\n",
     )?;
-    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(
-        failed.code == 1 && failed.stderr.contains("Lost connection"),
-        "{}",
-        failed.text()
-    );
+    try_backup(&front_end)?.expect_error(1, &["Lost connection"])?;
     bed.image.restore_program("usr/bin/mysqldump")?;
     let unreadable = bed.pod.volume().join("remotes/unreadable");
     fs::write(&unreadable, "")?;
     fs::set_permissions(&unreadable, Permissions::from_mode(0o600))?;
-    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(
-        failed.code == 1 && failed.stderr.contains("could not be read"),
-        "{}",
-        failed.text()
-    );
+    try_backup(&front_end)?.expect_error(1, &["could not be read"])?;
     fs::remove_file(unreadable)?;
-    let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
-    ensure!(list.contains("no backups yet"), "{list}");
+    expect(&list(&front_end)?, &["no backups yet"])?;
     back_up(&front_end)?;
     let snapshots = fs::read_dir(bed.pod.path("-backup/snapshots"))?.count();
     ensure!(
@@ -223,22 +178,16 @@ fn failed_backup_leaves_nothing(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn drill_notices_a_damaged_backup(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
-    let mut front_end = bed.start_with_data()?;
-    back_up(&front_end)?;
-    front_end.stop()?;
-    drop(front_end);
-    let output = drill(bed, &["drill"], 0)?;
-    ensure!(output.contains("oned works with it"), "{output}");
+    create_backed_up(bed)?;
+    expect(&drill(bed, &["drill"], 0)?, &["oned works with it"])?;
     let (pack, content) = damage(&bed.pod.path("-backup/data"))?;
-    let output = drill(bed, &["drill"], 1)?;
-    ensure!(output.contains("the drill has failed"), "{output}");
+    expect(&drill(bed, &["drill"], 1)?, &["the drill has failed"])?;
     // Depending on what is damaged, a backup would fail too.
     fs::write(pack, content)?;
 
     lose_everything(bed)?;
     bed.pod.set("ONEPOD_START_EMPTY", "yes");
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     back_up(&front_end)?;
     let status = front_end.status()?;
     let problem = &status["backup"]["last_drill"]["problem"];
@@ -254,20 +203,12 @@ fn rehearsal_finds_a_broken_migration(bed: &mut TestBed) -> Result<()> {
     bed.database.set_schema(&bed.database.schema()?, OLDER)?;
     back_up(&front_end)?;
     front_end.stop()?;
-    drop(front_end);
     let output = drill(bed, &["drill", "--rehearsal"], 0)?;
-    ensure!(
-        output.contains("STEP") && output.contains("the upgrade works with the last backup"),
-        "{output}"
-    );
+    expect(&output, &["STEP", "the upgrade works with the last backup"])?;
     bed.image.replace_program("usr/bin/onedb", BROKEN_ONEDB)?;
     let output = drill(bed, &["drill", "--rehearsal"], 1)?;
-    ensure!(
-        output.contains("the upgrade would fail, and nothing was changed")
-            && output.contains("undefined method"),
-        "{output}"
-    );
-    Ok(())
+    expect(&output, &["the upgrade would fail, and nothing was changed"])?;
+    expect(&output, &["undefined method"])
 }
 
 /// Without backups, the rehearsal takes a dump of the running database and the files of its volume. A row that the migration does not
@@ -277,40 +218,23 @@ fn rehearsal_with_a_copy(bed: &mut TestBed) -> Result<()> {
     bed.pod.add_volume("/import")?;
     let mut front_end = bed.start_with_data()?;
     bed.database.set_schema(&bed.database.schema()?, OLDER)?;
-    front_end
-        .exec(&[], &["onepod", "dump", "/import/opennebula.sql"])?
-        .success()?;
+    front_end.run(&["onepod", "dump", "/import/opennebula.sql"])?;
     bed.check_database()?;
     front_end.stop()?;
-    drop(front_end);
     let home = bed.pod.path("-import/var/lib");
     fs::create_dir_all(&home)?;
-    process::run(
-        Command::new("cp")
-            .arg("-a")
-            .arg(bed.pod.volume())
-            .arg(home.join("one")),
-    )?;
+    process::run_line("cp -a", &[&bed.pod.volume(), &home.join("one")])?;
     let command = ["drill", "--rehearsal", "--from", "/import"];
-    let output = drill(bed, &command, 0)?;
-    ensure!(output.contains("the upgrade works with a copy"), "{output}");
+    expect(&drill(bed, &command, 0)?, &["the upgrade works with a copy"])?;
     bed.image.replace_program("usr/bin/onedb", BROKEN_ONEDB)?;
-    let output = drill(bed, &command, 1)?;
-    ensure!(output.contains("undefined method"), "{output}");
-    Ok(())
+    expect(&drill(bed, &command, 1)?, &["undefined method"])
 }
 
 /// Runs a command of onepod in a pod with an empty database and volume; returns its output.
 pub(crate) fn drill(bed: &mut TestBed, command: &[&str], expected: i32) -> Result<String> {
     lose_everything(bed)?;
-    let command = ["/usr/local/bin/onepod"].iter().chain(command);
-    let run = std::mem::replace(
-        &mut bed.pod.command,
-        command.map(|word| (*word).to_owned()).collect(),
-    );
-    let mut container = bed.start()?;
+    let mut container = bed.start_command(&[&["/usr/local/bin/onepod"], command].concat())?;
     let code = container.wait()?;
-    bed.pod.command = run;
     let output = container.output();
     ensure!(code == expected, "exit code {code}: {output}");
     Ok(output)
@@ -319,11 +243,8 @@ pub(crate) fn drill(bed: &mut TestBed, command: &[&str], expected: i32) -> Resul
 /// Changes bytes in the largest file, which has most of the data. Returns its path and its content before.
 fn damage(folder: &Path) -> Result<(PathBuf, Vec<u8>)> {
     let mut packs = Vec::new();
-    for folder in fs::read_dir(folder)? {
-        for file in fs::read_dir(folder?.path())? {
-            let file = file?;
-            packs.push((file.metadata()?.len(), file.path()));
-        }
+    for file in files_below(folder) {
+        packs.push((fs::metadata(&file)?.len(), file));
     }
     let (length, path) = packs.into_iter().max().context("the repository is empty")?;
     let before = fs::read(&path)?;
@@ -342,18 +263,12 @@ fn backs_up_by_sftp(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
     let repository = "sftp://oneadmin@127.0.0.1:2222//backup/by-sftp";
     bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
-    let key = bed.pod.path("key");
-    process::run(
-        Command::new("ssh-keygen")
-            .args(["-q", "-t", "ed25519", "-N", "", "-f"])
-            .arg(&key),
-    )?;
+    let key = generate(&bed.pod.path("key"))?;
     // The front-end's server accepts the front-end's key.
     for setting in ["SSH_PRIVATE_KEY", "ONEPOD_BACKUP_SSH_KEY"] {
-        set_secret(bed, setting, &fs::read_to_string(&key)?)?;
+        set_secret(bed, setting, &key)?;
     }
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     // The first login to create the repository fails, and so does the first one after that.
     let unreliable = format!(
         "#!/bin/sh\necho >> /tmp/logins\ncase $(wc -l < /tmp/logins) in 1|3) echo '{RESET}' >&2; exit 255; esac\nexec /usr/bin/ssh \"$@\"\n"
@@ -382,20 +297,20 @@ fn restored_from_s3() -> Result<()> {
     fault(restored_from_s3, |bed| {
         let mut server = Command::new(programs.join("moto_server"));
         server.args(["-H", "127.0.0.1", "-p", "9000"]);
-        let log = File::create(bed.pod.path("s3.log"))?;
-        let _server = Running::start(server.stdout(log.try_clone()?).stderr(log))?;
+        let _server = Running::start_logged(&mut server, &bed.pod.path("s3.log"))?;
         until("the S3 server", Duration::from_mins(1), || {
             Ok(TcpStream::connect(("127.0.0.1", 9000)).map(drop)?)
         })?;
         configure(bed)?;
-        slow_connection(9001, 9000)?;
-        bed.pod
-            .set("ONEPOD_BACKUP_REPOSITORY", "s3:http://127.0.0.1:9001/opennebula");
+        // At most 6 MB/s, and 10 ms more for each answer.
+        let slow = relay::delayed(([127, 0, 0, 1], 9000).into(), Duration::from_millis(10))?;
+        bed.pod.set(
+            "ONEPOD_BACKUP_REPOSITORY",
+            &format!("s3:http://{slow}/opennebula"),
+        );
         bed.pod.set("ONEPOD_BACKUP_ACCESS_KEY_ID", "AKIDOFTHETEST");
         set_secret(bed, "ONEPOD_BACKUP_SECRET_ACCESS_KEY", SECRET_ACCESS_KEY)?;
-        let mut front_end = bed.start_with_data()?;
-        back_up(&front_end)?;
-        front_end.stop()?;
+        create_backed_up(bed)?;
         lose_everything(bed)?;
         bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
         // The restore has no access key, but the identity of the pod.
@@ -415,51 +330,12 @@ fn restored_from_s3() -> Result<()> {
 }
 
 /// Answers as the agent of EKS Pod Identity does, and reports each request.
-fn serve_identity(port: u16) -> Result<mpsc::Receiver<()>> {
+fn serve_identity(port: u16) -> Result<Receiver<String>> {
     let server = TcpListener::bind(("127.0.0.1", port))?;
-    let (report, asked) = mpsc::channel();
     let body = format!(
         r#"{{"AccessKeyId": "AKIDOFTHEPOD", "SecretAccessKey": "{SECRET_ACCESS_KEY}", "Token": "", "Expiration": "2100-01-01T00:00:00Z"}}"#
     );
-    thread::spawn(move || {
-        for mut client in server.incoming().flatten() {
-            let _ = client.read(&mut [0; 4096]);
-            let _ = write!(
-                client,
-                "HTTP/1.1 200 OK\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}",
-                body.len()
-            );
-            let _ = report.send(());
-        }
-    });
-    Ok(asked)
-}
-
-/// Forwards a port of this machine to another one, at most 6 MB/s, and with 10 ms more for each answer.
-fn slow_connection(from: u16, to: u16) -> Result<()> {
-    let server = TcpListener::bind(("127.0.0.1", from))?;
-    let copy = |mut from: TcpStream, mut to: TcpStream| {
-        let mut block = vec![0; 64 << 10];
-        while let Ok(length @ 1..) = from.read(&mut block) {
-            pause(Duration::from_millis(10));
-            if to.write_all(&block[..length]).is_err() {
-                break;
-            }
-        }
-        let _ = to.shutdown(Shutdown::Write);
-    };
-    thread::spawn(move || {
-        for client in server.incoming().flatten() {
-            let Ok(upstream) = TcpStream::connect(("127.0.0.1", to)) else {
-                continue;
-            };
-            if let (Ok(requests), Ok(answers)) = (client.try_clone(), upstream.try_clone()) {
-                thread::spawn(move || copy(requests, upstream));
-                thread::spawn(move || copy(answers, client));
-            }
-        }
-    });
-    Ok(())
+    Ok(http::answer_all(server, "200 OK", &body))
 }
 
 /// Adds a repository on a volume of its own.
@@ -479,20 +355,41 @@ pub(crate) fn set_secret(bed: &mut TestBed, setting: &str, value: &str) -> Resul
     Ok(())
 }
 
+pub(crate) fn try_backup(front_end: &Container) -> Result<Output> {
+    front_end.exec(&[], &["onepod", "backup", "now"])
+}
+
+pub(crate) fn list(front_end: &Container) -> Result<String> {
+    front_end.run(&["onepod", "backup", "list"])
+}
+
 /// Returns the id of the backup.
 pub(crate) fn back_up(front_end: &Container) -> Result<String> {
-    let output = front_end.exec(&[], &["onepod", "backup", "now"])?.success()?;
+    let output = try_backup(front_end)?.success()?;
     let summary = output.lines().find(|line| line.contains("is complete after"));
     let id = summary.and_then(|line| line.strip_prefix("backup ")?.get(..8));
     Ok(id.with_context(|| output.clone())?.to_owned())
 }
 
+/// Creates data and a backup of them, and stops the front-end. Returns the id of the backup.
+pub(crate) fn create_backed_up(bed: &mut TestBed) -> Result<String> {
+    let mut front_end = bed.start_with_data()?;
+    let id = back_up(&front_end)?;
+    front_end.stop()?;
+    Ok(id)
+}
+
+/// Loses everything, and starts a front-end that must have all data from the last backup.
+pub(crate) fn restore_after_loss(bed: &mut TestBed) -> Result<Container> {
+    lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+    bed.start_again()
+}
+
 /// Replaces the pod by one with the settings of now, which must have all data.
 pub(crate) fn restart(bed: &mut TestBed, mut front_end: Container) -> Result<Container> {
     front_end.stop()?;
-    drop(front_end);
-    bed.pod.replace_empty_dirs()?;
-    bed.start_again()
+    bed.start_in_new_pod()
 }
 
 /// Volume, database and pod as in a new namespace. The repository remains.

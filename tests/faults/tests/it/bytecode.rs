@@ -1,11 +1,8 @@
 //! What the image loads into Ruby: the cache of bytecode, and the buffer of the scheduler's driver.
 
-use std::fs::{self, File};
+use std::fs::File;
 
-use anyhow::{Context as _, Result, ensure};
-use support::testbed::TestBed;
-
-use crate::fault;
+use crate::prelude::*;
 
 /// Prints whether a library comes from the cache, and its path.
 const LOOK_UP: &str = "require 'optparse'; path = $LOADED_FEATURES.grep(/optparse.rb/)[0]; \
@@ -17,7 +14,7 @@ fn replaced_files_win(bed: &mut TestBed) -> Result<()> {
     let oned = front_end.pid_of(&front_end.service("oned")?)?;
     let environment = fs::read_to_string(format!("/proc/{oned}/environ"))?;
     ensure!(environment.contains("RUBYLIB=/usr/share/onepod/ruby"));
-    let ruby = |script: &str| front_end.exec(&[], &["ruby", "-e", script])?.success();
+    let ruby = |script: &str| front_end.run(&["ruby", "-e", script]);
     let gems = ruby("print !!RubyVM::InstructionSequence.load_iseq(Gem.method(:path).source_location[0])")?;
     ensure!(gems == "true", "RubyGems is not in the cache");
     let found = ruby(LOOK_UP)?;
@@ -49,9 +46,7 @@ fn oned_never_waits_for_the_scheduler(bed: &mut TestBed) -> Result<()> {
     const ONED: &str = "9.times { |number| puts \"PLACE #{number} #{'x' * 1e6}\" }; puts 'FINALIZE 0'; $stdout.flush; File.write('/tmp/sent', '')";
     let front_end = bed.start_with_data()?;
     let script = r#"ruby -e "$0" | timeout 60 ruby -e "$1" /usr/lib/one/mads/one_sched.rb"#;
-    let received = front_end
-        .exec(&[], &["sh", "-c", script, ONED, DRIVER])?
-        .success()?;
+    let received = front_end.run(&["sh", "-c", script, ONED, DRIVER])?;
     ensure!(
         received.ends_with("PLACE 8 FINALIZE 0") && received.matches("PLACE").count() < 9,
         "{received}"

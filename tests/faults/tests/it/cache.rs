@@ -1,15 +1,9 @@
 //! The proxy's cache spares the server most lookups, and no client can tell that it exists.
 
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
-use support::opennebula::Value::{Bool, Empty, Int, Text};
-use support::opennebula::call;
-use support::testbed::TestBed;
-use support::wait::until;
+use support::opennebula::{call, new_user};
 
 use crate::backup::restart;
-use crate::fault;
+use crate::prelude::*;
 
 fn log_in(secret: &str) -> Result<String> {
     call(&format!("alice:{secret}"), "one.user.info", &[Int(-1)])
@@ -18,7 +12,7 @@ fn log_in(secret: &str) -> Result<String> {
 /// The statements that reach the server for a hundred calls.
 fn statements(bed: &TestBed, secret: &str) -> Result<u32> {
     let count = || -> Result<u32> {
-        let row = bed.database.query("SHOW GLOBAL STATUS LIKE 'Com_select'")?;
+        let row = bed.query("SHOW GLOBAL STATUS LIKE 'Com_select'")?;
         Ok(row.trim_start_matches("Com_select").trim().parse()?)
     };
     let before = count()?;
@@ -29,12 +23,7 @@ fn statements(bed: &TestBed, secret: &str) -> Result<u32> {
 #[fault]
 fn changes_of_a_login_count_at_the_next_call(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
-    let id = bed
-        .call(
-            "one.user.allocate",
-            &[Text("alice"), Text("0"), Text("core"), Empty],
-        )?
-        .parse()?;
+    let id = bed.call("one.user.allocate", &new_user("alice", "0"))?.parse()?;
     for round in 0..20 {
         let (old, new) = (round.to_string(), (round + 1).to_string());
         log_in(&old)?;
@@ -65,25 +54,15 @@ fn changes_of_a_login_count_at_the_next_call(bed: &mut TestBed) -> Result<()> {
     let through_proxy = r#"printf '[client]\npassword="%s"\n' "$(cat "$DB_PASSWORD_FILE")" >/tmp/login.cnf &&
         mysql --defaults-file=/tmp/login.cnf --socket /run/mysqld/mysqld.sock --user oneadmin --execute "$0" && rm /tmp/login.cnf"#;
     log_in("20")?;
-    front_end
-        .exec(
-            &[],
-            &[
-                "sh",
-                "-c",
-                through_proxy,
-                &rename("<GNAME>users", "<GNAME>inside"),
-            ],
-        )?
-        .success()?;
+    let statement = rename("<GNAME>users", "<GNAME>inside");
+    front_end.run(&["sh", "-c", through_proxy, &statement])?;
     ensure!(
         log_in("20")?.contains("inside"),
         "a statement of another program in the pod is missed"
     );
-    bed.database.query(&rename("inside", "outside"))?;
+    bed.query(&rename("inside", "outside"))?;
     until("the change of an outside writer", Duration::from_secs(1), || {
-        ensure!(log_in("20")?.contains("outside"));
-        Ok(())
+        expect(&log_in("20")?, &["outside"])
     })?;
 
     let cached = statements(bed, "20")?;

@@ -1,16 +1,11 @@
 //! The clock of the machine jumps.
 
-use std::fs;
-use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use anyhow::{Context as _, Result, ensure};
-use support::container::Container;
-use support::testbed::TestBed;
-use support::wait::until;
-use support::{clock, process};
+use support::clock;
 
-use crate::fault;
+use crate::prelude::*;
+use crate::services::add_units;
 
 /// Timers that append a line each time: one with an interval, one with a time of day.
 const TIMERS: &str = r#"
@@ -35,13 +30,8 @@ fn clock_jumps_disturb_nothing(bed: &mut TestBed) -> Result<()> {
     let file = ("FAKETIME_TIMESTAMP_FILE", "/tmp/faketime");
     clock::replace(&bed.image, &mut bed.pod, file)?;
     bed.pod.set("FAKETIME_NO_CACHE", "1");
-    let services = bed.image.read("usr/share/onepod/services.toml")?;
     let timers = TIMERS.replace("DAILY", &date(&["--utc", "--date=12 hours", "+%-M %-H * * *"])?);
-    bed.image.write(
-        "usr/share/onepod/services.toml",
-        &format!("{services}\n{timers}"),
-        0o644,
-    )?;
+    add_units(bed, &timers)?;
     set_clock(bed, 0)?;
     let mut front_end = bed.start_with_data()?;
     let before = front_end.services()?;
@@ -62,11 +52,8 @@ fn clock_jumps_disturb_nothing(bed: &mut TestBed) -> Result<()> {
     expect_interval_timer(bed).context("after two days back")?;
     front_end.wait_ready()?;
     front_end.expect_alive()?;
-    ensure!(
-        lines(bed, "daily") == 1,
-        "the daily timer ran {} times",
-        lines(bed, "daily")
-    );
+    let runs = lines(bed, "daily");
+    ensure!(runs == 1, "the daily timer ran {runs} times");
     for service in before.iter().filter(|service| service.name != KILLED) {
         ensure!(
             service.restarts == 0,
@@ -90,7 +77,7 @@ fn set_clock(bed: &TestBed, seconds: i64) -> Result<()> {
 /// Kills a service, and fails unless onepod's log line about it has the date of its changed clock.
 fn expect_clock(front_end: &Container, seconds: i64) -> Result<()> {
     let service = front_end.service(KILLED)?;
-    front_end.signal_service(&service, rustix::process::Signal::KILL)?;
+    front_end.signal_service(&service, Signal::KILL)?;
     front_end.wait_restarted(&service)?;
     let now = date(&["+%s"])?.parse::<i64>()? + seconds;
     let expected = date(&["--utc", &format!("--date=@{now}"), "+%Y-%m-%d"])?;

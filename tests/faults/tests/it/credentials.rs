@@ -1,17 +1,11 @@
 //! Secrets that change, lack a key, or belong to a volume or a database that is gone.
 
-use std::fs;
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, ensure};
-use support::container::{Container, Service};
+use support::container::Service;
 use support::leaks::files_below;
-use support::opennebula::{Value, call};
-use support::random::{hexadecimal, word};
-use support::testbed::TestBed;
-use support::wait::until;
+use support::opennebula::call;
+use support::random::hexadecimal;
 
-use crate::fault;
+use crate::prelude::*;
 use crate::restore::expect_wait;
 
 pub(crate) const SLAVE: &str = "oned: {FEDERATION: {MODE: SLAVE, MASTER_ONED: 'http://127.0.0.1:9/RPC2'}}\n";
@@ -31,12 +25,10 @@ fn oneadmin_password_is_rotated(bed: &mut TestBed) -> Result<()> {
     expect_undisturbed(&mut front_end, init, &oned)?;
     bed.check_data()?;
     front_end.stop()?;
-    drop(front_end);
 
     let old = rotate_oneadmin(bed)?;
     bed.pod.replace_empty_dirs()?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let _front_end = bed.start_services()?;
     expect_only_new_password(bed, &old)?;
     bed.check_data()
 }
@@ -93,7 +85,6 @@ fn oneadmin_password_changed_by_hand(bed: &mut TestBed) -> Result<()> {
 
     change_by_hand(bed)?;
     front_end.stop()?;
-    drop(front_end);
     let mut front_end = bed.start()?;
     front_end.wait_unready(&reason)?;
     bed.pod.set_secret("oneadmin-password", Some(&bed.oneadmin))?;
@@ -107,7 +98,7 @@ fn oneadmin_password_changed_by_hand(bed: &mut TestBed) -> Result<()> {
 /// `oneuser passwd 0`, by an operator who forgets the Secret.
 fn change_by_hand(bed: &mut TestBed) -> Result<()> {
     let new = word(24);
-    bed.call("one.user.passwd", &[Value::Int(0), Value::Text(&new)])?;
+    bed.call("one.user.passwd", &[Int(0), Text(&new)])?;
     bed.oneadmin = new;
     bed.secrets.add("oneadmin's password", &bed.oneadmin);
     bed.learn_secrets();
@@ -140,18 +131,15 @@ fn serveradmin_secret_is_rotated(bed: &mut TestBed) -> Result<()> {
 fn database_password_is_rotated(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     let init = front_end.pid()?;
-    let new = word(24);
+    let new = bed.rotate_database_password()?;
     bed.secrets.add("new database password", &new);
-    bed.database.grant(&new)?;
-    bed.pod.set_database_password(&new)?;
     until("oned.conf with the new password", ROTATION_TIMEOUT, || {
         let text = fs::read_to_string(bed.pod.path("etc/oned.conf"))?;
         ensure!(text.contains(&new), "it has the old one");
         Ok(())
     })?;
     // Open connections would hide an old password.
-    bed.database.kill();
-    bed.database.start()?;
+    bed.database.restart()?;
     front_end.wait_started()?;
     until("the API", ROTATION_TIMEOUT, || bed.check_database())?;
     front_end.wait_ready()?;
@@ -169,7 +157,6 @@ fn missing_key_is_named(bed: &mut TestBed) -> Result<()> {
     bed.check_data().context("without the key")?;
     front_end.wait_ready()?;
     front_end.stop()?;
-    drop(front_end);
     bed.pod.replace_empty_dirs()?;
     bed.expect_refusal(
         64,
@@ -190,8 +177,7 @@ fn lost_volume(bed: &mut TestBed) -> Result<()> {
     bed.pod.replace_volume()?;
     bed.pod.replace_empty_dirs()?;
     for _ in 0..2 {
-        let mut front_end = bed.start()?;
-        front_end.wait_started()?;
+        let mut front_end = bed.start_services()?;
         bed.check_database()?;
         bed.login()?;
         front_end.stop()?;
@@ -216,8 +202,7 @@ fn lost_database(bed: &mut TestBed) -> Result<()> {
         ],
     )?;
     bed.pod.set("ONEPOD_START_EMPTY", "yes");
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     bed.check_writable()?;
     bed.login()?;
     bed.check_files()?;
@@ -239,7 +224,6 @@ fn lost_database(bed: &mut TestBed) -> Result<()> {
         );
     }
     front_end.stop()?;
-    drop(front_end);
     bed.database.clear()?;
     expect_wait(bed, &["to a new word"])
 }
@@ -248,9 +232,7 @@ fn lost_database(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn a_federation_slave_changes_no_user(bed: &mut TestBed) -> Result<()> {
     bed.create_stopped()?;
-    bed.pod.add_volume("/site")?;
-    fs::write(bed.pod.path("-site/config.yaml"), SLAVE)?;
-    bed.pod.set("ONEPOD_CONFIG", "/site/config.yaml");
+    bed.pod.set_config(SLAVE)?;
     bed.pod.replace_empty_dirs()?;
     for key in ["oneadmin-password", "serveradmin-secret"] {
         bed.pod.set_secret(key, Some(&word(32)))?;

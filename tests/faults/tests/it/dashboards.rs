@@ -1,18 +1,10 @@
 //! The chart's dashboards and alerts with a real Prometheus that scrapes a front-end with a cloud.
 
-use std::fs;
-use std::path::Path;
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, ensure};
-use rustix::process::Signal;
 use serde_json::Value;
 use support::prometheus::{NAMESPACE, POD, Prometheus};
-use support::testbed::TestBed;
-use support::wait::until;
 
 use crate::backup::{back_up, configure};
-use crate::fault;
+use crate::prelude::*;
 
 /// A reading of the pools, a few scrapes, and a run of a timer.
 const DATA_TIMEOUT: Duration = Duration::from_mins(1);
@@ -80,7 +72,7 @@ fn dashboards_show_data_and_alerts_see_the_cloud(bed: &mut TestBed) -> Result<()
     let mut front_end = bed.start_with_data()?;
     let populate = "/usr/lib/onesim/onesim populate --hosts 20 --vms 400 --datastores 10 --networks 5";
     let arguments: Vec<_> = populate.split(' ').collect();
-    front_end.exec(&[], &arguments)?.success()?;
+    front_end.run(&arguments)?;
     back_up(&front_end)?;
     let prometheus = start_prometheus(bed)?;
     until("the first scrape", DATA_TIMEOUT, || {

@@ -1,14 +1,8 @@
 //! The database is away, refuses, or has another schema.
 
-use std::fs;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use anyhow::{Result, ensure};
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::pause;
-
-use crate::fault;
+use crate::prelude::*;
 
 const SERVER: &str = "opennebula-mariadb:3306";
 
@@ -31,24 +25,19 @@ fn outage_restarts_nothing(bed: &mut TestBed) -> Result<()> {
 fn older_character_set_is_converted(bed: &mut TestBed) -> Result<()> {
     bed.create_stopped()?;
     let tables = "FROM information_schema.tables WHERE table_schema = 'opennebula'";
-    let statements = bed.database.query(&format!(
+    let statements = bed.query(&format!(
         "SELECT CONCAT('ALTER TABLE opennebula.', table_name, ' CONVERT TO CHARACTER SET utf8mb3;') {tables}"
     ))?;
-    bed.database.query(&statements)?;
-    bed.database.query(
+    bed.query(&statements)?;
+    bed.query(
         "UPDATE opennebula.user_pool SET body = REPLACE(body, '</TEMPLATE>', '<A>Grüße</A></TEMPLATE>')",
     )?;
     let mut front_end = bed.start_again()?;
-    let charsets = bed
-        .database
-        .query(&format!("SELECT DISTINCT LEFT(table_collation, 8) {tables}"))?;
-    ensure!(charsets.trim() == "utf8mb4_", "{charsets}");
-    let users = bed.call("one.userpool.info", &[])?;
-    ensure!(users.contains("Grüße"), "{users}");
-    let names: Vec<_> = fs::read_dir(bed.pod.volume().join("backups/db"))?
-        .map(|entry| Ok(entry?.file_name()))
-        .collect::<Result<_>>()?;
-    ensure!(names.len() == 1, "no dump from before: {names:?}");
+    let charsets = bed.query(&format!("SELECT DISTINCT LEFT(table_collation, 8) {tables}"))?;
+    ensure!(charsets == "utf8mb4_", "{charsets}");
+    expect(&bed.call("one.userpool.info", &[])?, &["Grüße"])?;
+    let dumps = fs::read_dir(bed.pod.volume().join("backups/db"))?.count();
+    ensure!(dumps == 1, "not one dump from before, but {dumps}");
     front_end.stop()
 }
 
@@ -133,10 +122,9 @@ fn newer_schema_is_refused(bed: &mut TestBed) -> Result<()> {
 
 /// Of every table but onepod's own.
 fn checksum(bed: &TestBed) -> Result<String> {
-    let tables = bed.database.query(
+    let tables = bed.query(
         "SELECT CONCAT('opennebula.`', table_name, '`') FROM information_schema.tables \
          WHERE table_schema = 'opennebula' AND table_name NOT LIKE 'onepod%' ORDER BY 1",
     )?;
-    bed.database
-        .query(&format!("CHECKSUM TABLE {}", tables.trim().replace('\n', ", ")))
+    bed.query(&format!("CHECKSUM TABLE {}", tables.replace('\n', ", ")))
 }

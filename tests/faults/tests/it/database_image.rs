@@ -1,17 +1,12 @@
 //! The first start of MariaDB's container is interrupted. The chart's start script runs here with the scripts of the stand-in for the
 //! official image, and with this machine's MariaDB.
 
-use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
-use std::process::Command;
-use std::time::Duration;
 
-use anyhow::{Result, ensure};
-use attributes::fault;
 use support::namespaces;
-use support::process::{self, Running};
-use support::wait::until;
+use support::process::Running;
+
+use crate::prelude::*;
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const MARK: &str = "/var/lib/mysql/.first-start";
@@ -24,49 +19,42 @@ const INTERRUPTION: &str = "#!/bin/sh\n/usr/bin/mariadb-install-db \"$@\"\nexit 
 #[fault]
 fn interrupted_first_start_is_repeated() -> Result<()> {
     let folder = env!("CARGO_TARGET_TMPDIR");
-    namespaces::isolated(
-        interrupted_first_start_is_repeated,
-        folder,
-        crate::TIMEOUT,
-        |dir| {
-            install()?;
-            let start = |script: &str| {
-                let mut container = container(script);
-                let server = Running::start_logged(&mut container, &dir.join("log"))?;
-                until("a healthy server", START_TIMEOUT, || {
-                    process::run(
-                        Command::new("/run/bin/healthcheck.sh").args(["--connect", "--innodb_initialized"]),
-                    )
-                })?;
-                anyhow::Ok(server)
-            };
-            let interruption = "/run/bin/mariadb-install-db";
-            fs::write(interruption, INTERRUPTION)?;
-            fs::set_permissions(interruption, fs::Permissions::from_mode(0o755))?;
-            let ended = process::output(&mut container("start.sh"))?;
-            ensure!(ended.code == 137, "{}", ended.text());
-            fs::remove_file(interruption)?;
-
-            let server = start("docker-entrypoint.sh")?;
-            ensure!(
-                query("DO 1").is_err(),
-                "the stand-in is kinder than the official image"
-            );
-            stop(server)?;
-
-            let server = start("start.sh")?;
-            query("CREATE TABLE kept (id INTEGER)")?;
-            until("the end of the first start", START_TIMEOUT, || {
-                ensure!(!Path::new(MARK).exists(), "the mark is there");
-                Ok(())
+    let test = interrupted_first_start_is_repeated;
+    namespaces::isolated(test, folder, crate::TIMEOUT, |dir| {
+        install()?;
+        let start = |script: &str| {
+            let mut container = container(script);
+            let server = Running::start_logged(&mut container, &dir.join("log"))?;
+            until("a healthy server", START_TIMEOUT, || {
+                process::run_line("/run/bin/healthcheck.sh --connect --innodb_initialized", &[])
             })?;
-            stop(server)?;
+            anyhow::Ok(server)
+        };
+        let interruption = "/run/bin/mariadb-install-db";
+        fs::write(interruption, INTERRUPTION)?;
+        fs::set_permissions(interruption, fs::Permissions::from_mode(0o755))?;
+        process::output(&mut container("start.sh"))?.expect_exit(137, &[])?;
+        fs::remove_file(interruption)?;
 
-            fs::write(MARK, "")?;
-            let _server = start("start.sh")?;
-            query("SELECT id FROM kept")
-        },
-    )
+        let server = start("docker-entrypoint.sh")?;
+        ensure!(
+            query("DO 1").is_err(),
+            "the stand-in is kinder than the official image"
+        );
+        stop(server)?;
+
+        let server = start("start.sh")?;
+        query("CREATE TABLE kept (id INTEGER)")?;
+        until("the end of the first start", START_TIMEOUT, || {
+            ensure!(!Path::new(MARK).exists(), "the mark is there");
+            Ok(())
+        })?;
+        stop(server)?;
+
+        fs::write(MARK, "")?;
+        let _server = start("start.sh")?;
+        query("SELECT id FROM kept")
+    })
 }
 
 /// Gives this mount namespace the files of the image.
@@ -104,7 +92,7 @@ fn container(script: &str) -> Command {
 
 fn stop(mut server: Running) -> Result<()> {
     let children = fs::read_to_string(format!("/proc/{0}/task/{0}/children", server.pid()))?;
-    process::signal(children.trim().parse()?, rustix::process::Signal::TERM)?;
+    process::signal(children.trim().parse()?, Signal::TERM)?;
     server.wait().map(drop)
 }
 

@@ -1,23 +1,17 @@
 //! The declared cloud: applied by the front-end and by hand, killed in between, exported, and asked to delete.
 
-use std::fs;
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
 use support::calls::{self, Kill, Run};
-use support::container::Container;
-use support::opennebula::Value::{Bool, Int, Text};
-use support::opennebula::{allocate_vm, call};
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::{until, until_every};
+use support::http;
+use support::opennebula::call;
+use support::wait::until_every;
 
 use crate::backup::lose_everything;
-use crate::fault;
+use crate::prelude::*;
 
 mod deletion;
 mod downloads;
@@ -66,7 +60,7 @@ pub(crate) fn wait_for(front_end: &Container, state: &str) -> Result<String> {
             Ok(())
         },
     )?;
-    front_end.exec(&[], &["onepod", "status"])?.success()
+    front_end.run(&["onepod", "status"])
 }
 
 /// Runs a command of `onepod cloud` on a file that the front-end does not apply.
@@ -83,21 +77,12 @@ fn by_hand(bed: &mut TestBed, front_end: &Container, command: &str, yaml: &str, 
     Ok(run)
 }
 
-fn expect(text: &str, parts: &[&str]) -> Result<()> {
-    parts.iter().try_for_each(|part| {
-        text.contains(part)
-            .then_some(())
-            .with_context(|| format!("no {part:?} in {text}"))
-    })
-}
-
 /// The id of an object, from the database.
 fn id(bed: &TestBed, table: &str, name: &str) -> Result<i64> {
-    let found = bed.database.query(&format!(
+    let found = bed.query(&format!(
         "SELECT oid FROM opennebula.{table}_pool WHERE name = '{name}'"
     ))?;
     found
-        .trim()
         .parse()
         .with_context(|| format!("{table} {name}: {found:?}"))
 }
@@ -105,6 +90,11 @@ fn id(bed: &TestBed, table: &str, name: &str) -> Result<i64> {
 fn info(bed: &TestBed, kind: &str, name: &str) -> Result<String> {
     let id = id(bed, if kind == "vn" { "network" } else { kind }, name)?;
     bed.call(&format!("one.{kind}.info"), &[Int(id)])
+}
+
+/// Fails unless the document of an object contains all of these parts.
+fn expect_info(bed: &TestBed, kind: &str, name: &str, parts: &[&str]) -> Result<()> {
+    expect(&info(bed, kind, name)?, parts)
 }
 
 /// What the web server for images does.
@@ -125,11 +115,10 @@ impl WebServer {
     fn start() -> Result<Self> {
         let (server, listener) = (Self::default(), TcpListener::bind("127.0.0.1:8099")?);
         let mode = Arc::clone(&server.0);
-        std::thread::spawn(move || {
+        thread::spawn(move || {
             let mut stalled = Vec::new();
             for mut client in listener.incoming().flatten() {
-                let lines = BufReader::new(&client).lines().map_while(Result::ok);
-                let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
+                let head = http::read_head(&client);
                 let mode = mode.load(Ordering::Relaxed);
                 if mode == Self::SILENT {
                     stalled.push(client);
@@ -164,56 +153,25 @@ fn start(bed: &mut TestBed) -> Result<(Container, String)> {
     WebServer::start()?;
     rotate(bed, "passphrase")?;
     let password = rotate(bed, "alice")?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
-    Ok((front_end, password))
+    Ok((bed.start_services()?, password))
 }
 
 /// What `CLOUD` means, as another client sees it.
 fn expect_cloud(bed: &TestBed, password: &str) -> Result<()> {
-    let alice = call(&format!("alice:{password}"), "one.user.info", &[Int(-1)])?;
+    let session = format!("alice:{password}");
+    let alice = call(&session, "one.user.info", &[Int(-1)])?;
     expect(&alice, &["<GNAME>developers</GNAME>", "<TOKEN_PASSWORD>"])?;
-    expect(
-        &info(bed, "group", "developers")?,
-        &[
-            "<DEFAULT_VIEW><![CDATA[user]]>",
-            "<GROUP_ADMIN_VIEWS><![CDATA[groupadmin]]>",
-        ],
-    )?;
     // The group's ACL allows it.
-    let own = call(
-        &format!("alice:{password}"),
-        "one.template.allocate",
-        &[Text("NAME = own")],
-    )?;
+    let own = call(&session, "one.template.allocate", &[Text("NAME = own")])?;
     bed.call("one.template.delete", &[Int(own.parse()?)])?;
-    expect(
-        &info(bed, "host", "kvm-1")?,
-        &["<CLUSTER>east</CLUSTER>", "<RACK><![CDATA[a1]]>"],
-    )?;
-    expect(
-        &info(bed, "datastore", "pictures")?,
-        &[
-            "<UNAME>alice</UNAME>",
-            "<GROUP_M>1</GROUP_M>",
-            "<OTHER_U>1</OTHER_U>",
-        ],
-    )?;
-    expect(
-        &info(bed, "image", "system")?,
-        &["<STATE>1</STATE>", "<DATASTORE>pictures</DATASTORE>"],
-    )?;
+    for line in include_str!("declared/applied.txt").lines().skip(1) {
+        let columns: Vec<_> = line.split(" | ").collect();
+        expect_info(bed, columns[0], columns[1], &columns[2..])?;
+    }
     let network = info(bed, "vn", "guests")?;
     ensure!(network.matches("<AR>").count() == 4, "{network}");
-    expect(
-        &info(bed, "template", "small")?,
-        &[
-            "<![CDATA[a \"quote\", <b>&amp;</b> $x # ñ\nsecond line \\\" and a backslash\\]]>",
-            "<MEMORY><![CDATA[1048576]]>",
-            "<IMAGE_UNAME><![CDATA[alice]]>",
-            "<NETWORK><![CDATA[YES]]>",
-        ],
-    )
+    let quoted = "<![CDATA[a \"quote\", <b>&amp;</b> $x # ñ\nsecond line \\\" and a backslash\\]]>";
+    expect_info(bed, "template", "small", &[quoted])
 }
 
 #[fault]
@@ -271,25 +229,27 @@ fn follows_its_file(bed: &mut TestBed) -> Result<()> {
         &front_end.get("/metrics")?.success()?,
         &["onepod_declared_state{state=\"invalid\"} 1"],
     )?;
-    expect(&info(bed, "host", "kvm-1")?, &["b2"])?;
+    expect_info(bed, "host", "kvm-1", &["b2"])?;
     front_end.get("/readyz")?.success()?;
 
-    front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+    front_end.run(&["onepod", "quiesce"])?;
     declare(bed, &changed)?;
     wait_for(&front_end, "paused")?;
     let password = rotate(bed, "alice")?;
-    front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    front_end.run(&["onepod", "resume"])?;
     wait_for(&front_end, "in-sync")?;
     until("the new password", APPLY_TIMEOUT, || {
         call(&format!("alice:{password}"), "one.user.info", &[Int(-1)])
     })?;
     expect_cloud(bed, &password)?;
-    expect(
-        &info(bed, "host", "kvm-1")?,
+    expect_info(
+        bed,
+        "host",
+        "kvm-1",
         &["<STATE>4</STATE>", "<OWN><![CDATA[kept]]>"],
     )?;
-    expect(&info(bed, "template", "small")?, &["<OWN><![CDATA[kept]]>"])?;
-    expect(&info(bed, "vn", "guests")?, &["<SIZE><![CDATA[20]]>"])?;
+    expect_info(bed, "template", "small", &["<OWN><![CDATA[kept]]>"])?;
+    expect_info(bed, "vn", "guests", &["<SIZE><![CDATA[20]]>"])?;
     info(bed, "host", "kvm-2")?;
     front_end.expect_not_restarted(&oned)
 }
@@ -327,11 +287,9 @@ fn kills_and_an_export(bed: &mut TestBed) -> Result<()> {
     let first = first.success()?;
     by_hand(bed, &front_end, "plan", &first, 0)?;
     front_end.stop()?;
-    drop(front_end);
 
     lose_everything(bed)?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let front_end = bed.start_services()?;
     by_hand(bed, &front_end, "apply", &first, 0)?;
     let second = export(&front_end)?.success()?;
     ensure!(first == second, "{first}\nis now\n{second}");

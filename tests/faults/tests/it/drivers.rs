@@ -1,30 +1,19 @@
 //! What OpenNebula's drivers and tools need from the pod, and what they leave in it.
 
-use std::fs;
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
-use support::container::Container;
-use support::opennebula::Value::{Bool, Int, Text};
-use support::testbed::TestBed;
-use support::wait::until;
-
-use crate::fault;
 use crate::files::give;
+use crate::prelude::*;
 
 const DRIVER_TIMEOUT: Duration = Duration::from_mins(1);
 
 fn shell(front_end: &Container, script: &str) -> Result<String> {
-    front_end.exec(&[], &["sh", "-ec", script])?.success()
+    front_end.run(&["sh", "-ec", script])
 }
 
 /// Waits until oned has tried to monitor each host.
 pub(crate) fn wait_for_hosts(bed: &TestBed) -> Result<()> {
     until("the state of the hosts", DRIVER_TIMEOUT, || {
-        let new = bed
-            .database
-            .query("SELECT COUNT(*) FROM opennebula.host_pool WHERE state = 0")?;
-        ensure!(new.trim() == "0", "{new} are new");
+        let new = bed.query("SELECT COUNT(*) FROM opennebula.host_pool WHERE state = 0")?;
+        ensure!(new == "0", "{new} are new");
         Ok(())
     })
 }
@@ -84,12 +73,8 @@ fn unusable_datastores_are_named(bed: &mut TestBed) -> Result<()> {
     }
     front_end.run_timer("check-datastores")?;
     let text = shell(&front_end, "onepod status")?;
-    for part in [
-        "mount the export at /var/lib/one/datastores/101",
-        "fs_lvm_ssh cannot run",
-    ] {
-        ensure!(text.contains(part), "{text}");
-    }
+    expect(&text, &["mount the export at /var/lib/one/datastores/101"])?;
+    expect(&text, &["fs_lvm_ssh cannot run"])?;
     let status = front_end.status()?;
     let found = status["unusable_datastores"].as_array().into_iter().flatten();
     let mut names: Vec<_> = found.filter_map(|datastore| datastore["name"].as_str()).collect();
@@ -115,7 +100,6 @@ fn changed_remotes_reach_the_hosts(bed: &mut TestBed) -> Result<()> {
     ensure!(sync(&front_end)?.trim() == "first");
     for (files, expected) in [(&[(FILE, "second")][..], "second"), (&[], "removed")] {
         front_end.stop()?;
-        drop(front_end);
         give(bed, files)?;
         front_end = bed.start_again()?;
         let found = sync(&front_end)?;

@@ -1,13 +1,10 @@
 //! The connection to the database is encrypted.
 
-use anyhow::{Result, ensure};
 use support::certificates::Authority;
-use support::container::Container;
-use support::random::word;
-use support::testbed::TestBed;
 use support::traffic::Recording;
 
-use crate::{fault, import, migration};
+use crate::prelude::*;
+use crate::{import, migration};
 
 const HOST: &str = support::pod::DATABASE_HOST;
 const PORT: u16 = 3306;
@@ -17,11 +14,6 @@ const SQL: &[u8] = b"user_pool";
 
 fn is_readable(traffic: &[u8]) -> bool {
     traffic.windows(SQL.len()).any(|part| part == SQL)
-}
-
-/// Runs a command of the vendor's as documented, which must work.
-fn run(front_end: &Container, arguments: &[&str]) -> Result<String> {
-    front_end.exec(&[], arguments)?.success()
 }
 
 /// Without encryption, SQL can be read on the network. With it, a server that accepts nothing else has everything that a front-end
@@ -36,28 +28,22 @@ fn sql_is_unreadable_on_the_network(bed: &mut TestBed) -> Result<()> {
     );
 
     // With blanks in its password, `onedb` cannot log in when a user calls it.
-    let password = word(24);
+    let password = bed.rotate_database_password()?;
     bed.secrets.add("password without blanks", &password);
-    bed.database.grant(&password)?;
-    bed.pod.set_database_password(&password)?;
 
-    let authority = Authority::new()?;
-    bed.database.set_certificate(&authority.issue(HOST)?)?;
     bed.database
         .options
         .push("--require-secure-transport=ON".to_owned());
-    bed.database.kill();
-    bed.database.start()?;
-    bed.pod.trust(&authority.certificate)?;
+    bed.encrypt_database()?;
     bed.pod.replace_empty_dirs()?;
     let recording = Recording::start(PORT)?;
     let mut front_end = bed.start_again()?;
-    ensure!(bed.database.schema()? == version, "the schema was not migrated");
-    run(&front_end, &["onedb", "version", "-v"])?;
-    run(&front_end, &["onepod", "dump", "/var/lib/one/dump.sql"])?;
+    bed.database.expect_schema(&version)?;
+    front_end.run(&["onedb", "version", "-v"])?;
+    front_end.run(&["onepod", "dump", "/var/lib/one/dump.sql"])?;
     front_end.stop()?;
     let front_end = import::start_maintenance(bed)?;
-    run(&front_end, &["onedb", "fsck", "--dry"])?;
+    front_end.run(&["onedb", "fsck", "--dry"])?;
     drop(front_end);
     let traffic = recording.finish()?;
     ensure!(
@@ -75,8 +61,7 @@ fn sql_is_unreadable_on_the_network(bed: &mut TestBed) -> Result<()> {
 fn certificates_are_checked_and_replaced(bed: &mut TestBed) -> Result<()> {
     let (old, new) = (Authority::new()?, Authority::new()?);
     bed.database.set_certificate(&old.issue(HOST)?)?;
-    bed.database.kill();
-    bed.database.start()?;
+    bed.database.restart()?;
     bed.pod.trust(&new.certificate)?;
     let mut front_end = bed.start()?;
     front_end.wait_unready(&[HOST, "not signed by an authority in DB_TLS_CA"])?;

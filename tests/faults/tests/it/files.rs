@@ -1,15 +1,10 @@
 //! What the user brings: whole files (`ONEPOD_FILES`), certificate authorities and variables.
 
-use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::time::Duration;
 
-use anyhow::{Result, ensure};
 use support::certificates::Authority;
-use support::testbed::TestBed;
-use support::wait::until;
 
-use crate::fault;
+use crate::prelude::*;
 
 /// Ends a hung wait for a changed file. `until` scales it, so it does not check how soon a change acts.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
@@ -38,17 +33,13 @@ fn own_files_are_placed_checked_and_removed(bed: &mut TestBed) -> Result<()> {
     let ldap = "server 1:\n  :user: cn=one\n  :password: ThePasswordOfLdap7\n";
     give(bed, &[(HOOK, "#!/bin/sh\n"), (LDAP, ldap)])?;
     let mut front_end = bed.start_with_data()?;
-    let found = front_end.exec(&[], &["cat", &format!("/{LDAP}")])?;
-    ensure!(found.success()? == ldap, "the file has other content");
+    let found = front_end.run(&["cat", &format!("/{LDAP}")])?;
+    ensure!(found == ldap, "the file has other content");
     let status = front_end.status()?["files"].to_string();
-    ensure!(
-        status.contains(&format!("\"/{HOOK}\"")) && status.contains("\"750\""),
-        "{status}"
-    );
+    expect(&status, &[&format!("\"/{HOOK}\""), "\"750\""])?;
     let hook = bed.pod.volume().join("remotes/hooks/alert.sh");
     ensure!(fs::metadata(&hook)?.permissions().mode() & 0o100 != 0);
     front_end.stop()?;
-    drop(front_end);
 
     give(bed, &[("etc/one/oned.conf", "")])?;
     bed.pod.replace_empty_dirs()?;
@@ -80,18 +71,12 @@ fn services_get_variables_and_authorities(bed: &mut TestBed) -> Result<()> {
     let [first, second] = [Authority::new()?.certificate, Authority::new()?.certificate];
     let file = bed.pod.path("-given").join("ca.crt");
     fs::write(&file, &first)?;
-    for (name, value) in [
-        ("ONEPOD_EXTRA_CAS", "/given"),
-        ("ONEPOD_ENV_oned__OF_ONED", "1"),
-        ("STRANGE", "1"),
-    ] {
-        bed.pod.set(name, value);
-    }
+    bed.pod.set("ONEPOD_EXTRA_CAS", "/given");
+    bed.pod.set("ONEPOD_ENV_oned__OF_ONED", "1");
+    bed.pod.set("STRANGE", "1");
     let mut front_end = bed.start_with_data()?;
     let pid = front_end.service("oned")?.pid.unwrap_or_default();
-    let variables = front_end
-        .exec(&[], &["cat", &format!("/proc/{pid}/environ")])?
-        .success()?;
+    let variables = front_end.run(&["cat", &format!("/proc/{pid}/environ")])?;
     let variables: Vec<&str> = variables.split('\0').collect();
     let bundle = "/run/onepod/ca-certificates.crt";
     for expected in [&format!("SSL_CERT_FILE={bundle}"), "OF_ONED=1"] {
@@ -102,7 +87,7 @@ fn services_get_variables_and_authorities(bed: &mut TestBed) -> Result<()> {
             .iter()
             .any(|one| one.starts_with("STRANGE") || one.starts_with("ONEPOD_"))
     );
-    let read = || front_end.exec(&[], &["cat", bundle])?.success();
+    let read = || front_end.run(&["cat", bundle]);
     let found = read()?;
     ensure!(
         found.contains(&first) && found.matches("BEGIN").count() > 1,
@@ -110,8 +95,7 @@ fn services_get_variables_and_authorities(bed: &mut TestBed) -> Result<()> {
     );
     fs::write(&file, &second)?;
     until("the new certificate", RELOAD_TIMEOUT, || {
-        ensure!(read()?.contains(&second));
-        Ok(())
+        expect(&read()?, &[&second])
     })?;
     front_end.stop()
 }

@@ -1,15 +1,11 @@
 //! The first start on an empty database is interrupted. oned's bootstrap is not atomic and cannot be repeated, so the next start
 //! must begin with an empty database again.
 
-use std::time::Duration;
+use anyhow::bail;
+use support::wait::{INTERVAL, until_every};
 
-use anyhow::{Result, bail, ensure};
-use rustix::process::Signal;
-use support::container::Container;
-use support::testbed::TestBed;
-use support::wait::{INTERVAL, until, until_every};
-
-use crate::{TIMEOUT, fault, fault_within};
+use crate::prelude::*;
+use crate::{TIMEOUT, fault_within};
 
 /// How many first starts are interrupted, unless `FAULTS_FIRST_STARTS` has another number.
 const ROUNDS: u32 = 6;
@@ -53,9 +49,9 @@ fn interrupted_bootstrap_is_repeated() -> Result<()> {
                 let statements = rand::random_range(1..MAX_STATEMENTS);
                 let mut front_end = interrupt(bed, victim, statements)?;
                 wait_ready(bed, &mut front_end)?;
-                let contents = bed.database.query(CONTENTS)?;
+                let contents = bed.query(CONTENTS)?;
                 ensure!(
-                    contents.trim() == COMPLETE,
+                    contents == COMPLETE,
                     "{victim:?} killed after {statements} statements: the cloud has {contents}, a complete one {COMPLETE}"
                 );
                 front_end.stop()?;
@@ -83,14 +79,12 @@ fn interrupt(bed: &mut TestBed, victim: Victim, statements: u64) -> Result<Conta
     })?;
     match victim {
         Victim::Container => {
-            front_end.signal(Signal::KILL)?;
-            front_end.wait()?;
+            front_end.kill()?;
             front_end = bed.start()?;
         }
         Victim::Oned => front_end.signal_service(&front_end.service("oned")?, Signal::KILL)?,
         Victim::Database => {
-            bed.database.kill();
-            bed.database.start()?;
+            bed.database.restart()?;
         }
     }
     Ok(front_end)
@@ -98,7 +92,7 @@ fn interrupt(bed: &mut TestBed, victim: Victim, statements: u64) -> Result<Conta
 
 /// How many statements the server has processed since its start.
 fn processed(bed: &TestBed) -> Result<u64> {
-    let status = bed.database.query("SHOW GLOBAL STATUS LIKE 'Queries'")?;
+    let status = bed.query("SHOW GLOBAL STATUS LIKE 'Queries'")?;
     Ok(status
         .split_whitespace()
         .last()

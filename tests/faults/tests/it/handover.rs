@@ -1,21 +1,13 @@
 //! An active front-end that renews its lease and cannot serve gives way, but only to a standby that can. The scenarios on several nodes
 //! have the cases that Kubernetes causes.
 
-use std::process::Command;
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
-use rustix::process::Signal;
-use support::container::{Container, Stdout};
 use support::pod::Pod;
 use support::process::Running;
 use support::relay::Gate;
-use support::testbed::TestBed;
-use support::wait::{pause, until};
 
-use crate::fault;
-use crate::lease::{AFTER_A_LOSS, expect_holder, wait_standby};
+use crate::lease::{AFTER_A_LOSS, expect_holder, start_standby};
 use crate::pods::add_second;
+use crate::prelude::*;
 use crate::writes::update;
 
 /// The times of docs/failover.md.
@@ -30,16 +22,10 @@ fn behind_gate(pod: &mut Pod) -> Result<Gate> {
 
 /// The connection of the lease selects no database, and lives on.
 fn kill_sessions_of_oned(bed: &TestBed) -> Result<()> {
-    let kills = bed.database.query(
+    let kills = bed.query(
         "SELECT CONCAT('KILL ', id, ';') FROM information_schema.processlist WHERE db = 'opennebula'",
     )?;
-    bed.database.query(&kills).map(drop)
-}
-
-fn start_standby(bed: &TestBed, pod: &mut Pod) -> Result<Container> {
-    let mut standby = Container::start(&bed.image, pod, Stdout::File)?;
-    wait_standby(&mut standby)?;
-    Ok(standby)
+    bed.query(&kills).map(drop)
 }
 
 /// First neither front-end gets a new connection, and nothing changes hands. Then the standby does.
@@ -114,7 +100,7 @@ fn a_pool_of_readers_delays_no_takeover(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
     let mut first = bed.start_with_data()?;
     let mut standby = start_standby(bed, &mut second)?;
-    bed.database.query(
+    bed.query(
         "GRANT PROCESS ON *.* TO oneadmin; CREATE USER reader@localhost; GRANT SELECT ON opennebula.* TO reader@localhost; KILL USER oneadmin",
     )?;
     let mut reader = Command::new("mariadb");
@@ -129,15 +115,12 @@ fn a_pool_of_readers_delays_no_takeover(bed: &mut TestBed) -> Result<()> {
         .map(|_| Running::start(&mut reader))
         .collect::<Result<Vec<_>>>()?;
     until("the readers", Duration::from_secs(10), || {
-        let count = bed
-            .database
-            .query("SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'reader'")?;
-        ensure!(count.trim() == READERS.to_string(), "{count}");
+        let count = bed.query("SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'reader'")?;
+        ensure!(count == READERS.to_string(), "{count}");
         update(&bed.session(), "before")
     })?;
 
-    first.signal(Signal::KILL)?;
-    first.wait()?;
+    first.kill()?;
     standby.wait_started()?;
     ensure!(!standby.output().contains("corrupt"), "{}", standby.output());
     standby.stop()?;

@@ -1,17 +1,13 @@
 //! A hypervisor copies files to the front-end and back through the front-end's own SSH server, as OpenNebula's drivers do. The
 //! network between them is the loopback interface.
 
-use std::fs;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context as _, Result, ensure};
 use support::pod::ONEADMIN;
-use support::process::{self, Output};
-use support::testbed::TestBed;
+use support::process::Output;
 
-use crate::fault;
+use crate::keys::generate;
+use crate::prelude::*;
 
 /// Where image files are.
 const FOLDER: &str = "datastores/1";
@@ -52,20 +48,14 @@ fn copies_work_and_strangers_are_refused(bed: &mut TestBed) -> Result<()> {
     expect_refusals(&host)?;
 
     front_end.stop()?;
-    drop(front_end);
-    bed.pod.replace_empty_dirs()?;
-    let _front_end = bed.start_again()?;
+    let _front_end = bed.start_in_new_pod()?;
     host.run("scp", &["-q", &file, &format!("{remote}/again")])?;
     expect_copied(&folder.join("again"))
 }
 
 fn expect_refusals(host: &Hypervisor) -> Result<()> {
     let stranger = host.dir.join("stranger");
-    process::run(
-        Command::new("ssh-keygen")
-            .args(["-q", "-t", "ed25519", "-N", "", "-f"])
-            .arg(&stranger),
-    )?;
+    generate(&stranger)?;
     let forward = [
         "-o",
         "ExitOnForwardFailure=yes",

@@ -1,17 +1,12 @@
 //! The drivers for hypervisors: which ones start (`OPENNEBULA_HYPERVISOR_DRIVERS`), and where the hosts get them.
 
-use std::fs;
 use std::os::unix::fs::chown;
 
-use anyhow::{Result, ensure};
-use support::opennebula::Value::{Int, Text};
 use support::pod::ONEADMIN;
-use support::testbed::TestBed;
-use support::wait::until;
 
 use crate::backup::restart;
 use crate::drivers::wait_for_hosts;
-use crate::fault;
+use crate::prelude::*;
 
 const SETTING: &str = "OPENNEBULA_HYPERVISOR_DRIVERS";
 
@@ -57,7 +52,7 @@ fn remotes_move_in_7_6(bed: &mut TestBed) -> Result<()> {
     bed.pod.add_volume(DIRECTORY)?;
     chown(bed.pod.path(&DIRECTORY.replace('/', "-")), Some(ONEADMIN), None)?;
     let front_end = bed.start_with_data()?;
-    let shell = |script: &str| front_end.exec(&[], &["bash", "-ec", script])?.success();
+    let shell = |script: &str| front_end.run(&["bash", "-ec", script]);
     let created = shell("onehost create \"$HOSTNAME\" --im kvm --vm kvm")?;
     let id = created.trim().trim_start_matches("ID: ");
     wait_for_hosts(bed)?;

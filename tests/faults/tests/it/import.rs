@@ -1,23 +1,16 @@
 //! An OpenNebula that ran without onepod moves in, or its dump, keys or files cannot be used.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::Write as _;
 use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
-use support::container::Container;
-use support::opennebula::Value;
-use support::process::{self, Output};
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::until;
+use support::opennebula::new_user;
+use support::process::Output;
 
-use crate::backup::lose_everything;
+use crate::backup::{STUCK_MYSQL, lose_everything};
+use crate::prelude::*;
 use crate::repository::kill_half_way;
-use crate::{fault, volume};
+use crate::volume;
 
 /// What the chart runs in maintenance mode.
 const MAINTENANCE: [&str; 3] = [
@@ -26,12 +19,12 @@ const MAINTENANCE: [&str; 3] = [
     "trap 'exit 0' TERM; /usr/local/bin/onepod proxy & /usr/local/bin/onepod render; sleep infinity & wait",
 ];
 
+/// The name of the old machine's archive in the container's `/tmp`.
+const ARCHIVE: &str = "opennebula.tar.gz";
+
 /// The character sets of OpenNebula's tables.
 const CHARSETS: &str = "SELECT DISTINCT SUBSTRING_INDEX(table_collation, '_', 1) FROM information_schema.tables \
                         WHERE table_schema = 'opennebula' AND table_name NOT LIKE 'onepod%'";
-
-/// Replaces `mysql`: creates a file when it is called, and waits.
-const STUCK_MYSQL: &str = "#!/bin/bash\ntouch /tmp/half-way\nsleep 1000\n";
 
 /// Replaces `systemctl`: lists two enabled units, and records other calls.
 const SYSTEMCTL: &str = r#"#!/bin/sh
@@ -58,19 +51,16 @@ fn machine_with_sqlite_moves_in(bed: &mut TestBed) -> Result<()> {
 fn move_in(bed: &mut TestBed, backend: &str) -> Result<()> {
     let with_server = bed.pod.environment.clone();
     if backend == "sqlite" {
-        bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
-        bed.pod.set("DB_BACKEND", backend);
+        bed.pod.use_sqlite();
     }
     let mut front_end = bed.start_with_data()?;
     if backend == "sqlite" {
         // For a server's usual collation they are one name, which must be unique.
         for name in ["web", "Web", "wéb"] {
-            let user = [name, "a-password", "core"].map(Value::Text);
-            bed.call("one.user.allocate", &[&user[..], &[Value::Empty]].concat())?;
+            bed.call("one.user.allocate", &new_user(name, "a-password"))?;
         }
     }
     front_end.stop()?;
-    drop(front_end);
     if backend == "mysql" {
         // As older servers have it by default.
         set_charset(bed, "utf8mb3")?;
@@ -79,17 +69,15 @@ fn move_in(bed: &mut TestBed, backend: &str) -> Result<()> {
     bed.pod.environment = with_server;
     lose_everything(bed)?;
     forget_secrets(bed)?;
-    let mut machine = start_maintenance(bed)?;
-    fs::copy(&archive, bed.pod.path("tmp/opennebula.tar.gz"))?;
-    let values = import(&machine, "opennebula.tar.gz", &[])?.success()?;
+    let mut machine = start_with_archive(bed, &archive)?;
+    let values = import(&machine, ARCHIVE, &[])?.success()?;
     ensure!(
         values.starts_with("config:\n  oned:\n") && values.contains("    \"MANAGER_TIMER\": \"47\"\n"),
         "the values are {values}"
     );
     machine.stop()?;
-    drop(machine);
-    let charsets = bed.database.query(CHARSETS)?;
-    ensure!(charsets.trim() == "utf8mb4", "{charsets}");
+    let charsets = bed.query(CHARSETS)?;
+    ensure!(charsets == "utf8mb4", "{charsets}");
     start_imported(bed)?;
     ensure!(
         bed.pod.volume().join("remotes/hooks/kept").exists(),
@@ -99,20 +87,18 @@ fn move_in(bed: &mut TestBed, backend: &str) -> Result<()> {
 }
 
 fn set_charset(bed: &TestBed, charset: &str) -> Result<()> {
-    let tables = bed.database.query("SHOW TABLES IN opennebula")?;
+    let tables = bed.query("SHOW TABLES IN opennebula")?;
     let convert = |table: &str| format!("ALTER TABLE opennebula.{table} CONVERT TO CHARACTER SET {charset};");
     let mut statements = vec![format!("ALTER DATABASE opennebula CHARACTER SET {charset};")];
     statements.extend(tables.lines().map(convert));
-    bed.database.query(&statements.concat()).map(drop)
+    bed.query(&statements.concat()).map(drop)
 }
 
 /// Runs the commands for the old machine, and returns the archive that they leave.
 fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
     const PAGE: &str = include_str!("../../../../docs/migrate-from-packages.md");
     // The vendor's tool cannot log in with every password.
-    let password = word(24);
-    bed.database.grant(&password)?;
-    bed.pod.set_database_password(&password)?;
+    bed.rotate_database_password()?;
     let machine = start_maintenance(bed)?;
     // Its services do not run any more, and the container has no systemd.
     bed.image.write("usr/bin/systemctl", SYSTEMCTL, 0o755)?;
@@ -123,7 +109,7 @@ fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
         .split_once("## On the old machine")
         .context("docs/migrate-from-packages.md has no commands for the old machine")?;
     let commands = section.split("```").nth(1).context("there are no commands")?;
-    machine.exec(&[], &["sh", "-exc", commands])?.success()?;
+    machine.run(&["sh", "-exc", commands])?;
     let calls = fs::read_to_string(bed.pod.path("tmp/systemctl"))?;
     ensure!(
         calls.contains("disable opennebula.service opennebula-showback.timer\n")
@@ -143,71 +129,46 @@ fn unusable_import_changes_nothing(bed: &mut TestBed) -> Result<()> {
     lose_everything(bed)?;
     forget_secrets(bed)?;
     let machine = start_maintenance(bed)?;
-    let import_changed = |name: &str, change: fn(&Path) -> Result<()>| {
-        let directory = bed.pod.path("tmp").join(name);
+    let directory = bed.pod.path("tmp/changed");
+    let expect_refused = |change: &dyn Fn(&Path) -> Result<()>, words: &[&str]| {
         fs::create_dir(&directory)?;
         process::run(
             Command::new("tar")
-                .args(["-xzf", &archive.display().to_string(), "-C"])
-                .arg(&directory),
+                .arg("-xzf")
+                .arg(&archive)
+                .current_dir(&directory),
         )?;
         change(&directory)?;
-        process::run(Command::new("chown").args(["-R", "9869"]).arg(&directory))?;
-        let output = import(&machine, name, &[])?;
-        fs::remove_dir_all(&directory)?;
-        Ok::<Output, anyhow::Error>(output)
+        process::run_line("chown -R 9869", &[&directory])?;
+        import(&machine, "changed", &[])?.expect_error(1, words)?;
+        let tables = bed.query("SHOW TABLES IN opennebula")?;
+        ensure!(tables == "onepod_lease", "{words:?}: the database has {tables}");
+        let key = bed.pod.volume().join(".one/one_key");
+        ensure!(!key.exists(), "{words:?}: the volume was changed");
+        Ok(fs::remove_dir_all(&directory)?)
     };
-    for (name, change, words) in [
+    expect_refused(&cut_dump, &["cut short", "Nothing was changed"])?;
+    expect_refused(&newer_schema, &["schema 99.0.0", "Nothing was changed"])?;
+    expect_refused(&foreign_dump, &["not of OpenNebula", "wp_posts"])?;
+    expect_refused(&latin_dump, &["latin1", "Nothing was changed"])?;
+    expect_refused(&no_dump, &["no dump", "onedb backup"])?;
+    expect_refused(&outside_link, &["/etc/shadow", "put the file itself"])?;
+    let (key, other_key) = ("var/lib/one/.one/one_key", "0".repeat(64));
+    for (file, text, words) in [
+        (key, "", ["one_key", "empty"]),
+        (key, &other_key, ["one_key decrypts only", "another OpenNebula"]),
+        ("var/lib/one/.one/one_auth", "", ["one_auth", "name:password"]),
         (
-            "cut",
-            cut_dump as fn(&Path) -> Result<()>,
-            ["cut short", "Nothing was changed"],
-        ),
-        ("newer", newer_schema, ["schema 99.0.0", "Nothing was changed"]),
-        ("foreign", foreign_dump, ["not of OpenNebula", "wp_posts"]),
-        ("latin", latin_dump, ["latin1", "Nothing was changed"]),
-        ("no-dump", no_dump, ["no dump", "onedb backup"]),
-        (
-            "empty-key",
-            |root| Ok(fs::write(root.join("var/lib/one/.one/one_key"), "")?),
-            ["one_key", "empty"],
-        ),
-        (
-            "empty-auth",
-            |root| Ok(fs::write(root.join("var/lib/one/.one/one_auth"), "")?),
-            ["one_auth", "name:password"],
-        ),
-        (
-            "other-key",
-            other_key,
-            ["one_key decrypts only", "another OpenNebula"],
-        ),
-        ("link", outside_link, ["/etc/shadow", "put the file itself"]),
-        (
-            "configuration",
-            |root| Ok(fs::write(root.join("etc/one/oned.conf"), "DB = [ BACKEND = \"")?),
+            "etc/one/oned.conf",
+            "DB = [ BACKEND = \"",
             ["oned.conf", "line 1"],
         ),
     ] {
-        let output = import_changed(name, change)?;
-        ensure!(
-            output.code == 1 && words.iter().all(|word| output.stderr.contains(word)),
-            "{name}: {}",
-            output.text()
-        );
-        let tables = bed.database.query("SHOW TABLES IN opennebula")?;
-        ensure!(
-            tables.trim() == "onepod_lease",
-            "{name}: the database has {tables}"
-        );
-        ensure!(
-            !bed.pod.volume().join(".one/one_key").exists(),
-            "{name}: the volume was changed"
-        );
+        expect_refused(&|root| Ok(fs::write(root.join(file), text)?), &words)?;
     }
     fs::write(bed.pod.path("tmp/photo.jpg"), [0xff, 0xd8, 0xff])?;
     let output = import(&machine, "photo.jpg", &[])?;
-    ensure!(output.stderr.contains("neither an archive"), "{}", output.text());
+    expect(&output.stderr, &["neither an archive"])?;
     let mut leading_out = Command::new("tar");
     leading_out
         .args(["-czPf", "out.tar.gz", "--transform", "s,^,../../../,", "hosts"])
@@ -215,8 +176,7 @@ fn unusable_import_changes_nothing(bed: &mut TestBed) -> Result<()> {
     process::run(&mut leading_out)?;
     fs::rename(bed.pod.path("out.tar.gz"), bed.pod.path("tmp/out.tar.gz"))?;
     let output = import(&machine, "out.tar.gz", &[])?;
-    ensure!(output.stderr.contains("paths that lead out"), "{}", output.text());
-    Ok(())
+    expect(&output.stderr, &["paths that lead out"])
 }
 
 fn change_dump(root: &Path, change: impl FnOnce(String) -> String) -> Result<()> {
@@ -256,10 +216,6 @@ fn no_dump(root: &Path) -> Result<()> {
     Ok(fs::remove_file(root.join("var/tmp/opennebula.sql"))?)
 }
 
-fn other_key(root: &Path) -> Result<()> {
-    Ok(fs::write(root.join("var/lib/one/.one/one_key"), "0".repeat(64))?)
-}
-
 fn outside_link(root: &Path) -> Result<()> {
     Ok(symlink("/etc/shadow", root.join("var/lib/one/remotes/mine"))?)
 }
@@ -270,21 +226,13 @@ fn outside_link(root: &Path) -> Result<()> {
 fn import_into_a_database_in_use(bed: &mut TestBed) -> Result<()> {
     bed.create_stopped()?;
     let archive = leave_machine(bed)?;
-    let archived = bed.pod.path("tmp/opennebula.tar.gz");
-    let mut machine = start_maintenance(bed)?;
-    fs::copy(&archive, &archived)?;
-    let refused = import(&machine, "opennebula.tar.gz", &[])?;
-    ensure!(
-        refused.code == 1 && refused.stderr.contains("--overwrite opennebula"),
-        "{}",
-        refused.text()
-    );
+    let mut machine = start_with_archive(bed, &archive)?;
+    import(&machine, ARCHIVE, &[])?.expect_error(1, &["--overwrite opennebula"])?;
     let mut cut = File::create(bed.pod.path("tmp/cut.sql"))?;
     cut.write_all(b"-- MariaDB dump\nCREATE TABLE `user_pool` (oid INTEGER);\n")?;
     let refused = import(&machine, "cut.sql", &["--overwrite", "opennebula"])?;
     ensure!(refused.stderr.contains("cut short"), "{}", refused.text());
     machine.stop()?;
-    drop(machine);
     bed.pod.replace_empty_dirs()?;
     // This request stays in the values, and is no answer to the interrupted import.
     crate::backup::configure(bed)?;
@@ -292,62 +240,45 @@ fn import_into_a_database_in_use(bed: &mut TestBed) -> Result<()> {
     bed.start_again()?.stop()?;
 
     bed.image.replace_program("usr/bin/mysql", STUCK_MYSQL)?;
-    let mut machine = start_maintenance(bed)?;
-    fs::copy(&archive, &archived)?;
-    std::thread::scope(|scope| {
-        let import = scope.spawn(|| import(&machine, "opennebula.tar.gz", &["--overwrite", "opennebula"]));
+    let mut machine = start_with_archive(bed, &archive)?;
+    thread::scope(|scope| {
+        let import = scope.spawn(|| import(&machine, ARCHIVE, &["--overwrite", "opennebula"]));
         kill_half_way(&bed.pod, &machine)?;
         import.join().ok().context("the thread of the import")?.map(drop)
     })?;
     machine.wait()?;
-    drop(machine);
     bed.image.restore_program("usr/bin/mysql")?;
     bed.pod.replace_empty_dirs()?;
     bed.expect_refusal(1, &["the import of", "was interrupted", "maintenance mode"])?;
-    let mut machine = start_maintenance(bed)?;
-    fs::copy(&archive, &archived)?;
-    import(&machine, "opennebula.tar.gz", &[])?.success()?;
+    let mut machine = start_with_archive(bed, &archive)?;
+    import(&machine, ARCHIVE, &[])?.success()?;
     machine.stop()?;
-    drop(machine);
-    bed.pod.replace_empty_dirs()?;
-    bed.start_again()?.stop()
+    bed.start_in_new_pod()?.stop()
 }
 
 /// The same for a database of sqlite: a failed import leaves it as it was, also after an earlier one that worked.
 #[fault]
 fn import_into_sqlite_in_use(bed: &mut TestBed) -> Result<()> {
-    bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
-    bed.pod.set("DB_BACKEND", "sqlite");
+    bed.pod.use_sqlite();
     bed.create_stopped()?;
     let archive = leave_machine(bed)?;
     let overwrite = ["--overwrite", "one.db"];
-    let mut machine = start_maintenance(bed)?;
-    fs::copy(&archive, bed.pod.path("tmp/opennebula.tar.gz"))?;
-    import(&machine, "opennebula.tar.gz", &overwrite)?.success()?;
+    let mut machine = start_with_archive(bed, &archive)?;
+    import(&machine, ARCHIVE, &overwrite)?.success()?;
     machine.stop()?;
-    drop(machine);
-    bed.pod.replace_empty_dirs()?;
-    let mut front_end = bed.start_again()?;
+    let mut front_end = bed.start_in_new_pod()?;
     bed.create_data()?;
     front_end.stop()?;
-    drop(front_end);
     let mut machine = start_maintenance(bed)?;
     for dump in [
         "-- MariaDB dump\n",
         "PRAGMA foreign_keys=OFF;\nCREATE TABLE x (y INTEGER);\n",
     ] {
         fs::write(bed.pod.path("tmp/broken.sql"), dump)?;
-        let refused = import(&machine, "broken.sql", &overwrite)?;
-        ensure!(
-            refused.code == 1 && refused.stderr.contains("Nothing was changed"),
-            "{}",
-            refused.text()
-        );
+        import(&machine, "broken.sql", &overwrite)?.expect_error(1, &["Nothing was changed"])?;
     }
     machine.stop()?;
-    drop(machine);
-    bed.pod.replace_empty_dirs()?;
-    bed.start_again()?.stop()
+    bed.start_in_new_pod()?.stop()
 }
 
 /// The volume has no space for the archive.
@@ -357,38 +288,29 @@ fn import_without_space_changes_nothing(bed: &mut TestBed) -> Result<()> {
     let archive = leave_machine(bed)?;
     lose_everything(bed)?;
     let volume = volume::mount_small(bed)?;
-    let machine = start_maintenance(bed)?;
-    fs::copy(&archive, bed.pod.path("tmp/opennebula.tar.gz"))?;
+    let machine = start_with_archive(bed, &archive)?;
     volume::fill(&volume)?;
-    let output = import(&machine, "opennebula.tar.gz", &[])?;
-    ensure!(
-        output.code == 1 && output.stderr.contains("No space left on device"),
-        "{}",
-        output.text()
-    );
+    import(&machine, ARCHIVE, &[])?.expect_error(1, &["No space left on device"])?;
     fs::remove_file(volume.join(volume::FILLER))?;
-    import(&machine, "opennebula.tar.gz", &[])?.success()?;
+    import(&machine, ARCHIVE, &[])?.success()?;
     Ok(())
 }
 
 /// Starts a container in maintenance mode, and waits for its files.
 pub(crate) fn start_maintenance(bed: &mut TestBed) -> Result<Container> {
     bed.pod.replace_empty_dirs()?;
-    let command = MAINTENANCE.map(str::to_owned).to_vec();
-    let run = std::mem::replace(&mut bed.pod.command, command);
-    let container = bed.start();
-    bed.pod.command = run;
-    let mut container = container?;
+    let mut container = bed.start_command(&MAINTENANCE)?;
     until("maintenance mode", Duration::from_secs(30), || {
         container.expect_running()?;
-        ensure!(
-            container.output().contains("no service was started"),
-            "{}",
-            container.output()
-        );
-        Ok(())
+        expect(&container.output(), &["no service was started"])
     })?;
     Ok(container)
+}
+
+fn start_with_archive(bed: &mut TestBed, archive: &Path) -> Result<Container> {
+    let machine = start_maintenance(bed)?;
+    fs::copy(archive, bed.pod.path("tmp").join(ARCHIVE))?;
+    Ok(machine)
 }
 
 /// Imports a file of the container's `/tmp`.
@@ -412,8 +334,7 @@ pub(crate) fn forget_secrets(bed: &mut TestBed) -> Result<()> {
 
 fn start_imported(bed: &mut TestBed) -> Result<()> {
     bed.pod.replace_empty_dirs()?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     bed.check_database()?;
     bed.login()?;
     front_end.stop()

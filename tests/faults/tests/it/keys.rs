@@ -1,19 +1,10 @@
 //! Keys that are rotated in the Secret of a running front-end: FireEdge's, and the one for hypervisors.
 
-use std::fs;
-use std::path::PathBuf;
-use std::process::Command;
-
-use anyhow::{Context as _, Result, ensure};
-use support::container::Container;
 use support::opennebula::{login, session_status};
-use support::process::{self, Output};
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::until;
+use support::process::Output;
 
 use crate::credentials::{ROTATION_TIMEOUT, expect_undisturbed};
-use crate::fault;
+use crate::prelude::*;
 
 /// FireEdge restarts with its new key and refuses sessions of the old one. oned keeps running.
 #[fault]
@@ -29,12 +20,7 @@ fn fireedge_key_is_rotated(bed: &mut TestBed) -> Result<()> {
     bed.learn_secrets();
     until("FireEdge with the new key", ROTATION_TIMEOUT, || {
         let now = front_end.service("fireedge")?;
-        ensure!(
-            now.state == "ready" && now.pid != before.pid,
-            "{} with pid {:?}",
-            now.state,
-            now.pid
-        );
+        ensure!(now.state == "ready" && now.pid != before.pid, "{now:?}");
         Ok(())
     })?;
     let file = fs::read_to_string(bed.pod.volume().join(".one/fireedge_key"))?;
@@ -60,27 +46,18 @@ fn ssh_key_is_rotated(bed: &mut TestBed) -> Result<()> {
     wait_for_agent(&front_end, &new)?;
     let folder = bed.pod.volume().join(".ssh");
     let public = fs::read_to_string(folder.join("id_ed25519.pub"))?;
-    ensure!(
-        public.contains(&new.public()?),
-        "id_ed25519.pub belongs to another key"
-    );
+    expect(&public, &[&new.public()?])?;
     for key in [&new, &old] {
-        let Output { code, stderr, .. } = key.log_in()?;
-        ensure!(
-            code == 0,
-            "a hypervisor with {} cannot log in: {stderr}",
-            key.file.display()
-        );
+        key.log_in()?
+            .success()
+            .with_context(|| format!("a login with {:?}", key.file))?;
     }
     let files = fs::read_dir(&folder)?.flatten();
     let stale = files
         .map(|entry| entry.file_name().to_string_lossy().into_owned())
         .find(|name| name.starts_with("stale-"))
         .context("the old key was not moved aside")?;
-    let output = front_end.output();
-    for word in ["authorized_keys", &stale] {
-        ensure!(output.contains(word), "the log does not name {word}");
-    }
+    expect(&front_end.output(), &["authorized_keys", &stale])?;
     expect_undisturbed(&mut front_end, init, &oned)?;
     front_end.wait_started()?;
     bed.check_data()
@@ -95,14 +72,17 @@ fn wait_for_agent(front_end: &Container, key: &Key) -> Result<()> {
         || {
             let agent = [("SSH_AUTH_SOCK", "/run/one/ssh-agent.sock")];
             let keys = front_end.exec(&agent, &["/usr/bin/ssh-add", "-L"])?.stdout;
-            ensure!(
-                keys.lines().count() == 1 && keys.contains(&public),
-                "{} keys",
-                keys.lines().count()
-            );
-            Ok(())
+            ensure!(keys.lines().count() == 1, "{keys}");
+            expect(&keys, &[&public])
         },
     )
+}
+
+/// Writes a new key to this file, and its public half beside it. Returns the private key.
+pub(crate) fn generate(file: &Path) -> Result<String> {
+    let options = ["-q", "-t", "ed25519", "-N", "", "-f"];
+    process::run(Command::new("ssh-keygen").args(options).arg(file))?;
+    Ok(fs::read_to_string(file)?)
 }
 
 struct Key {
@@ -112,12 +92,7 @@ struct Key {
 impl Key {
     fn create(bed: &TestBed, name: &str) -> Result<Self> {
         let file = bed.pod.path(&format!("key-{name}"));
-        let mut keygen = Command::new("ssh-keygen");
-        process::run(
-            keygen
-                .args(["-q", "-t", "ed25519", "-N", "", "-C", name, "-f"])
-                .arg(&file),
-        )?;
+        generate(&file)?;
         Ok(Self { file })
     }
 

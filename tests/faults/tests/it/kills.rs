@@ -1,19 +1,11 @@
 //! Processes that are killed, and what they leave behind.
 
-use std::fs;
 use std::os::unix::fs::chown;
 use std::os::unix::net::UnixListener;
-use std::path::Path;
-use std::time::Duration;
 
-use anyhow::{Result, ensure};
-use rustix::process::Signal;
-use support::container::Container;
 use support::pod::ONEADMIN;
-use support::testbed::TestBed;
-use support::wait::until;
 
-use crate::fault;
+use crate::prelude::*;
 
 /// Each service is killed in turn: it restarts in the same container, and no other service does.
 #[fault]
@@ -22,11 +14,7 @@ fn killed_services_restart(bed: &mut TestBed) -> Result<()> {
     let init = front_end.pid()?;
     let mut services = front_end.services()?;
     services.retain(|service| service.pid.is_some());
-    ensure!(
-        services.len() >= 5,
-        "only {} services are running",
-        services.len()
-    );
+    ensure!(services.len() >= 5, "only {services:?} are running");
     for service in &services {
         // It must not have been restarted when another one was killed.
         front_end.expect_not_restarted(service)?;
@@ -55,8 +43,7 @@ fn wait_for_key(front_end: &Container) -> Result<()> {
 #[fault]
 fn killed_onepod(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
-    front_end.signal(Signal::KILL)?;
-    let code = front_end.wait()?;
+    let code = front_end.kill()?;
     ensure!(code == 137, "exit code {code}");
     bed.start_again().map(drop)
 }

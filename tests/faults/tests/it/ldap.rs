@@ -1,17 +1,9 @@
 //! Logins by LDAP (section `auth` of `ONEPOD_CONFIG`) with a real server.
 
-use std::fs;
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
-use support::container::Container;
 use support::ldap::{BASE, Directory, READER, USER};
 use support::process::Output;
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::until;
 
-use crate::fault;
+use crate::prelude::*;
 
 /// Ends a hung wait for a changed Secret. `until` scales it, so it does not check how soon a change acts.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
@@ -64,12 +56,8 @@ fn users_log_in_by_ldap(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_CONFIG", "/directory/config.yaml");
 
     let mut front_end = bed.start_with_data()?;
-    let accepted = driver(bed, &front_end, USER, &directory.password)?;
-    ensure!(
-        accepted.code == 0 && accepted.stdout.starts_with("ldap "),
-        "{}",
-        accepted.text()
-    );
+    let accepted = driver(bed, &front_end, USER, &directory.password)?.success()?;
+    ensure!(accepted.starts_with("ldap "), "{accepted}");
     for (user, given) in [(USER, "wrong"), ("*", directory.password.as_str()), ("j*", "")] {
         let refused = driver(bed, &front_end, user, given)?;
         ensure!(refused.code != 0, "{user}: {}", refused.text());
@@ -82,16 +70,11 @@ fn users_log_in_by_ldap(bed: &mut TestBed) -> Result<()> {
         driver(bed, &front_end, USER, &directory.password)?.success()
     })?;
     front_end.stop()?;
-    drop(front_end);
 
     configure("stranger.pem")?;
-    bed.pod.replace_empty_dirs()?;
-    let mut front_end = bed.start_again()?;
+    let mut front_end = bed.start_in_new_pod()?;
     let refused = driver(bed, &front_end, USER, &directory.password)?;
-    ensure!(
-        refused.code != 0 && refused.text().contains("certificate verify failed"),
-        "{}",
-        refused.text()
-    );
+    ensure!(refused.code != 0, "{refused:?}");
+    expect(&refused.text(), &["certificate verify failed"])?;
     front_end.stop()
 }

@@ -1,20 +1,11 @@
 //! Two front-ends, and what people and failures do to the lease between them.
 
-use std::fs;
-use std::os::unix::fs::symlink;
-use std::thread;
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, anyhow, ensure};
-use rustix::process::Signal;
-use support::container::{Container, Stdout};
 use support::pod::Pod;
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::{pause, until, within};
+use support::wait::within;
 
-use crate::pods::add_second;
-use crate::{backup, fault};
+use crate::backup;
+use crate::pods::{add_second, add_second_with_backups};
+use crate::prelude::*;
 
 /// For a start, whose time nothing promises.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -28,10 +19,8 @@ const AFTER_A_CHANGE: Duration = Duration::from_secs(20);
 /// Expects that this pod has the lease within the promised time.
 pub(crate) fn expect_holder(bed: &TestBed, pod: &Pod, promised: Duration) -> Result<()> {
     within("the takeover", promised, || {
-        let holder = bed
-            .database
-            .query("SELECT pod FROM opennebula.onepod_lease WHERE token <> ''")?;
-        ensure!(holder.trim() == pod.hostname, "{holder} has the lease");
+        let holder = bed.query("SELECT pod FROM opennebula.onepod_lease WHERE token <> ''")?;
+        ensure!(holder == pod.hostname, "{holder} has the lease");
         Ok(())
     })
 }
@@ -45,14 +34,25 @@ pub(crate) fn wait_standby(container: &mut Container) -> Result<()> {
     })
 }
 
+pub(crate) fn start_standby(bed: &TestBed, pod: &mut Pod) -> Result<Container> {
+    let mut standby = bed.start_other(pod)?;
+    wait_standby(&mut standby)?;
+    Ok(standby)
+}
+
+fn expect_unready(standby: &Container, reason: &str) -> Result<()> {
+    let answer = standby.get("/readyz?standbyok")?;
+    ensure!(answer.status == 503, "{answer:?}");
+    expect(&answer.body, &[reason])
+}
+
 /// The database is away for a while, somebody deletes the row of the lease, and somebody writes nonsense into it. There is always at most one
 /// active front-end, and in the end there is one.
 #[fault]
 fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
     let mut first = bed.start_with_data()?;
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-    wait_standby(&mut standby)?;
+    let mut standby = start_standby(bed, &mut second)?;
     let status = standby.status()?;
     ensure!(
         status["role"] == "standby" && status["lease"]["pod"] == bed.pod.hostname.as_str(),
@@ -63,13 +63,7 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
 
     bed.database.kill();
     until("a standby that is not ready", TIMEOUT, || {
-        let answer = standby.get("/readyz?standbyok")?;
-        ensure!(
-            answer.status == 503 && answer.body.contains("takeover"),
-            "{}",
-            answer.body
-        );
-        Ok(())
+        expect_unready(&standby, "takeover")
     })?;
     bed.database.start()?;
     wait_standby(&mut standby)?;
@@ -78,11 +72,9 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
     until("a write", TIMEOUT, || bed.check_writable())?;
 
     let oned = first.service("oned")?;
-    bed.database.query("DELETE FROM opennebula.onepod_lease")?;
+    bed.query("DELETE FROM opennebula.onepod_lease")?;
     within("a new row", AFTER_A_CHANGE, || {
-        let token = bed
-            .database
-            .query("SELECT token FROM opennebula.onepod_lease WHERE token <> ''")?;
+        let token = bed.query("SELECT token FROM opennebula.onepod_lease WHERE token <> ''")?;
         ensure!(!token.is_empty(), "nobody has the lease");
         Ok(())
     })?;
@@ -90,14 +82,12 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
     bed.check_data()?;
     wait_standby(&mut standby)?;
 
-    bed.database.query(
+    bed.query(
             "UPDATE opennebula.onepod_lease SET generation = 18446744073709551615, beat = 18446744073709551615, token = 'nö', \
              pod = '<b>', place = 'x', address = 'y', since = 'z', valid_until = '2999-12-31'",
         )?;
     expect_holder(bed, &second, AFTER_A_CHANGE)?;
-    let code = first.wait()?;
-    ensure!(code == 1, "exit code {code}");
-    bed.pod.expect_message(&["has claimed", "this one stops"])?;
+    bed.expect_exit(&mut first, 1, &["has claimed", "this one stops"])?;
     standby.wait_started()?;
     bed.check_database()?;
     let status = standby.status()?;
@@ -115,19 +105,16 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
 fn a_standby_with_another_key_does_not_take_over(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
     second.set_secret("one-key", Some(&"0".repeat(64)))?;
-    let mut first = bed.start()?;
-    first.wait_started()?;
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-    wait_standby(&mut standby)?;
+    let mut first = bed.start_services()?;
+    let mut standby = start_standby(bed, &mut second)?;
     bed.create_data()?;
 
-    first.signal(Signal::KILL)?;
-    first.wait()?;
+    first.kill()?;
     for _ in 0..2 {
         let code = standby.wait()?;
         ensure!(code == 1, "exit code {code}");
         second.expect_message(&["ONE_KEY", "decrypts only 0 of 1", "does not take over"])?;
-        standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+        standby = bed.start_other(&mut second)?;
     }
     bed.start_again()?.stop()
 }
@@ -136,22 +123,17 @@ fn a_standby_with_another_key_does_not_take_over(bed: &mut TestBed) -> Result<()
 /// when it takes over: what was written since then would be lost.
 #[fault]
 fn a_standby_does_not_repeat_a_restore(bed: &mut TestBed) -> Result<()> {
-    backup::configure(bed)?;
-    let mut second = add_second(bed)?;
-    second.add_volume("/backup")?;
-    fs::remove_dir(second.path("-backup"))?;
-    symlink(bed.pod.path("-backup"), second.path("-backup"))?;
+    let mut second = add_second_with_backups(bed)?;
     let mut first = bed.start_with_data()?;
     backup::back_up(&first)?;
-    first.signal(Signal::KILL)?;
-    first.wait()?;
+    first.kill()?;
     for pod in [&mut bed.pod, &mut second] {
         pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
         pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
     }
     first = bed.start()?;
     first.wait_output("restore: backup")?;
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    let mut standby = bed.start_other(&mut second)?;
     first.wait_started()?;
     bed.check_data()?;
     wait_standby(&mut standby)?;
@@ -177,26 +159,12 @@ fn a_ready_standby_can_take_over(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
     let mut first = bed.start_with_data()?;
     let oned = first.service("oned")?;
-    let expect_unready = |standby: &Container, reason: &str| {
-        let answer = standby.get("/readyz?standbyok")?;
-        ensure!(
-            answer.status == 503 && answer.body.contains(reason),
-            "{}",
-            answer.body
-        );
-        Ok(())
-    };
-    second.add_volume("/site")?;
-    fs::write(
-        second.path("-site/config.yaml"),
-        "oned: {DB: {CONNECTIONS: 200}}\n",
-    )?;
-    second.set("ONEPOD_CONFIG", "/site/config.yaml");
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    second.set_config("oned: {DB: {CONNECTIONS: 200}}\n")?;
+    let mut standby = bed.start_other(&mut second)?;
     until("a standby that is not ready", TIMEOUT, || {
         expect_unready(&standby, "max_connections")
     })?;
-    bed.database.query("SET GLOBAL max_connections = 300")?;
+    bed.query("SET GLOBAL max_connections = 300")?;
     wait_standby(&mut standby)?;
 
     bed.database.freeze()?;
@@ -218,12 +186,9 @@ fn a_ready_standby_can_take_over(bed: &mut TestBed) -> Result<()> {
 fn a_standby_names_the_settings_that_differ(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
     second.set("ONEPOD_KEEP_DUMPS", "9");
-    second.add_volume("/site")?;
-    fs::write(second.path("-site/config.yaml"), "oned: {MAX_CONN: 99}\n")?;
-    second.set("ONEPOD_CONFIG", "/site/config.yaml");
+    second.set_config("oned: {MAX_CONN: 99}\n")?;
     let mut first = bed.start_with_data()?;
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-    wait_standby(&mut standby)?;
+    let mut standby = start_standby(bed, &mut second)?;
     standby.wait_output("differs from the active one in ONEPOD_CONFIG")?;
     let names = standby.status()?["lease"]["different_settings"].to_string();
     ensure!(
@@ -245,17 +210,13 @@ fn an_old_session_cannot_write_after_a_freeze(bed: &mut TestBed) -> Result<()> {
     const LEASE_DURATION: Duration = Duration::from_secs(7);
     const CLIENT: &str = "mysql -u oneadmin opennebula <<END\nCREATE TABLE late (id INT);\nsystem touch /tmp/connected\nsystem cat \
                           /tmp/continue\nINSERT INTO late VALUES (1);\nEND";
-    let password = word(24);
-    bed.database.grant(&password)?;
-    bed.pod.set_database_password(&password)?;
+    let password = bed.rotate_database_password()?;
     add_second(bed)?;
     let mut frozen = bed.start_with_data()?;
+    let login = [("MYSQL_PWD", password.as_str())];
     let run = |script| {
         frozen
-            .exec(
-                &[("MYSQL_PWD", &password)],
-                &["timeout", "60", "sh", "-c", script],
-            )?
+            .exec(&login, &["timeout", "60", "sh", "-c", script])?
             .success()
     };
     run("mkfifo /tmp/continue")?;
@@ -265,16 +226,12 @@ fn an_old_session_cannot_write_after_a_freeze(bed: &mut TestBed) -> Result<()> {
         frozen.signal(Signal::STOP)?;
         run("echo > /tmp/continue")?;
         pause(LEASE_DURATION);
-        bed.database
-            .query("UPDATE opennebula.onepod_lease SET token = 'next', place = 'next', generation = 2")?;
+        bed.query("UPDATE opennebula.onepod_lease SET token = 'next', place = 'next', generation = 2")?;
         frozen.signal(Signal::CONT)?;
         client.join().map_err(|_| anyhow!("the client panicked"))
     })?;
     frozen.wait()?;
-    let rows = bed.database.query("SELECT id FROM opennebula.late")?;
-    ensure!(
-        client.is_err() && rows.trim().is_empty(),
-        "the old session has written"
-    );
+    let rows = bed.query("SELECT id FROM opennebula.late")?;
+    ensure!(client.is_err() && rows.is_empty(), "the old session has written");
     Ok(())
 }

@@ -1,15 +1,13 @@
 //! More log lines than anybody reads, and the few of an idle front-end.
 
-use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
-use support::container::{Container, Stdout};
-use support::testbed::TestBed;
-use support::wait::{GiveUp, pause, until_every};
+use support::container::Stdout;
+use support::wait::{GiveUp, until_every};
 
-use crate::{TIMEOUT, fault};
+use crate::TIMEOUT;
+use crate::prelude::*;
+use crate::services::add_units;
 
 /// Several times what the pipes and onepod's buffer hold.
 const UNREAD_LINES: u64 = 80_000;
@@ -42,8 +40,7 @@ const ONEGATE_ERRORS: &str = "ERROR onegate";
 /// What services log about onepod's own probes is in their files, and not in the container's output.
 #[fault]
 fn probes_are_not_in_the_output(bed: &mut TestBed) -> Result<()> {
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     let before = front_end.output().len();
     pause(IDLE);
     let output = front_end.output();
@@ -74,13 +71,8 @@ fn probes_are_not_in_the_output(bed: &mut TestBed) -> Result<()> {
 /// and lost lines are counted.
 #[fault]
 fn stuck_reader_blocks_nothing(bed: &mut TestBed) -> Result<()> {
-    let services = bed.image.read("usr/share/onepod/services.toml")?;
     bed.image.write("usr/local/bin/noise", NOISE_PROGRAM, 0o755)?;
-    bed.image.write(
-        "usr/share/onepod/services.toml",
-        &format!("{services}\n{NOISE}"),
-        0o644,
-    )?;
+    add_units(bed, NOISE)?;
     let mut front_end = Container::start(&bed.image, &mut bed.pod, Stdout::Pipe)?;
     let stdout = front_end.stdout().context("the output is not a pipe")?;
     front_end.wait_started()?;
@@ -103,7 +95,7 @@ fn stuck_reader_blocks_nothing(bed: &mut TestBed) -> Result<()> {
         .unwrap_or_default();
     ensure!(dropped > 10_000, "only {dropped} lines were counted as lost");
 
-    let reader = std::thread::spawn(move || {
+    let reader = thread::spawn(move || {
         let (mut noise, mut losses) = (0_u64, 0_u64);
         for line in BufReader::new(stdout).lines().map_while(Result::ok) {
             noise += u64::from(line.contains("noise line "));

@@ -45,6 +45,7 @@ mod network;
 mod operations;
 mod outcomes;
 mod pods;
+mod prelude;
 mod purge;
 mod quiesce;
 mod recover;
@@ -64,7 +65,7 @@ mod writes;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use attributes::fault;
 use support::testbed::TestBed;
 use support::{image, mariadb, namespaces, wait};
@@ -95,10 +96,7 @@ fn fault_within<T: Copy>(
             .iter()
             .flat_map(|all| all.split(','))
         {
-            let (place, file) = replacement
-                .split_once('=')
-                .context("TEST_REPLACE must be PLACE=FILE")?;
-            bed.image.replace(place, Path::new(file))?;
+            bed.image.replace_by_option(replacement)?;
         }
         bed.run(body)
     })

@@ -1,18 +1,8 @@
 //! Metrics of OpenNebula's own objects (`ONEPOD_METRICS_INTERVAL`).
 
-use std::thread;
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, anyhow, ensure};
-use rustix::process::Signal;
 use support::http;
-use support::opennebula::{Value, allocate_vm};
-use support::testbed::TestBed;
-use support::wait::until;
 
-use crate::fault;
-
-const HEALTH: ([u8; 4], u16) = ([127, 0, 0, 1], 8080);
+use crate::prelude::*;
 
 /// Two intervals.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(40);
@@ -22,17 +12,13 @@ const REFRESH_TIMEOUT: Duration = Duration::from_secs(40);
 fn objects_of_the_cloud_have_metrics(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_METRICS_INTERVAL", "10");
     let mut front_end = bed.start_with_data()?;
-    let session = bed.session();
-    let vm = allocate_vm(&session, "NAME = \"deleted\"")?;
+    let vm = allocate_vm(&bed.session(), "NAME = \"deleted\"")?;
     let state = format!("opennebula_vm_state{{one_vm_id=\"{vm}\"}} ");
-    let read = || http::get(HEALTH.into(), "/metrics/opennebula")?.success();
+    let read = || front_end.get("/metrics/opennebula")?.success();
     let text = until("metrics of the machine", REFRESH_TIMEOUT, || {
         let text = read()?;
         // Hosts are read before machines, and perhaps before the host was created.
-        ensure!(
-            text.contains(&state) && text.contains("opennebula_host_total 1\n"),
-            "{text}"
-        );
+        expect(&text, &[&state, "opennebula_host_total 1\n"])?;
         Ok(text)
     })?;
     for sample in [
@@ -47,7 +33,7 @@ fn objects_of_the_cloud_have_metrics(bed: &mut TestBed) -> Result<()> {
         .lines()
         .find(|line| line.starts_with("opennebula_oned_state{"));
     ensure!(oned.context("no state of oned")?.ends_with(" 1"), "{text}");
-    bed.call("one.vm.action", &[Value::Text("terminate-hard"), Value::Int(vm)])?;
+    bed.call("one.vm.action", &[Text("terminate-hard"), Int(vm)])?;
     until("the end of its metrics", REFRESH_TIMEOUT, || {
         ensure!(!read()?.contains(&format!("one_vm_id=\"{vm}\"")));
         Ok(())
@@ -63,22 +49,18 @@ fn clients_read_metrics_while_oned_hangs(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_METRICS_PORT", "8090");
     bed.pod.set("ONEPOD_METRICS_VM_LABELS", "name,user");
     let mut front_end = bed.start_with_data()?;
-    let session = bed.session();
-    allocate_vm(&session, r#"NAME = "é, [1]""#)?;
+    allocate_vm(&bed.session(), r#"NAME = "é, [1]""#)?;
     let read = || http::get(OWN_PORT.into(), "/metrics/opennebula")?.success();
     let wait_for = |words: &[&str], absent: &str| {
         until("other metrics", REFRESH_TIMEOUT, || {
             let text = read()?;
-            let all = words.iter().all(|word| text.contains(word));
-            ensure!(
-                all && !text.contains(absent),
-                "{words:?}, without {absent}: {text}"
-            );
+            expect(&text, words)?;
+            ensure!(!text.contains(absent), "{absent} is in {text}");
             Ok(text)
         })
     };
     wait_for(&[r#",name="é, [1]",user="oneadmin"} 1"#], "pool=\"vms\"} 0")?;
-    ensure!(http::get(HEALTH.into(), "/metrics/opennebula")?.status == 404);
+    ensure!(front_end.get("/metrics/opennebula")?.status == 404);
 
     let oned = front_end.service("oned")?;
     front_end.signal_service(&oned, Signal::STOP)?;

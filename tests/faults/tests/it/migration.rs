@@ -1,21 +1,10 @@
 //! The database is older than the image, and the migration breaks. The damage is real: half of the data is deleted while the
 //! vendor's tool runs.
 
-use std::fs;
-use std::path::PathBuf;
-use std::process::Command;
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
-use rustix::process::Signal;
-use support::container::{Container, Stdout};
-use support::process;
-use support::testbed::TestBed;
-use support::wait::until;
-
 use crate::pods::add_second;
+use crate::prelude::*;
 use crate::repository::kill_half_way;
-use crate::{fault, volume};
+use crate::volume;
 
 /// Replaces `onedb`: `upgrade` creates a file when it begins, and fails when it is told to. All other verbs work.
 const BROKEN_ONEDB: &str = r#"#!/bin/bash
@@ -49,12 +38,11 @@ fn failed_migration_is_undone(bed: &mut TestBed) -> Result<()> {
         let mut front_end = start_broken(bed)?;
         fs::write(bed.pod.path("tmp/continue"), "")?;
         bed.expect_exit(&mut front_end, 1, &[OLDER, &version, "restored"])?;
-        ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
+        bed.database.expect_schema(OLDER)?;
     }
     ensure!(dumps(bed)?.len() == 1, "the same data is in {:?}", dumps(bed)?);
     // The dump of the last attempt no longer has the same contents.
-    bed.database
-        .query("CREATE TABLE opennebula.changed_meanwhile (oid INTEGER)")?;
+    bed.query("CREATE TABLE opennebula.changed_meanwhile (oid INTEGER)")?;
     expect_migrated(bed, &version)?;
     ensure!(dumps(bed)?.len() == 2, "only {:?} is left", dumps(bed)?);
     Ok(())
@@ -76,7 +64,6 @@ fn killed_migration_is_repeated(bed: &mut TestBed) -> Result<()> {
         kill_half_way(&bed.pod, &front_end)?;
         let code = front_end.wait()?;
         ensure!(code == 137, "{step}: exit code {code}");
-        drop(front_end);
         if step == "mysqldump" {
             ensure!(dumps(bed)?.is_empty(), "{:?} is incomplete", dumps(bed)?);
         }
@@ -95,17 +82,15 @@ fn another_front_end_finishes_a_migration(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
     let version = create_older(bed)?;
     let mut first = start_broken(bed)?;
-    first.signal(Signal::KILL)?;
-    first.wait()?;
+    first.kill()?;
     bed.image.restore_program("usr/bin/onedb")?;
 
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    let mut standby = bed.start_other(&mut second)?;
     standby.wait_unready(&["half-migrated", &bed.pod.hostname, "backups/db/6.10.0-to-"])?;
-    let tables = bed.database.query("SHOW TABLES IN opennebula")?;
+    let tables = bed.query("SHOW TABLES IN opennebula")?;
     ensure!(tables.contains("half_migrated"), "it has changed the database");
 
-    let (dumps, volume) = (bed.pod.volume().join("backups"), second.volume());
-    process::run(Command::new("cp").arg("-a").args([dumps, volume]))?;
+    process::run_line("cp -a", &[&bed.pod.volume().join("backups"), &second.volume()])?;
     standby.wait_started()?;
     bed.check_database()?;
     expect_whole(bed, &version)
@@ -117,7 +102,6 @@ fn stopped_migration_is_repeated(bed: &mut TestBed) -> Result<()> {
     let version = create_older(bed)?;
     let mut front_end = start_broken(bed)?;
     front_end.stop()?;
-    drop(front_end);
     expect_migrated(bed, &version)
 }
 
@@ -129,16 +113,10 @@ fn no_space_for_the_dump(bed: &mut TestBed) -> Result<()> {
     volume::fill(&volume)?;
     bed.pod.replace_empty_dirs()?;
     bed.expect_refusal(1, &["/var/lib/one", OLDER, "free space"])?;
-    ensure!(bed.database.schema()? == OLDER, "the database was changed");
+    bed.database.expect_schema(OLDER)?;
     fs::remove_file(volume.join(volume::FILLER))?;
-    bed.pod.replace_empty_dirs()?;
-    let _front_end = bed.start_again()?;
-    ensure!(
-        bed.database.schema()? == version,
-        "the schema is {}",
-        bed.database.schema()?
-    );
-    Ok(())
+    let _front_end = bed.start_in_new_pod()?;
+    bed.database.expect_schema(&version)
 }
 
 fn dumps(bed: &TestBed) -> Result<Vec<PathBuf>> {
@@ -167,7 +145,7 @@ pub(crate) fn start_broken(bed: &mut TestBed) -> Result<Container> {
         ensure!(bed.pod.path("tmp/half-way").exists(), "{}", front_end.output());
         Ok(())
     })?;
-    bed.database.query(
+    bed.query(
         "UPDATE opennebula.local_db_versioning SET version = '6.99.0';
          DELETE FROM opennebula.host_pool; DROP TABLE opennebula.vm_pool;
          CREATE TABLE opennebula.half_migrated (oid INTEGER)",
@@ -178,18 +156,13 @@ pub(crate) fn start_broken(bed: &mut TestBed) -> Result<Container> {
 /// With the real tool the next start migrates all data, and nothing of the broken attempt is left.
 fn expect_migrated(bed: &mut TestBed, version: &str) -> Result<()> {
     bed.image.restore_program("usr/bin/onedb")?;
-    bed.pod.replace_empty_dirs()?;
-    let _front_end = bed.start_again()?;
+    let _front_end = bed.start_in_new_pod()?;
     expect_whole(bed, version)
 }
 
 fn expect_whole(bed: &TestBed, version: &str) -> Result<()> {
-    ensure!(
-        bed.database.schema()? == version,
-        "the schema is {}",
-        bed.database.schema()?
-    );
-    let tables = bed.database.query("SHOW TABLES IN opennebula")?;
+    bed.database.expect_schema(version)?;
+    let tables = bed.query("SHOW TABLES IN opennebula")?;
     ensure!(
         !tables.contains("half_migrated"),
         "a table of the broken attempt is left"

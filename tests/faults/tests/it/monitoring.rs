@@ -1,19 +1,13 @@
 //! The indexes of the monitoring history.
 
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
-use support::testbed::TestBed;
-use support::wait::until;
-
 use crate::backup::restart;
-use crate::fault;
+use crate::prelude::*;
 
 fn wait_for_indexes(bed: &TestBed, tables: &str) -> Result<()> {
     let query =
         "SELECT table_name FROM information_schema.statistics WHERE index_name = 'onepod_expiry' ORDER BY 1";
     until("the indexes", Duration::from_secs(20), || {
-        let found = bed.database.query(query)?;
+        let found = bed.query(query)?;
         ensure!(found.split_whitespace().eq(tables.split_whitespace()), "{found}");
         Ok(())
     })
@@ -24,7 +18,7 @@ fn wait_for_indexes(bed: &TestBed, tables: &str) -> Result<()> {
 fn the_expiry_gets_indexes_unless_they_are_turned_off(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
     wait_for_indexes(bed, "host_monitoring vm_monitoring")?;
-    let plan = bed.database.query(
+    let plan = bed.query(
         "USE opennebula; INSERT INTO vm_monitoring SELECT seq, UNIX_TIMESTAMP(), '' FROM seq_1000_to_3000;
          ANALYZE TABLE vm_monitoring; EXPLAIN DELETE FROM vm_monitoring WHERE last_poll < 1000",
     )?;

@@ -1,18 +1,9 @@
 //! `MySQL` instead of `MariaDB`, with its own authentication plugins. `TEST_MYSQL` is its server program.
 
-use std::fs::File;
-use std::path::PathBuf;
-use std::process::Command;
-use std::time::Duration;
+use support::process::Running;
 
-use anyhow::{Context as _, Result, ensure};
-use support::container::{Container, Stdout};
-use support::process::{self, Running};
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::until;
-
-use crate::{backup, fault};
+use crate::backup;
+use crate::prelude::*;
 
 /// It takes the port and the socket of the bed's own server, so that [`TestBed::database`] queries it.
 struct Mysql {
@@ -57,11 +48,9 @@ impl Mysql {
 
     fn restart(&mut self, bed: &TestBed) -> Result<()> {
         self.server = None;
-        let log = File::options().append(true).open(&self.log)?;
-        self.server = Some(Running::start(
-            Command::new(&self.program).args(&self.options).stderr(log),
-        )?);
-        until("MySQL", Duration::from_mins(1), || bed.database.query("SELECT 1")).map(drop)
+        let mut command = Command::new(&self.program);
+        self.server = Some(Running::start_logged(command.args(&self.options), &self.log)?);
+        until("MySQL", Duration::from_mins(1), || bed.query("SELECT 1")).map(drop)
     }
 }
 
@@ -70,19 +59,19 @@ impl Mysql {
 fn journey(bed: &mut TestBed, plugin: &str, tls: &str) -> Result<()> {
     let mut mysql = Mysql::replace(bed)?;
     // Without any user for that address, it would refuse the connection itself.
-    bed.database.query("CREATE USER other")?;
+    bed.query("CREATE USER other")?;
     let password = word(24);
     bed.pod.set_database_password(&password)?;
     bed.pod.set("DB_TLS", tls);
     let mut other = bed.pod.sibling("second")?;
     backup::configure(bed)?;
     let mut front_end = bed.start()?;
-    let mut second = Container::start(&bed.image, &mut other, Stdout::File)?;
+    let mut second = bed.start_other(&mut other)?;
     for container in [&mut front_end, &mut second] {
         container.wait_unready(&["wrong user or password"])?;
     }
     second.freeze(true)?;
-    bed.database.query(&format!(
+    bed.query(&format!(
         "CREATE DATABASE opennebula; CREATE USER oneadmin IDENTIFIED WITH {plugin} BY '{password}'; GRANT ALL ON opennebula.* TO oneadmin"
     ))?;
     front_end.wait_started()?;

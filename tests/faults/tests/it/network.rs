@@ -1,21 +1,13 @@
 //! Pods with IPv6 addresses only, with both kinds, and on nodes without IPv6. Every pod has 127.0.0.1, where the probes connect.
 
-use std::fs;
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr, TcpStream, UdpSocket};
-use std::process::Command;
-use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
-use support::container::Container;
-use support::opennebula::{Value, call_at};
-use support::random::word;
-use support::testbed::TestBed;
-use support::wait::until;
-use support::{http, process};
+use support::http;
+use support::opennebula::{call_at, new_host};
 
-use crate::fault;
 use crate::hypervisor::Hypervisor;
+use crate::prelude::*;
 
 const POD: &str = "fd00:10::5";
 const POD_IPV4: &str = "10.9.0.5";
@@ -34,12 +26,9 @@ fn ipv6_only(bed: &mut TestBed) -> Result<()> {
     bed.pod.write_hosts(POD, DATABASE)?;
     let mut front_end = bed.start_with_data()?;
     expect_reachable(bed, &mut front_end, POD)?;
-    let onepod = |arguments: &[&str]| {
-        let command = [&["/usr/local/bin/onepod"], arguments].concat();
-        front_end.exec(&[], &command)?.success()
-    };
-    onepod(&["dump", "/var/lib/one/dump"])?;
-    onepod(&[
+    front_end.run(&["/usr/local/bin/onepod", "dump", "/var/lib/one/dump"])?;
+    front_end.run(&[
+        "/usr/local/bin/onepod",
         "verify",
         &format!("--api=http://[{POD}]:2633/RPC2"),
         &format!("--oneflow=http://[{POD}]:2474"),
@@ -96,14 +85,7 @@ fn expect_reachable(bed: &TestBed, front_end: &mut Container, pod: &str) -> Resu
     let at = |port| SocketAddr::new(ip, port);
     http::get(at(8080), "/readyz")?.success()?;
     // OpenNebula refuses the name of a host that is an IPv6 address.
-    let name = word(8);
-    let host = [
-        Value::Text(&name),
-        Value::Text("kvm"),
-        Value::Text("kvm"),
-        Value::Int(-1),
-    ];
-    let host = call_at(at(2633), &bed.session(), "one.host.allocate", &host)?;
+    let host = call_at(at(2633), &bed.session(), "one.host.allocate", &new_host(&word(8)))?;
     expect_monitored(front_end, at(4124), &host)?;
     for (server, port) in [("FireEdge", 2616), ("OneFlow", 2474), ("OneGate", 5030)] {
         let status = http::get(at(port), "/")?.status;

@@ -1,20 +1,11 @@
 //! The pod gets SIGTERM while a driver works, or could be working.
 
-use std::thread;
-use std::time::Duration;
-
-use anyhow::{Result, anyhow, ensure};
-use rustix::process::Signal;
-use support::testbed::TestBed;
-use support::wait::until;
-
 use crate::credentials::SLAVE;
-use crate::fault;
-use crate::quiesce::{PROLOG, set_state};
+use crate::prelude::*;
+use crate::quiesce::{PROLOG, RUNNING, set_state};
 use crate::writes::{is_stored, update};
 
 const SKIPPED: &str = "the rest of its stop is skipped";
-const RUNNING: u32 = 3;
 const WAITING: &str = "stop: waiting for VM 0 (PROLOG)";
 
 #[fault]
@@ -25,9 +16,7 @@ fn stop_waits_for_operations_with_sshd_up(bed: &mut TestBed) -> Result<()> {
     front_end.signal(Signal::TERM)?;
     front_end.wait_output(WAITING)?;
     front_end.wait_unready(&["stopping"])?;
-    front_end
-        .exec(&[], &["sh", "-c", "ssh \"$HOSTNAME\" true"])?
-        .success()?;
+    front_end.run(&["sh", "-c", "ssh \"$HOSTNAME\" true"])?;
     bed.check_writable()?;
 
     set_state(bed, RUNNING)?;
@@ -57,7 +46,6 @@ fn operation_outlasts_the_grace_period(bed: &mut TestBed) -> Result<()> {
             && !output.contains(SKIPPED),
         "{output}"
     );
-    drop(front_end);
 
     bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
     let mut front_end = bed.start_again()?;
@@ -83,12 +71,8 @@ fn frozen_services_do_not_use_the_time_for_operations(bed: &mut TestBed) -> Resu
     front_end.stop()?;
     let output = front_end.output();
     for name in frozen.iter().map(|service| &service.name) {
-        ensure!(
-            output.contains(&format!("{name}: did not stop in time, killed")),
-            "{output}"
-        );
+        expect(&output, &[&format!("{name}: did not stop in time, killed")])?;
     }
-    drop(front_end);
     bed.start_again().map(drop)
 }
 
@@ -100,18 +84,16 @@ fn only_an_idle_oned_is_killed(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     front_end.stop()?;
     ensure!(front_end.output().contains(SKIPPED), "{}", front_end.output());
-    drop(front_end);
 
     let mut front_end = bed.start_again()?;
     ensure!(!front_end.output().contains("left behind"));
-    bed.database.query(
+    bed.query(
             "CREATE TRIGGER opennebula.slow BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SET @slept = SLEEP(5)",
         )?;
     let session = bed.session();
     let writer = thread::spawn(move || update(&session, "in flight"));
     until("the statement", Duration::from_secs(30), || {
-        ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
-        Ok(())
+        expect(&bed.query("SHOW PROCESSLIST")?, &["User sleep"])
     })?;
     front_end.stop()?;
     writer.join().map_err(|_| anyhow!("the writer panicked"))??;
@@ -125,8 +107,7 @@ fn a_slave_is_not_killed(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
     bed.create_stopped()?;
     bed.image.scale_time("1.0")?;
-    bed.image.write("etc/slave.yaml", SLAVE, 0o644)?;
-    bed.pod.set("ONEPOD_CONFIG", "/etc/slave.yaml");
+    bed.pod.set_config(SLAVE)?;
     let mut front_end = bed.start()?;
     front_end.wait_ready()?;
     front_end.stop()?;

@@ -1,18 +1,11 @@
 //! oned allocates an object while the database fails, and goes on allocating afterwards.
 
-use std::io::{Read as _, Write as _};
+use std::io::{self, Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::time::Duration;
-use std::{io, thread};
 
-use anyhow::{Result, anyhow, ensure};
-use support::opennebula::allocate_vm;
-use support::testbed::TestBed;
-use support::wait::until;
-
-use crate::fault;
+use crate::prelude::*;
 use crate::stalls::wait_for_statements;
 
 fn allocate(session: &str) -> Result<i64> {
@@ -30,8 +23,7 @@ fn a_locked_counter_is_not_reset(bed: &mut TestBed) -> Result<()> {
         scope
             .spawn(|| database.query("LOCK TABLES opennebula.pool_control WRITE; SELECT SLEEP(8) AS locked"));
         until("the lock", Duration::from_secs(5), || {
-            ensure!(database.query("SHOW PROCESSLIST")?.contains("AS locked"));
-            Ok(())
+            expect(&database.query("SHOW PROCESSLIST")?, &["AS locked"])
         })?;
         let allocation = scope.spawn(|| allocate(&session));
         wait_for_statements(&front_end)?;
@@ -45,8 +37,7 @@ fn a_locked_counter_is_not_reset(bed: &mut TestBed) -> Result<()> {
 fn a_counter_below_its_pool_is_repaired(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     let last = allocate(&bed.session())?;
-    bed.database
-        .query("UPDATE opennebula.pool_control SET last_oid = 0 WHERE tablename = 'vm_pool'")?;
+    bed.query("UPDATE opennebula.pool_control SET last_oid = 0 WHERE tablename = 'vm_pool'")?;
     front_end.stop()?;
 
     let mut front_end = bed.start()?;
@@ -108,8 +99,7 @@ fn restarts_under_allocations(bed: &mut TestBed) -> Result<()> {
         if number.is_multiple_of(2) {
             bed.database.shut_down()?;
         }
-        bed.database.kill();
-        bed.database.start()
+        bed.database.restart()
     };
     thread::scope(|scope| {
         let clients = [(); CLIENTS].map(|()| scope.spawn(client));
@@ -120,11 +110,9 @@ fn restarts_under_allocations(bed: &mut TestBed) -> Result<()> {
             .map(|client| client.join().map_err(|_| anyhow!("a client panicked"))?);
         restarted.and(ended.try_for_each(|result: Result<()>| result))
     })?;
-    let stored = bed
-        .database
-        .query("SELECT COUNT(*) FROM opennebula.vm_pool WHERE name = 'next'")?;
+    let stored = bed.query("SELECT COUNT(*) FROM opennebula.vm_pool WHERE name = 'next'")?;
     ensure!(
-        stored.trim() == allocated.into_inner().to_string(),
+        stored == allocated.into_inner().to_string(),
         "{stored} are stored"
     );
     front_end.expect_not_restarted(&oned)

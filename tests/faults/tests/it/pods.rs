@@ -1,16 +1,12 @@
 //! Two pods with one database, or with one volume.
 
-use std::fs;
-use std::thread;
+use std::os::unix::fs::symlink;
 
-use anyhow::{Result, anyhow, ensure};
-use rustix::process::Signal;
-use support::container::{Container, Stdout};
-use support::opennebula::{Value, call_at};
+use support::opennebula::call_at;
 use support::pod::Pod;
-use support::testbed::TestBed;
 
-use crate::fault;
+use crate::backup;
+use crate::prelude::*;
 
 /// The second pod waits and names the first. It takes over when the first is killed.
 #[fault]
@@ -24,8 +20,7 @@ fn second_pod_waits_for_the_database(bed: &mut TestBed) -> Result<()> {
 /// The same with `SQLite` on a volume that both pods mount.
 #[fault]
 fn second_pod_waits_for_the_volume(bed: &mut TestBed) -> Result<()> {
-    bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
-    bed.pod.set("DB_BACKEND", "sqlite");
+    bed.pod.use_sqlite();
     let first = bed.start_with_data()?;
     let mut second = bed.pod.sibling("second")?;
     second.share_volume(&bed.pod)?;
@@ -37,7 +32,7 @@ fn second_pod_waits_for_the_volume(bed: &mut TestBed) -> Result<()> {
 fn take_over(bed: &TestBed, mut first: Container, second: &mut Pod) -> Result<Container> {
     let oned = first.service("oned")?;
     ensure!(oned.restarts == 0, "oned was restarted at the start");
-    let mut waiting = Container::start(&bed.image, second, Stdout::File)?;
+    let mut waiting = bed.start_other(second)?;
     waiting.wait_unready(&[&bed.pod.hostname])?;
     // The second pod shows since when the holder has the lock, a text on which no decision depends. Each new
     // text in its status proves that the second pod has tried the lock once more, and still waits.
@@ -47,7 +42,7 @@ fn take_over(bed: &TestBed, mut first: Container, second: &mut Pod) -> Result<Co
             fs::write(bed.pod.volume().join(".onepod/volume.lock"), holder)?;
         } else {
             let update = format!("UPDATE opennebula.onepod_lease SET since = '{since}'");
-            bed.database.query(&update)?;
+            bed.query(&update)?;
         }
         waiting.wait_unready(&[&bed.pod.hostname, &since])?;
     }
@@ -58,8 +53,7 @@ fn take_over(bed: &TestBed, mut first: Container, second: &mut Pod) -> Result<Co
     );
     first.expect_not_restarted(&oned)?;
     bed.check_data()?;
-    first.signal(Signal::KILL)?;
-    first.wait()?;
+    first.kill()?;
     waiting.wait_started()?;
     bed.check_database()?;
     bed.secrets.expect_absent(second.written())?;
@@ -76,6 +70,16 @@ pub(crate) fn add_second(bed: &mut TestBed) -> Result<Pod> {
             &format!("00000000-0000-0000-0000-00000000000{uid}"),
         );
     }
+    Ok(second)
+}
+
+/// The same with a repository for backups that both share.
+pub(crate) fn add_second_with_backups(bed: &mut TestBed) -> Result<Pod> {
+    backup::configure(bed)?;
+    let mut second = add_second(bed)?;
+    second.add_volume("/backup")?;
+    fs::remove_dir(second.path("-backup"))?;
+    symlink(bed.pod.path("-backup"), second.path("-backup"))?;
     Ok(second)
 }
 
@@ -97,7 +101,7 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     // The first lease must outlast a restart of the container.
     bed.pod.set("ONEPOD_LEASE_DURATION", "300");
     let mut first = bed.start_with_data()?;
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    let mut standby = bed.start_other(&mut second)?;
     let reason = standby.wait_unready(&["takeover", &bed.pod.hostname, "is active"])?;
     for (path, status) in [
         ("/readyz?standbyok", 200),
@@ -110,8 +114,7 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     bed.check_data()?;
 
     // The same pod again: it need not wait for the end of its own lease, and the standby does not get it.
-    first.signal(Signal::KILL)?;
-    first.wait()?;
+    first.kill()?;
     bed.pod.environment.remove("ONEPOD_LEASE_DURATION");
     let mut first = bed.start_again()?;
     ensure!(standby.get("/readyz?standbyok")?.status == 200, "it took over");
@@ -120,8 +123,7 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
         "the standby changed a shared file"
     );
 
-    first.signal(Signal::KILL)?;
-    first.wait()?;
+    first.kill()?;
     standby.wait_started()?;
     bed.check_database()?;
     ensure!(standby.get("/readyz")?.status == 200, "it is not active");
@@ -147,13 +149,13 @@ fn a_frozen_front_end_writes_nothing_later(bed: &mut TestBed) -> Result<()> {
     bed.database.move_to(DATABASE)?;
     bed.pod.write_hosts("127.0.0.2", DATABASE)?;
     let mut first = bed.start_with_data()?;
-    let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+    let mut standby = bed.start_other(&mut second)?;
     standby.wait_unready(&["is active"])?;
 
     let session = bed.session();
     let write = move |at: ([u8; 4], u16), name: &str| {
         let template = format!("NAME = \"{name}\"\nCPU = 1\nMEMORY = 64\n");
-        let arguments = [Value::Text(&template), Value::Bool(true)];
+        let arguments = [Text(&template), Bool(true)];
         call_at(at.into(), &session, "one.vm.allocate", &arguments)
     };
     first.freeze(true)?;
@@ -171,7 +173,7 @@ fn a_frozen_front_end_writes_nothing_later(bed: &mut TestBed) -> Result<()> {
         ensure!(answer.is_err(), "the old front-end has accepted {answer:?}");
     }
     first.wait()?;
-    let names = bed.database.query("SELECT name FROM opennebula.vm_pool")?;
+    let names = bed.query("SELECT name FROM opennebula.vm_pool")?;
     ensure!(names.contains("new") && !names.contains("late"), "{names}");
     standby.stop()
 }
@@ -184,19 +186,15 @@ fn an_older_image_leaves_the_database_to_the_others(bed: &mut TestBed) -> Result
     let mut second = add_second(bed)?;
     let mut first = bed.start_with_data()?;
     let version = bed.database.schema()?;
-    let mut older = Container::start(&bed.image, &mut second, Stdout::File)?;
+    let mut older = bed.start_other(&mut second)?;
     older.wait_unready(&["is active"])?;
     bed.database.set_schema(&version, NEWER)?;
-    first.signal(Signal::KILL)?;
-    first.wait()?;
-    let claims = |bed: &TestBed| {
-        bed.database
-            .query("SELECT generation, token FROM opennebula.onepod_lease")
-    };
+    first.kill()?;
+    let claims = |bed: &TestBed| bed.query("SELECT generation, token FROM opennebula.onepod_lease");
     for is_new in [false, true] {
         if is_new {
             older.stop()?;
-            older = Container::start(&bed.image, &mut second, Stdout::File)?;
+            older = bed.start_other(&mut second)?;
         }
         let before = claims(bed)?;
         older.wait_unready(&["takeover", NEWER, "Use an image of a release with schema"])?;
@@ -206,7 +204,7 @@ fn an_older_image_leaves_the_database_to_the_others(bed: &mut TestBed) -> Result
         );
         ensure!(!is_new || claims(bed)? == before, "it has claimed the lease");
     }
-    ensure!(bed.database.schema()? == NEWER, "the schema was changed");
+    bed.database.expect_schema(NEWER)?;
 
     // Otherwise it could take over before the other one has started.
     older.signal(Signal::STOP)?;

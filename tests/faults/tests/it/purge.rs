@@ -2,15 +2,10 @@
 
 use std::time::SystemTime;
 
-use anyhow::{Result, ensure};
 use serde_json::json;
-use support::container::Container;
-use support::opennebula::Value::{Int, Text};
-use support::opennebula::allocate_vm;
-use support::testbed::TestBed;
 
 use crate::backup::restart;
-use crate::fault;
+use crate::prelude::*;
 
 /// Creates a virtual machine that was terminated at this time, an SQL expression, with a record of its history.
 pub(crate) fn add_finished(bed: &TestBed, name: &str, time: &str) -> Result<()> {
@@ -25,7 +20,7 @@ pub(crate) fn add_finished(bed: &TestBed, name: &str, time: &str) -> Result<()> 
         "USE opennebula; UPDATE vm_pool SET state = 6, {body}, {short_body} WHERE oid = {id};
          INSERT INTO history VALUES ({id}, 0, '<HISTORY/>', 1, 2)"
     );
-    bed.database.query(&statements).map(drop)
+    bed.query(&statements).map(drop)
 }
 
 /// Gives a virtual machine four records of history from long ago.
@@ -56,7 +51,7 @@ pub(crate) fn add_history(bed: &TestBed, id: i64) -> Result<()> {
         "USE opennebula; INSERT INTO history VALUES {}; UPDATE vm_pool SET {body}, {short_body} WHERE oid = {id}",
         rows.join(", ")
     );
-    bed.database.query(&statements).map(drop)
+    bed.query(&statements).map(drop)
 }
 
 pub(crate) fn days_ago(days: u32) -> String {
@@ -64,14 +59,12 @@ pub(crate) fn days_ago(days: u32) -> String {
 }
 
 pub(crate) fn finished(bed: &TestBed) -> Result<String> {
-    let names = bed
-        .database
-        .query("SELECT name FROM opennebula.vm_pool WHERE state = 6 ORDER BY oid")?;
-    Ok(names.trim().replace('\n', " "))
+    let names = bed.query("SELECT name FROM opennebula.vm_pool WHERE state = 6 ORDER BY oid")?;
+    Ok(names.replace('\n', " "))
 }
 
 pub(crate) fn purge(front_end: &Container) -> Result<String> {
-    front_end.exec(&[], &["onepod", "restart", "purge"])?.success()
+    front_end.run(&["onepod", "restart", "purge"])
 }
 
 /// Creates the document of a service in this state of OneFlow, whose last change was so many days ago.
@@ -98,33 +91,28 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
     bed.pod.set("ONEPOD_PURGE_HISTORY", "yes");
     let mut front_end = restart(bed, front_end)?;
-    front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+    front_end.run(&["onepod", "quiesce"])?;
     let refusal = format!("{:?}", purge(&front_end));
     ensure!(
         refusal.contains("quiesced") && finished(bed)?.contains("old"),
         "{refusal}"
     );
-    front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    front_end.run(&["onepod", "resume"])?;
 
     for deleted in ["deleted 1 virtual machine;", "deleted 0 virtual machines;"] {
         purge(&front_end)?;
         front_end.wait_output(deleted)?;
         ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
     }
-    let services = bed
-        .database
-        .query("SELECT name FROM opennebula.document_pool WHERE body LIKE '%roles%' ORDER BY oid")?;
+    let services =
+        bed.query("SELECT name FROM opennebula.document_pool WHERE body LIKE '%roles%' ORDER BY oid")?;
     ensure!(services.split_whitespace().eq(["recent", "failed"]), "{services}");
     front_end.wait_output("the history had 6 records, and has 4 now")?;
     front_end.wait_output("the history had 4 records, and has 4 now")?;
-    let records = bed.database.query("SELECT COUNT(*) FROM opennebula.history")?;
-    ensure!(records.trim() == "4", "{records} records of history");
+    let records = bed.query("SELECT COUNT(*) FROM opennebula.history")?;
+    ensure!(records == "4", "{records} records of history");
     let metrics = front_end.get("/metrics")?.success()?;
-    for line in [
-        "\nonepod_database_finished_vms 2\n",
-        "\nonepod_database_size_bytes{table=\"vm_pool\"} ",
-    ] {
-        ensure!(metrics.contains(line), "{metrics}");
-    }
+    expect(&metrics, &["\nonepod_database_finished_vms 2\n"])?;
+    expect(&metrics, &["\nonepod_database_size_bytes{table=\"vm_pool\"} "])?;
     bed.check_data()
 }

@@ -1,20 +1,16 @@
 //! A driver works while the front-end has to stop.
 
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
-use support::container::Container;
 use support::relay;
-use support::testbed::TestBed;
-use support::wait::until;
 
-use crate::fault;
+use crate::prelude::*;
 
 /// Has the schema that the image needs.
 pub(crate) const SCHEMA: &str = "usr/lib/one/ruby/onedb/database_schema.rb";
 
 /// A number of `enum LcmState`: a driver copies disks.
 pub(crate) const PROLOG: u32 = 1;
+/// The number of a virtual machine on which no driver works.
+pub(crate) const RUNNING: u32 = 3;
 
 /// The state of every virtual machine, as oned writes it: ACTIVE, and this state of its life cycle.
 pub(crate) fn set_state(bed: &TestBed, lcm_state: u32) -> Result<()> {
@@ -23,7 +19,7 @@ pub(crate) fn set_state(bed: &TestBed, lcm_state: u32) -> Result<()> {
          short_body = REGEXP_REPLACE(REGEXP_REPLACE(short_body, '<STATE>[0-9]+<', '<STATE>3<'), '<LCM_STATE>[0-9]+<', '<LCM_STATE>{lcm_state}<'), \
          body = REGEXP_REPLACE(REGEXP_REPLACE(body, '<STATE>[0-9]+<', '<STATE>3<'), '<LCM_STATE>[0-9]+<', '<LCM_STATE>{lcm_state}<')"
     );
-    bed.database.query(&statement).map(drop)
+    bed.query(&statement).map(drop)
 }
 
 /// A command waits only briefly for PID 1 to update the status, which a timer does otherwise.
@@ -33,7 +29,7 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(20);
 pub(crate) fn expect_quiesced(bed: &TestBed, front_end: &Container, cause: &str) -> Result<()> {
     ensure!(bed.check_writable().is_err(), "changes are accepted");
     until("the cause in the status", STATUS_TIMEOUT, || {
-        let shown = front_end.exec(&[], &["onepod", "status"])?.success()?;
+        let shown = front_end.run(&["onepod", "status"])?;
         let words: Vec<_> = shown.split_whitespace().collect();
         for text in [
             words.join(" "),
@@ -42,8 +38,7 @@ pub(crate) fn expect_quiesced(bed: &TestBed, front_end: &Container, cause: &str)
             ensure!(text.contains(cause) && text.contains("onepod resume"), "{text}");
         }
         let metrics = front_end.get("/metrics")?.success()?;
-        ensure!(metrics.contains("\nonepod_quiesced 1\n"), "{metrics}");
-        Ok(())
+        expect(&metrics, &["\nonepod_quiesced 1\n"])
     })
 }
 
@@ -82,7 +77,7 @@ fn abandoned_upgrade_accepts_changes_again(bed: &mut TestBed) -> Result<()> {
     upgrade("3")?;
     until("changes are accepted", Duration::from_secs(20), expect_resumed)?;
 
-    front_end.exec(&[], &["onepod", "quiesce"])?.success()?;
+    front_end.run(&["onepod", "quiesce"])?;
     upgrade("0")?;
     rollback()?;
     expect_quiesced(bed, &front_end, "`onepod quiesce`")?;
@@ -100,8 +95,7 @@ fn upgrade_hook_retries_refused_connections(bed: &mut TestBed) -> Result<()> {
     let api = relay::refusing_every_other(([127, 0, 0, 1], 2633).into())?;
     let api = format!("--api=http://{api}/RPC2");
     let hook = ["onepod", "quiesce", "--before-upgrade", "--hold=3600", &api];
-    let output = front_end.exec(&[], &hook)?.success()?;
-    ensure!(output.contains("refuses changes"), "{output}");
+    expect(&front_end.run(&hook)?, &["refuses changes"])?;
     expect_quiesced(bed, &front_end, "an upgrade")
 }
 
@@ -109,38 +103,23 @@ fn upgrade_hook_retries_refused_connections(bed: &mut TestBed) -> Result<()> {
 /// until the next start, or until somebody ends it.
 #[fault]
 fn operations_end_before_a_stop(bed: &mut TestBed) -> Result<()> {
-    const RUNNING: u32 = 3;
     let mut front_end = bed.start_with_data()?;
     set_state(bed, PROLOG)?;
     let output = front_end.exec(&[], &["onepod", "quiesce", "--timeout", "1"])?;
-    ensure!(
-        output.code == 1 && output.stderr.contains("VM 0 (PROLOG)"),
-        "{}",
-        output.text()
-    );
+    output.expect_error(1, &["VM 0 (PROLOG)"])?;
     bed.check_writable()?;
 
     set_state(bed, RUNNING)?;
     let quiesce = ["onepod", "quiesce"];
-    front_end.exec(&[], &quiesce)?.success()?;
-    let refused = bed.check_writable().err().map(|error| error.to_string());
-    ensure!(
-        refused
-            .as_ref()
-            .is_some_and(|reason| reason.contains("zone disabled")),
-        "changes are not refused: {refused:?}"
-    );
-    ensure!(
-        bed.call("one.hostpool.info", &[]).is_ok(),
-        "objects cannot be read"
-    );
-    front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    front_end.run(&quiesce)?;
+    let refusal = bed.check_writable().err().context("changes are not refused")?;
+    expect(&refusal.to_string(), &["zone disabled"])?;
+    bed.call("one.hostpool.info", &[])?;
+    front_end.run(&["onepod", "resume"])?;
     bed.check_writable()?;
-    front_end.exec(&[], &quiesce)?.success()?;
+    front_end.run(&quiesce)?;
     front_end.stop()?;
-    drop(front_end);
-    bed.pod.replace_empty_dirs()?;
-    bed.start_again()?.stop()
+    bed.start_in_new_pod()?.stop()
 }
 
 /// Before an upgrade, the new image asks the running OpenNebula: it refuses to go back to an older schema, and does nothing if the schema
@@ -156,12 +135,7 @@ fn older_image_is_refused_before_the_upgrade(bed: &mut TestBed) -> Result<()> {
     ] {
         bed.image.write(SCHEMA, &original.replace("'7.", line), 0o644)?;
         let output = front_end.exec(&[], &["onepod", "quiesce", "--before-upgrade"])?;
-        ensure!(
-            output.code == code && output.text().contains(expected),
-            "{line}: exit code {}: {}",
-            output.code,
-            output.text()
-        );
+        output.expect_exit(code, &[expected])?;
         ensure!(bed.check_writable().is_err() == is_quiesced, "{line}");
     }
     bed.image.write(SCHEMA, &original, 0o644)?;

@@ -1,26 +1,13 @@
 //! The repository of the backups is full, refuses the login, has other owners too, or loses its user half-way.
 
-use std::fs;
-use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
-use std::os::unix::fs::chown;
-use std::path::Path;
-use std::process::Command;
-use std::thread;
-use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
-use rustix::process::Signal;
-use support::container::Container;
-use support::namespaces;
 use support::pod::{ONEADMIN, Pod};
-use support::process;
 use support::random::hexadecimal;
-use support::testbed::TestBed;
-use support::wait::until;
+use support::{http, namespaces};
 
-use crate::backup::{back_up, configure, lose_everything, set_secret};
-use crate::fault;
+use crate::backup::{back_up, configure, create_backed_up, list, lose_everything, set_secret, try_backup};
+use crate::prelude::*;
 
 /// The program that onepod calls.
 pub(crate) const RESTIC: &str = "usr/share/onepod/data/remotes/datastore/restic/restic";
@@ -51,7 +38,6 @@ fn killed_backup_harms_no_other(bed: &mut TestBed) -> Result<()> {
     bed.image.replace_program(RESTIC, STOPPING_RESTIC)?;
     let mut front_end = bed.start_with_data()?;
     back_up(&front_end)?;
-    let list = ["onepod", "backup", "list"];
     for (complete, step) in ["--stdin-filename", "--exclude-caches", "forget"]
         .iter()
         .enumerate()
@@ -61,17 +47,16 @@ fn killed_backup_harms_no_other(bed: &mut TestBed) -> Result<()> {
             leave_a_dump(bed, &front_end)?;
         }
         thread::scope(|scope| {
-            let backup = scope.spawn(|| front_end.exec(&[], &["onepod", "backup", "now"]));
+            let backup = scope.spawn(|| try_backup(&front_end));
             kill_half_way(&bed.pod, &front_end)?;
             let output = backup.join().ok().context("the backup's thread")??;
             ensure!(output.code != 0, "{}", output.text());
             Ok(())
         })?;
         front_end.wait()?;
-        drop(front_end);
         bed.pod.replace_empty_dirs()?;
         front_end = bed.start_again()?;
-        let backups = front_end.exec(&[], &list)?.success()?;
+        let backups = list(&front_end)?;
         // The one that was killed while it removed old backups is complete.
         let expected = 1 + complete + usize::from(*step == "forget");
         ensure!(backups.lines().count() == 1 + expected, "{step}: {backups}");
@@ -79,7 +64,7 @@ fn killed_backup_harms_no_other(bed: &mut TestBed) -> Result<()> {
             back_up(&front_end)?;
         }
     }
-    front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
+    front_end.run(&["onepod", "backup", "verify"])?;
     front_end.stop()
 }
 
@@ -88,8 +73,7 @@ fn leave_a_dump(bed: &TestBed, front_end: &Container) -> Result<()> {
     let notes = bed.pod.volume().join(".onepod/backup");
     fs::remove_dir_all(&notes)?;
     fs::write(&notes, "")?;
-    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(failed.code == 1, "{}", failed.text());
+    try_backup(front_end)?.expect_exit(1, &[])?;
     Ok(fs::remove_file(notes)?)
 }
 
@@ -109,26 +93,21 @@ fn two_clouds_share_a_repository(bed: &mut TestBed) -> Result<()> {
     // The format of restic before 0.14.
     restic(bed, &["init", "--repository-version", "1"])?;
     bed.pod.set("ONEPOD_BACKUP_KEEP", "last=1");
-    let mut front_end = bed.start_with_data()?;
-    back_up(&front_end)?;
-    front_end.stop()?;
-    drop(front_end);
+    create_backed_up(bed)?;
     let first = bed.pod.secret().get("one-key").cloned();
 
     lose_everything(bed)?;
     bed.pod.set_secret("one-key", Some(&hexadecimal(64)))?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     for _ in 0..2 {
         back_up(&front_end)?;
     }
-    let list = front_end.exec(&[], &["onepod", "backup", "list"])?.success()?;
+    let list = list(&front_end)?;
     ensure!(
         list.lines().count() == 4,
         "the backups of both clouds in:\n{list}"
     );
     front_end.stop()?;
-    drop(front_end);
 
     lose_everything(bed)?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
@@ -161,13 +140,7 @@ pub(crate) fn restic(bed: &TestBed, arguments: &[&str]) -> Result<()> {
 
 /// Makes oneadmin the owner of a folder and its content.
 pub(crate) fn give(path: &Path) -> Result<()> {
-    chown(path, Some(ONEADMIN), Some(ONEADMIN))?;
-    if path.is_dir() {
-        for entry in fs::read_dir(path)? {
-            give(&entry?.path())?;
-        }
-    }
-    Ok(())
+    process::run_line(&format!("chown -R {ONEADMIN}:{ONEADMIN}"), &[path])
 }
 
 /// The error says what to do, and the front-end works on.
@@ -179,70 +152,25 @@ fn useless_repository_is_explained(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     // Random data cannot be compressed.
     fs::write(bed.pod.volume().join("datastores/1/image"), hexadecimal(8 << 20))?;
-    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(
-        failed.stderr.contains("The repository is full"),
-        "{}",
-        failed.text()
-    );
+    expect(&try_backup(&front_end)?.stderr, &["The repository is full"])?;
     bed.image.replace_program(RESTIC, HANGING_RESTIC)?;
-    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(
-        failed.stderr.contains("The repository is full"),
-        "{}",
-        failed.text()
-    );
+    expect(&try_backup(&front_end)?.stderr, &["The repository is full"])?;
     bed.image.restore_program(RESTIC)?;
     bed.check_data()?;
     front_end.stop()?;
-    drop(front_end);
 
-    refuse_all_requests()?;
+    let _requests = http::answer_all(TcpListener::bind(("127.0.0.1", 9000))?, "403 Forbidden", "");
     bed.pod.environment.remove("ONEPOD_BACKUP_REPOSITORY");
-    set_secret(
-        bed,
-        "ONEPOD_BACKUP_REPOSITORY",
-        "rest:http://user:rest-password@127.0.0.1:9000/",
-    )?;
     bed.secrets.add("password of the address", "rest-password");
-    let mut front_end = bed.start_again()?;
-    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(
-        failed.stderr.contains("Check the login and its rights"),
-        "{}",
-        failed.text()
-    );
-    front_end.stop()?;
-    drop(front_end);
-
-    set_secret(
-        bed,
-        "ONEPOD_BACKUP_REPOSITORY",
-        "rest:http://user:rest-password@127.0.0.1:9009/",
-    )?;
-    let mut front_end = bed.start_again()?;
-    let failed = front_end.exec(&[], &["onepod", "backup", "now"])?;
-    ensure!(
-        failed.stderr.contains("Check the address of the repository"),
-        "{}",
-        failed.text()
-    );
-    front_end.stop()
-}
-
-/// Starts an HTTP server that answers 403.
-fn refuse_all_requests() -> Result<()> {
-    let server = TcpListener::bind(("127.0.0.1", 9000))?;
-    thread::spawn(move || {
-        for mut client in server.incoming().flatten() {
-            let mut request = BufReader::new(&client).lines();
-            while request
-                .next()
-                .is_some_and(|line| line.is_ok_and(|line| !line.is_empty()))
-            {}
-            let _ =
-                client.write_all(b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
-        }
-    });
+    for (port, advice) in [
+        (9000, "Check the login and its rights"),
+        (9009, "Check the address of the repository"),
+    ] {
+        let address = format!("rest:http://user:rest-password@127.0.0.1:{port}/");
+        set_secret(bed, "ONEPOD_BACKUP_REPOSITORY", &address)?;
+        let mut front_end = bed.start_again()?;
+        expect(&try_backup(&front_end)?.stderr, &[advice])?;
+        front_end.stop()?;
+    }
     Ok(())
 }

@@ -1,21 +1,14 @@
 //! Requests to restore stay in the settings, volumes are lost one by one, and the repository is not as on a good day.
 
-use std::fs;
-use std::process::Command;
-use std::time::Duration;
+use support::opennebula::new_host;
 
-use anyhow::{Context as _, Result, ensure};
-use rustix::process::Signal;
-use support::container::{Container, Stdout};
-use support::opennebula::Value;
-use support::process;
-use support::testbed::TestBed;
-use support::wait::until;
-
-use crate::backup::{STUCK_MYSQL, back_up, configure, drill, lose_everything, notes, restart};
-use crate::fault;
-use crate::import::start_maintenance;
-use crate::pods::add_second;
+use crate::backup::{
+    STUCK_MYSQL, back_up, configure, create_backed_up, drill, lose_everything, notes, restart,
+    restore_after_loss,
+};
+use crate::import::{import, start_maintenance};
+use crate::pods::add_second_with_backups;
+use crate::prelude::*;
 use crate::repository::{RESTIC, kill_half_way};
 
 /// After one restore over the database, nothing rewinds it: no mistyped id, removed token, refused import or earlier value.
@@ -29,62 +22,40 @@ fn a_request_counts_once(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "0badc0de");
     let front_end = restart(bed, front_end)?;
     let said = notes(&front_end)?;
-    ensure!(
-        said.contains("nothing was restored") && said.contains("no backup 0badc0de"),
-        "{said}"
-    );
+    expect(&said, &["nothing was restored", "no backup 0badc0de"])?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
     let front_end = restart(bed, front_end)?;
-    ensure!(
-        notes(&front_end)?.contains("the database that was replaced"),
-        "it was not restored"
-    );
+    expect(&notes(&front_end)?, &["the database that was replaced"])?;
     bed.pod.set("ONEPOD_RESTORE_TOKEN", "second");
     let front_end = restart(bed, front_end)?;
-    ensure!(
-        notes(&front_end)?.contains("the database that was replaced"),
-        "a new token does not restore"
-    );
+    expect(&notes(&front_end)?, &["the database that was replaced"])?;
     // `restart` fails without this from now on.
     bed.create_data()?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &backup);
     let front_end = restart(bed, front_end)?;
-    ensure!(
-        notes(&front_end)?.contains("has served for another backup"),
-        "it is ignored in silence"
-    );
+    expect(&notes(&front_end)?, &["has served for another backup"])?;
     let mut front_end = restart(bed, front_end)?;
     ensure!(
         notes(&front_end)?.is_empty(),
         "a value that was left in warns at every start"
     );
     front_end.stop()?;
-    drop(front_end);
 
     let maintenance = start_maintenance(bed)?;
     fs::write(
         bed.pod.path("tmp/other.sql"),
         "-- MariaDB dump\nCREATE TABLE `posts` (`id` int);\n-- Dump completed\n",
     )?;
-    let refused = maintenance.exec(
-        &[],
-        &["onepod", "import", "/tmp/other.sql", "--overwrite", "opennebula"],
-    )?;
-    ensure!(
-        refused.text().contains("not of OpenNebula") && refused.text().contains("Nothing was changed"),
-        "{}",
-        refused.text()
-    );
+    let refused = import(&maintenance, "other.sql", &["--overwrite", "opennebula"])?;
+    expect(&refused.text(), &["not of OpenNebula", "Nothing was changed"])?;
     let front_end = restart(bed, maintenance)?;
     bed.pod.environment.remove("ONEPOD_RESTORE_TOKEN");
     let mut front_end = restart(bed, front_end)?;
     front_end.stop()?;
-    drop(front_end);
     // The database remembers by itself.
     bed.pod.set("ONEPOD_RESTORE_TOKEN", "first");
     bed.pod.replace_volume()?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     bed.check_database()?;
     front_end.stop()
 }
@@ -93,10 +64,7 @@ fn a_request_counts_once(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn a_loss_is_not_hidden(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
-    let mut front_end = bed.start_with_data()?;
-    let old = back_up(&front_end)?;
-    front_end.stop()?;
-    drop(front_end);
+    let old = create_backed_up(bed)?;
     bed.database.clear()?;
     expect_wait(
         bed,
@@ -107,7 +75,6 @@ fn a_loss_is_not_hidden(bed: &mut TestBed) -> Result<()> {
     bed.create_data()?;
     let new = back_up(&front_end)?;
     front_end.stop()?;
-    drop(front_end);
 
     lose_everything(bed)?;
     expect_wait(bed, &["left from an earlier time", &new])?;
@@ -151,17 +118,13 @@ fn mounted_datastores_and_a_lost_volume_are_restored(bed: &mut TestBed) -> Resul
         fs::write(file, "saved")?;
     }
     let expect_files = || {
-        ensure!(
-            [&image, &state]
-                .iter()
-                .all(|file| fs::read(file).is_ok_and(|text| text == b"saved")),
-            "files are missing"
-        );
+        for file in [&image, &state] {
+            ensure!(fs::read(file)? == b"saved", "{file:?} has another content");
+        }
         Ok(())
     };
     back_up(&front_end)?;
     front_end.stop()?;
-    drop(front_end);
     lose_shared(bed)?;
     drill(bed, &["drill"], 0)?;
     expect_files().context("after the drill")?;
@@ -169,41 +132,22 @@ fn mounted_datastores_and_a_lost_volume_are_restored(bed: &mut TestBed) -> Resul
     lose_everything(bed)?;
     lose_shared(bed)?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     expect_files()?;
-    let said = notes(&front_end)?;
-    ensure!(
-        said.contains(&format!("the files of 1 image are absent: lost (id {absent})")),
-        "{said}"
-    );
-    let newer = bed.call(
-        "one.host.allocate",
-        &[
-            Value::Text("newer.invalid"),
-            Value::Text("kvm"),
-            Value::Text("kvm"),
-            Value::Int(-1),
-        ],
-    )?;
+    let loss = format!("the files of 1 image are absent: lost (id {absent})");
+    expect(&notes(&front_end)?, &[&loss])?;
+    let newer = bed.call("one.host.allocate", &new_host("newer.invalid"))?;
     front_end.stop()?;
-    drop(front_end);
 
     bed.pod.replace_volume()?;
     fs::write(&image, "newer")?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
-    ensure!(
-        notes(&front_end)?.contains("ONEPOD_RESTORE_VOLUME_ONLY"),
-        "the loss of the volume is hidden"
-    );
+    let mut front_end = bed.start_services()?;
+    expect(&notes(&front_end)?, &["ONEPOD_RESTORE_VOLUME_ONLY"])?;
     front_end.stop()?;
-    drop(front_end);
     bed.pod.set("ONEPOD_RESTORE_VOLUME_ONLY", "yes");
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     bed.login()?;
-    bed.call("one.host.info", &[Value::Int(newer.parse()?)])?;
+    bed.call("one.host.info", &[Int(newer.parse()?)])?;
     ensure!(
         bed.pod.volume().join("remotes/hooks/kept").exists(),
         "the volume was not restored"
@@ -219,21 +163,21 @@ fn mounted_datastores_and_a_lost_volume_are_restored(bed: &mut TestBed) -> Resul
 fn allocate_image(bed: &TestBed, front_end: &Container) -> Result<String> {
     fs::write(bed.pod.path("var-tmp/script"), "text")?;
     let template = [
-        Value::Text("NAME = lost\nTYPE = CONTEXT\nPATH = /var/tmp/script"),
-        Value::Int(2),
+        Text("NAME = lost\nTYPE = CONTEXT\nPATH = /var/tmp/script"),
+        Int(2),
     ];
     // oned refuses until it has monitored the datastore.
     let id = until("an image", Duration::from_mins(1), || {
         bed.call("one.image.allocate", &template)
     })?;
     let source = until("its file", Duration::from_mins(1), || {
-        let image = bed.call("one.image.info", &[Value::Int(id.parse()?)])?;
+        let image = bed.call("one.image.info", &[Int(id.parse()?)])?;
         let source = image
             .split_once("<SOURCE><![CDATA[/")
             .and_then(|(_, rest)| rest.split_once("]]>"));
         Ok(format!("/{}", source.context("it has no source")?.0))
     })?;
-    front_end.exec(&[], &["rm", "-f", &source])?.success()?;
+    front_end.run(&["rm", "-f", &source])?;
     Ok(id)
 }
 
@@ -249,51 +193,34 @@ fn a_locked_read_only_repository_is_restored_and_replaced(bed: &mut TestBed) -> 
     configure(bed)?;
     let mut front_end = bed.start_with_data()?;
     back_up(&front_end)?;
-    front_end
-        .exec(&[], &["bash", "-c", KILLED_CHECK, &format!("/{RESTIC}")])?
-        .success()?;
+    front_end.run(&["bash", "-c", KILLED_CHECK, &format!("/{RESTIC}")])?;
     front_end.stop()?;
-    drop(front_end);
-    lose_everything(bed)?;
-    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    let mut front_end = bed.start_again()?;
-    front_end.exec(&[], &["onepod", "backup", "verify"])?.success()?;
+    let mut front_end = restore_after_loss(bed)?;
+    front_end.run(&["onepod", "backup", "verify"])?;
 
     bed.pod.add_volume("/second")?;
     for repository in ["/second/a", "/second/b"] {
-        process::run(
-            Command::new("install")
-                .args(["-d", "-m", "777"])
-                .arg(bed.pod.path(&repository.replacen('/', "-", 1))),
-        )?;
+        let folder = bed.pod.path(&repository.replacen('/', "-", 1));
+        process::run_line("install -d -m 777", &[&folder])?;
         bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
         front_end = restart(bed, front_end)?;
         back_up(&front_end)?;
     }
     front_end.stop()?;
-    drop(front_end);
     bed.pod.add_volume("/third")?;
     bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/third");
     let output = drill(bed, &["drill", "--rehearsal"], 0)?;
-    ensure!(output.contains("your data was not tried"), "{output}");
-    Ok(())
+    expect(&output, &["your data was not tried"])
 }
 
 /// One of two front-ends is killed while it restores. The other one restores, and the first one does not do it again.
 #[fault]
 fn two_front_ends_restore_once(bed: &mut TestBed) -> Result<()> {
-    configure(bed)?;
-    let mut second = add_second(bed)?;
-    second.add_volume("/backup")?;
-    fs::remove_dir(second.path("-backup"))?;
-    std::os::unix::fs::symlink(bed.pod.path("-backup"), second.path("-backup"))?;
+    let mut second = add_second_with_backups(bed)?;
     for pod in [&mut bed.pod, &mut second] {
         pod.set("ONEPOD_OWN_VOLUME", "yes");
     }
-    let mut first = bed.start_with_data()?;
-    back_up(&first)?;
-    first.stop()?;
-    drop(first);
+    create_backed_up(bed)?;
     for pod in [&mut bed.pod, &mut second] {
         pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
     }
@@ -302,12 +229,10 @@ fn two_front_ends_restore_once(bed: &mut TestBed) -> Result<()> {
     let mut first = bed.start()?;
     kill_half_way(&bed.pod, &first)?;
     first.wait()?;
-    drop(first);
     bed.image.restore_program("usr/bin/mysql")?;
-    bed.database
-        .query("CREATE TABLE opennebula.vm_pool (oid INTEGER PRIMARY KEY)")?;
+    bed.query("CREATE TABLE opennebula.vm_pool (oid INTEGER PRIMARY KEY)")?;
 
-    let mut other = Container::start(&bed.image, &mut second, Stdout::File)?;
+    let mut other = bed.start_other(&mut second)?;
     other.wait_started()?;
     bed.check_database()?;
     bed.create_data()?;

@@ -1,17 +1,9 @@
 //! An older image replaces the one that has migrated the database. Only onepod takes the image for older: its oned would not start.
 
-use std::fs;
 use std::net::TcpListener;
-use std::time::Duration;
 
-use anyhow::{Result, ensure};
-use rustix::process::Signal;
-use support::container::Container;
-use support::testbed::TestBed;
-use support::wait::until;
-
-use crate::fault;
 use crate::migration::{OLDER, create_older, start_broken};
+use crate::prelude::*;
 use crate::quiesce::{SCHEMA, expect_quiesced};
 
 /// Stands for the Service of the API, which refuses connections while no pod is ready.
@@ -22,8 +14,7 @@ const SERVICE: &str = "127.0.0.1:2699";
 #[fault]
 fn migration_is_undone_until_changes_are_accepted(bed: &mut TestBed) -> Result<()> {
     let version = create_older(bed)?;
-    let first = start_provisional(bed)?;
-    kill(first)?;
+    start_provisional(bed)?.kill()?;
     let mut front_end = start_provisional(bed)?;
     let dumps = fs::read_dir(bed.pod.volume().join("backups/db"))?.count();
     ensure!(dumps == 1, "the restart has migrated again: {dumps} dumps");
@@ -32,14 +23,14 @@ fn migration_is_undone_until_changes_are_accepted(bed: &mut TestBed) -> Result<(
     let _service = TcpListener::bind(SERVICE)?;
     front_end.wait_output("a rollback has begun")?;
     expect_quiesced(bed, &front_end, "rollback")?;
-    kill(front_end)?;
+    front_end.kill()?;
     as_older_image(bed, &version, |bed| {
         let mut older = start(bed)?;
         older.wait_output("before it has accepted any change")?;
         older.wait_output("migrate: done")?;
-        kill(older)
+        older.kill().map(drop)
     })?;
-    ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
+    bed.database.expect_schema(OLDER)?;
 
     let mut front_end = start(bed)?;
     front_end.wait_started()?;
@@ -47,7 +38,7 @@ fn migration_is_undone_until_changes_are_accepted(bed: &mut TestBed) -> Result<(
         bed.check_data()
     })?;
     expect_older_hook(bed, &front_end, &version, 1, "cannot be downgraded")?;
-    kill(front_end)?;
+    front_end.kill()?;
     expect_older_refused(bed, &version)
 }
 
@@ -55,17 +46,16 @@ fn migration_is_undone_until_changes_are_accepted(bed: &mut TestBed) -> Result<(
 #[fault]
 fn enabled_zone_confirms_a_migration(bed: &mut TestBed) -> Result<()> {
     let version = create_older(bed)?;
-    kill(start_provisional(bed)?)?;
-    bed.database
-        .query("UPDATE opennebula.zone_pool SET body = REPLACE(body, '<STATE>1<', '<STATE>0<')")?;
+    start_provisional(bed)?.kill()?;
+    bed.query("UPDATE opennebula.zone_pool SET body = REPLACE(body, '<STATE>1<', '<STATE>0<')")?;
     expect_older_refused(bed, &version)?;
 
     bed.database.set_schema(&version, OLDER)?;
     let mut front_end = start_provisional(bed)?;
-    front_end.exec(&[], &["onepod", "resume"])?.success()?;
+    front_end.run(&["onepod", "resume"])?;
     front_end.wait_output("the migration is confirmed")?;
     bed.check_data()?;
-    kill(front_end)?;
+    front_end.kill()?;
     expect_older_refused(bed, &version)
 }
 
@@ -73,12 +63,11 @@ fn enabled_zone_confirms_a_migration(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn interrupted_rollback_is_completed(bed: &mut TestBed) -> Result<()> {
     create_older(bed)?;
-    kill(start_provisional(bed)?)?;
-    bed.database.query("DROP TABLE opennebula.acl")?;
+    start_provisional(bed)?.kill()?;
+    bed.query("DROP TABLE opennebula.acl")?;
     bed.pod.environment.remove("OPENNEBULA_SERVICE_URL");
-    bed.pod.replace_empty_dirs()?;
-    let _front_end = bed.start_again()?;
-    bed.database.query("SELECT 1 FROM opennebula.acl").map(drop)
+    let _front_end = bed.start_in_new_pod()?;
+    bed.query("SELECT 1 FROM opennebula.acl").map(drop)
 }
 
 /// The versions in a half-migrated database are newer, and the rollback continues nevertheless.
@@ -88,22 +77,16 @@ fn rollback_during_a_migration_continues(bed: &mut TestBed) -> Result<()> {
     let mut front_end = start_broken(bed)?;
     expect_older_hook(bed, &front_end, &version, 0, "restores the dump")?;
     front_end.stop()?;
-    drop(front_end);
     as_older_image(bed, &version, |bed| start(bed)?.wait_output("migrate: done"))?;
-    ensure!(bed.database.schema()? == OLDER, "the dump was not restored");
-    let hosts = bed.database.query("SELECT COUNT(*) FROM opennebula.host_pool")?;
-    ensure!(hosts.trim() == "1", "{hosts} hosts");
+    bed.database.expect_schema(OLDER)?;
+    let hosts = bed.query("SELECT COUNT(*) FROM opennebula.host_pool")?;
+    ensure!(hosts == "1", "{hosts} hosts");
     Ok(())
 }
 
 fn start(bed: &mut TestBed) -> Result<Container> {
     bed.pod.replace_empty_dirs()?;
     bed.start()
-}
-
-fn kill(mut front_end: Container) -> Result<()> {
-    front_end.signal(Signal::KILL)?;
-    front_end.wait().map(drop)
 }
 
 fn start_provisional(bed: &mut TestBed) -> Result<Container> {
@@ -142,14 +125,7 @@ fn expect_older_hook(
             "--before-upgrade",
             "--api=http://127.0.0.1:9/RPC2",
         ];
-        let output = front_end.exec(&[], &hook)?;
-        let text = output.text();
-        ensure!(
-            output.code == code && text.contains(words),
-            "exit code {}: {text}",
-            output.code
-        );
-        Ok(())
+        front_end.exec(&[], &hook)?.expect_exit(code, &[words])
     })
 }
 
@@ -159,6 +135,5 @@ fn expect_older_refused(bed: &mut TestBed, version: &str) -> Result<()> {
         bed.expect_refusal(1, &["cannot downgrade", "Back to an older release"])
             .map(drop)
     })?;
-    ensure!(bed.database.schema()? == version, "the dump was restored");
-    Ok(())
+    bed.database.expect_schema(version)
 }

@@ -1,12 +1,6 @@
 //! Services that exit or never become ready.
 
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, ensure};
-use support::testbed::TestBed;
-use support::wait::until;
-
-use crate::fault;
+use crate::prelude::*;
 
 /// Five failures with the backoff between them: 0.5, 1, 2 and 4 s with jitter.
 const FAILURE_TIMEOUT: Duration = Duration::from_mins(1);
@@ -20,7 +14,6 @@ fn the_api_answers_as_soon_as_the_pod_is_ready(bed: &mut TestBed) -> Result<()> 
     front_end.wait_just_ready()?;
     bed.create_data()?;
     front_end.stop()?;
-    drop(front_end);
 
     bed.pod.replace_empty_dirs()?;
     let mut front_end = bed.start()?;
@@ -64,7 +57,6 @@ fn service_never_becomes_ready(bed: &mut TestBed) -> Result<()> {
     front_end.wait_ready()?;
     bed.check_database()?;
     front_end.stop()?;
-    drop(front_end);
 
     bed.image.write(oneflow, &program, 0o644)?;
     limit_start(bed, &services, "oned")?;
@@ -75,6 +67,12 @@ fn service_never_becomes_ready(bed: &mut TestBed) -> Result<()> {
     bed.image.restore_program(ONED)?;
     bed.image.write(SERVICES, &services, 0o644)?;
     bed.start_again().map(drop)
+}
+
+/// Appends services or timers to those of the image.
+pub(crate) fn add_units(bed: &TestBed, units: &str) -> Result<()> {
+    let services = bed.image.read(SERVICES)?;
+    bed.image.write(SERVICES, &format!("{services}\n{units}"), 0o644)
 }
 
 /// Gives a service one second to become ready.

@@ -1,17 +1,8 @@
 //! The database stalls, is full or is strict. oned waits as it would without onepod, and is not restarted.
 
-use std::process::Command;
-use std::time::Duration;
-use std::{fs, thread};
+use support::opennebula::call_at;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
-use support::container::Container;
-use support::opennebula::{Value, allocate_vm, call_at};
-use support::process;
-use support::testbed::TestBed;
-use support::wait::{pause, until};
-
-use crate::fault;
+use crate::prelude::*;
 use crate::writes::{is_stored, update};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -37,8 +28,7 @@ fn write_until(bed: &mut TestBed, value: &str, end: impl FnOnce(&mut TestBed) ->
 
 pub(crate) fn wait_for_statements(front_end: &Container) -> Result<()> {
     until("waiting statements", TIMEOUT, || {
-        ensure!(front_end.output().contains("statements wait"), "not in the log");
-        Ok(())
+        expect(&front_end.output(), &["statements wait"])
     })
 }
 
@@ -59,12 +49,10 @@ fn oned_is_held_beyond_the_lease_and_continues(bed: &mut TestBed) -> Result<()> 
         wait_held(&front_end, true)?;
         bed.database.start()
     })?;
-    bed.database
-        .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS -1; KILL USER oneadmin")?;
+    bed.query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS -1; KILL USER oneadmin")?;
     write_until(bed, "after-a-refusal", |bed| {
         wait_held(&front_end, true)?;
-        bed.database
-            .query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 0")
+        bed.query("ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 0")
             .map(drop)
     })?;
     wait_held(&front_end, false)?;
@@ -73,43 +61,31 @@ fn oned_is_held_beyond_the_lease_and_continues(bed: &mut TestBed) -> Result<()> 
     bed.check_data()?;
 
     // A held oned must not continue on a database that has come back empty.
-    bed.database
-        .query("ALTER USER oneadmin ACCOUNT LOCK; KILL USER oneadmin")?;
+    bed.query("ALTER USER oneadmin ACCOUNT LOCK; KILL USER oneadmin")?;
     bed.database.clear()?;
-    bed.database.query("ALTER USER oneadmin ACCOUNT UNLOCK")?;
+    bed.query("ALTER USER oneadmin ACCOUNT UNLOCK")?;
     bed.expect_exit(&mut front_end, 1, &["was emptied or replaced"])
 }
 
 #[fault]
 fn a_strict_server_loses_no_write(bed: &mut TestBed) -> Result<()> {
-    bed.database
-        .query("SET GLOBAL sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES', autocommit = 0")?;
+    bed.query("SET GLOBAL sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES', autocommit = 0")?;
     let front_end = bed.start_with_data()?;
     let oned = front_end.service("oned")?;
     update(&bed.session(), "it's")?;
     ensure!(is_stored(bed, "it's")?, "it is not stored as it was sent");
 
-    bed.database
-        .query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 1; KILL USER oneadmin")?;
-    let (socket, session) = (bed.database.socket(), bed.session());
+    bed.query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 1; KILL USER oneadmin")?;
+    let session = bed.session();
     thread::scope(|scope| {
-        scope.spawn(|| {
-            let lock = "FLUSH TABLES WITH READ LOCK; SELECT SLEEP(100) AS backup";
-            process::output(
-                Command::new("mariadb")
-                    .arg("--no-defaults")
-                    .arg("--socket")
-                    .arg(&socket)
-                    .args(["-e", lock]),
-            )
-        });
+        scope.spawn(|| bed.query("FLUSH TABLES WITH READ LOCK; SELECT SLEEP(100) AS backup"));
         let backup = until("the backup", TIMEOUT, || {
             let find = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP%'";
-            Ok(bed.database.query(find)?.trim().parse::<u64>()?)
+            Ok(bed.query(find)?.parse::<u64>()?)
         })?;
         let writer = scope.spawn(|| update(&session, "after-a-backup"));
         let has_failed = wait_for_statements(&front_end);
-        bed.database.query(&format!("KILL {backup}"))?;
+        bed.query(&format!("KILL {backup}"))?;
         has_failed?;
         writer.join().map_err(|_| anyhow!("the writer panicked"))?
     })?;
@@ -123,10 +99,10 @@ fn oned_continues_on_its_other_connections(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
     let oned = front_end.service("oned")?;
     // oned sends no statement on its first connection.
-    let kills = bed.database.query(
+    let kills = bed.query(
         "SELECT CONCAT('KILL ', id, ';') FROM information_schema.processlist WHERE db = 'opennebula' ORDER BY id LIMIT 2",
     )?;
-    bed.database.query(&format!(
+    bed.query(&format!(
         "ALTER USER oneadmin WITH MAX_USER_CONNECTIONS 1; {kills}"
     ))?;
     // oned uses its 25 sessions in turn.
@@ -142,8 +118,7 @@ fn clients_read_while_the_server_is_read_only(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_LEASE_DURATION", "7");
     let mut front_end = bed.start_with_data()?;
     let oned = front_end.service("oned")?;
-    bed.database
-        .query("SET GLOBAL read_only = ON; KILL USER oneadmin")?;
+    bed.query("SET GLOBAL read_only = ON; KILL USER oneadmin")?;
     // It keeps the lock of its object while it waits, so it must not change the user who reads.
     let session = bed.session();
     let writer = thread::spawn(move || allocate_vm(&session, "NAME = delayed"));
@@ -151,13 +126,13 @@ fn clients_read_while_the_server_is_read_only(bed: &mut TestBed) -> Result<()> {
     // The simulator does one thing at a time, so a waiting write blocks its reads.
     if bed.has_real_packages_for("reads beside a waiting write") {
         for _ in 0..30 {
-            bed.call("one.user.info", &[Value::Int(0)])?;
+            bed.call("one.user.info", &[Int(0)])?;
         }
     }
     ensure!(!writer.is_finished(), "a write has ended on a read-only server");
-    bed.database.query("SET GLOBAL read_only = OFF")?;
+    bed.query("SET GLOBAL read_only = OFF")?;
     let vm = writer.join().map_err(|_| anyhow!("the writer panicked"))??;
-    bed.call("one.vm.info", &[Value::Int(vm)])?;
+    bed.call("one.vm.info", &[Int(vm)])?;
     ensure!(
         !front_end.output().contains("oned is held"),
         "oned could not read"
@@ -216,36 +191,30 @@ fn a_write_in_doubt_is_not_repeated(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_LISTEN", &format!("{POD}:8080"));
     bed.pod.write_hosts(POD, DATABASE)?;
     bed.database.move_to(DATABASE)?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
-    bed.database.query(
+    let mut front_end = bed.start_services()?;
+    bed.query(
             "CREATE TRIGGER opennebula.slow BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SET @slept = SLEEP(600)",
         )?;
     let (session, api) = (bed.session(), format!("{POD}:2633").parse()?);
-    let template = [Value::Int(0), Value::Text("IN_DOUBT=1"), Value::Int(1)];
+    let template = [Int(0), Text("IN_DOUBT=1"), Int(1)];
     let writer = thread::spawn(move || call_at(api, &session, "one.user.update", &template));
     until("the write at the server", TIMEOUT, || {
-        ensure!(bed.database.query("SHOW PROCESSLIST")?.contains("User sleep"));
-        Ok(())
+        expect(&bed.query("SHOW PROCESSLIST")?, &["User sleep"])
     })?;
     let link = |state: &str| process::run(Command::new("ip").args(["link", "set", "pod", state]));
     link("down")?;
     bed.database.kill();
     until("the timeout of the write", Duration::from_mins(1), || {
-        ensure!(front_end.output().contains("statements wait"), "not in the log");
-        Ok(())
+        expect(&front_end.output(), &["statements wait"])
     })?;
     bed.database.start()?;
-    bed.database.query("DROP TRIGGER opennebula.slow")?;
+    bed.query("DROP TRIGGER opennebula.slow")?;
     link("up")?;
     front_end.wait_output("the connection of a write has timed out")?;
     ensure!(
         writer.join().is_ok_and(|answer| answer.is_err()),
         "the write was acknowledged"
     );
-    let user = bed
-        .database
-        .query("SELECT body FROM opennebula.user_pool WHERE oid = 0")?;
-    ensure!(!user.contains("IN_DOUBT"), "the write was sent again");
+    ensure!(!is_stored(bed, "IN_DOUBT")?, "the write was sent again");
     Ok(())
 }

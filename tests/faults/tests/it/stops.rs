@@ -1,10 +1,8 @@
 //! SIGTERM while the pod starts.
 
-use anyhow::{Context as _, Result, ensure};
 use support::leaks::files_below;
-use support::testbed::TestBed;
 
-use crate::fault;
+use crate::prelude::*;
 
 /// SIGTERM during each stage, on an empty volume and database and on used ones, and while the pod waits for the database: it exits
 /// with 0, and the next start is complete.
@@ -39,8 +37,7 @@ fn sigterm_during_every_stage(bed: &mut TestBed) -> Result<()> {
 
 /// The log lines after which a stage begins: the first one, and the end of each stage.
 fn stages(bed: &mut TestBed) -> Result<Vec<String>> {
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     let status = front_end.status()?;
     let stages = status["stages"].as_array().context("/status has no stages")?;
     let names = stages.iter().filter_map(|stage| stage["name"].as_str());

@@ -1,11 +1,7 @@
 //! Text outside of ASCII, on a server whose default character set is latin1, as that of the tests is.
 
-use anyhow::{Context as _, Result, ensure};
-use support::opennebula::{Value, allocate_vm};
-use support::testbed::TestBed;
-
-use crate::backup::{back_up, configure, lose_everything};
-use crate::fault;
+use crate::backup::{back_up, configure, restore_after_loss};
+use crate::prelude::*;
 
 const PAGE: &str = include_str!("../../../../docs/databases.md");
 
@@ -24,9 +20,7 @@ fn text_keeps_its_meaning(bed: &mut TestBed) -> Result<()> {
     expect_text(bed, once, 1)?;
     back_up(&front_end)?;
     front_end.stop()?;
-    lose_everything(bed)?;
-    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    let mut front_end = bed.start_again()?;
+    let mut front_end = restore_after_loss(bed)?;
     expect_text(bed, once, 1)?;
     front_end.stop()?;
 
@@ -35,8 +29,7 @@ fn text_keeps_its_meaning(bed: &mut TestBed) -> Result<()> {
         println!("\nskipped: text that is encoded twice: needs an oned with MySQL's library");
         return Ok(());
     }
-    bed.database
-        .query("UPDATE opennebula.vm_pool SET body = CONVERT(CAST(body AS BINARY) USING latin1)")?;
+    bed.query("UPDATE opennebula.vm_pool SET body = CONVERT(CAST(body AS BINARY) USING latin1)")?;
     let mut front_end = bed.start_again()?;
     front_end.wait_output("encoded twice")?;
     write(bed)?;
@@ -47,14 +40,14 @@ fn text_keeps_its_meaning(bed: &mut TestBed) -> Result<()> {
         .split_once("### Text that is encoded twice")
         .context("no section")?;
     let repair = section.split("```").find_map(|block| block.strip_prefix("sql"));
-    bed.database.query(repair.context("no statements")?)?;
+    bed.query(repair.context("no statements")?)?;
     let mut front_end = bed.start_again()?;
     expect_text(bed, once, 2)?;
     front_end.stop()
 }
 
 fn has_library_of_mysql(bed: &TestBed) -> Result<bool> {
-    let oned = std::fs::read(bed.image.root().join("usr/bin/oned"))?;
+    let oned = fs::read(bed.image.root().join("usr/bin/oned"))?;
     Ok(String::from_utf8_lossy(&oned).contains("libmysqlclient.so"))
 }
 
@@ -64,12 +57,8 @@ fn write(bed: &TestBed) -> Result<()> {
 
 /// Fails unless so many virtual machines have the text: in the API, and in the bytes of the expression `stored`.
 fn expect_text(bed: &TestBed, stored: &str, expected: usize) -> Result<()> {
-    let bytes = TEXT
-        .bytes()
-        .map(|byte| format!("{byte:02X}"))
-        .collect::<Vec<_>>()
-        .concat();
-    let ids = bed.database.query(&format!(
+    let bytes: String = TEXT.bytes().map(|byte| format!("{byte:02X}")).collect();
+    let ids = bed.query(&format!(
         "SELECT oid FROM opennebula.vm_pool WHERE HEX({stored}) LIKE '%{bytes}%'"
     ))?;
     ensure!(
@@ -77,8 +66,7 @@ fn expect_text(bed: &TestBed, stored: &str, expected: usize) -> Result<()> {
         "the text is in {stored} of {ids:?}"
     );
     for id in ids.lines() {
-        let vm = bed.call("one.vm.info", &[Value::Int(id.parse()?)])?;
-        ensure!(vm.contains(TEXT), "{vm}");
+        expect(&bed.call("one.vm.info", &[Int(id.parse()?)])?, &[TEXT])?;
     }
     Ok(())
 }

@@ -1,20 +1,15 @@
 //! Hooks and services of OneFlow that are under way while the pod stops.
 
-use std::fs::{self, Permissions};
+use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::UNIX_EPOCH;
 
-use anyhow::{Result, ensure};
-use rustix::process::Signal;
 use serde_json::json;
-use support::container::Container;
 use support::image;
-use support::opennebula::{Value, call};
-use support::testbed::TestBed;
-use support::wait::until;
+use support::opennebula::call;
 
-use crate::fault;
-use crate::quiesce::set_state;
+use crate::prelude::*;
+use crate::quiesce::{RUNNING, set_state};
 use crate::writes::update;
 
 const HOOK: &str = "/var/lib/one/remotes/hooks/slow.sh";
@@ -33,7 +28,7 @@ fn start_with_hook(bed: &mut TestBed) -> Result<Container> {
         front_end.signal_service(&front_end.service("onehem")?, Signal::USR1)?;
     } else {
         let hook = "NAME = slow\nTYPE = api\nCALL = one.user.update\nCOMMAND = slow.sh\nARGUMENTS = secret";
-        bed.call("one.hook.allocate", &[Value::Text(hook)])?;
+        bed.call("one.hook.allocate", &[Text(hook)])?;
     }
     until("the hook", Duration::from_secs(20), || {
         // The hook manager loads a new hook a moment later.
@@ -45,7 +40,7 @@ fn start_with_hook(bed: &mut TestBed) -> Result<Container> {
 
 fn recover(front_end: &Container) -> Result<String> {
     until("the list", Duration::from_secs(10), || {
-        front_end.exec(&[], &["onepod", "recover"])?.success()
+        front_end.run(&["onepod", "recover"])
     })
 }
 
@@ -57,9 +52,7 @@ fn a_stop_waits_for_a_hook(bed: &mut TestBed) -> Result<()> {
     front_end.wait_output(&format!("stop: waiting for the hook {HOOK}"))?;
     fs::write(bed.pod.volume().join("continue"), "")?;
     ensure!(front_end.wait()? == 0 && bed.pod.volume().join("ended").exists());
-    let listed = recover(&bed.start_again()?)?;
-    ensure!(listed.contains("Nothing to recover"), "{listed}");
-    Ok(())
+    expect(&recover(&bed.start_again()?)?, &["Nothing to recover"])
 }
 
 #[fault]
@@ -89,7 +82,7 @@ fn write_service(bed: &TestBed, missing: u32) -> Result<()> {
     let replace = format!(
         "REPLACE INTO opennebula.document_pool ({columns}) VALUES (7, 'shop', '{xml}', 100, 0, 0, 1, 0, 0)"
     );
-    bed.database.query(&replace).map(drop)
+    bed.query(&replace).map(drop)
 }
 
 /// The next start names one that was interrupted.
@@ -109,35 +102,28 @@ fn a_stop_waits_for_a_service(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_DISABLE", "oneflow");
     let mut front_end = bed.start()?;
     front_end.wait_ready()?;
-    let listed = recover(&front_end)?;
-    ensure!(listed.contains("oneflow chown 7 0 0"), "{listed}");
-    Ok(())
+    expect(&recover(&front_end)?, &["oneflow chown 7 0 0"])
 }
 
 /// OneFlow itself deploys two roles in turn. The machine of the first has no host, so the stop waits until it is cut short.
 #[fault]
 fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
-    const RUNNING: u32 = 3;
     if !bed.has_real_packages_for("a deployment by OneFlow") {
         return Ok(());
     }
     bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let mut front_end = bed.start_services()?;
     bed.call(
         "one.template.allocate",
-        &[Value::Text("NAME = small\nCPU = 1\nMEMORY = 64")],
+        &[Text("NAME = small\nCPU = 1\nMEMORY = 64")],
     )?;
     let role = |name: &str, parents: &[&str]| json!({"name": name, "type": "vm", "template_id": 0, "cardinality": 1, "parents": parents});
     let service =
         json!({"name": "shop", "deployment": "straight", "roles": [role("db", &[]), role("web", &["db"])]});
-    let shell = |front_end: &Container, script: &str| front_end.exec(&[], &["sh", "-c", script])?.success();
-    let created = shell(
-        &front_end,
-        &format!(
-            "echo '{service}' >/tmp/shop && oneflow-template create /tmp/shop && oneflow-template instantiate shop"
-        ),
-    )?;
+    let script = format!(
+        "echo '{service}' >/tmp/shop && oneflow-template create /tmp/shop && oneflow-template instantiate shop"
+    );
+    let created = front_end.run(&["sh", "-c", &script])?;
     let (id, session) = (
         created.split_whitespace().last().unwrap_or_default(),
         bed.session(),
@@ -145,7 +131,7 @@ fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
     let chown = format!("oneflow chown {id} 0 0");
     let wait_for_vm = |id| {
         until("the machine", Duration::from_secs(20), || {
-            call(&session, "one.vm.info", &[Value::Int(id)])
+            call(&session, "one.vm.info", &[Int(id)])
         })
     };
     wait_for_vm(0)?;
@@ -155,17 +141,14 @@ fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
     front_end.wait()?;
 
     set_state(bed, RUNNING)?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let front_end = bed.start_services()?;
     ensure!(
         wait_for_vm(1)?.contains("<UNAME>serveradmin</UNAME>"),
         "OneFlow keeps the owner now"
     );
-    let listed = recover(&front_end)?;
-    ensure!(listed.contains(&chown), "{listed}");
+    expect(&recover(&front_end)?, &[&chown])?;
     until("the owner's machines", Duration::from_secs(10), || {
-        shell(&front_end, &chown)?;
-        ensure!(recover(&front_end)?.contains("Nothing to recover"));
-        Ok(())
+        front_end.run(&["sh", "-c", &chown])?;
+        expect(&recover(&front_end)?, &["Nothing to recover"])
     })
 }

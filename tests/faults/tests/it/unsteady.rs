@@ -2,60 +2,37 @@
 
 use std::net::{TcpListener, TcpStream};
 use std::ops::RangeInclusive;
-use std::sync::mpsc::{self, Receiver, Sender};
-use std::thread;
-use std::time::Duration;
+use std::sync::mpsc::{self, Receiver};
 
-use anyhow::{Result, ensure};
-use support::container::Container;
 use support::relay;
-use support::testbed::TestBed;
 
-use crate::fault;
+use crate::prelude::*;
 
 /// The first connection takes the lease. A first start makes six more before oned's.
 const LATER_CONNECTIONS: RangeInclusive<usize> = 2..=7;
 
 /// Passes connections on to the server, except for those with some numbers, which it hands to the test.
-struct Relay {
-    chosen: Receiver<TcpStream>,
-}
-
-impl Relay {
-    fn start(bed: &mut TestBed, numbers: RangeInclusive<usize>) -> Result<Self> {
-        let listener = TcpListener::bind((bed.database.address(), 0))?;
-        bed.pod.set("DB_PORT", &listener.local_addr()?.port().to_string());
-        let (server, (sender, chosen)) = (bed.database.address().to_owned(), mpsc::channel());
-        thread::spawn(move || Self::serve(&listener, &server, &numbers, &sender));
-        Ok(Self { chosen })
-    }
-
-    fn serve(
-        listener: &TcpListener,
-        server: &str,
-        numbers: &RangeInclusive<usize>,
-        chosen: &Sender<TcpStream>,
-    ) -> Result<()> {
+fn start_relay(bed: &mut TestBed, numbers: RangeInclusive<usize>) -> Result<Receiver<TcpStream>> {
+    let listener = TcpListener::bind((bed.database.address(), 0))?;
+    bed.pod.set("DB_PORT", &listener.local_addr()?.port().to_string());
+    let (server, (sender, chosen)) = (bed.database.address().to_owned(), mpsc::channel());
+    thread::spawn(move || -> Result<()> {
         for (count, client) in (1..).zip(listener.incoming()) {
-            let client = client?;
             if numbers.contains(&count) {
-                chosen.send(client)?;
-                continue;
+                sender.send(client?)?;
+            } else {
+                relay::join(client?, TcpStream::connect((server.as_str(), 3306))?)?;
             }
-            relay::join(client, TcpStream::connect((server, 3306))?)?;
         }
         Ok(())
-    }
-
-    fn wait(&self) -> Result<TcpStream> {
-        Ok(self.chosen.recv_timeout(Duration::from_mins(1))?)
-    }
+    });
+    Ok(chosen)
 }
 
 fn start_with_a_closed_connection(bed: &mut TestBed, number: usize) -> Result<Container> {
-    let relay = Relay::start(bed, number..=number)?;
+    let chosen = start_relay(bed, number..=number)?;
     let mut front_end = bed.start()?;
-    drop(relay.wait()?);
+    drop(chosen.recv_timeout(Duration::from_mins(1))?);
     front_end.wait_output("ssh: done")?;
     Ok(front_end)
 }
@@ -73,9 +50,9 @@ fn a_start_outlasts_a_closed_connection(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn a_start_outlasts_a_stall(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_LEASE_DURATION", "7");
-    let relay = Relay::start(bed, 2..=2)?;
+    let chosen = start_relay(bed, 2..=2)?;
     let mut front_end = bed.start()?;
-    let _silent = relay.wait()?;
+    let _silent = chosen.recv_timeout(Duration::from_mins(1))?;
     bed.database.freeze()?;
     front_end.wait_output("cannot renew the lease")?;
     front_end.wait_output("database: waiting")?;
@@ -87,8 +64,8 @@ fn a_start_outlasts_a_stall(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn a_shut_out_start_gives_up(bed: &mut TestBed) -> Result<()> {
     bed.pod.timeouts.stop = Duration::from_mins(3);
-    let relay = Relay::start(bed, 2..=usize::MAX)?;
-    thread::spawn(move || relay.chosen.iter().for_each(drop));
+    let chosen = start_relay(bed, 2..=usize::MAX)?;
+    thread::spawn(move || chosen.iter().for_each(drop));
     let mut front_end = bed.start()?;
     ensure!(front_end.wait()? == 1, "{}", front_end.output());
     ensure!(front_end.output().contains("database: waiting"));

@@ -1,15 +1,9 @@
 //! A newer image on the database and volume of an older release, from the outside: what users notice, and how long.
 
-use std::fs;
-use std::time::{Duration, Instant};
-
-use anyhow::{Result, ensure};
-use support::container::Container;
-use support::testbed::TestBed;
-use support::wait::until;
+use std::time::Instant;
 
 use crate::backup::lose_everything;
-use crate::fault;
+use crate::prelude::*;
 
 /// The schema of each line of releases that the image can migrate; that of the image itself comes last.
 const LINES: [&str; 4] = ["6.10.0", "7.0.0", "7.2.0", "7.4.0"];
@@ -25,8 +19,7 @@ fn upgrades_from_every_line(bed: &mut TestBed) -> Result<()> {
     println!("database  from    to      seconds without changes");
     for backend in ["mysql", "sqlite"] {
         if backend == "sqlite" {
-            bed.pod.environment.retain(|name, _| !name.starts_with("DB_"));
-            bed.pod.set("DB_BACKEND", backend);
+            bed.pod.use_sqlite();
         }
         for from in LINES {
             let mut front_end = bed.start_with_data()?;
@@ -57,7 +50,6 @@ fn upgrades_from_every_line(bed: &mut TestBed) -> Result<()> {
 fn replace_pod(bed: &mut TestBed, mut front_end: Container) -> Result<f64> {
     let start = Instant::now();
     front_end.stop()?;
-    drop(front_end);
     bed.pod.replace_empty_dirs()?;
     let mut front_end = bed.start()?;
     until("changes are accepted", Duration::from_mins(1), || {
@@ -92,5 +84,5 @@ fn set_schema(front_end: &Container, backend: &str, bed: &TestBed, from: &str, t
 /// Waits for the lock of the file, because oned writes to it too.
 fn sqlite(front_end: &Container, sql: &str) -> Result<String> {
     let command = ["sqlite3", "-cmd", ".timeout 10000", "/var/lib/one/one.db", sql];
-    front_end.exec(&[], &command)?.success()
+    front_end.run(&command)
 }

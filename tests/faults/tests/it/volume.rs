@@ -1,19 +1,14 @@
 //! Volumes with another owner or without space, and mounts that are missing.
 
-use std::fs::{self, File, Permissions};
+use std::fs::{File, Permissions};
 use std::io::Write as _;
 use std::os::unix::fs::{PermissionsExt as _, chown};
-use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context as _, Result, ensure};
-use rustix::process::Signal;
 use support::leaks::files_below;
+use support::namespaces;
 use support::pod::ONEADMIN;
-use support::testbed::TestBed;
-use support::{namespaces, process};
 
-use crate::fault;
+use crate::prelude::*;
 
 /// The file that fills a volume.
 pub(crate) const FILLER: &str = "filler";
@@ -23,13 +18,12 @@ pub(crate) const FILLER: &str = "filler";
 fn volume_of_another_user_is_refused(bed: &mut TestBed) -> Result<()> {
     bed.create_stopped()?;
     let volume = bed.pod.volume();
-    let chown_all = |owner: &str| process::run(Command::new("chown").args(["-R", owner]).arg(&volume));
-    chown_all("1000:1000")?;
+    process::run_line("chown -R 1000:1000", &[&volume])?;
     fs::set_permissions(&volume, Permissions::from_mode(0o755))?;
     // The kubelet sets it in every container. Without it, the advice is that for Docker.
     bed.pod.set("KUBERNETES_SERVICE_HOST", "127.0.0.1");
     bed.expect_refusal(1, &["/var/lib/one", "1000", "fsGroup"])?;
-    chown_all("9869:9869")?;
+    process::run_line("chown -R 9869:9869", &[&volume])?;
     chown(&volume, Some(0), Some(ONEADMIN))?;
     fs::set_permissions(&volume, Permissions::from_mode(0o2777))?;
     bed.start_again().map(drop)
@@ -70,7 +64,6 @@ fn volume_becomes_full(bed: &mut TestBed) -> Result<()> {
     front_end.expect_alive()?;
     fs::remove_file(volume.join(FILLER))?;
     front_end.stop()?;
-    drop(front_end);
     bed.start_again().map(drop)
 }
 
@@ -86,7 +79,6 @@ fn missing_empty_dirs_are_named(bed: &mut TestBed) -> Result<()> {
         touched.stderr
     );
     front_end.stop()?;
-    drop(front_end);
     for mount in ["/etc/one", "/run", "/var/log/one"] {
         bed.pod.replace_empty_dirs()?;
         bed.pod.without = vec![mount];
@@ -95,8 +87,7 @@ fn missing_empty_dirs_are_named(bed: &mut TestBed) -> Result<()> {
         bed.pod.expect_message(&[mount])?;
     }
     bed.pod.without.clear();
-    bed.pod.replace_empty_dirs()?;
-    bed.start_again().map(drop)
+    bed.start_in_new_pod().map(drop)
 }
 
 /// Replaces the volume by a small one; returns its path.

@@ -1,24 +1,17 @@
 //! oned reports success for an update that the database has rejected. Behind the proxy, no client gets such an answer.
 
-use std::fs;
-use std::thread;
+use support::opennebula::call;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
-use support::opennebula::{Value, call};
-use support::testbed::TestBed;
-
-use crate::fault;
+use crate::prelude::*;
 
 pub(crate) fn update(session: &str, value: &str) -> Result<()> {
     let template = format!("VALUE = \"{value}\"");
-    let arguments = [Value::Int(0), Value::Text(&template), Value::Int(1)];
+    let arguments = [Int(0), Text(&template), Int(1)];
     call(session, "one.user.update", &arguments).map(drop)
 }
 
 pub(crate) fn is_stored(bed: &TestBed, value: &str) -> Result<bool> {
-    let user = bed
-        .database
-        .query("SELECT body FROM opennebula.user_pool WHERE oid = 0")?;
+    let user = bed.query("SELECT body FROM opennebula.user_pool WHERE oid = 0")?;
     Ok(user.contains(value))
 }
 
@@ -26,7 +19,7 @@ pub(crate) fn is_stored(bed: &TestBed, value: &str) -> Result<bool> {
 fn reject_updates(bed: &TestBed) -> Result<()> {
     let trigger = "CREATE TRIGGER opennebula.reject BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SIGNAL SQLSTATE '40001' SET \
                    MYSQL_ERRNO = 1213, MESSAGE_TEXT = 'conflict'";
-    bed.database.query(trigger).map(drop)
+    bed.query(trigger).map(drop)
 }
 
 /// The behaviour of OpenNebula that the proxy exists for. If this fails with a new release, that release has fixed it.
@@ -45,10 +38,10 @@ fn a_write_waits_for_a_read_only_database(bed: &mut TestBed) -> Result<()> {
     bed.encrypt_database()?;
     let mut front_end = bed.start_with_data()?;
     let (oned, session) = (front_end.service("oned")?, bed.session());
-    bed.database.query("SET GLOBAL read_only = ON")?;
+    bed.query("SET GLOBAL read_only = ON")?;
     let writer = thread::spawn(move || update(&session, "delayed"));
     front_end.wait_output("cannot renew the lease")?;
-    bed.database.query("SET GLOBAL read_only = OFF")?;
+    bed.query("SET GLOBAL read_only = OFF")?;
     writer.join().map_err(|_| anyhow!("the writer panicked"))??;
     ensure!(is_stored(bed, "delayed")?, "an acknowledged write is lost");
     front_end.expect_not_restarted(&oned)
@@ -63,7 +56,7 @@ fn a_write_that_keeps_failing_restarts_oned(bed: &mut TestBed) -> Result<()> {
         update(&bed.session(), "rejected").is_err(),
         "a failed write was acknowledged"
     );
-    bed.database.query("DROP TRIGGER opennebula.reject")?;
+    bed.query("DROP TRIGGER opennebula.reject")?;
     front_end.wait_output("conflict (error 1213)")?;
     front_end.wait_restarted(&oned)?;
     bed.check_data()

@@ -79,7 +79,7 @@ fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
         &["cloud.templates.small", "was created or restored after"],
     )?;
     info(bed, "template", "small")?;
-    front_end.exec(&[], &["onepod", "cloud", "apply"])?.success()?;
+    front_end.run(&["onepod", "cloud", "apply"])?;
     ensure!(
         info(bed, "template", "small").is_err(),
         "an apply by hand has left it"
@@ -114,10 +114,7 @@ fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
     let front_end = backup::restart(bed, front_end)?;
     let verify = ["onepod", "verify", "--api", "http://127.0.0.1:2633/RPC2"];
-    expect(
-        &front_end.exec(&[], &verify)?.success()?,
-        &["a clone applies nothing"],
-    )
+    expect(&front_end.run(&verify)?, &["a clone applies nothing"])
 }
 
 fn refused_changes_write_nothing(bed: &mut TestBed, front_end: &Container) -> Result<()> {

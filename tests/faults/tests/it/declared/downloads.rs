@@ -14,8 +14,7 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
     server.set(WebServer::NOT_FOUND);
     write(bed, "secrets/logins/url", "http://127.0.0.1:8099/system.img")?;
     declare(bed, IMAGE)?;
-    let mut front_end = bed.start()?;
-    front_end.wait_started()?;
+    let front_end = bed.start_services()?;
     let status = wait_for(&front_end, "failed")?;
     expect(&status, &["cloud.images.system", "404"])?;
     ensure!(!status.contains("system.img"), "{status}");
@@ -35,7 +34,7 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
     server.set(WebServer::BREAKS);
     let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
     expect(&run.output, &["failed: "])?;
-    expect(&info(bed, "image", "system")?, &["<STATE>5</STATE>"])?;
+    expect_info(bed, "image", "system", &["<STATE>5</STATE>"])?;
 
     server.set(WebServer::STALLS);
     declare(bed, IMAGE)?;
@@ -45,9 +44,9 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
 
     // The front-end finds the download ended, and repeats it by itself.
     server.set(WebServer::WORKS);
-    front_end.signal_service(&front_end.service("oned")?, rustix::process::Signal::KILL)?;
+    front_end.signal_service(&front_end.service("oned")?, Signal::KILL)?;
     until("a new download", APPLY_TIMEOUT, || {
-        expect(&info(bed, "image", "system")?, &["<STATE>1</STATE>"])
+        expect_info(bed, "image", "system", &["<STATE>1</STATE>"])
     })?;
     wait_for(&front_end, "in-sync")?;
     info(bed, "template", "small")?;
@@ -102,14 +101,16 @@ fn from_a_marketplace(bed: &mut TestBed, front_end: &Container) -> Result<()> {
         )
     })?;
     by_hand(bed, front_end, "apply", APP, 0)?;
-    expect(
-        &info(bed, "image", "copy")?,
+    expect_info(
+        bed,
+        "image",
+        "copy",
         &[
             "<STATE>1</STATE>",
             "<PERSISTENT>1</PERSISTENT>",
             "<LABELS><![CDATA[apps]]>",
         ],
     )?;
-    let export = front_end.exec(&[], &["onepod", "cloud", "export"])?.success()?;
+    let export = front_end.run(&["onepod", "cloud", "export"])?;
     expect(&export, &["app: \"Tiny 1.0\""])
 }

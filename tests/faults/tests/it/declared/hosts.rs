@@ -8,10 +8,10 @@ const OFFLINE: &str = "8";
 
 fn wait_for_state(bed: &TestBed, host: &str, is_wanted: impl Fn(&str) -> bool) -> Result<()> {
     until(host, Duration::from_secs(20), || {
-        let state = bed.database.query(&format!(
+        let state = bed.query(&format!(
             "SELECT state FROM opennebula.host_pool WHERE name = '{host}'"
         ))?;
-        ensure!(is_wanted(state.trim()), "state {state}");
+        ensure!(is_wanted(&state), "state {state}");
         Ok(())
     })
 }

@@ -41,7 +41,7 @@ fn random_edits(bed: &mut TestBed) -> Result<()> {
             continue;
         }
         applied = cloud;
-        let export = front_end.exec(&[], &["onepod", "cloud", "export"])?.success()?;
+        let export = front_end.run(&["onepod", "cloud", "export"])?;
         by_hand(bed, &front_end, "plan", &export, 0)?;
 
         let pool = bed.call("one.vnpool.info", &[Int(-2), Int(-1), Int(-1)])?;
