@@ -16,72 +16,64 @@ use crate::unpacked::Unpacked;
 const TIMEOUT: Duration = Duration::from_mins(5);
 
 #[contract]
-fn missing_programs_and_files_are_named() -> Result<()> {
-    in_copy(missing_programs_and_files_are_named, |unpacked, image| {
-        run(image, "check.sh", &[])?.success()?;
-        let mut removed = vec![
-            "usr/share/one/ssh/config",
-            "usr/share/onepod/data/remotes/datastore/restic/restic",
-            "usr/lib/one/onegate/onegate-server.rb",
-            "usr/bin/xorriso",
-            "usr/sbin/mkfs.xfs",
-        ];
-        if unpacked.line()? > (7, 0) {
-            removed.push("etc/one/auth/saml_auth.conf");
-        }
-        if image
-            .root()
-            .join("var/lib/dpkg/info/opennebula-form.list")
-            .exists()
-        {
-            removed.push("etc/one/oneform-server.conf");
-        }
-        for path in &removed {
-            fs::remove_file(image.root().join(path))?;
-        }
-        let Output { code, stderr, .. } = run(image, "check.sh", &[])?;
-        ensure!(
-            code == 1 && stderr.lines().count() == removed.len(),
-            "exit code {code}: {stderr}"
-        );
-        for name in removed.iter().filter_map(|path| path.rsplit('/').next()) {
-            ensure!(stderr.contains(&format!("{name} is missing")), "{name}: {stderr}");
-        }
-        Ok(())
-    })
+fn missing_programs_and_files_are_named(unpacked: &Unpacked, image: &Image) -> Result<()> {
+    run(image, "check.sh", &[])?.success()?;
+    let mut removed = vec![
+        "usr/share/one/ssh/config",
+        "usr/share/onepod/data/remotes/datastore/restic/restic",
+        "usr/lib/one/onegate/onegate-server.rb",
+        "usr/bin/xorriso",
+        "usr/sbin/mkfs.xfs",
+    ];
+    if unpacked.line()? > (7, 0) {
+        removed.push("etc/one/auth/saml_auth.conf");
+    }
+    if image
+        .root()
+        .join("var/lib/dpkg/info/opennebula-form.list")
+        .exists()
+    {
+        removed.push("etc/one/oneform-server.conf");
+    }
+    for path in &removed {
+        fs::remove_file(image.root().join(path))?;
+    }
+    let Output { code, stderr, .. } = run(image, "check.sh", &[])?;
+    ensure!(
+        code == 1 && stderr.lines().count() == removed.len(),
+        "exit code {code}: {stderr}"
+    );
+    for name in removed.iter().filter_map(|path| path.rsplit('/').next()) {
+        ensure!(stderr.contains(&format!("{name} is missing")), "{name}: {stderr}");
+    }
+    Ok(())
 }
 
 #[contract]
-fn unreachable_repositories_are_errors() -> Result<()> {
-    in_copy(unreachable_repositories_are_errors, |unpacked, image| {
-        fs::create_dir(image.root().join("mnt/key"))?;
-        image.write("mnt/key/opennebula.asc", "", 0o644)?;
-        image.write("etc/apt/apt.conf", "Acquire::Retries 0;\n", 0o644)?;
-        // Nothing listens in the network of this test.
-        let settings = [
-            ("ONE_VERSION", unpacked.release.as_str()),
-            ("ONE_REPOSITORY", "https://127.0.0.1/one"),
-        ];
-        for (sources, error) in [
-            (
-                "deb http://127.0.0.1/base stable main\n",
-                "cannot read the repositories of the base image",
-            ),
-            ("", "cannot read the repository of OpenNebula"),
-        ] {
-            image.write("etc/apt/sources.list", sources, 0o644)?;
-            let output = run(image, "install.sh", &settings)?;
-            ensure!(
-                output.code == 1 && output.stderr.contains(error),
-                "{}",
-                output.text()
-            );
-        }
-        Ok(())
-    })
+fn unreachable_repositories_are_errors(unpacked: &Unpacked, image: &Image) -> Result<()> {
+    fs::create_dir(image.root().join("mnt/key"))?;
+    image.write("mnt/key/opennebula.asc", "", 0o644)?;
+    image.write("etc/apt/apt.conf", "Acquire::Retries 0;\n", 0o644)?;
+    // Nothing listens in the network of this test.
+    let settings = [
+        ("ONE_VERSION", unpacked.release.as_str()),
+        ("ONE_REPOSITORY", "https://127.0.0.1/one"),
+    ];
+    for (sources, error) in [
+        (
+            "deb http://127.0.0.1/base stable main\n",
+            "cannot read the repositories of the base image",
+        ),
+        ("", "cannot read the repository of OpenNebula"),
+    ] {
+        image.write("etc/apt/sources.list", sources, 0o644)?;
+        run(image, "install.sh", &settings)?.expect_error(1, &[error])?;
+    }
+    Ok(())
 }
 
-pub(crate) fn in_copy<T: Copy>(test: T, body: impl FnOnce(&Unpacked, &Image) -> Result<()>) -> Result<()> {
+/// Gives a test with `#[contract]` a writable copy of the image, with the scripts of `image/` in `/mnt`.
+pub(crate) fn contract<T: Copy>(test: T, body: impl FnOnce(&Unpacked, &Image) -> Result<()>) -> Result<()> {
     let unpacked = Unpacked::from_environment()?;
     namespaces::isolated(test, env!("CARGO_TARGET_TMPDIR"), TIMEOUT, |dir| {
         let image = Image::mount(&unpacked.rootfs, dir)?;

@@ -6,7 +6,7 @@ use support::container::Container;
 use support::opennebula::TestData;
 use support::pod::Identity;
 
-use crate::standalone::{self, Standalone};
+use crate::standalone::{self, Standalone, contract};
 
 /// A user that a platform such as `OpenShift` assigns to a project: it is not in the image, and its group is root.
 const ARBITRARY: Identity = Identity {
@@ -22,16 +22,14 @@ const NSS_WRAPPER: [(&str, &str); 3] = [
 
 /// Ready without any setting. The password that is printed on demand works and is nowhere else, also after a restart.
 #[contract]
-fn runs_without_settings() -> Result<()> {
-    standalone::run(runs_without_settings, Identity::ONEADMIN, |_, standalone| {
-        start_twice(standalone, |_| Ok(()))
-    })
+fn runs_without_settings(standalone: &mut Standalone) -> Result<()> {
+    start_twice(standalone, |_| Ok(()))
 }
 
 /// The same as an arbitrary user: its programs see it as oneadmin, and OpenSSH works in both directions.
 #[contract]
 fn runs_as_an_arbitrary_user() -> Result<()> {
-    standalone::run(runs_as_an_arbitrary_user, ARBITRARY, |_, standalone| {
+    standalone::run(runs_as_an_arbitrary_user, ARBITRARY, |standalone| {
         let host = format!("oneadmin@{}", standalone.pod.hostname);
         start_twice(standalone, |container| {
             let name = container.exec(&NSS_WRAPPER, &["id", "-un"])?.success()?;
@@ -60,7 +58,6 @@ fn start_twice(standalone: &mut Standalone, check: impl Fn(&Container) -> Result
     check(&container)?;
     let data = TestData::create(&login)?;
     container.stop()?;
-    drop(container);
     standalone.expect_no_leaks()?; // the logs are gone with the emptyDirs
 
     standalone.pod.replace_empty_dirs()?;

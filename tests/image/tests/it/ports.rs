@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use attributes::contract;
-use support::pod::Identity;
 use support::process::run;
 use support::wait::until;
 
 use crate::sockets::{self, Ports};
-use crate::standalone;
+use crate::standalone::{Standalone, contract};
 use crate::unpacked::{GRPC_AND_ONEFORM, exposed_ports};
 
 /// oned's API over gRPC. One Dockerfile exposes the ports of all release lines.
@@ -21,32 +20,26 @@ const DRIVERS_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// It listens on the ports that the image exposes, and on no others.
 #[contract]
-fn ports_are_the_exposed_ones() -> Result<()> {
-    standalone::run(
-        ports_are_the_exposed_ones,
-        Identity::ONEADMIN,
-        |unpacked, standalone| {
-            let mut container = standalone.start_services()?;
-            let exposed = exposed_ports(&unpacked.config);
-            let exposed: BTreeSet<&str> = exposed
-                .filter(|port| *port != GRPC || standalone.line >= GRPC_AND_ONEFORM)
-                .collect();
-            let first_ephemeral = sockets::first_ephemeral()?;
-            let unexposed = until("the exposed ports", DRIVERS_TIMEOUT, || {
-                let open = sockets::reachable()?;
-                let closed: Vec<_> = exposed.iter().filter(|port| !open.contains_key(**port)).collect();
-                ensure!(closed.is_empty(), "closed: {closed:?}");
-                Ok(unexposed(&exposed, &open, first_ephemeral))
-            })?;
-            ensure!(
-                unexposed.is_empty(),
-                "open and not exposed: {}",
-                unexposed.join(", ")
-            );
-            outlasts_idle_connections_of_proxies()?;
-            container.stop()
-        },
-    )
+fn ports_are_the_exposed_ones(standalone: &mut Standalone) -> Result<()> {
+    let mut container = standalone.start_services()?;
+    let exposed = exposed_ports(&standalone.unpacked.config);
+    let exposed: BTreeSet<&str> = exposed
+        .filter(|port| *port != GRPC || standalone.line >= GRPC_AND_ONEFORM)
+        .collect();
+    let first_ephemeral = sockets::first_ephemeral()?;
+    let unexposed = until("the exposed ports", DRIVERS_TIMEOUT, || {
+        let open = sockets::reachable()?;
+        let closed: Vec<_> = exposed.iter().filter(|port| !open.contains_key(**port)).collect();
+        ensure!(closed.is_empty(), "closed: {closed:?}");
+        Ok(unexposed(&exposed, &open, first_ephemeral))
+    })?;
+    ensure!(
+        unexposed.is_empty(),
+        "open and not exposed: {}",
+        unexposed.join(", ")
+    );
+    outlasts_idle_connections_of_proxies()?;
+    container.stop()
 }
 
 /// Each response of FireEdge but its first announces how long it keeps the connection.

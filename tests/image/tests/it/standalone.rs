@@ -27,22 +27,28 @@ const SERVICES_TIMEOUT: Duration = Duration::from_mins(1);
 /// A pod with the image's own settings and `SQLite`.
 pub(crate) struct Standalone {
     pub(crate) line: Line,
+    pub(crate) unpacked: Unpacked,
     pub(crate) image: Image,
     pub(crate) pod: Pod,
     secrets: Secrets,
     processes: ProcessWatcher,
 }
 
+/// Gives a test with `#[contract]` its pod, which runs as the image's user.
+pub(crate) fn contract<T: Copy>(test: T, body: impl FnOnce(&mut Standalone) -> Result<()>) -> Result<()> {
+    run(test, Identity::ONEADMIN, body)
+}
+
 /// `test` is the calling test function, see [`namespaces::isolated`].
 pub(crate) fn run<T: Copy>(
     test: T,
     identity: Identity,
-    body: impl FnOnce(&Unpacked, &mut Standalone) -> Result<()>,
+    body: impl FnOnce(&mut Standalone) -> Result<()>,
 ) -> Result<()> {
     let unpacked = Unpacked::from_environment()?;
     namespaces::isolated(test, env!("CARGO_TARGET_TMPDIR"), TIMEOUT, |dir| {
-        let mut standalone = Standalone::new(dir, &unpacked, identity)?;
-        body(&unpacked, &mut standalone).map_err(|error| {
+        let mut standalone = Standalone::new(dir, unpacked, identity)?;
+        body(&mut standalone).map_err(|error| {
             standalone.secrets.add_volume(&standalone.pod.volume());
             let logs = standalone.secrets.redacted_tails(standalone.pod.written());
             standalone.secrets.failure(&logs, &error)
@@ -51,13 +57,14 @@ pub(crate) fn run<T: Copy>(
 }
 
 impl Standalone {
-    fn new(dir: &Path, unpacked: &Unpacked, identity: Identity) -> Result<Self> {
+    fn new(dir: &Path, unpacked: Unpacked, identity: Identity) -> Result<Self> {
         let (command, environment) = (command(&unpacked.config), environment(&unpacked.config));
         let mut pod = Pod::without_settings(&dir.join("opennebula"), identity, command, environment)?;
         pod.timeouts = TIMEOUTS;
         Ok(Self {
             line: unpacked.line()?,
             image: Image::mount(&unpacked.rootfs, &dir.join("image"))?,
+            unpacked,
             pod,
             secrets: Secrets::default(),
             processes: ProcessWatcher::start(),
@@ -84,9 +91,7 @@ impl Standalone {
 
     /// The login that `onepod status --credentials` prints, as `user:password`. It must be oneadmin's, for the API and for FireEdge.
     pub(crate) fn login(&mut self, container: &Container) -> Result<String> {
-        let output = container
-            .exec(&[], &["onepod", "status", "--credentials"])?
-            .success()?;
+        let output = container.run(&["onepod", "status", "--credentials"])?;
         let (user, password) = parse_login(&output).context("onepod status --credentials prints no login")?;
         self.secrets.add("oneadmin's password", password);
         let session = format!("{user}:{password}");

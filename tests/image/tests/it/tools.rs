@@ -2,9 +2,8 @@
 
 use anyhow::{Result, ensure};
 use attributes::contract;
-use support::pod::Identity;
 
-use crate::standalone;
+use crate::standalone::{Standalone, contract};
 
 const SCRIPT: &str = r#"
 cd /var/tmp
@@ -23,15 +22,9 @@ test "$(TZ=Asia/Tokyo date +%z)" = +0900
 "#;
 
 #[contract]
-fn programs_of_drivers_and_commands_work() -> Result<()> {
-    standalone::run(
-        programs_of_drivers_and_commands_work,
-        Identity::ONEADMIN,
-        |_, standalone| {
-            standalone.pod.command = ["bash", "-euxc", SCRIPT].map(str::to_owned).to_vec();
-            let mut container = standalone.start()?;
-            ensure!(container.wait()? == 0, "{}", container.output());
-            Ok(())
-        },
-    )
+fn programs_of_drivers_and_commands_work(standalone: &mut Standalone) -> Result<()> {
+    standalone.pod.command = ["bash", "-euxc", SCRIPT].map(str::to_owned).to_vec();
+    let mut container = standalone.start()?;
+    ensure!(container.wait()? == 0, "{}", container.output());
+    Ok(())
 }

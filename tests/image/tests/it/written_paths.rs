@@ -7,11 +7,10 @@ use std::fs;
 use anyhow::{Result, ensure};
 use attributes::contract;
 use support::opennebula::TestData;
-use support::pod::Identity;
 
 use crate::findings::Findings;
 use crate::rootfs::{self, Entry, Kind};
-use crate::standalone;
+use crate::standalone::{Standalone, contract};
 
 /// Mounts of the container runtime, beside those of the pod.
 const RUNTIME_MOUNTS: [&str; 3] = ["/proc", "/dev", "/sys"];
@@ -20,35 +19,30 @@ const MAX_EXAMPLES: usize = 3;
 /// With a writable root, nothing is written outside of the mounts. `TEST_REPORT` names a file for a table of what is
 /// written below them.
 #[contract]
-fn only_mounts_are_written() -> Result<()> {
-    standalone::run(only_mounts_are_written, Identity::ONEADMIN, |_, standalone| {
-        standalone.pod.writable_root = true;
-        let mut container = standalone.start_services()?;
-        let mounts = container.exec(&[], &["cat", "/proc/mounts"])?.success()?;
-        ensure!(is_root_writable(&mounts), "the root is not writable: {mounts}");
-        TestData::create(&standalone.login(&container)?)?;
-        container
-            .exec(&[], &["onepod", "restart", "oneflow"])?
-            .success()?;
-        container.stop()?;
-        drop(container);
+fn only_mounts_are_written(standalone: &mut Standalone) -> Result<()> {
+    standalone.pod.writable_root = true;
+    let mut container = standalone.start_services()?;
+    let mounts = container.run(&["cat", "/proc/mounts"])?;
+    ensure!(is_root_writable(&mounts), "the root is not writable: {mounts}");
+    TestData::create(&standalone.login(&container)?)?;
+    container.run(&["onepod", "restart", "oneflow"])?;
+    container.stop()?;
 
-        if let Some(report) = std::env::var_os("TEST_REPORT") {
-            let mut rows = "| path | files | bytes | for example |\n|---|--:|--:|---|\n".to_owned();
-            for (source, target) in standalone.pod.writable_mounts() {
-                if source.is_dir() {
-                    rows += &table(target, &rootfs::walk(&source)?);
-                }
+    if let Some(report) = std::env::var_os("TEST_REPORT") {
+        let mut rows = "| path | files | bytes | for example |\n|---|--:|--:|---|\n".to_owned();
+        for (source, target) in standalone.pod.writable_mounts() {
+            if source.is_dir() {
+                rows += &table(target, &rootfs::walk(&source)?);
             }
-            fs::write(report, rows)?;
         }
-        let mounts = [&RUNTIME_MOUNTS[..], &standalone.pod.mount_targets()].concat();
-        let mut findings = Findings::default();
-        for path in outside(&rootfs::walk(standalone.image.upper())?, &mounts) {
-            findings.add("written outside of the mounts", path);
-        }
-        findings.expect_none()
-    })
+        fs::write(report, rows)?;
+    }
+    let mounts = [&RUNTIME_MOUNTS[..], &standalone.pod.mount_targets()].concat();
+    let mut findings = Findings::default();
+    for path in outside(&rootfs::walk(standalone.image.upper())?, &mounts) {
+        findings.add("written outside of the mounts", path);
+    }
+    findings.expect_none()
 }
 
 fn is_root_writable(mounts: &str) -> bool {
