@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use support::random::word;
 use support::wait::pause;
 
 use crate::history::{History, Operation, Record};
+use crate::lock;
 
 /// How long a client waits for an answer.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -126,7 +127,7 @@ impl<S: Service> Shared<S> {
     /// One call of a client on one of the objects.
     fn call(&self, client: usize) {
         let slot = rand::random_range(0..OBJECTS);
-        let object = self.objects()[slot].as_mut().map(|object| {
+        let object = lock(&self.objects)[slot].as_mut().map(|object| {
             object.calls += 1;
             object.clone()
         });
@@ -135,15 +136,11 @@ impl<S: Service> Shared<S> {
                 if rand::random() {
                     self.read(client, object.id);
                 } else if !self.write(client, object.id) {
-                    self.objects()[slot] = None;
+                    lock(&self.objects)[slot] = None;
                 }
             }
             _ => self.create(client, slot),
         }
-    }
-
-    fn objects(&self) -> std::sync::MutexGuard<'_, [Option<Object>; OBJECTS]> {
-        self.objects.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn create(&self, client: usize, slot: usize) {
@@ -168,13 +165,9 @@ impl<S: Service> Shared<S> {
                 record.object.clone_from(&id);
                 record.answer = Some(self.history.now());
                 self.history.add(record);
-                self.objects()[slot] = Some(Object { id, calls: 0 });
+                lock(&self.objects)[slot] = Some(Object { id, calls: 0 });
             }
-            Outcome::Unknown => self
-                .unknown
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .push(record),
+            Outcome::Unknown => lock(&self.unknown).push(record),
             Outcome::NotDone => {}
         }
     }
@@ -258,12 +251,7 @@ impl<S: Service> Shared<S> {
             .iter()
             .map(|(.., pool)| pool.split("<USER>").skip(1).collect())
             .collect();
-        for mut record in self
-            .unknown
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .drain(..)
-        {
+        for mut record in lock(&self.unknown).drain(..) {
             let created = users.iter().flatten().find(|user| user.contains(&record.object));
             if let Some(user) = created {
                 id_of(user).clone_into(&mut record.object);

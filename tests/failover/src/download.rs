@@ -1,12 +1,13 @@
 //! An operation of a driver that ends while the database stalls: the download of an image. It needs the vendor's packages.
 
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::sync::mpsc::{self, Sender};
 use std::time::Duration;
 use std::{io, thread};
 
 use anyhow::{Context as _, Result, ensure};
+use support::http;
 use support::opennebula::{Value, call_at};
 use support::pod::DATABASE_HOST;
 use support::random::word;
@@ -66,11 +67,9 @@ impl Download {
 }
 
 fn serve(mut client: TcpStream, begun: &Sender<()>) -> io::Result<()> {
-    let mut lines = BufReader::new(client.try_clone()?).lines().map_while(Result::ok);
-    let is_get = lines.next().is_some_and(|line| line.starts_with("GET"));
-    lines.find(String::is_empty);
+    let head = http::read_head(&client);
     write!(client, "HTTP/1.0 200 OK\r\nContent-Length: {SIZE}\r\n\r\n")?;
-    if is_get {
+    if head.first().is_some_and(|line| line.starts_with("GET")) {
         client.write_all(&vec![b'x'; SIZE - 1])?;
         let _ = begun.send(());
         pause(DURATION);

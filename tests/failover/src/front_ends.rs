@@ -53,7 +53,7 @@ pub(crate) struct FrontEnd {
     pub(crate) pod: Pod,
     pub(crate) network: &'static str,
     pub(crate) address: Ipv4Addr,
-    pub(crate) container: Option<Container>,
+    container: Option<Container>,
     sidecar: Option<Running>,
     /// How many pods of this name there were.
     generation: u32,
@@ -123,15 +123,8 @@ impl FrontEnds {
 
     /// Starts the container again, as the kubelet does after it has ended.
     fn start_container(&mut self, index: usize) -> Result<()> {
-        let front_end = &mut self.all[index];
-        ensure!(front_end.container.is_none(), "it has a container");
         let earlier = self.earlier.as_ref().filter(|_| index == 0);
-        front_end.container = Some(Container::start(
-            earlier.unwrap_or(&self.bed.image),
-            &mut front_end.pod,
-            Stdout::File,
-        )?);
-        Ok(())
+        self.all[index].start(earlier.unwrap_or(&self.bed.image))
     }
 
     fn start_sidecar(&mut self, index: usize) -> Result<()> {
@@ -234,10 +227,7 @@ impl System for FrontEnds {
                 rest(OUTAGE);
                 self.kubernetes.set_available(true);
             }
-            Fault::DatabaseKilled => {
-                self.bed.database.kill();
-                self.bed.database.start()?;
-            }
+            Fault::DatabaseKilled => self.bed.database.restart()?,
             Fault::DatabaseReadOnly => {
                 self.bed.database.query("SET GLOBAL read_only = ON")?;
                 rest(READ_ONLY_TIME);
@@ -247,7 +237,6 @@ impl System for FrontEnds {
                 let galera = self.galera.as_mut().context("it needs --galera")?;
                 galera.fail_over(&mut self.bed.database)?;
                 answers()?;
-                let galera = self.galera.as_mut().context("it needs --galera")?;
                 galera.repair(&self.bed.database)?;
             }
             stall => stalls::happen(stall, &mut self.bed.database, &self.surroundings)?,
@@ -307,6 +296,12 @@ impl FrontEnd {
         SocketAddr::new(self.address.into(), HEALTH)
     }
 
+    pub(crate) fn start(&mut self, image: &Image) -> Result<()> {
+        ensure!(self.container.is_none(), "it has a container");
+        self.container = Some(Container::start(image, &mut self.pod, Stdout::File)?);
+        Ok(())
+    }
+
     pub(crate) fn container(&mut self) -> Result<&mut Container> {
         self.container.as_mut().context("the front-end has no container")
     }
@@ -351,14 +346,9 @@ impl Audit<'_> {
                  (writer) VALUES (@writer := COALESCE(@writer, CONCAT(USER(), ' ', (SELECT generation FROM opennebula.onepod_lease))));"
             )
         };
-        self.0
-            .database
-            .query(&format!(
-                "CREATE DATABASE audit; CREATE TABLE audit.writes (id BIGINT AUTO_INCREMENT PRIMARY KEY, writer VARCHAR(128)); {}{}",
-                trigger("INSERT"),
-                trigger("UPDATE")
-            ))
-            .map(drop)
+        let table = "CREATE DATABASE audit; CREATE TABLE audit.writes (id BIGINT AUTO_INCREMENT PRIMARY KEY, writer VARCHAR(128));";
+        let statements = format!("{table} {}{}", trigger("INSERT"), trigger("UPDATE"));
+        self.0.query(&statements).map(drop)
     }
 
     /// Those who wrote since the last call, in order, each as often as it began.

@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use support::mariadb::Database;
 use support::process;
+use support::text::expect;
 use support::wait::until;
 
 /// For a transfer of the whole state.
@@ -30,8 +31,7 @@ impl Galera {
     /// Turns a server into a cluster with a second one.
     pub(crate) fn start(first: &mut Database, folder: &Path, template: &Path) -> Result<Self> {
         for address in ADDRESSES {
-            let link = ["address", "add", &format!("{address}/32"), "dev", "lo"];
-            process::run(Command::new("ip").args(link))?;
+            process::run_line(&format!("ip address add {address}/32 dev lo"), &[])?;
         }
         let [own, other] = ADDRESSES;
         let common = first.options.clone();
@@ -79,8 +79,7 @@ impl Galera {
     fn settle(&self, in_use: &Database) -> Result<()> {
         until("both servers of the cluster", TIMEOUT, || {
             let state = self.other.query("SHOW STATUS LIKE 'wsrep_local_state_comment'")?;
-            ensure!(state.contains("Synced"), "{state}");
-            Ok(())
+            expect(&state, &["Synced"])
         })?;
         self.other
             .query("SET GLOBAL wsrep_provider_options = 'pc.weight=2'")?;

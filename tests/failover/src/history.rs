@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use serde::Serialize;
+
+use crate::lock;
 
 /// One operation of a client on an object; `checker/main.go` describes the fields.
 #[derive(Debug, Clone, Serialize)]
@@ -51,15 +53,12 @@ impl History {
     }
 
     pub(crate) fn add(&self, record: Record) {
-        self.records
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .push(record);
+        lock(&self.records).push(record);
     }
 
     /// When clients learned that a write was executed that they had sent after `since`, in order.
     pub(crate) fn acknowledged(&self, since: u64) -> Vec<u64> {
-        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        let records = lock(&self.records);
         // Clients wait for this lock, so the search ends at the first record that was complete before.
         let writes = records
             .iter()
@@ -74,23 +73,20 @@ impl History {
     /// The longest time between two acknowledged writes since then.
     pub(crate) fn longest_gap(&self, since: u64) -> Duration {
         let times = self.acknowledged(since);
-        let gaps = times.windows(2).map(|pair| match pair {
-            [before, after] => after - before,
-            _ => 0,
-        });
+        let gaps = times.windows(2).map(|pair| pair[1] - pair[0]);
         Duration::from_nanos(gaps.max().unwrap_or_default())
     }
 
     /// The ids of all objects that clients know.
     pub(crate) fn objects(&self) -> BTreeSet<String> {
-        let records = self.records.lock().unwrap_or_else(PoisonError::into_inner);
+        let records = lock(&self.records);
         records.iter().map(|record| record.object.clone()).collect()
     }
 
     /// Writes one record in each line.
     pub(crate) fn write(&self, path: &Path) -> Result<()> {
         let mut file = BufWriter::new(File::create(path).with_context(|| path.display().to_string())?);
-        for record in self.records.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+        for record in lock(&self.records).iter() {
             serde_json::to_writer(&mut file, record)?;
             file.write_all(b"\n")?;
         }

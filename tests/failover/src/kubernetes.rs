@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::thread;
-use std::{fs, io};
+use std::sync::{Arc, Mutex};
+use std::{fs, io, thread};
 
 use anyhow::{Context as _, Result};
 use axum::extract::{Path as UrlPath, State};
@@ -13,6 +12,8 @@ use axum::routing::get;
 use axum::{Json, Router};
 use serde_json::{Value, json};
 use tokio::sync::watch;
+
+use crate::lock;
 
 /// The label and its value that the chart's Services select.
 const LABEL: &str = "opennebula-role";
@@ -62,7 +63,7 @@ impl Kubernetes {
     /// Creates a pod, or changes its address.
     pub(crate) fn put(&self, name: &str, address: IpAddr) {
         let role = String::new();
-        self.pods().insert(name.to_owned(), Pod { address, role });
+        lock(&self.pods).insert(name.to_owned(), Pod { address, role });
     }
 
     /// Whether requests are answered; others wait.
@@ -72,7 +73,7 @@ impl Kubernetes {
 
     /// The API of the pod that the Service selects.
     pub(crate) fn service(&self) -> Option<SocketAddr> {
-        let pods = self.pods();
+        let pods = lock(&self.pods);
         let pod = pods.values().find(|pod| pod.role == ACTIVE)?;
         Some(SocketAddr::new(pod.address, API))
     }
@@ -97,15 +98,11 @@ impl Kubernetes {
     }
 
     fn metadata(&self, name: &str) -> Json<Value> {
-        let role = self.pods().get(name).map(|pod| pod.role.clone());
+        let role = lock(&self.pods).get(name).map(|pod| pod.role.clone());
         Json(json!({
             "apiVersion": "meta.k8s.io/v1", "kind": "PartialObjectMetadata",
             "metadata": {"name": name, "labels": {LABEL: role.unwrap_or_default()}},
         }))
-    }
-
-    fn pods(&self) -> MutexGuard<'_, BTreeMap<String, Pod>> {
-        self.pods.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -116,7 +113,7 @@ async fn change_labels(
 ) -> Json<Value> {
     server.available().await;
     let role = change["metadata"]["labels"][LABEL].as_str().unwrap_or_default();
-    if let Some(pod) = server.pods().get_mut(&name) {
+    if let Some(pod) = lock(&server.pods).get_mut(&name) {
         role.clone_into(&mut pod.role);
     }
     server.metadata(&name)

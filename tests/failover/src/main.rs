@@ -27,9 +27,9 @@ mod stalls;
 mod system;
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, ExitCode};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -179,10 +179,7 @@ fn run(args: &Args, setup: Setup) -> Result<()> {
     let mut bed = TestBed::new(&rootfs, &folder, &template)?;
     bed.image.scale_time("1.0")?;
     for replacement in &args.replace {
-        let (place, file) = replacement
-            .split_once('=')
-            .context("--replace must be PLACE=FILE")?;
-        bed.image.replace(place, Path::new(file))?;
+        bed.image.replace_by_option(replacement)?;
     }
     let session = &bed.session();
     if args.raft {
@@ -206,18 +203,12 @@ fn run(args: &Args, setup: Setup) -> Result<()> {
         anyhow::Ok(image)
     });
     let has_fuse = args.faults.contains(&Fault::VolumeStalls);
-    match setup {
-        Setup::Two => finish(
-            args,
-            &mut FrontEnds::start(bed, galera, args.clock, earlier.transpose()?, has_fuse)?,
-            session,
-        ),
-        _ => finish(
-            args,
-            &mut Single::start(bed, galera, setup == Setup::Plain, has_fuse)?,
-            session,
-        ),
+    if setup == Setup::Two {
+        let mut two = FrontEnds::start(bed, galera, args.clock, earlier.transpose()?, has_fuse)?;
+        return finish(args, &mut two, session);
     }
+    let mut one = Single::start(bed, galera, setup == Setup::Plain, has_fuse)?;
+    finish(args, &mut one, session)
 }
 
 fn finish(args: &Args, all: &mut impl System, session: &str) -> Result<()> {
@@ -339,6 +330,11 @@ fn faults(args: &Args) -> Box<dyn Iterator<Item = Fault>> {
             .into_iter()
             .flat_map(move |fault| std::iter::repeat_n(fault, runs)),
     )
+}
+
+/// The data of these mutexes are consistent at every moment, so a panic of another thread does not spoil them.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Service for Kubernetes {

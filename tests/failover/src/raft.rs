@@ -3,21 +3,18 @@
 //!
 //! Clients use the leader alone. The other servers may answer with old values, which is not a fault.
 
-use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::Command;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::thread;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::ValueEnum as _;
 use rustix::process::Signal;
-use support::container::{Container, Stdout};
 use support::image::{self, Image};
 use support::mariadb::Database;
-use support::opennebula::{Value, call_at, call_within};
+use support::opennebula::{Value, call_at, call_within, new_user};
 use support::process;
 use support::random::word;
 use support::testbed::TestBed;
@@ -27,6 +24,7 @@ use crate::clients::{Service, between};
 use crate::faults::{Fault, OUTAGE};
 use crate::front_ends::FrontEnd;
 use crate::kubernetes::API;
+use crate::lock;
 use crate::system::System;
 
 const NAMES: [&str; 3] = ["first", "second", "third"];
@@ -101,9 +99,8 @@ impl Raft {
         let mut front_ends = Vec::new();
         for (name, number) in NAMES.into_iter().zip(1..) {
             let front_end = FrontEnd::new(&bed, name, number)?;
-            let router = front_end.gateway().to_string();
-            let route = ["-n", name, "route", "add", "default", "via", &router];
-            process::run(Command::new("ip").args(route))?;
+            let router = front_end.gateway();
+            process::run_line(&format!("ip -n {name} route add default via {router}"), &[])?;
             front_ends.push(front_end);
         }
         let addresses: Vec<SocketAddr> = front_ends
@@ -115,10 +112,9 @@ impl Raft {
         for (id, mut front_end) in front_ends.into_iter().enumerate() {
             let mut database = bed.database.copy_to(&front_end.pod.path("mariadb"))?;
             database.move_to(&front_end.gateway().to_string())?;
-            let config = format!("raft-{id}.yaml");
-            let server_id = format!("oned: {{FEDERATION/SERVER_ID: {id}}}\n");
-            bed.image.write(&config, &server_id, 0o644)?;
-            front_end.pod.set("ONEPOD_CONFIG", &format!("/{config}"));
+            front_end
+                .pod
+                .set_config(&format!("oned: {{FEDERATION/SERVER_ID: {id}}}\n"))?;
             servers.push(Server { front_end, database });
         }
         let mut all = Self {
@@ -126,18 +122,11 @@ impl Raft {
             image: bed.image,
             servers,
         };
-        for index in 0..all.servers.len() {
-            all.start_container(index)?;
+        for server in &mut all.servers {
+            server.front_end.start(&all.image)?;
         }
         all.zone.wait_complete()?;
         Ok(all)
-    }
-
-    fn start_container(&mut self, index: usize) -> Result<()> {
-        let front_end = &mut self.servers[index].front_end;
-        let container = Container::start(&self.image, &mut front_end.pod, Stdout::File)?;
-        front_end.container = Some(container);
-        Ok(())
     }
 
     /// Connects a server to the other servers, or cuts it off from them. Its database and the clients still reach it.
@@ -164,7 +153,7 @@ impl System for Raft {
         match fault {
             Fault::Killed => {
                 self.servers[leader].front_end.end(Signal::KILL)?;
-                self.start_container(leader)?;
+                self.servers[leader].front_end.start(&self.image)?;
             }
             Fault::NetworkLost => {
                 self.set_connected(leader, false)?;
@@ -198,7 +187,7 @@ impl System for Raft {
 /// Creates a database that knows all servers, and stops it.
 fn create_zone(bed: &mut TestBed, first: &mut FrontEnd, servers: &[SocketAddr]) -> Result<()> {
     bed.database.move_to(&first.gateway().to_string())?;
-    let mut container = Container::start(&bed.image, &mut first.pod, Stdout::File)?;
+    let mut container = bed.start_other(&mut first.pod)?;
     container.wait_started()?;
     // oned numbers them from 0.
     for (address, name) in servers.iter().zip(NAMES) {
@@ -225,7 +214,7 @@ impl Zone {
                 let (address, status) = &zone.servers[index];
                 loop {
                     let found = Status::ask(*address, &zone.session).ok();
-                    *status.lock().unwrap_or_else(PoisonError::into_inner) = found;
+                    *lock(status) = found;
                     pause(INTERVAL);
                 }
             });
@@ -235,9 +224,7 @@ impl Zone {
 
     fn statuses(&self) -> Vec<Option<Status>> {
         let servers = self.servers.iter();
-        servers
-            .map(|(_, status)| *status.lock().unwrap_or_else(PoisonError::into_inner))
-            .collect()
+        servers.map(|(_, status)| *lock(status)).collect()
     }
 
     /// Waits until one server leads, and the others follow it and have all changes of before.
@@ -267,12 +254,7 @@ impl Service for Zone {
     fn settled(&self) -> Result<Vec<SocketAddr>> {
         let last = until("a last change", TIMEOUT, || {
             let (name, password) = (word(16), word(16));
-            let user = [
-                Value::Text(&name),
-                Value::Text(&password),
-                Value::Text("core"),
-                Value::Empty,
-            ];
+            let user = new_user(&name, &password);
             let address = self.address().context("no server leads")?;
             call_at(address, &self.session, "one.user.allocate", &user)?;
             Ok(name)

@@ -36,8 +36,7 @@ impl Single {
         } else {
             Dns::serve(&bed.pod, Ipv4Addr::LOCALHOST)?;
         }
-        let mut container = bed.start()?;
-        container.wait_started()?;
+        let mut container = bed.start_services()?;
         if is_plain {
             container.stop()?;
             container = bed.start_plain_oned()?;

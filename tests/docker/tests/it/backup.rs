@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use attributes::docker;
+use support::text::expect;
 
 use crate::engine::{Engine, log_in};
 use crate::{docker, pages};
@@ -24,11 +25,10 @@ fn backup_drill_and_restore(engine: &Engine) -> Result<()> {
     engine.sh(start)?;
     engine.run(pages::HELP_OF_PROBE)?;
     let status = engine.sh("docker exec opennebula onepod status")?;
-    ensure!(
-        status.contains("no backup can be made: cannot write in /backup/snapshots"),
-        "{status}"
-    );
-    Ok(())
+    expect(
+        &status,
+        &["no backup can be made: cannot write in /backup/snapshots"],
+    )
 }
 
 #[docker]

@@ -1,13 +1,15 @@
 //! An import of an image that is under way while a container is stopped.
 
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, RwLock};
 use std::thread;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
+use support::http;
 use support::opennebula::{Value, call};
 use support::process::Running;
+use support::text::expect;
 use support::wait::until;
 
 use crate::engine::{Engine, TIMEOUT};
@@ -64,17 +66,12 @@ pub(crate) fn stop_during_import(
 
 pub(crate) fn check_ready(session: &str, id: i64) -> Result<()> {
     let image = call(session, "one.image.info", &[Value::Int(id)])?;
-    ensure!(
-        image.contains("<STATE>1</STATE>"),
-        "the image is not READY: {image}"
-    );
-    Ok(())
+    expect(&image, &["<STATE>1</STATE>"]).context("the image is not READY")
 }
 
 /// Sends the second half of the file when the gate is open.
 fn answer(mut client: TcpStream, gate: &RwLock<()>) -> std::io::Result<()> {
-    let lines = BufReader::new(&client).lines().map_while(Result::ok);
-    let request: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+    let request = http::read_head(&client);
     let size = 2 * HALF;
     write!(
         client,

@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use attributes::docker;
+use support::text::expect;
 
 use crate::engine::{Engine, log_in};
 use crate::{docker, download, pages};
@@ -29,12 +30,7 @@ fn examples_of_the_help(engine: &Engine) -> Result<()> {
     let together = [pages::HELP_OF_RUN.text()?, pages::HELP_OF_STATUS.text()?].join("\n");
     ensure!(engine.sh(&together)?.contains("password  "));
     engine.run(pages::HELP_OF_PROBE)?;
-    ensure!(
-        engine
-            .sh("docker exec opennebula oneuser show")?
-            .contains("oneadmin")
-    );
-    Ok(())
+    expect(&engine.sh("docker exec opennebula oneuser show")?, &["oneadmin"])
 }
 
 #[docker]
