@@ -108,17 +108,14 @@ mod tests {
     #[test]
     fn rejects_declared_paths_and_paths_inside_a_value() {
         let mut schema = schema();
-        assert!(accept(&mut schema, &old("a.b")).unwrap_err().contains("declared"));
-        assert!(
-            accept(&mut schema, &old("a.b.c"))
-                .unwrap_err()
-                .contains("not a group")
-        );
-        assert!(
-            accept(&mut schema, &old("a.b.c.d"))
-                .unwrap_err()
-                .contains("not a group")
-        );
+        for (path, words) in [
+            ("a.b", "declared"),
+            ("a.b.c", "not a group"),
+            ("a.b.c.d", "not a group"),
+        ] {
+            let error = accept(&mut schema, &old(path)).unwrap_err();
+            assert!(error.contains(words), "{path}: {error}");
+        }
     }
 
     #[test]

@@ -87,19 +87,7 @@ mod tests {
 
     #[test]
     fn counts_results_and_skipped_steps() {
-        let counts = results(
-            r#"<testsuites><testsuite name="e2e::it">
-                 <testcase name="a" classname="e2e::it" time="1.500"><system-out>x: passed
-skipped: grow: no such volume
-| skipped: hooks: needs real packages</system-out></testcase>
-                 <testcase name="b" classname="e2e::it" time="0.250"><failure type="test failure"/><system-out>| logs
-| cause of the failure: ready: not within 30 s
-</system-out></testcase>
-                 <testcase name="c" classname="e2e::it" time="0.000"><error type="execution failure"/></testcase>
-                 <testcase name="d" classname="e2e::it"><skipped/></testcase>
-               </testsuite></testsuites>"#,
-        )
-        .unwrap();
+        let counts = results(include_str!("junit.xml")).unwrap();
         assert_eq!((counts.passed, counts.failed, counts.skipped), (1, 2, 2));
         assert_eq!(counts.failures, ["e2e::it b", "e2e::it c"]);
         assert_eq!(counts.causes, ["e2e::it b: ready: not within 30 s"]);

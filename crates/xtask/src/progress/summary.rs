@@ -154,28 +154,6 @@ mod tests {
         ];
         let (text, total) = table(&rows, Duration::from_secs(9));
         assert_eq!((total.passed, total.failed), (41, 3));
-        assert_eq!(
-            text,
-            "\
-step        seconds  passed  failed skipped
-format          1.2       1       0       0
-scripts         1.2       0       0       1
-crates          1.2      40       2       0
-scenarios       1.2       0       1       0 not tried: no image
-all             9.0
-
-slowest tests
-   12.0 s  b
-    1.0 s  a
-
-SKIPPED scripts: without shellcheck
-
-b: no answer
-
-FAILED crates: a, b
-FAILED scenarios: not tried: no image
-
-41 passed, 3 failed, 1 skipped"
-        );
+        assert_eq!(text, include_str!("table.txt").trim_end());
     }
 }

@@ -125,24 +125,9 @@ pub(crate) mod tests {
 
     #[test]
     fn errors_name_the_variable() {
-        for (repository, image, charts, expected) in [
-            ("cloud", "", "", "GITHUB_REPOSITORY must be"),
-            (
-                "a/b",
-                "me/opennebula",
-                "",
-                "IMAGE_REPOSITORY: \"me/opennebula\" must be",
-            ),
-            ("a/b", "a.test/one:7", "", "IMAGE_REPOSITORY: "),
-            ("a/b", "", "ghcr.io", "CHART_REGISTRY: "),
-            ("a/b", "a.test/one", "b.test/charts", "no other credentials"),
-            (
-                "a/b",
-                "a.test/me/opennebula",
-                "oci://a.test/me",
-                "in the image's repository",
-            ),
-        ] {
+        let cases: Vec<[String; 4]> =
+            serde_saphyr::from_str(include_str!("destination/invalid.yaml")).unwrap();
+        for [repository, image, charts, expected] in &cases {
             let error = format!("{:#}", destination(repository, image, charts).unwrap_err());
             assert!(error.contains(expected), "{error}");
         }

@@ -1,5 +1,6 @@
 //! Schemas of small charts.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::*;
@@ -16,57 +17,21 @@ pub(crate) fn chart(name: &str, text: &str) -> Chart {
     }
 }
 
-fn made(text: &str) -> Value {
-    schema(&chart("app", text), &[], &json!({"type": "object"})).unwrap()
-}
-
 fn wrong(text: &str) -> String {
     let found = schema(&chart("app", text), &[], &json!({})).unwrap_err();
     found[0].to_string()
 }
 
 #[test]
-fn infers_types_from_defaults() {
-    let schema = made("a: true\nb: 1\nc: x\nd: 0.5\ne: [p, q]\nf: {g: 1}\n# About h.\nh:\n  i: \"\"\n");
-    let p = &schema["properties"];
-    assert_eq!(p["a"], json!({"type": "boolean"}));
-    assert_eq!(p["b"], json!({"type": "integer"}));
-    assert_eq!(p["c"], json!({"type": "string"}));
-    assert_eq!(p["d"], json!({"type": "number"}));
-    assert_eq!(p["e"], json!({"type": "array", "items": {"type": "string"}}));
-    assert_eq!(
-        p["f"],
-        json!({"type": "object", "additionalProperties": false, "properties": {"g": {"type": "integer"}}})
-    );
-    assert_eq!(p["h"]["description"], "About h.");
-    assert_eq!(schema["additionalProperties"], false);
-}
-
-#[test]
-fn schema_lines_refine_types() {
-    let schema = made(
-        "# @schema port\n# @schema {\"minimum\": 1024}\na: 4124\n# @schema {\"enum\": [\"x\", \"y\"]}\nb: x\n# @schema boolean\nc: null\n",
-    );
-    let p = &schema["properties"];
-    assert_eq!(
-        p["a"],
-        json!({"type": "integer", "minimum": 1024, "maximum": 65535})
-    );
-    assert_eq!(p["b"], json!({"type": "string", "enum": ["x", "y"]}));
-    assert_eq!(p["c"], json!({"type": ["boolean", "null"]}));
-}
-
-#[test]
-fn leaves_global_and_dependencies_open() {
-    let schema = made("global:\n  a: x\n  b:\n    c: x\ndb:\n  auth:\n    user: x\n");
-    let p = &schema["properties"];
-    for open in ["/global", "/global/properties/b", "/db", "/db/properties/auth"] {
-        let map = p.pointer(open).unwrap();
-        assert_eq!(map.get("additionalProperties"), None, "{open}");
-        assert!(map["properties"].is_object(), "{open}");
+fn schemas_follow_the_defaults_and_their_comments() {
+    let cases: BTreeMap<String, Value> = serde_saphyr::from_str(include_str!("schemas.yaml")).unwrap();
+    for (rule, case) in cases {
+        let app = chart("app", case["file"].as_str().unwrap());
+        let schema = schema(&app, &[], &json!({"type": "object"})).unwrap();
+        for (pointer, part) in case["parts"].as_object().unwrap() {
+            assert_eq!(schema.pointer(pointer), Some(part), "{rule}: {pointer}");
+        }
     }
-    assert_eq!(p["enabled"]["type"], "boolean");
-    assert_eq!(made("a: 1\n")["properties"]["global"], json!({"type": "object"}));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Valid and invalid comments in values.yaml.
 
+use serde::Deserialize;
 use serde_json::json;
 
 use super::*;
@@ -9,38 +10,23 @@ fn read(text: &str) -> Values {
     parse("values.yaml", text).unwrap_or_else(|wrong| panic!("{wrong:?}"))
 }
 
-fn wrong(text: &str) -> Vec<String> {
-    parse("values.yaml", text)
-        .err()
-        .unwrap_or_default()
-        .iter()
-        .map(Finding::to_string)
-        .collect()
-}
-
-fn described(values: &Values) -> Vec<(String, String)> {
-    values
-        .all()
-        .into_iter()
-        .map(|entry| (dotted(&entry.path), entry.notes.text.clone()))
-        .collect()
+/// A case of `descriptions.yaml`.
+#[derive(Deserialize)]
+struct Described {
+    file: String,
+    values: Vec<[String; 2]>,
 }
 
 #[test]
-fn the_comment_directly_above_a_key_is_its_description() {
-    let values = read(
-        "# About the file.\n\n# The first\n# in two lines.\na: 1\nb:\n  # Inside.\n  c: x\n\n  # Not about d.\n\n  d: y\n",
-    );
-    assert_eq!(
-        described(&values),
-        [
-            ("a", "The first in two lines."),
-            ("b", ""),
-            ("b.c", "Inside."),
-            ("b.d", ""),
-        ]
-        .map(|(path, text)| (path.to_owned(), text.to_owned()))
-    );
+fn finds_the_values_and_their_descriptions() {
+    let cases: BTreeMap<String, Described> =
+        serde_saphyr::from_str(include_str!("descriptions.yaml")).unwrap();
+    for (rule, case) in cases {
+        let values = read(&case.file);
+        let described = |entry: &Entry| [dotted(&entry.path), entry.notes.text.clone()];
+        let found: Vec<_> = values.all().into_iter().map(described).collect();
+        assert_eq!(found, case.values, "{rule}");
+    }
 }
 
 #[test]
@@ -65,32 +51,9 @@ fn sections_have_a_title_and_a_text() {
 }
 
 #[test]
-fn examples_are_not_part_of_descriptions() {
-    let values = read(
-        "config:\n  # @schema object\n  oned: {}\n  #  KEY: 1\n  #  OTHER: 2\n  # About monitord.\n  # @schema object\n  monitord: {}\n\
-         # @schema object\nroute:\n  enabled: false\n  #  parentRefs: []\n#  more: 1\nlast: 1\n",
-    );
-    assert_eq!(
-        described(&values)[2],
-        ("config.monitord".to_owned(), "About monitord.".to_owned())
-    );
-    assert_eq!(described(&values)[4], ("last".to_owned(), String::new()));
-}
-
-#[test]
-fn a_map_without_schema_is_a_group() {
-    let values = read("# @schema resources\na:\n  # inside\n  b: {c: 1}\nd:\n  e: 1\nf: {g: {h: 1}}\n");
-    let paths: Vec<String> = described(&values).into_iter().map(|(path, _)| path).collect();
-    assert_eq!(paths, ["a", "d", "d.e", "f", "f.g", "f.g.h"]);
+fn a_map_with_a_schema_is_the_default_of_one_value() {
+    let values = read("# @schema resources\na:\n  # inside\n  b: {c: 1}\n");
     assert_eq!(values.all()[0].default, json!({"b": {"c": 1}}));
-}
-
-#[test]
-fn keys_inside_values_are_not_values() {
-    let values =
-        read("a:\n  - b: 1\n    c: 2\ne: |\n  f: 1\n\n  g: 2\nk: [\"#\", '}'] # l: 1\n\"m/n\": \"x # y\"\n");
-    let paths: Vec<String> = described(&values).into_iter().map(|(path, _)| path).collect();
-    assert_eq!(paths, ["a", "e", "k", "m/n"]);
 }
 
 #[test]
@@ -115,12 +78,11 @@ fn errors_have_the_line() {
         ("# @section Title\na: 1\n", 1, "a section must be"),
         ("a:\n  b: 1\n  # About c?\nc: 1\n", 3, "in the column"),
     ] {
-        let found = wrong(text);
+        let found = parse("values.yaml", text).unwrap_err();
+        let place = format!("values.yaml:{line}: ");
+        let mut findings = found.iter().map(Finding::to_string);
         assert!(
-            found
-                .iter()
-                .any(|finding| finding.starts_with(&format!("values.yaml:{line}: "))
-                    && finding.contains(words)),
+            findings.any(|finding| finding.starts_with(&place) && finding.contains(words)),
             "{text:?}: {found:?}"
         );
     }

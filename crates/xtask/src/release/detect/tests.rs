@@ -1,6 +1,8 @@
 use std::fmt::Write as _;
 use std::fs;
 
+use serde::Deserialize;
+
 use super::super::local_vendor::{LocalVendor, in_days};
 use super::*;
 use crate::files::write;
@@ -9,7 +11,7 @@ use crate::versions::tests::versions;
 const LINE: Line = Line::new(7, 0);
 
 /// A list with all packages of a line in some versions.
-fn list(line: &str, versions: &[&str]) -> String {
+fn package_list(line: &str, versions: &[&str]) -> String {
     let mut text = String::new();
     for version in versions {
         for (name, _) in packages_of(line.parse().unwrap()) {
@@ -31,7 +33,7 @@ fn updates_lines_one_by_one_and_reports_new_ones() {
         ("7.4", "7.4.0"),
         ("7.6", "7.6.0"),
     ]);
-    let newer = list(
+    let newer = package_list(
         "7.0",
         &["7.0.9-1", "7.0.10-1", "7.0.11~rc1-1", "7.0.80-1", "7.2.0-1"],
     );
@@ -39,7 +41,7 @@ fn updates_lines_one_by_one_and_reports_new_ones() {
         .publish("7.0", &[("amd64", &newer), ("arm64", &newer), ("armhf", &newer)])
         .unwrap();
     // This line has no repository of its own, and packages for all architectures in a separate list.
-    let release = list("7.2", &["7.2.0-1"]);
+    let release = package_list("7.2", &["7.2.0-1"]);
     let (core, others) = release.split_once("\n\n").unwrap();
     vendor
         .publish("7.2.0", &[("amd64", &format!("{core}\n\n")), ("all", others)])
@@ -47,13 +49,14 @@ fn updates_lines_one_by_one_and_reports_new_ones() {
     vendor
         .publish("7.4", &[("amd64", "<html>junk</html>\n")])
         .unwrap();
-    let without_ks = list("7.6", &["7.6.0.1-1"]).replace("Package: opennebula-ks\n", "Package: other\n");
+    let without_ks =
+        package_list("7.6", &["7.6.0.1-1"]).replace("Package: opennebula-ks\n", "Package: other\n");
     vendor.publish("7.6", &[("amd64", &without_ks)]).unwrap();
     vendor
-        .publish("7.7", &[("amd64", &list("7.7", &["7.7.80-1"]))])
+        .publish("7.7", &[("amd64", &package_list("7.7", &["7.7.80-1"]))])
         .unwrap();
     vendor
-        .publish("8.0", &[("amd64", &list("8.0", &["8.0.0-1"]))])
+        .publish("8.0", &[("amd64", &package_list("8.0", &["8.0.0-1"]))])
         .unwrap();
 
     let detected = detect(&vendor.options, &before).unwrap();
@@ -97,7 +100,7 @@ fn updates_lines_one_by_one_and_reports_new_ones() {
 fn refuses_indexes_that_are_not_authentic_and_current() {
     let mut vendor = LocalVendor::new().unwrap();
     let before = versions(&[("7.0", "7.0.0")]);
-    let packages = list("7.0", &["7.0.0-1"]);
+    let packages = package_list("7.0", &["7.0.0-1"]);
     let suite = vendor.repository("7.0").join("dists/stable");
     let [index, packages_file] =
         ["InRelease", "opennebula/binary-amd64/Packages"].map(|file| suite.join(file));
@@ -172,69 +175,41 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
     assert!(error.starts_with("cannot download the vendor's key"), "{error}");
 }
 
-/// The description of the update of a line, or why it is refused.
-fn updated(entry: &Entry, lists: &[(Architecture, &str)]) -> String {
-    let mut packages = BTreeSet::new();
-    for (architecture, version) in lists {
-        if let Ok(version) = version.parse() {
-            let names = packages_of(LINE).into_iter().map(|(name, _)| name.to_owned());
-            packages.extend(names.map(|name| (*architecture, name, version)));
-        }
-    }
-    let index = Index {
-        date: Timestamp::UNIX_EPOCH,
-        packages,
-    };
-    update(LINE, entry, &index).map_or_else(|error| error.to_string(), |(_, text)| text)
+/// A case of `updates.yaml`.
+#[derive(Deserialize)]
+struct Update {
+    before: BTreeSet<Architecture>,
+    index: Vec<(Architecture, Version)>,
+    result: String,
 }
 
 #[test]
 fn an_index_with_less_than_before_changes_nothing() {
-    use Architecture::{Amd64, Arm64};
     let amd64 = versions(&[("7.0", "7.0.1")]).line(LINE).unwrap().clone();
-    let both = Entry {
-        architectures: ARCHITECTURES.into(),
-        ..amd64.clone()
+    let updated = |entry: &Entry, packages| {
+        let date = Timestamp::UNIX_EPOCH;
+        update(LINE, entry, &Index { date, packages }).map(|(_, text)| text)
     };
-    for (entry, lists, expected) in [
-        (
-            &amd64,
-            [(Amd64, "7.0.0"), (Arm64, "")],
-            "the newest release in the index is 7.0.0: try again later",
-        ),
-        (
-            &amd64,
-            [(Amd64, ""), (Arm64, "")],
-            "the index has no release of this line",
-        ),
-        (
-            &amd64,
-            [(Amd64, "7.0.1"), (Arm64, "7.0.1")],
-            "7.0.1 for amd64, arm64",
-        ),
-        (
-            &both,
-            [(Amd64, "7.0.1"), (Arm64, "")],
-            "7.0.1 is no longer complete for arm64: try again later",
-        ),
-        // The vendor may stop publishing for an architecture with a new release.
-        (
-            &both,
-            [(Amd64, "7.0.2"), (Arm64, "7.0.1")],
-            "7.0.1 → 7.0.2 for amd64; no longer for arm64",
-        ),
-    ] {
-        let text = updated(entry, &lists);
-        assert!(text.starts_with(expected), "{text}");
+    let cases: Vec<Update> = serde_saphyr::from_str(include_str!("updates.yaml")).unwrap();
+    for Update {
+        before,
+        index,
+        result,
+    } in cases
+    {
+        let entry = Entry {
+            architectures: before,
+            ..amd64.clone()
+        };
+        let packages = index.into_iter().flat_map(|(architecture, version)| {
+            let names = packages_of(LINE).into_iter();
+            names.map(move |(name, _)| (architecture, name.to_owned(), version))
+        });
+        let text = updated(&entry, packages.collect()).unwrap_or_else(|error| error.to_string());
+        assert!(text.starts_with(&result), "{text}");
     }
-    let mut index = Index {
-        date: Timestamp::UNIX_EPOCH,
-        packages: BTreeSet::new(),
-    };
-    index
-        .packages
-        .insert((Amd64, CORE.to_owned(), "7.0.2".parse().unwrap()));
-    let error = update(LINE, &amd64, &index).unwrap_err().to_string();
+    let core = (Architecture::Amd64, CORE.to_owned(), "7.0.2".parse().unwrap());
+    let error = updated(&amd64, BTreeSet::from([core])).unwrap_err().to_string();
     assert!(
         error.starts_with("7.0.2 is incomplete, there is no ") && error.contains("opennebula-fireedge, "),
         "{error}"

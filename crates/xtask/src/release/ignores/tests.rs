@@ -106,23 +106,8 @@ fn openvex_has_justifications_and_actions() {
         &destination("a/b", "a.test/me/one", "").unwrap(),
         Timestamp::UNIX_EPOCH,
     );
-    let said = "The parser reads files of the image alone";
-    let products = json!([{"@id": "pkg:oci/one", "subcomponents": [{"@id": "pkg:gem/rexml@3.2.5"}]}]);
-    assert_eq!(
-        vex,
-        json!({
-            "@context": "https://openvex.dev/ns/v0.2.0",
-            "@id": "https://github.com/a/b/vex/0",
-            "author": "https://github.com/a/b",
-            "timestamp": "1970-01-01T00:00:00Z",
-            "version": 1,
-            "statements": [
-                {"vulnerability": {"name": "CVE-2026-1"}, "products": products, "status": "not_affected",
-                 "justification": "vulnerable_code_not_in_execute_path", "impact_statement": said},
-                {"vulnerability": {"name": "CVE-2026-1"}, "products": products, "status": "affected", "action_statement": said},
-            ],
-        })
-    );
+    let expected: Value = serde_json::from_str(include_str!("openvex.json")).unwrap();
+    assert_eq!(vex, expected);
 }
 
 #[test]
