@@ -98,10 +98,17 @@ impl Repository {
 
 fn newest(list: &str) -> Option<Version> {
     list.split("\n\n")
-        .filter(|stanza| stanza.lines().any(|line| line == format!("Package: {CORE}")))
-        .filter_map(|stanza| stanza.lines().find_map(|line| line.strip_prefix("Version: ")))
+        .filter(|stanza| field(stanza, "Package") == Some(CORE))
+        .filter_map(|stanza| field(stanza, "Version"))
         .filter_map(|version| Version::of_package(version.trim()))
         .max()
+}
+
+/// A field of one package in a list of apt or dpkg.
+pub(crate) fn field<'a>(stanza: &'a str, name: &str) -> Option<&'a str> {
+    stanza
+        .lines()
+        .find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
 }
 
 #[cfg(test)]

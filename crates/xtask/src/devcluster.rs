@@ -32,12 +32,6 @@ pub(crate) struct Access {
     pub(crate) origin: Origin,
 }
 
-impl Access {
-    pub(crate) fn helm<'a>(&self, args: impl IntoIterator<Item = &'a str>) -> Cmd {
-        cmd(&self.helm).args(args).env("KUBECONFIG", &self.kubeconfig)
-    }
-}
-
 /// The kubectl that comes with a cluster, so that the machine needs none.
 #[derive(Debug)]
 pub(crate) enum Kubectl {

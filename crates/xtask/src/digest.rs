@@ -1,11 +1,12 @@
 //! Digests of inputs, so that something is built again only when they change, and SHA-256 of bytes.
 
-use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use sha2::{Digest as _, Sha256};
+
+use crate::files;
 
 /// The inputs of something that is built.
 #[derive(Default)]
@@ -21,14 +22,8 @@ impl Inputs {
     /// The content of a file, or the names and contents of all files in a folder.
     pub(crate) fn path(mut self, path: &Path) -> Result<Self> {
         if path.is_dir() {
-            let mut entries: Vec<_> = fs::read_dir(path)
-                .and_then(Iterator::collect::<Result<_, _>>)
-                .with_context(|| path.display().to_string())?;
-            entries.sort_by_key(fs::DirEntry::file_name);
-            for entry in entries {
-                self = self
-                    .word(&entry.file_name().to_string_lossy())
-                    .path(&entry.path())?;
+            for entry in files::list(path)? {
+                self = self.word(&files::name(&entry)).path(&entry)?;
             }
             return Ok(self);
         }
@@ -49,11 +44,7 @@ pub(crate) fn sha256(bytes: &[u8]) -> String {
 }
 
 fn hexadecimal(bytes: &[u8]) -> String {
-    let mut digits = String::new();
-    for byte in bytes {
-        let _ = write!(digits, "{byte:02x}");
-    }
-    digits
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]

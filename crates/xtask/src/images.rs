@@ -8,9 +8,10 @@ mod layers;
 mod packages;
 mod store;
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 
 pub(crate) use front_end::{name, onepod, program, repository, simulator};
 pub(crate) use layers::Layer;
@@ -42,9 +43,13 @@ impl Images {
         self.store.older(&self.front_end)
     }
 
-    /// Writes one of the images to an archive, and returns the file.
-    pub(crate) fn export(&self, image: &Image) -> Result<PathBuf> {
-        image.export(&self.store)
+    /// Writes one of the images to an archive in the checkout's state, and returns the file.
+    pub(crate) fn export(&self, repo: &Repo, image: &Image) -> Result<PathBuf> {
+        let folder = repo.state.join("images");
+        fs::create_dir_all(&folder).context(".state/images")?;
+        let tar = folder.join(format!("{}.tar", image.number));
+        image.write(&self.store, &tar)?;
+        Ok(tar)
     }
 
     /// Prepares test hosts for the packages of these images, and returns their folder.

@@ -55,11 +55,7 @@ pub(crate) struct Suite<'a> {
 pub(crate) fn compile(repo: &Repo) -> Result<PathBuf> {
     NEXTEST.install(repo)?;
     let all = ["--locked", "--workspace"];
-    cmd("cargo")
-        .args(["test", "--no-run"])
-        .args(all)
-        .dir(&repo.root)
-        .run(&repo.logs().join("compile-tests.log"))?;
+    repo.run("compile-tests", cmd("cargo").args(["test", "--no-run"]).args(all))?;
     let list = nextest(repo, "list")
         .args(["--list-type=binaries-only", "--message-format=json"])
         .args(all);
@@ -154,7 +150,7 @@ impl Suite<'_> {
             .join(self.profile)
             .join("junit.xml");
         let _ = fs::remove_file(&junit);
-        let log = repo.logs().join(format!("{}.log", self.log));
+        let log = repo.log(self.log);
         // A selection whose tests are all skipped is not a mistake.
         let no_tests = if counts.skipped > 0 { "pass" } else { "fail" };
         let no_tests = OsString::from(format!("--no-tests={no_tests}"));

@@ -106,6 +106,17 @@ impl Progress {
         passed
     }
 
+    /// The same for a step that is one test.
+    pub(crate) fn check(&mut self, name: &str, work: impl FnOnce() -> Result<()>) -> bool {
+        self.test(name, || work().map(|()| Counts::PASSED))
+    }
+
+    /// Prints an error, and counts the step as failed that cannot run because of it.
+    pub(crate) fn give_up(&mut self, error: &Error, name: &str, because: &str) {
+        complain(error);
+        self.not_tried(name, because);
+    }
+
     /// Counts a step as failed that cannot run because of an earlier one.
     pub(crate) fn not_tried(&mut self, name: &str, because: &str) {
         self.begun += 1;

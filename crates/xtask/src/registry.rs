@@ -33,10 +33,9 @@ pub(crate) struct Repository {
 
 impl Repository {
     pub(crate) fn open(repo: &Repo, name: &str) -> Result<Self> {
-        CRANE.install(repo)?;
         Ok(Self {
             name: name.to_owned(),
-            crane: CRANE.path(repo),
+            crane: CRANE.install(repo)?,
         })
     }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 
 use crate::apt_repository::Repository;
-use crate::sh::cmd;
+use crate::sh::{Cmd, cmd};
 use crate::versions::Versions;
 
 const VERSIONS: &str = "versions.json";
@@ -104,5 +104,14 @@ impl Repo {
 
     pub(crate) fn logs(&self) -> PathBuf {
         self.state.join("log")
+    }
+
+    pub(crate) fn log(&self, name: &str) -> PathBuf {
+        self.logs().join(format!("{name}.log"))
+    }
+
+    /// Runs a command in the checkout, with its output in the log of this name.
+    pub(crate) fn run(&self, log: &str, command: Cmd) -> Result<()> {
+        command.dir(&self.root).run(&self.log(log))
     }
 }

@@ -9,7 +9,7 @@ use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::io::{BufRead as _, BufReader, Write as _, pipe};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -94,13 +94,7 @@ impl Cmd {
     pub(crate) fn logged(mut self, log: &Path) -> Result<ExitStatus> {
         let (out, err) = log_file(log)?;
         let since = Instant::now();
-        let mut child = self
-            .command
-            .stdin(Stdio::null())
-            .stdout(out)
-            .stderr(err)
-            .spawn()
-            .with_context(|| self.shown.clone())?;
+        let mut child = self.spawn(Stdio::null(), out, err)?;
         let (sender, ended) = channel();
         thread::spawn(move || sender.send(child.wait()));
         loop {
@@ -128,13 +122,7 @@ impl Cmd {
         let (mut copy, _) = log_file(log)?;
         let (read, write) = pipe().context("pipe")?;
         let second = write.try_clone().context("pipe")?;
-        let mut child = self
-            .command
-            .stdin(Stdio::null())
-            .stdout(write)
-            .stderr(second)
-            .spawn()
-            .with_context(|| self.shown.clone())?;
+        let mut child = self.spawn(Stdio::null(), write, second)?;
         drop(self.command); // closes our writing ends, so that reading ends with the program
         for line in BufReader::new(read).lines().map_while(Result::ok) {
             if is_shown(&line) {
@@ -148,19 +136,11 @@ impl Cmd {
     /// Starts it in the background, and waits for its first line. It must end when its standard input is closed.
     pub(crate) fn serve(mut self, log: &Path) -> Result<Service> {
         let (err, _) = log_file(log)?;
-        let mut child = self
-            .command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(err)
-            .spawn()
-            .with_context(|| self.shown.clone())?;
-        let stdin = child.stdin.take();
+        let mut child = self.spawn(Stdio::piped(), Stdio::piped(), err)?;
         let stdout = child.stdout.take().map(BufReader::new);
         let mut service = Service {
             first_line: String::new(),
             child,
-            stdin,
         };
         if let Some(mut stdout) = stdout {
             stdout.read_line(&mut service.first_line).context(self.shown)?;
@@ -190,24 +170,16 @@ impl Cmd {
 
     /// Runs it without output. False also when it cannot be started.
     pub(crate) fn succeeds(mut self) -> bool {
-        self.command
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .status()
-            .is_ok_and(|status| status.success())
+        self.spawn(Stdio::null(), Stdio::null(), Stdio::null())
+            .is_ok_and(|mut child| child.wait().is_ok_and(|status| status.success()))
     }
 
     /// The same with a time limit, after which it is killed. macOS has no `timeout`.
     pub(crate) fn succeeds_within(mut self, limit: Duration) -> bool {
-        let command = self.command.stdin(Stdio::null());
-        let Ok(mut child) = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn() else {
+        let Ok(mut child) = self.spawn(Stdio::null(), Stdio::null(), Stdio::null()) else {
             return false;
         };
-        let since = Instant::now();
-        while since.elapsed() < limit && matches!(child.try_wait(), Ok(None)) {
-            thread::sleep(POLL_INTERVAL);
-        }
+        poll(limit, POLL_INTERVAL, || !matches!(child.try_wait(), Ok(None)));
         let _ = child.kill();
         child.wait().is_ok_and(|status| status.success())
     }
@@ -220,13 +192,7 @@ impl Cmd {
     /// Runs it with `input` on its standard input and its output in `log`.
     pub(crate) fn feed(mut self, input: &str, log: &Path) -> Result<()> {
         let (out, err) = log_file(log)?;
-        let mut child: Child = self
-            .command
-            .stdin(Stdio::piped())
-            .stdout(out)
-            .stderr(err)
-            .spawn()
-            .with_context(|| self.shown.clone())?;
+        let mut child = self.spawn(Stdio::piped(), out, err)?;
         if let Some(mut pipe) = child.stdin.take() {
             pipe.write_all(input.as_bytes())
                 .with_context(|| self.shown.clone())?;
@@ -238,6 +204,11 @@ impl Cmd {
         }
         Ok(())
     }
+
+    fn spawn(&mut self, input: Stdio, out: impl Into<Stdio>, err: impl Into<Stdio>) -> Result<Child> {
+        let command = self.command.stdin(input).stdout(out).stderr(err);
+        command.spawn().with_context(|| self.shown.clone())
+    }
 }
 
 /// A program in the background, which ends when this is dropped.
@@ -246,14 +217,42 @@ pub(crate) struct Service {
     /// The first line of its output.
     pub(crate) first_line: String,
     child: Child,
-    stdin: Option<ChildStdin>,
 }
 
 impl Drop for Service {
     fn drop(&mut self) {
-        drop(self.stdin.take());
+        drop(self.child.stdin.take());
         let _ = self.child.wait();
     }
+}
+
+/// Checks a condition at an interval. False if it is not true within the limit.
+pub(crate) fn poll(limit: Duration, interval: Duration, mut condition: impl FnMut() -> bool) -> bool {
+    let since = Instant::now();
+    while !condition() {
+        if since.elapsed() > limit {
+            return false;
+        }
+        thread::sleep(interval);
+    }
+    true
+}
+
+/// curl for a download: it follows redirects, fails for an error of the server, and prints no progress.
+pub(crate) fn curl() -> Cmd {
+    cmd("curl").args(["--fail", "--silent", "--show-error", "--location"])
+}
+
+/// Writes `tls.key` and the self-signed `tls.crt` into a folder, and returns both. `valid_for` is such as `DNS:NAME` or `IP:ADDRESS`.
+pub(crate) fn self_signed(folder: &Path, name: &str, valid_for: &str, log: &Path) -> Result<[PathBuf; 2]> {
+    cmd("openssl")
+        .args(["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "365"])
+        .args(["-subj", &format!("/CN={name}")])
+        .args(["-addext", &format!("subjectAltName={valid_for}")])
+        .args(["-keyout", "tls.key", "-out", "tls.crt"])
+        .dir(folder)
+        .run(log)?;
+    Ok(["tls.key", "tls.crt"].map(|file| folder.join(file)))
 }
 
 /// Finds an installer for conda-forge. GitHub's runners have conda, and no micromamba.

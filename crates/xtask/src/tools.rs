@@ -162,11 +162,8 @@ impl Tool {
 
 /// Finds Helm 4 or Helm 3, and installs Helm 4 if there is none.
 pub(crate) fn any_helm(repo: &Repo) -> Result<PathBuf> {
-    if let Some(helm) = helms(repo).into_iter().next() {
-        return Ok(helm);
-    }
-    HELM.install(repo)?;
-    Ok(HELM.path(repo))
+    let found = helms(repo).into_iter().next();
+    found.map_or_else(|| HELM.install(repo), Ok)
 }
 
 pub(crate) fn helms(repo: &Repo) -> Vec<PathBuf> {
@@ -192,7 +189,7 @@ pub(crate) fn compile(repo: &Repo, name: &str, folder: &str, options: &[&str]) -
             .env("GOGC", "400")
             .env("CGO_ENABLED", "0")
             .dir(&source)
-            .run(&repo.logs().join(format!("{name}-build.log")))?;
+            .run(&repo.log(&format!("{name}-build")))?;
     }
     Ok(program)
 }

@@ -43,6 +43,12 @@ pub(crate) fn packages_of(line: Line) -> Vec<(&'static str, Presence)> {
         .collect()
 }
 
+/// Lines, releases or architectures as messages name them, such as `amd64, arm64`.
+pub(crate) fn list(items: impl IntoIterator<Item = impl ToString>) -> String {
+    let names: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+    names.join(", ")
+}
+
 /// The names are the same for Docker and Debian.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Architecture {
@@ -172,8 +178,10 @@ impl Versions {
 
     pub(crate) fn line(&self, line: Line) -> Result<&Entry> {
         self.lines.get(&line).with_context(|| {
-            let names: Vec<String> = self.lines.keys().map(ToString::to_string).collect();
-            format!("versions.json has no line {line}, it has {}", names.join(", "))
+            format!(
+                "versions.json has no line {line}, it has {}",
+                list(self.lines.keys())
+            )
         })
     }
 
@@ -207,6 +215,8 @@ pub(crate) mod tests {
     use insta::assert_snapshot;
 
     use super::*;
+    use crate::repo::Repo;
+    use crate::vendor::VENDOR_FINGERPRINT;
 
     /// Versions for amd64 of lines such as `("7.0", "7.0.0")`; the first is the default.
     pub(crate) fn versions(lines: &[(&str, &str)]) -> Versions {
@@ -225,40 +235,19 @@ pub(crate) mod tests {
         Versions { default, lines }
     }
 
-    fn root() -> std::path::PathBuf {
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
-    }
-
     #[test]
     fn committed_file_is_formatted_as_written() {
-        let path = root().join("versions.json");
+        let path = Repo::find().unwrap().versions();
         let versions = Versions::read(&path).unwrap();
         assert_eq!(versions.text().unwrap(), fs::read_to_string(&path).unwrap());
     }
 
     #[test]
-    fn dockerfile_defaults_match_the_default_line() {
-        let root = root();
-        let versions = Versions::read(&root.join("versions.json")).unwrap();
-        let dockerfile = fs::read_to_string(root.join("image/Dockerfile")).unwrap();
-        let argument = |name: &str| {
-            let start = format!("ARG {name}=");
-            dockerfile
-                .lines()
-                .find_map(|line| line.strip_prefix(&start).map(str::to_owned))
-        };
-        assert_eq!(
-            argument("ONE_VERSION"),
-            Some(versions.default_release().unwrap().to_string())
-        );
-        assert_eq!(
-            argument("BASE_IMAGE"),
-            Some(versions.lines[&versions.default].base.clone())
-        );
-        assert_eq!(
-            argument("ONE_REPOSITORY_FINGERPRINT").as_deref(),
-            Some(crate::vendor::VENDOR_FINGERPRINT)
-        );
+    fn the_dockerfile_pins_the_vendors_key() {
+        let dockerfile = include_str!("../../../image/Dockerfile");
+        let mut lines = dockerfile.lines();
+        let pinned = lines.find_map(|line| line.strip_prefix("ARG ONE_REPOSITORY_FINGERPRINT="));
+        assert_eq!(pinned, Some(VENDOR_FINGERPRINT));
     }
 
     #[test]

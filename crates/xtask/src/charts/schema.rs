@@ -143,23 +143,17 @@ impl Builder<'_> {
 
     /// Infers the type from the default.
     fn inferred(&mut self, entry: &Entry) -> Value {
-        let kind = match &entry.default {
-            Value::Bool(_) => "boolean",
-            Value::Number(number) if number.is_f64() => "number",
-            Value::Number(_) => "integer",
-            Value::String(_) => "string",
-            Value::Array(items) => match items_type(items) {
-                Some(items) => return json!({"type": "array", "items": {"type": items}}),
-                None => "array",
-            },
-            Value::Object(_) => "object",
-            Value::Null => return self.unknown(entry, json!({}), "null"),
-        };
-        let schema = json!({"type": kind});
         match &entry.default {
-            Value::Array(_) => self.unknown(entry, schema, "an empty list or a list of maps"),
-            Value::Object(_) => self.unknown(entry, schema, "an empty map"),
-            _ => schema,
+            Value::Bool(_) => json!({"type": "boolean"}),
+            Value::Number(number) if number.is_f64() => json!({"type": "number"}),
+            Value::Number(_) => json!({"type": "integer"}),
+            Value::String(_) => json!({"type": "string"}),
+            Value::Array(items) => match items_type(items) {
+                Some(items) => json!({"type": "array", "items": {"type": items}}),
+                None => self.unknown(entry, json!({"type": "array"}), "an empty list or a list of maps"),
+            },
+            Value::Object(_) => self.unknown(entry, json!({"type": "object"}), "an empty map"),
+            Value::Null => self.unknown(entry, json!({}), "null"),
         }
     }
 

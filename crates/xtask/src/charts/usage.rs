@@ -5,14 +5,14 @@
 //! for the tests that render the charts. A comment that names a value (`.Values.a.b`) counts as a use too.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use serde_json::Value;
 
 use super::values::Content;
 use super::{Chart, Finding, dotted};
+use crate::files;
 
 /// What the templates of one chart contain.
 #[derive(Debug, Default)]
@@ -110,17 +110,12 @@ fn declares(schema: &Value, path: &[String]) -> bool {
 
 impl Templates {
     fn read(&mut self, folder: &Path, shown: &str) -> Result<()> {
-        let entries = fs::read_dir(folder).with_context(|| folder.display().to_string())?;
-        for entry in entries {
-            let path = entry.with_context(|| folder.display().to_string())?.path();
-            let shown = format!(
-                "{shown}/{}",
-                path.file_name().unwrap_or_default().to_string_lossy()
-            );
+        for path in files::list(folder)? {
+            let shown = format!("{shown}/{}", files::name(&path));
             if path.is_dir() {
                 self.read(&path, &shown)?;
             } else {
-                self.add(&shown, &fs::read_to_string(&path).with_context(|| shown.clone())?);
+                self.add(&shown, &files::read(&path)?);
             }
         }
         Ok(())
@@ -218,33 +213,11 @@ mod tests {
     #[test]
     fn finds_undeclared_and_unread_values() {
         let values = "a: 1\nb:\n  c: 1\n  d: 2\n# @schema object\ne: {}\n";
-        let clean =
-            "{{ .Values.a }}{{ with .Values.b }}{{ .c }}{{ get . \"d\" }}{{ end }}{{ $.Values.e.any }}";
-        for (template, finding) in [
-            (clean.to_owned(), None),
-            (
-                format!("{clean}\n{{{{ .Values.b.x }}}}"),
-                Some("t:2: b.x is read, but not declared in values.yaml"),
-            ),
-            (
-                format!("{clean}{{{{ .Values.a.x }}}}"),
-                Some("t:1: a.x is read, but not declared in values.yaml"),
-            ),
-            (
-                clean.replace("\"d\"", ""),
-                Some("app/values.yaml:4: b.d is declared, but no template reads it"),
-            ),
-            (
-                clean.replace(".Values.b", ".Values.e"),
-                Some("app/values.yaml:3: b.c is declared, but no template reads it"),
-            ),
-            (
-                format!("{clean}{{{{ define \"x\" }}}}{{{{ end }}}}"),
-                Some("t:1: the template x is defined, but never included"),
-            ),
-        ] {
+        let cases: Vec<(String, Option<String>)> =
+            serde_saphyr::from_str(include_str!("usage/templates.yaml")).unwrap();
+        for (template, finding) in cases {
             let found = found(vec![(chart("app", &[], values), &template)]);
-            assert_eq!(found.first().map(String::as_str), finding, "{template}");
+            assert_eq!(found.first(), finding.as_ref(), "{template}");
         }
     }
 

@@ -11,7 +11,7 @@ use crate::release::detect::detect;
 use crate::release::report::report;
 use crate::release::repository::{Repositories, Vendor};
 use crate::repo::Repo;
-use crate::versions::{Version, Versions};
+use crate::versions::{Version, Versions, list};
 
 /// Updates `versions.json`, and the chart if it has another release or other architectures. Writes the body of the pull request, and prints
 /// the outputs of the step: `title`, empty if nothing changed, and `new-lines`.
@@ -88,14 +88,6 @@ fn title(before: &Versions, after: &Versions) -> String {
     } else {
         format!("feat(image): OpenNebula {}", list(&releases))
     }
-}
-
-fn list(items: impl IntoIterator<Item = impl ToString>) -> String {
-    items
-        .into_iter()
-        .map(|item| item.to_string())
-        .collect::<Vec<String>>()
-        .join(", ")
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use definition::Job;
-use expression::{Scope, Status};
+use expression::Scope;
 
 pub(crate) use definition::Workflow;
 
@@ -40,12 +40,13 @@ pub(crate) struct JobSetup {
     pub(crate) permissions: Strings,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+/// In the order from the best to the worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Conclusion {
     Success,
-    Failure,
     Skipped,
+    Failure,
 }
 
 /// What happened in a run.
@@ -90,7 +91,7 @@ struct Finished {
     conclusion: Conclusion,
     outputs: Strings,
     /// The status of the jobs that need it.
-    status: Status,
+    status: Conclusion,
 }
 
 impl Runner<'_> {
@@ -173,7 +174,7 @@ impl Runner<'_> {
         Ok(Finished {
             conclusion,
             outputs,
-            status: scope.status.max(conclusion.into()),
+            status: scope.status.max(conclusion),
         })
     }
 

@@ -33,12 +33,8 @@ pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Resul
                 .into(),
         ];
     }
-    progress.step("benchmark program", || {
-        cmd("cargo")
-            .args(["build", "--locked", "--profile", PROFILE, "--package", "bench"])
-            .dir(&repo.root)
-            .run(&repo.logs().join("bench-build.log"))
-    })?;
+    let build = cmd("cargo").args(["build", "--locked", "--profile", PROFILE, "--package", "bench"]);
+    progress.step("benchmark program", || repo.run("bench-build", build))?;
     let python = progress.step("Python packages of the peers", || python(repo))?;
     let programs = repo.target().join(PROFILE);
     let status = cmd(programs.join("bench"))
@@ -54,7 +50,7 @@ pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Resul
         .arg(repo.root.join("docs/maintainers/benchmarks.md"))
         .args(args)
         .dir(&repo.root)
-        .tee(&repo.logs().join("bench.log"))?;
+        .tee(&repo.log("bench"))?;
     if !status.success() {
         bail!("the benchmarks ended with {status}");
     }
@@ -64,7 +60,7 @@ pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Resul
 /// A Python with the packages of the exporter that onepod's metrics are compared with.
 fn python(repo: &Repo) -> Result<PathBuf> {
     let folder = repo.state.join("bench-python");
-    let (python, log) = (folder.join("bin/python"), repo.logs().join("bench-python.log"));
+    let (python, log) = (folder.join("bin/python"), repo.log("bench-python"));
     if !python.exists() {
         cmd("python3").args(["-m", "venv"]).arg(&folder).run(&log)?;
     }

@@ -121,13 +121,8 @@ fn lint_charts(repo: &Repo, progress: &mut Progress) {
             progress.skip(&step, &format!("without {name}: install it, micromamba or Go"));
             continue;
         };
-        progress.test(&step, || {
-            cmd(helm)
-                .args(["lint", "--strict", "charts/opennebula", "charts/mariadb"])
-                .dir(&repo.root)
-                .run(&repo.logs().join("helm-lint.log"))
-                .map(|()| Counts::PASSED)
-        });
+        let lint = cmd(helm).args(["lint", "--strict", "charts/opennebula", "charts/mariadb"]);
+        progress.check(&step, || repo.run("helm-lint", lint));
     }
 }
 
@@ -167,11 +162,6 @@ fn run_tests(repo: &Repo, only: Option<&str>, progress: &mut Progress) {
 
 /// nextest does not run the examples in documentation comments.
 fn test_documentation(repo: &Repo, progress: &mut Progress) {
-    progress.test("examples in the documentation", || {
-        cmd("cargo")
-            .args(["test", "--locked", "--workspace", "--doc"])
-            .dir(&repo.root)
-            .run(&repo.logs().join("doctests.log"))
-            .map(|()| Counts::PASSED)
-    });
+    let test = cmd("cargo").args(["test", "--locked", "--workspace", "--doc"]);
+    progress.check("examples in the documentation", || repo.run("doctests", test));
 }

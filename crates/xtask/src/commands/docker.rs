@@ -125,7 +125,7 @@ impl<'a> Prepared<'a> {
         }
         let (folder, mut keys) = (self.state.join("vendor/repo"), String::new());
         for release in releases {
-            let repository = Source::prepare(&repo.of_release(&release), &origin)?.repository();
+            let repository = Source::prepare(&repo.of_release(&release), &origin)?.repository;
             let local = repository
                 .folder()
                 .filter(|_| Path::new(&repository.key).is_file());
@@ -147,7 +147,7 @@ impl<'a> Prepared<'a> {
     }
 
     fn log(&self, what: &str) -> PathBuf {
-        self.repo.logs().join(format!("docker-{what}.log"))
+        self.repo.log(&format!("docker-{what}"))
     }
 }
 

@@ -163,10 +163,7 @@ impl E2e {
                 };
                 scenarios::run(repo, &target, &self.selection, progress);
             }
-            Err(error) => {
-                progress::complain(&error);
-                progress.not_tried("scenarios", "the cluster did not start");
-            }
+            Err(error) => progress.give_up(&error, "scenarios", "the cluster did not start"),
         }
         progress.step("cluster (kind) removed", || kind.delete())
     }

@@ -49,7 +49,7 @@ fn test(repo: &Repo, rootfs: &Path, args: &[OsString]) -> Result<Counts> {
         .arg("--output")
         .arg(repo.state.join("failover"))
         .args(args)
-        .tee(&repo.logs().join("failover.log"))?;
+        .tee(&repo.log("failover"))?;
     if !status.success() {
         bail!("see {} for the logs", repo.state.join("failover/logs").display());
     }

@@ -1,11 +1,11 @@
 //! `forge`: the commands of the first workflows, which forks may still call. Ours use `ci` and `release`.
 
+use std::env;
 use std::ffi::OsString;
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::{env, fs};
 
 use anyhow::{Context as _, Result};
 use clap::Subcommand;
@@ -78,7 +78,7 @@ impl Forge {
             }
             Self::File { path, command } => files::write(&path, xtask(&command)?.read()? + "\n")?,
             Self::Summary { command } => {
-                let log = repo.logs().join("forge-summary.log");
+                let log = repo.log("forge-summary");
                 let status = xtask(&command)?.tee(&log)?;
                 let code = files::read(&log)?.trim_end().replace('\n', "\n    ");
                 append("GITHUB_STEP_SUMMARY", &format!("\n    {code}\n"))?;
@@ -134,18 +134,16 @@ fn append(name: &str, text: &str) -> Result<()> {
 
 fn scheduled(folder: &Path) -> Result<Vec<String>> {
     let mut names = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let workflow: Value = serde_saphyr::from_str(&files::read(&entry.path())?)?;
+    for file in files::list(folder)? {
+        let workflow: Value = serde_saphyr::from_str(&files::read(&file)?)?;
         // YAML 1.1 reads the key as a switch.
         if ["on", "true"]
             .iter()
             .any(|key| workflow[key].get("schedule").is_some())
         {
-            names.push(entry.file_name().display().to_string());
+            names.push(files::name(&file));
         }
     }
-    names.sort();
     Ok(names)
 }
 

@@ -45,7 +45,9 @@ pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
         Image::Build(packages) => drop(images::build(&set_up(&packages)?, &mut progress)?),
         Image::Report(packages) => report::write(&set_up(&packages)?, &mut progress)?,
         Image::Contract(packages) => {
-            contract(&set_up(&packages)?, &mut progress);
+            let repo = &set_up(&packages)?;
+            contract_of_release(repo, &mut progress);
+            contract_of_other_lines(repo, &mut progress);
             return Ok(progress.finish());
         }
         Image::Reproduce(packages) => {
@@ -56,19 +58,11 @@ pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Checks the image of every release line, or of `--repository`.
-fn contract(repo: &Repo, progress: &mut Progress) {
-    contract_of_release(repo, progress);
-    contract_of_other_lines(repo, progress);
-}
-
 pub(crate) fn contract_of_other_lines(repo: &Repo, progress: &mut Progress) {
     let releases = match releases(repo) {
         Ok(releases) => releases,
         Err(error) => {
-            progress::complain(&error);
-            progress.not_tried("contract of the images", "versions.json cannot be read");
-            return;
+            return progress.give_up(&error, "contract of the images", "versions.json cannot be read");
         }
     };
     for release in releases.iter().filter(|release| **release != repo.release) {
@@ -120,7 +114,7 @@ pub(crate) fn check(repo: &Repo, image: &Unpacked) -> Result<Counts> {
 /// Checks that two builds from the same inputs have the same layers.
 pub(crate) fn reproduce(repo: &Repo, progress: &mut Progress) {
     let layers = images::built_twice(repo, progress);
-    progress.test("identical layers", || {
+    progress.check("identical layers", || {
         let [first, second] = layers?;
         for (one, other) in first.iter().zip(&second) {
             let verdict = if one.digest == other.digest {
@@ -133,6 +127,6 @@ pub(crate) fn reproduce(repo: &Repo, progress: &mut Progress) {
         if first.is_empty() || first != second {
             bail!("the layers differ: image/install.sh must not depend on the time or on random values")
         }
-        Ok(Counts::PASSED)
+        Ok(())
     });
 }

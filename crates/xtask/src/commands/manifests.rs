@@ -1,16 +1,15 @@
 //! `manifests`: renders the chart with each file of values in `ci/`, and validates the manifests against the schemas of several releases
 //! of Kubernetes.
 
-use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, ensure};
 use clap::Args;
 
 use crate::devcluster::kind::NODES;
 use crate::files;
-use crate::progress::{Counts, Progress};
+use crate::progress::Progress;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::{HELM, KUBECONFORM};
@@ -34,7 +33,7 @@ impl Manifests {
         for tool in [HELM, KUBECONFORM] {
             progress.step(tool.name, || tool.install(repo))?;
         }
-        let values = values(repo)?;
+        let values = values(&repo.root.join(CHART).join("ci"))?;
         let all = NODES.map(|(release, _)| release.to_owned());
         let releases = if self.kubernetes == ["all"] {
             &all[..]
@@ -43,16 +42,16 @@ impl Manifests {
         };
         for kubernetes in releases {
             for file in &values {
-                let named = file.as_ref().map_or("default values", |(name, _)| name);
-                progress.test(&format!("Kubernetes {kubernetes}, {named}"), || {
-                    self.validate(repo, kubernetes, file.as_ref().map(|(_, path)| path))
+                let named = file.as_deref().map_or("default values".to_owned(), files::name);
+                progress.check(&format!("Kubernetes {kubernetes}, {named}"), || {
+                    self.validate(repo, kubernetes, file.as_deref())
                 });
             }
         }
         Ok(progress.finish())
     }
 
-    fn validate(&self, repo: &Repo, kubernetes: &str, values: Option<&PathBuf>) -> Result<Counts> {
+    fn validate(&self, repo: &Repo, kubernetes: &str, values: Option<&Path>) -> Result<()> {
         let release = format!("{kubernetes}.0");
         let mut template = cmd(HELM.path(repo))
             .args(["template", "opennebula", CHART, "--kube-version", &release])
@@ -71,30 +70,24 @@ impl Manifests {
             .args(["-strict", "-summary", "-kubernetes-version", &release])
             .args(schemas.iter().flat_map(|place| ["-schema-location", place]))
             .arg(&rendered)
-            .run(&repo.logs().join("kubeconform.log"))?;
-        Ok(Counts::PASSED)
+            .run(&repo.log("kubeconform"))
     }
 }
 
-/// `None` for the default values, then each file in `ci/`.
-fn values(repo: &Repo) -> Result<Vec<Option<(String, PathBuf)>>> {
-    let folder = repo.root.join(CHART).join("ci");
-    let mut files = vec![None];
-    if !folder.exists() {
-        return Ok(files);
+/// `None` for the default values, then each file in the chart's folder `ci/`.
+fn values(folder: &Path) -> Result<Vec<Option<PathBuf>>> {
+    let mut values = vec![None];
+    if folder.exists() {
+        let mut named = files::list(folder)?;
+        named.retain(|path| path.extension().is_some_and(|end| end == "yaml"));
+        ensure!(
+            !named.is_empty(),
+            "{} must have files of values (*.yaml)",
+            folder.display()
+        );
+        values.extend(named.into_iter().map(Some));
     }
-    let mut named: Vec<(String, PathBuf)> = fs::read_dir(&folder)
-        .with_context(|| folder.display().to_string())?
-        .flatten()
-        .map(|entry| (entry.file_name().to_string_lossy().into_owned(), entry.path()))
-        .filter(|(_, path)| path.extension().is_some_and(|end| end == "yaml"))
-        .collect();
-    named.sort();
-    if named.is_empty() {
-        bail!("{} must have files of values (*.yaml)", folder.display());
-    }
-    files.extend(named.into_iter().map(Some));
-    Ok(files)
+    Ok(values)
 }
 
 #[cfg(test)]
@@ -102,21 +95,14 @@ mod tests {
     use super::*;
 
     /// The files of values when `ci/` has these files.
-    fn found(files: &[&str]) -> Result<Vec<String>> {
+    fn found(names: &[&str]) -> Result<Vec<String>> {
         let dir = tempfile::tempdir()?;
-        let folder = dir.path().join(CHART).join("ci");
-        for file in files {
-            fs::create_dir_all(&folder)?;
-            fs::write(folder.join(file), "")?;
+        let folder = dir.path().join("ci");
+        for name in names {
+            files::write(&folder.join(name), "")?;
         }
-        let repo = Repo {
-            root: dir.path().to_owned(),
-            state: dir.path().join("state"),
-            cache: dir.path().join("cache"),
-            ..Repo::find()?
-        };
-        let name = |file: Option<(String, PathBuf)>| file.map_or("none".to_owned(), |(name, _)| name);
-        Ok(values(&repo)?.into_iter().map(name).collect())
+        let name = |file: Option<PathBuf>| file.as_deref().map_or("none".to_owned(), files::name);
+        Ok(values(&folder)?.into_iter().map(name).collect())
     }
 
     #[test]

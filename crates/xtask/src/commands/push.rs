@@ -123,11 +123,11 @@ impl Push {
             .args(["--platform", &format!("linux/{}", self.architecture)])
             .args(&self.options)
             .arg(".")
-            .run(&repo.logs().join("push-build.log"))
+            .run(&repo.log("push-build"))
     }
 
     fn push(&self, repo: &Repo, builder: Builder, image: &str) -> Result<Digest> {
-        let log = repo.logs().join("push.log");
+        let log = repo.log("push");
         match builder {
             Builder::Docker => {
                 cmd("docker").args(["push", image]).run(&log)?;

@@ -6,7 +6,7 @@ use anyhow::Result;
 
 use crate::images::{self, Unpacked};
 use crate::machine::{apt, requirements};
-use crate::progress::{self, Counts, Progress};
+use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 
 /// Runs tests of the front-end's image as a command of their own, after everything that they need is installed.
@@ -35,9 +35,6 @@ pub(crate) fn test_image(
         Ok(image) => {
             progress.test(name, || test(&image));
         }
-        Err(error) => {
-            progress::complain(&error);
-            progress.not_tried(name, "the image could not be built");
-        }
+        Err(error) => progress.give_up(&error, name, "the image could not be built"),
     }
 }

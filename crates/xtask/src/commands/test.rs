@@ -10,10 +10,10 @@ use crate::commands::e2e::{OfflineCluster, Selection};
 use crate::commands::faults::Part;
 use crate::commands::{check, failover, faults, image, release, suite};
 use crate::devcluster::offline;
+use crate::images;
 use crate::machine::{apt, requirements};
 use crate::progress::Progress;
 use crate::repo::Repo;
-use crate::{images, progress};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Scope {
@@ -61,11 +61,8 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     let unpacked = match unpacked {
         Ok(unpacked) => unpacked,
         Err(error) => {
-            progress::complain(&error);
-            progress.not_tried(
-                "faults, contract, Docker and scenarios",
-                "an image or the cluster could not be built",
-            );
+            let steps = "faults, contract, Docker and scenarios";
+            progress.give_up(&error, steps, "an image or the cluster could not be built");
             return Ok(());
         }
     };

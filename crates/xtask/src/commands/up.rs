@@ -14,7 +14,7 @@ use crate::images::Origin;
 use crate::lock::Lock;
 use crate::progress::{self, Progress};
 use crate::repo::Repo;
-use crate::sh::tail;
+use crate::sh::{cmd, tail};
 
 /// The host name of the Ingress.
 const HOSTNAME: &str = "opennebula.local";
@@ -53,14 +53,15 @@ fn forget_unfinished_revisions(repo: &Repo, kubectl: &Kubectl) -> Result<()> {
     let selector = format!("--selector=owner=helm,name={RELEASE},status notin (deployed,superseded)");
     kubectl
         .call(["delete", "secrets", &selector])
-        .run(&repo.logs().join("revisions.log"))
+        .run(&repo.log("revisions"))
 }
 
 fn install(repo: &Repo, cluster: &Access) -> Result<()> {
-    let log = repo.logs().join("helm.log");
+    let log = repo.log("helm");
     let ingress = format!("ingress.hostname={HOSTNAME},ingress.extraHosts={{{LOOPBACK_HOSTNAME}}}");
-    let status = cluster
-        .helm(["upgrade", "--install", RELEASE])
+    let status = cmd(&cluster.helm)
+        .args(["upgrade", "--install", RELEASE])
+        .env("KUBECONFIG", &cluster.kubeconfig)
         .arg(repo.root.join("charts/opennebula"))
         .arg("--values")
         .arg(repo.root.join(VALUES))
@@ -111,10 +112,7 @@ fn declare(repo: &Repo, kubectl: &Kubectl) -> Result<()> {
     kubectl
         .call(["exec", "--stdin", &format!("statefulset/{RELEASE}"), "--"])
         .args(["onepod", "cloud", "apply", "--file=-", "--timeout=10m"])
-        .feed(
-            &files::read(&repo.root.join(VALUES))?,
-            &repo.logs().join("cloud.log"),
-        )
+        .feed(&files::read(&repo.root.join(VALUES))?, &repo.log("cloud"))
         .with_context(|| format!("OpenNebula runs, but is not as {VALUES} declares it"))
 }
 

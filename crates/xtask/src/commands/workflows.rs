@@ -8,7 +8,7 @@ use crate::ci::workflows::problems;
 use crate::files;
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
-use crate::sh::{Cmd, cmd};
+use crate::sh::cmd;
 use crate::tools::{ACTIONLINT, ZIZMOR};
 
 pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
@@ -22,11 +22,10 @@ pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
 
 pub(crate) fn check(repo: &Repo) -> Result<Counts> {
     check_files(repo)?;
-    let run = |program: Cmd, log| program.dir(&repo.root).run(&repo.logs().join(log));
-    run(cmd(ACTIONLINT.path(repo)).arg("-no-color"), "actionlint.log")?;
+    repo.run("actionlint", cmd(ACTIONLINT.path(repo)).arg("-no-color"))?;
     // Only the auditor persona looks for secrets outside of environments.
     let zizmor = cmd(ZIZMOR.path(repo)).args(["--offline", "--persona=auditor", "--no-progress"]);
-    run(zizmor.args(["--color=never", ".github"]), "zizmor.log")?;
+    repo.run("zizmor", zizmor.args(["--color=never", ".github"]))?;
     Ok(Counts::passed(3))
 }
 

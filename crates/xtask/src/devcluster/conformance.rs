@@ -4,49 +4,30 @@
 //!
 //! Everything happens in one namespace, which is deleted at the end.
 
-use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::channel;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 
 use super::offline::Cluster;
+use crate::files;
 use crate::progress::Counts;
 use crate::repo::Repo;
-use crate::sh::{Cmd, cmd};
+use crate::sh::{Cmd, cmd, poll, self_signed};
 
 const NAMESPACE: &str = "conformance";
 const OBJECTS: &str = include_str!("conformance.yaml");
 const CONTROLLER_TIMEOUT: Duration = Duration::from_mins(1);
 /// Only the pod `friend` may connect to the server.
-const POLICY: &str = "\
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata: {name: server}
-spec:
-  podSelector: {matchLabels: {app: server}}
-  policyTypes: [Ingress]
-  ingress: [{from: [{podSelector: {matchLabels: {app: friend}}}], ports: [{port: http}]}]
-";
-const SERVICE_MONITOR: &str = "\
-apiVersion: monitoring.coreos.com/v1
-kind: ServiceMonitor
-metadata: {name: server}
-spec: {selector: {matchLabels: {app: server}}, endpoints: [{port: http, interval: 30s}]}
-";
-const MARIADB: &str = "\
-apiVersion: k8s.mariadb.com/v1alpha1
-kind: MariaDB
-metadata: {name: server}
-spec: {replicas: 3, galera: {enabled: true}, storage: {size: 1Gi}}
-";
+const POLICY: &str = include_str!("conformance/policy.yaml");
+const SERVICE_MONITOR: &str = include_str!("conformance/service-monitor.yaml");
+const MARIADB: &str = include_str!("conformance/mariadb.yaml");
 
 /// Fails at the first feature that does not work.
 pub(crate) fn check(repo: &Repo, cluster: &Cluster) -> Result<Counts> {
     let site = Site { repo, cluster };
-    site.prepare()?;
-    site.check_ingress()?;
+    let certificate = site.prepare()?;
+    site.check_ingress(&certificate)?;
     site.check_policies()?;
     site.check_growing_claims()?;
     site.check_validation()?;
@@ -60,35 +41,26 @@ struct Site<'a> {
 }
 
 impl Site<'_> {
-    /// Creates a server, two clients, and all routes to the server.
-    fn prepare(&self) -> Result<()> {
+    /// Creates a server, two clients, and all routes to the server. Returns the certificate of the Ingress.
+    fn prepare(&self) -> Result<PathBuf> {
         self.run("namespace", &["create", "namespace", NAMESPACE])?;
-        let (key, certificate) = (self.file("tls.key"), self.file("tls.crt"));
-        cmd("openssl")
-            .args(["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1"])
-            .args(["-subj", "/CN=ingress.conformance.test"])
-            .args([
-                "-addext",
-                "subjectAltName=DNS:ingress.conformance.test",
-                "-keyout",
-            ])
-            .arg(&key)
-            .arg("-out")
-            .arg(&certificate)
-            .run(&self.log("certificate"))?;
+        let (folder, host) = (self.cluster.state.join("conformance"), "ingress.conformance.test");
+        files::empty_folder(&folder)?;
+        let [key, certificate] =
+            self_signed(&folder, host, &format!("DNS:{host}"), &self.log("certificate"))?;
         self.kubectl(["create", "secret", "tls", "server"])
             .arg(format!("--key={}", key.display()))
             .arg(format!("--cert={}", certificate.display()))
             .run(&self.log("secret"))?;
         self.apply().feed(OBJECTS, &self.log("objects"))?;
         let wait = ["wait", "--for=condition=Ready", "--timeout=120s"];
-        self.run(
-            "pods",
-            &[&wait[..], &["pod/server", "pod/friend", "pod/stranger"]].concat(),
-        )
+        self.kubectl(wait)
+            .args(["pod/server", "pod/friend", "pod/stranger"])
+            .run(&self.log("pods"))?;
+        Ok(certificate)
     }
 
-    fn check_ingress(&self) -> Result<()> {
+    fn check_ingress(&self, own: &Path) -> Result<()> {
         let tls = |authority: &Path, name: &str| {
             let to = format!("{name}:30443:{}", self.cluster.node_ip());
             curl(&format!("https://{name}:30443/ping"))
@@ -96,9 +68,8 @@ impl Site<'_> {
                 .arg(authority)
                 .succeeds()
         };
-        let own = self.file("tls.crt");
         wait_for("the Ingress to answer with the certificate of its Secret", || {
-            tls(&own, "ingress.conformance.test")
+            tls(own, "ingress.conformance.test")
         })?;
         let of_cluster = self.cluster.state.join("pki/ca.crt");
         wait_for("the HTTPRoute to answer with the Gateway's certificate", || {
@@ -185,14 +156,8 @@ impl Site<'_> {
         curl(&format!("http://{}:30633/ping", self.cluster.node_ip()))
     }
 
-    fn file(&self, name: &str) -> PathBuf {
-        let dir = self.cluster.state.join("conformance");
-        let _ = fs::create_dir_all(&dir); // openssl reports why it cannot write there
-        dir.join(name)
-    }
-
     fn log(&self, what: &str) -> PathBuf {
-        self.repo.logs().join(format!("conformance-{what}.log"))
+        self.repo.log(&format!("conformance-{what}"))
     }
 }
 
@@ -201,14 +166,8 @@ fn curl(url: &str) -> Cmd {
     cmd("curl").args(["--silent", "--fail", "--max-time", "5", "--noproxy", "*", url])
 }
 
-fn wait_for(what: &str, mut condition: impl FnMut() -> bool) -> Result<()> {
-    let (_keep, never) = channel::<()>();
-    let deadline = Instant::now() + CONTROLLER_TIMEOUT;
-    while !condition() {
-        if Instant::now() > deadline {
-            bail!("waited {} s for {what}", CONTROLLER_TIMEOUT.as_secs());
-        }
-        let _ = never.recv_timeout(Duration::from_millis(200));
-    }
+fn wait_for(what: &str, condition: impl FnMut() -> bool) -> Result<()> {
+    let is_met = poll(CONTROLLER_TIMEOUT, Duration::from_millis(200), condition);
+    ensure!(is_met, "waited {} s for {what}", CONTROLLER_TIMEOUT.as_secs());
     Ok(())
 }

@@ -15,7 +15,7 @@ use crate::digest::Inputs;
 use crate::images::{Origin, Source, name};
 use crate::progress::Progress;
 use crate::repo::Repo;
-use crate::sh::{Cmd, cmd};
+use crate::sh::{Cmd, cmd, self_signed};
 use crate::tools::{HELM, KIND};
 use crate::{docker, files};
 
@@ -108,8 +108,7 @@ impl Kind {
 
     /// The pinned release of kind, because the node images belong to it.
     fn kind<'a>(&self, args: impl IntoIterator<Item = &'a str>) -> Result<Cmd> {
-        KIND.install(&self.repo)?;
-        Ok(cmd(KIND.path(&self.repo)).args(args))
+        Ok(cmd(KIND.install(&self.repo)?).args(args))
     }
 
     fn container(&self) -> String {
@@ -120,15 +119,8 @@ impl Kind {
         Kubectl::InNode(self.container())
     }
 
-    fn folder(&self) -> String {
-        self.dir
-            .file_name()
-            .map(|name| name.to_string_lossy().into_owned())
-            .unwrap_or_default()
-    }
-
     fn log(&self, what: &str) -> PathBuf {
-        self.repo.logs().join(format!("{}-{what}.log", self.folder()))
+        self.repo.log(&format!("{}-{what}", files::name(&self.dir)))
     }
 
     /// Builds the image, starts the cluster and loads the image.
@@ -170,12 +162,11 @@ impl Kind {
                 ])
                 .run(&self.log("ingress"))
         })?;
-        HELM.install(&self.repo)?;
         Ok(Access {
             kubectl,
             kubeconfig,
             ingress: format!("{address}:{HTTP_PORT}"),
-            helm: HELM.path(&self.repo),
+            helm: HELM.install(&self.repo)?,
             tag,
             origin,
         })
@@ -268,20 +259,8 @@ impl Kind {
 
     /// The Secret for cluster/gateway.yaml, with a self-signed certificate.
     fn certificate(&self) -> Result<String> {
-        let [key, certificate] = ["gateway.key", "gateway.crt"].map(|name| self.dir.join(name));
-        cmd("openssl")
-            .args(["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "365"])
-            .args([
-                "-subj",
-                "/CN=gateway.test",
-                "-addext",
-                "subjectAltName=DNS:*.gateway.test",
-                "-keyout",
-            ])
-            .arg(&key)
-            .arg("-out")
-            .arg(&certificate)
-            .run(&self.log("certificate"))?;
+        let log = self.log("certificate");
+        let [key, certificate] = self_signed(&self.dir, "gateway.test", "DNS:*.gateway.test", &log)?;
         let secret = json!({
             "apiVersion": "v1",
             "kind": "Secret",

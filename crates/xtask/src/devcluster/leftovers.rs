@@ -6,13 +6,12 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::sync::mpsc::channel;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 
 use super::offline::Cluster;
-use crate::sh::cmd;
+use crate::sh::{cmd, poll};
 
 /// The kernel removes a namespace a few seconds after its last process.
 const REMOVAL_TIMEOUT: Duration = Duration::from_secs(15);
@@ -81,19 +80,13 @@ impl Traces {
 
     /// Fails if the cluster has left traces that were not there before.
     pub(crate) fn expect_no_more(&self, cluster: &Cluster) -> Result<()> {
-        let (_keep, never) = channel::<()>();
-        let deadline = Instant::now() + REMOVAL_TIMEOUT;
-        loop {
-            let now = Self::read(cluster);
-            let left: Vec<&str> = now.0.difference(&self.0).map(String::as_str).collect();
-            if left.is_empty() {
-                return Ok(());
-            }
-            if Instant::now() > deadline {
-                bail!("the cluster left on the machine:\n{}", left.join("\n"));
-            }
-            let _ = never.recv_timeout(Duration::from_millis(500));
-        }
+        let mut left = Vec::new();
+        let is_clean = poll(REMOVAL_TIMEOUT, Duration::from_millis(500), || {
+            left = Self::read(cluster).0.difference(&self.0).cloned().collect();
+            left.is_empty()
+        });
+        ensure!(is_clean, "the cluster left on the machine:\n{}", left.join("\n"));
+        Ok(())
     }
 }
 
@@ -163,11 +156,7 @@ mod tests {
                 let state = &cluster.state;
                 move || cmd("sh").args(["-c", wait]).dir(state).logged(&log)
             });
-            let deadline = Instant::now() + Duration::from_secs(10);
-            let mut seen = false;
-            while !seen && Instant::now() < deadline {
-                seen = processes() > 0;
-            }
+            let seen = poll(Duration::from_secs(10), Duration::ZERO, || processes() > 0);
             fs::write(cluster.state.join("stop"), "").unwrap();
             assert!(seen);
         });

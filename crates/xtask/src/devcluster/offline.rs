@@ -115,7 +115,7 @@ impl Cluster {
         if files::read(&mark).is_ok_and(|loaded| loaded == *number) {
             return Ok(());
         }
-        let tar = images.export(image)?;
+        let tar = images.export(&self.repo, image)?;
         self.script(["load".as_ref(), tar.as_os_str()])
             .run(&self.log(&format!("load-{slug}")))?;
         fs::remove_file(&tar).with_context(|| tar.display().to_string())?;
@@ -123,8 +123,7 @@ impl Cluster {
     }
 
     fn log(&self, what: &str) -> PathBuf {
-        let name = self.state.file_name().unwrap_or_default().to_string_lossy();
-        self.repo.logs().join(format!("{name}-{what}.log"))
+        self.repo.log(&format!("{}-{what}", files::name(&self.state)))
     }
 }
 
@@ -136,7 +135,7 @@ pub(crate) fn build_beside<T>(
 ) -> Result<T> {
     // The steps need these programs last, and leave a core idle while they build the front-end's image.
     let build = with_go(cmd("nice").arg(script(repo)).arg("build"));
-    let log = repo.logs().join("programs.log");
+    let log = repo.log("programs");
     let ((), value) = progress.beside("programs of the cluster", || build.run(&log), steps)?;
     Ok(value)
 }

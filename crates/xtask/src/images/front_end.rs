@@ -16,17 +16,11 @@ pub(crate) fn onepod(repo: &Repo) -> Result<PathBuf> {
     if repo.profile == Profile::Development {
         return stripped(repo, "onepod");
     }
-    CARGO_AUDITABLE.install(repo)?;
-    cmd(CARGO_AUDITABLE.path(repo))
-        .args([
-            "auditable",
-            "build",
-            "--locked",
-            "--profile=image",
-            "--package=onepod",
-        ])
-        .dir(&repo.root)
-        .run(&repo.logs().join("compile-onepod.log"))?;
+    let build = cmd(CARGO_AUDITABLE.install(repo)?).args(["auditable", "build", "--locked"]);
+    repo.run(
+        "compile-onepod",
+        build.args(["--profile=image", "--package=onepod"]),
+    )?;
     Ok(repo.target().join("image/onepod"))
 }
 
@@ -38,10 +32,8 @@ pub(crate) fn simulator(repo: &Repo) -> Result<PathBuf> {
 /// Compiles a program of the workspace without optimization, and returns its path.
 pub(crate) fn program(repo: &Repo, name: &str) -> Result<PathBuf> {
     // With --workspace and --examples, cargo selects the same features as for the tests, and shares their dependencies.
-    cmd("cargo")
-        .args(["build", "--locked", "--workspace", "--examples", "--bin", name])
-        .dir(&repo.root)
-        .run(&repo.logs().join(format!("compile-{name}.log")))?;
+    let build = cmd("cargo").args(["build", "--locked", "--workspace", "--examples", "--bin", name]);
+    repo.run(&format!("compile-{name}"), build)?;
     Ok(repo.target().join("debug").join(name))
 }
 

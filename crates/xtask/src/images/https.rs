@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, ensure};
 use tempfile::TempDir;
 
-use crate::sh::{Service, cmd};
+use crate::sh::{Service, cmd, self_signed};
 
 /// Prints the address that socat listens on, and stops it when standard input is closed.
 const PROXY: &str = r#"
@@ -28,12 +28,7 @@ impl HttpsProxy {
     /// `backend` is `ADDRESS:PORT` of an HTTP server.
     pub(super) fn start(backend: &str, log: &Path) -> Result<Self> {
         let dir = tempfile::tempdir()?;
-        cmd("openssl")
-            .args(["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1"])
-            .args(["-subj", "/CN=mirror", "-addext", "subjectAltName=IP:127.0.0.1"])
-            .args(["-keyout", "tls.key", "-out", "tls.crt"])
-            .dir(dir.path())
-            .run(log)?;
+        self_signed(dir.path(), "mirror", "IP:127.0.0.1", log)?;
         let service = cmd("bash")
             .args(["-c", PROXY, "bash", backend])
             .dir(dir.path())

@@ -10,10 +10,10 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::packages::{Origin, Source};
 use super::store::Store;
-use crate::apt_repository::Repository;
+use crate::apt_repository::{Repository, field};
 use crate::files;
 use crate::repo::Repo;
-use crate::sh::{Cmd, cmd};
+use crate::sh::{Cmd, cmd, curl};
 use crate::vendor::SUITE;
 
 const NODE_PACKAGE: &str = "opennebula-node-kvm";
@@ -25,7 +25,7 @@ pub(super) fn prepare(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
     let name = Path::new("hypervisors").join(if is_real { "real" } else { "simulated" });
     let folder = repo.state.join(&name);
     files::empty_folder(&folder)?;
-    let repository = Source::prepare(repo, origin)?.repository();
+    let repository = Source::prepare(repo, origin)?.repository;
     let depends = mirror(&repository, &folder.join("repository"))?;
 
     let store = Store::open(repo);
@@ -84,15 +84,8 @@ fn mirror(repository: &Repository, to: &Path) -> Result<String> {
 }
 
 fn download(address: &str, to: &Path) -> Cmd {
-    cmd("curl")
-        .args([
-            "--fail",
-            "--silent",
-            "--show-error",
-            "--location",
-            "--create-dirs",
-        ])
-        .args(["--max-time", "600", address, "--output"])
+    curl()
+        .args(["--create-dirs", "--max-time", "600", address, "--output"])
         .arg(to)
 }
 
@@ -117,12 +110,6 @@ fn resolve(list: &str) -> (BTreeSet<&str>, BTreeSet<&str>) {
         }
     }
     (packages, external)
-}
-
-fn field<'a>(stanza: &'a str, name: &str) -> Option<&'a str> {
-    stanza
-        .lines()
-        .find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
 //! Reads the layers of an image, and their sizes, from a folder in the OCI layout.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use serde_json::Value;
 
+use crate::files;
 use crate::sh::cmd;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,8 +23,7 @@ pub(crate) struct Layer {
 /// The layers of the only image in the folder, the base's first.
 pub(super) fn read(folder: &Path) -> Result<Vec<Layer>> {
     let json = |path: PathBuf| -> Result<Value> {
-        let text = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-        serde_json::from_str(&text).with_context(|| path.display().to_string())
+        serde_json::from_str(&files::read(&path)?).with_context(|| path.display().to_string())
     };
     let blob = |digest: &Value| -> Result<PathBuf> {
         let digest = digest.as_str().context("a blob has no digest")?;

@@ -2,7 +2,6 @@
 //! packages of this workspace.
 
 use std::fs;
-use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 
@@ -12,7 +11,7 @@ use crate::digest::Inputs;
 use crate::files;
 use crate::machine::requirements::Distribution;
 use crate::repo::Repo;
-use crate::sh::cmd;
+use crate::sh::{cmd, curl};
 use crate::tools::RESTIC;
 use crate::vendor::{SUITE, VENDOR, vendor_key};
 
@@ -43,17 +42,7 @@ impl Origin {
             return Self::Repository(named.clone());
         }
         let release = format!("{vendor}/dists/{SUITE}/Release");
-        let answers = cmd("curl")
-            .args([
-                "--fail",
-                "--silent",
-                "--location",
-                "--max-time",
-                ANSWER_TIMEOUT,
-                &release,
-            ])
-            .succeeds();
-        if answers {
+        if curl().args(["--max-time", ANSWER_TIMEOUT, &release]).succeeds() {
             Self::Repository(Repository {
                 address: vendor.to_owned(),
                 key: vendor_key(),
@@ -77,19 +66,11 @@ fn vendor(release: &str, distribution: &Distribution) -> String {
 /// Packages that an image can be built with.
 #[derive(Debug)]
 pub(crate) struct Source {
-    location: Location,
+    /// Where this machine reads the packages.
+    pub(crate) repository: Repository,
+    is_simulated: bool,
     /// A digest of the packages.
     pub(crate) number: String,
-}
-
-#[derive(Debug)]
-enum Location {
-    Repository(Repository),
-    /// The simulated packages.
-    Folder {
-        dir: PathBuf,
-        release: String,
-    },
 }
 
 impl Source {
@@ -103,12 +84,13 @@ impl Source {
                 .word(&repository.index()?)
                 .number();
             return Ok(Self {
-                location: Location::Repository(repository.clone()),
+                repository: repository.clone(),
+                is_simulated: false,
                 number,
             });
         }
         let program = simulator(repo)?;
-        RESTIC.install(repo)?;
+        let restic = RESTIC.install(repo)?;
         let number = Inputs::default()
             .word(&repo.release)
             .word(RESTIC.version)
@@ -124,41 +106,29 @@ impl Source {
                 .args(["package", "--release", &repo.release, "--out"])
                 .arg(&unfinished)
                 .arg("--restic")
-                .arg(RESTIC.path(repo))
-                .run(&repo.logs().join("packages.log"))?;
+                .arg(restic)
+                .run(&repo.log("packages"))?;
             fs::rename(&unfinished, &dir).context(".state/packages")?;
         }
         Ok(Self {
-            location: Location::Folder {
-                dir,
-                release: repo.release.clone(),
+            repository: Repository {
+                address: format!("file://{}/repo/{}/Ubuntu/24.04", dir.display(), repo.release),
+                key: format!("{}/repo/repo2.key", dir.display()),
             },
+            is_simulated: true,
             number,
         })
     }
 
-    /// Where this machine reads the packages.
-    pub(crate) fn repository(&self) -> Repository {
-        match &self.location {
-            Location::Repository(repository) => repository.clone(),
-            Location::Folder { dir, release } => Repository {
-                address: format!("file://{}/repo/{release}/Ubuntu/24.04", dir.display()),
-                key: format!("{}/repo/repo2.key", dir.display()),
-            },
-        }
-    }
-
     /// The name in the store for an image with these packages.
     pub(crate) fn image(&self, release: &str) -> String {
-        match self.location {
-            Location::Repository(_) => format!("opennebula-{release}"),
-            Location::Folder { .. } => format!("opennebula-simulated-{release}"),
-        }
+        let kind = if self.is_simulated { "-simulated" } else { "" };
+        format!("opennebula{kind}-{release}")
     }
 
     /// The options of `docker build` or `buildah bud` that select these packages and their release.
     pub(crate) fn build_options(&self, repo: &Repo) -> Result<Vec<String>> {
-        let mut options = build_options(repo, &self.repository())?;
+        let mut options = build_options(repo, &self.repository)?;
         options.push(format!("--build-arg=ONE_REPOSITORY_DIGEST={}", self.number));
         Ok(options)
     }

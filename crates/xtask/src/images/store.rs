@@ -44,15 +44,6 @@ pub(crate) struct Image {
 }
 
 impl Image {
-    /// Writes it to an archive in the checkout's state, and returns the file.
-    pub(super) fn export(&self, store: &Store) -> Result<PathBuf> {
-        let folder = store.repo.state.join("images");
-        fs::create_dir_all(&folder).context(".state/images")?;
-        let tar = folder.join(format!("{}.tar", self.number));
-        self.write(store, &tar)?;
-        Ok(tar)
-    }
-
     pub(super) fn write(&self, store: &Store, to: &Path) -> Result<()> {
         store.archive(&self.stored, &self.name, to)
     }
@@ -130,7 +121,7 @@ impl Store {
     }
 
     pub(super) fn log(&self, what: &str) -> PathBuf {
-        self.repo.logs().join(format!("image-{what}.log"))
+        self.repo.log(&format!("image-{what}"))
     }
 
     fn configuration(&self, stored: &str) -> Result<String> {
@@ -383,7 +374,7 @@ impl Store {
         stored: &str,
     ) -> Result<()> {
         let root = &self.repo.root;
-        let mut repository = source.repository();
+        let mut repository = source.repository.clone();
         let mut bud = self.bud(stored)?;
         let proxy;
         if let Some(folder) = repository.folder() {

@@ -105,12 +105,12 @@ pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<Vec<&'
         return Ok(packages);
     }
     let _no_services = NoServices::begin()?;
-    let log = repo.logs().join("apt.log");
+    let log = repo.log("apt");
     let mut install = vec!["install", "--yes", "--no-install-recommends"];
     install.extend(&packages);
     // Existing package lists are usually recent enough.
     if !lists_present() || !get(&install).logged(&log)?.success() {
-        get(&["update"]).run(&repo.logs().join("apt-update.log"))?;
+        get(&["update"]).run(&repo.log("apt-update"))?;
         get(&install).run(&log)?;
     }
     Ok(packages)

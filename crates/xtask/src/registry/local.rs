@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result};
 
 use crate::repo::Repo;
 use crate::sh::{Service, cmd};
-use crate::tools;
+use crate::{files, tools};
 
 /// Runs until the value is dropped.
 #[derive(Debug)]
@@ -26,7 +26,7 @@ impl LocalRegistry {
 
     pub(crate) fn start(repo: &Repo, data: &Path) -> Result<Self> {
         fs::create_dir_all(data).with_context(|| data.display().to_string())?;
-        let log = repo.logs().join("registry.log");
+        let log = repo.log("registry");
         let service = cmd(Self::compile(repo)?).arg(data).serve(&log)?;
         let address = service.first_line.parse();
         Ok(Self {
@@ -38,7 +38,6 @@ impl LocalRegistry {
 
     /// Makes requests fail from now on: `METHOD PATH STATUS`, one per line. An empty text ends that.
     pub(crate) fn inject_faults(&self, faults: &str) -> Result<()> {
-        let file = self.data.join("faults");
-        fs::write(&file, faults).with_context(|| file.display().to_string())
+        files::write(&self.data.join("faults"), faults)
     }
 }

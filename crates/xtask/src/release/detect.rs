@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 
 use super::repository::{Lists, Repositories, Vendor};
-use crate::versions::{Architecture, CORE, Entry, Line, Presence, Version, Versions, packages_of};
+use crate::versions::{Architecture, CORE, Entry, Line, Presence, Version, Versions, list, packages_of};
 
 const ARCHITECTURES: [Architecture; 2] = [Architecture::Amd64, Architecture::Arm64];
 /// The vendor never withdraws a release, so a shorter index is a fault.
@@ -155,7 +155,7 @@ fn update(line: Line, before: &Entry, index: &Index) -> Result<(Entry, String)> 
         "{version} is incomplete, there is no {} for amd64: the vendor may be publishing it right now, try again later",
         missing(Architecture::Amd64, Presence::Always).join(", ")
     );
-    let dropped = names(before.architectures.difference(&architectures));
+    let dropped = list(before.architectures.difference(&architectures));
     ensure!(
         dropped.is_empty() || version > present,
         "{version} is no longer complete for {dropped}: {RETRY}"
@@ -165,7 +165,7 @@ fn update(line: Line, before: &Entry, index: &Index) -> Result<(Entry, String)> 
     } else {
         format!("{present} → ")
     };
-    let mut remarks = vec![format!("{change}{version} for {}", names(&architectures))];
+    let mut remarks = vec![format!("{change}{version} for {}", list(&architectures))];
     if !dropped.is_empty() {
         remarks.push(format!("no longer for {dropped}"));
     }
@@ -188,12 +188,6 @@ fn update(line: Line, before: &Entry, index: &Index) -> Result<(Entry, String)> 
         ..before.clone()
     };
     Ok((entry, remarks.join("; ")))
-}
-
-/// Such as `amd64, arm64`.
-fn names<'a>(architectures: impl IntoIterator<Item = &'a Architecture>) -> String {
-    let names: Vec<String> = architectures.into_iter().map(ToString::to_string).collect();
-    names.join(", ")
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use anyhow::{Context as _, Result, ensure};
 use jiff::civil::Date;
 
 use super::ignores::{Ignores, propose};
+use crate::files;
 use crate::images::simulator;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
@@ -86,7 +87,7 @@ pub(crate) fn prove(repo: &Repo, today: Date) -> Result<Vec<String>> {
 }
 
 fn log(repo: &Repo) -> PathBuf {
-    repo.logs().join("gate.log")
+    repo.log("gate")
 }
 
 /// An Ubuntu image with one simulated package that owns the planted libraries.
@@ -109,9 +110,7 @@ fn planted(repo: &Repo, dir: &Path) -> Result<PathBuf> {
         ("etc/lsb-release", "DISTRIB_ID=Ubuntu\nDISTRIB_RELEASE=24.04\n"),
     ];
     for (path, content) in PLANTS.into_iter().chain(others) {
-        let file = root.join(path);
-        fs::create_dir_all(file.parent().context("no directory")?)?;
-        fs::write(&file, content).context(path)?;
+        files::write(&root.join(path), content)?;
     }
     run(cmd("tar"), &["-cf", "layer.tar", "-C", "root", "."])?;
     let append = [

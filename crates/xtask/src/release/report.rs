@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 
 use super::repository::Repositories;
+use crate::files;
 use crate::sh::{Cmd, cmd};
 use crate::versions::Version;
 
@@ -108,8 +109,7 @@ fn unpack(repositories: &Repositories, distribution: &str, release: Version, roo
         names.join(" and ")
     );
     fs::create_dir_all(root.join("packages"))?;
-    for entry in fs::read_dir(debs.path())? {
-        let deb = entry?.path();
+    for deb in files::list(debs.path())? {
         cmd("dpkg-deb").arg("--extract").arg(&deb).arg(root).read()?;
         let fields = ["Package", "Pre-Depends", "Depends", "Recommends", "Conflicts"];
         let control = cmd("dpkg-deb").arg("--field").arg(&deb).args(fields).read()?;
@@ -117,10 +117,7 @@ fn unpack(repositories: &Repositories, distribution: &str, release: Version, roo
         let control = control
             .replace(&release.to_string(), "RELEASE")
             .replace(", ", ",\n  ");
-        let file = deb
-            .file_name()
-            .context("a package without a name")?
-            .to_string_lossy();
+        let file = files::name(&deb);
         let name = file.split('_').next().unwrap_or_default();
         fs::write(root.join("packages").join(name), control + "\n")?;
     }

@@ -13,7 +13,7 @@ use jiff::fmt::rfc2822;
 use tempfile::TempDir;
 
 use crate::machine::apt;
-use crate::sh::{Cmd, cmd};
+use crate::sh::{Cmd, cmd, curl};
 use crate::vendor::{COMPONENT, SUITE, VENDOR, VENDOR_FINGERPRINT};
 use crate::versions::{Architecture, Version};
 
@@ -41,8 +41,8 @@ impl Repositories {
     pub(crate) fn open(vendor: &Vendor) -> Result<Self> {
         let address = vendor.repository.trim_end_matches('/').to_owned();
         let dir = tempfile::tempdir()?;
-        cmd("curl")
-            .args(["--fail", "--silent", "--show-error", "--location", "--output"])
+        curl()
+            .arg("--output")
             .arg(dir.path().join("key.asc"))
             .arg(format!("{address}/repo2.key"))
             .read()

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use semver::{Version, VersionReq};
 
 use super::{Registry, TOOLCHAIN, Tool};
@@ -24,22 +24,22 @@ impl Tool {
         cached.or_else(|| which(self.name).filter(|program| self.is_suitable(program)))
     }
 
-    pub(crate) fn install(&self, repo: &Repo) -> Result<()> {
-        if self.install_prebuilt(repo)? {
-            return Ok(());
+    /// Installs it unless it is there, and returns its file.
+    pub(crate) fn install(&self, repo: &Repo) -> Result<PathBuf> {
+        if !self.install_prebuilt(repo)? {
+            let _lock = self.lock(repo)?;
+            if self.find(repo).is_none() {
+                self.install_from_registry(repo)?;
+            }
         }
-        let _lock = self.lock(repo)?;
-        if self.find(repo).is_none() {
-            self.install_from_registry(repo)?;
-        }
-        ensure!(
-            self.find(repo).is_some(),
-            "the installation of {} {} left no such program: see {}",
-            self.name,
-            self.requirement(),
-            self.log(repo).display()
-        );
-        Ok(())
+        self.find(repo).with_context(|| {
+            format!(
+                "the installation of {} {} left no such program: see {}",
+                self.name,
+                self.requirement(),
+                self.log(repo).display()
+            )
+        })
     }
 
     /// Installs it unless this machine lacks what that takes, which is then the result.
@@ -55,7 +55,7 @@ impl Tool {
             Registry::Apt(package) => (apt::can_install(), format!("apt-get install {package}")),
         };
         if is_possible {
-            return self.install(repo).map(|()| None);
+            return self.install(repo).map(|_| None);
         }
         let other = self.conda_package.map_or("", |_| ", or install micromamba");
         Ok(Some(format!(
@@ -166,7 +166,7 @@ impl Tool {
     }
 
     fn log(&self, repo: &Repo) -> PathBuf {
-        repo.logs().join(format!("{}-install.log", self.label()))
+        repo.log(&format!("{}-install", self.label()))
     }
 
     fn label(&self) -> String {

@@ -96,22 +96,15 @@ impl FromStr for Version {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        match numbers(text).as_deref() {
-            Some(&[major, minor, patch]) => Ok(Self {
-                line: Line { major, minor },
-                patch,
-                fix: 0,
-            }),
+        let (line, patch, fix) = match numbers(text).as_deref() {
+            Some(&[major, minor, patch]) => (Line { major, minor }, patch, 0),
             // 7.0.1.0 would be a second name for 7.0.1.
-            Some(&[major, minor, patch, fix]) if fix > 0 => Ok(Self {
-                line: Line { major, minor },
-                patch,
-                fix,
-            }),
+            Some(&[major, minor, patch, fix]) if fix > 0 => (Line { major, minor }, patch, fix),
             _ => bail!(
                 "\"{text}\" is not a valid release: must be three numbers such as 7.0.1, or four such as 7.0.1.1"
             ),
-        }
+        };
+        Ok(Self { line, patch, fix })
     }
 }
 

@@ -12,36 +12,19 @@ use super::{Conclusion, Strings};
 
 const STATUS_FUNCTIONS: [&str; 4] = ["success()", "failure()", "cancelled()", "always()"];
 
-/// The worst that happened in the earlier steps of a job, or in the ancestors of a job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Status {
-    Success,
-    /// Neither `success()` nor `failure()`. A skipped step does not cause it.
-    Skipped,
-    Failure,
-}
-
-impl From<Conclusion> for Status {
-    fn from(conclusion: Conclusion) -> Self {
-        match conclusion {
-            Conclusion::Success => Self::Success,
-            Conclusion::Skipped => Self::Skipped,
-            Conclusion::Failure => Self::Failure,
-        }
-    }
-}
-
 #[derive(Debug, Clone)]
 pub(super) struct Scope {
     pub(super) contexts: Value,
-    pub(super) status: Status,
+    /// The worst that happened in the earlier steps of a job, or in the ancestors of a job. `Skipped` is neither `success()` nor
+    /// `failure()`, and a skipped step does not cause it.
+    pub(super) status: Conclusion,
 }
 
 impl Scope {
     pub(super) fn new(contexts: Value) -> Self {
         Self {
             contexts,
-            status: Status::Success,
+            status: Conclusion::Success,
         }
     }
 
@@ -50,7 +33,7 @@ impl Scope {
         let text = condition.unwrap_or("success()").trim();
         let text = only_expression(text).unwrap_or(text);
         let has_status = STATUS_FUNCTIONS.iter().any(|function| text.contains(function));
-        Ok((has_status || self.status == Status::Success) && is_true(&self.expression(text)?)?)
+        Ok((has_status || self.status == Conclusion::Success) && is_true(&self.expression(text)?)?)
     }
 
     /// Evaluates all templates in a value. A string that is one expression gets the type of its result.
@@ -149,8 +132,8 @@ impl Scope {
 
     fn call(&self, call: &Call<'_>) -> Result<Value> {
         match call.func {
-            Function::Success => Ok(json!(self.status == Status::Success)),
-            Function::Failure => Ok(json!(self.status == Status::Failure)),
+            Function::Success => Ok(json!(self.status == Conclusion::Success)),
+            Function::Failure => Ok(json!(self.status == Conclusion::Failure)),
             Function::Cancelled => Ok(json!(false)),
             Function::Always => Ok(json!(true)),
             // The crate evaluates a call whose arguments are constants.

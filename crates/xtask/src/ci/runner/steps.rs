@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, bail};
 use serde_json::json;
 
 use super::definition::{self, Action, Job, Step};
-use super::expression::{Scope, Status};
+use super::expression::Scope;
 use super::{Conclusion, Invocation, JobSetup, Runner, Strings, Workflow, output_file};
 use crate::files;
 use crate::sh::cmd;
@@ -47,18 +47,14 @@ impl Runner<'_> {
             }
             if conclusion == Conclusion::Failure {
                 writeln!(self.report.log, "## {title}: failed")?;
-                scope.status = Status::Failure;
+                scope.status = Conclusion::Failure;
             }
             if let Some(id) = &step.id {
                 scope.contexts["steps"][id] =
                     json!({"outputs": outputs, "outcome": conclusion, "conclusion": conclusion});
             }
         }
-        Ok(if scope.status == Status::Failure {
-            Conclusion::Failure
-        } else {
-            Conclusion::Success
-        })
+        Ok(scope.status)
     }
 
     fn step(&mut self, step: &Step, env: &Strings, scope: &Scope) -> Result<(Conclusion, Strings)> {

@@ -95,10 +95,7 @@ fn is_written_in(source: &Source, extensions: &[&str], interpreter: &str) -> boo
 }
 
 fn lint(repo: &Repo, tool: &Tool, options: &[&str], files: &[&str]) -> Result<()> {
-    let linter = cmd(tool.path(repo)).args(options).args(files);
-    linter
-        .dir(&repo.root)
-        .run(&repo.logs().join(format!("{}.log", tool.name)))
+    repo.run(tool.name, cmd(tool.path(repo)).args(options).args(files))
 }
 
 /// The linter takes whole packages, so its findings in older files are dropped.

@@ -28,7 +28,7 @@ impl Install {
     /// Returns why the program is not there.
     fn provide(self, repo: &Repo, tool: &Tool) -> Result<Option<String>> {
         let is_there = match self {
-            Self::Everything => return tool.install(repo).map(|()| None),
+            Self::Everything => return tool.install(repo).map(|_| None),
             Self::Quick if tool.name != CARGO_DENY.name => return tool.install_if_possible(repo),
             Self::Quick => tool.install_prebuilt(repo)?,
             Self::Nothing => tool.find(repo).is_some(),
@@ -54,23 +54,20 @@ pub(super) fn without_compiler(repo: &Repo, install: Install, progress: &mut Pro
             lint()
         });
     };
-    let passes = |command: Cmd, log: &str| {
-        let log = repo.logs().join(log);
-        command.dir(&repo.root).run(&log).map(|()| Counts::PASSED)
-    };
+    let passes = |log: &str, command: Cmd| repo.run(log, command).map(|()| Counts::PASSED);
     run("format", &[], &|| {
-        passes(cmd("cargo").args(["fmt", "--all", "--check"]), "fmt.log")
+        passes("fmt", cmd("cargo").args(["fmt", "--all", "--check"]))
     });
     run("shell scripts", &[SHELLCHECK], &|| {
         let mut scripts = sources(repo)?;
         scripts.retain(|source| ["sh", "bash"].contains(&source.interpreter.as_str()));
         let paths = scripts.iter().map(|script| &script.path);
-        passes(cmd(SHELLCHECK.path(repo)).args(paths), "shellcheck.log")
+        passes("shellcheck", cmd(SHELLCHECK.path(repo)).args(paths))
     });
     run("Dockerfiles", &[HADOLINT], &|| {
         let files = repo.files(&["*Dockerfile", "*Containerfile"])?;
         let hadolint = cmd(HADOLINT.path(repo)).args(["--no-color", "--failure-threshold", "style"]);
-        passes(hadolint.args(files), "hadolint.log")
+        passes("hadolint", hadolint.args(files))
     });
     run("workflows", &[ACTIONLINT, ZIZMOR], &|| workflows::check(repo));
     run("accepted vulnerabilities", &[], &|| {
@@ -90,27 +87,17 @@ pub(super) fn without_compiler(repo: &Repo, install: Install, progress: &mut Pro
 }
 
 pub(super) fn with_compiler(repo: &Repo, progress: &mut Progress) {
-    progress.test("clippy", || {
-        cmd("cargo")
-            .args(["clippy", "--locked", "--workspace", "--all-targets"])
-            .args(["--", "--deny", "warnings"])
-            .dir(&repo.root)
-            .run(&repo.logs().join("clippy.log"))
-            .map(|()| Counts::PASSED)
-    });
-    progress.test("values of the charts", || {
-        charts::check(repo).map(|()| Counts::PASSED)
-    });
+    let clippy = cmd("cargo")
+        .args(["clippy", "--locked", "--workspace", "--all-targets"])
+        .args(["--", "--deny", "warnings"]);
+    progress.check("clippy", || repo.run("clippy", clippy));
+    progress.check("values of the charts", || charts::check(repo));
 }
 
 fn check_dependencies(repo: &Repo) -> Result<Counts> {
     let check = |what: &[&str]| {
-        cmd(CARGO_DENY.path(repo))
-            .args(["--workspace", "--all-features", "check"])
-            .args(what)
-            .dir(&repo.root)
-            .run(&repo.logs().join("deny.log"))
-            .map(|()| Counts::PASSED)
+        let deny = cmd(CARGO_DENY.path(repo)).args(["--workspace", "--all-features", "check"]);
+        repo.run("deny", deny.args(what)).map(|()| Counts::PASSED)
     };
     let mut counts = check(&["bans", "licenses", "sources"])?;
     let answers = cmd("curl")

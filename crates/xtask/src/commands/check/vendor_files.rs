@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, bail};
 
 use super::{FIXTURES, needs};
 use crate::commands::packages::Packages;
@@ -47,10 +47,9 @@ pub(super) fn test(repo: &Repo, progress: &mut Progress) -> Result<()> {
 
 fn copy(etc: &Path, to: &Path) -> Result<()> {
     for folder in FOLDERS.map(|folder| etc.join(folder)) {
-        for entry in fs::read_dir(&folder).with_context(|| folder.display().to_string())? {
-            let entry = entry?;
-            if entry.file_type()?.is_file() {
-                files::write(&to.join(entry.file_name()), fs::read(entry.path())?)?;
+        for file in files::list(&folder)? {
+            if file.symlink_metadata()?.is_file() {
+                files::write(&to.join(files::name(&file)), fs::read(&file)?)?;
             }
         }
     }

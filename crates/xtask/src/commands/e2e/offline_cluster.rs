@@ -8,7 +8,7 @@ use crate::devcluster::leftovers::Traces;
 use crate::devcluster::offline::{self, Cluster};
 use crate::images::{Images, Origin};
 use crate::lock::Lock;
-use crate::progress::{Counts, Progress};
+use crate::progress::Progress;
 use crate::repo::Repo;
 
 #[derive(Debug)]
@@ -27,19 +27,19 @@ impl<'a> OfflineCluster<'a> {
     pub(crate) fn start(repo: &'a Repo, images: &Images, progress: &mut Progress) -> Self {
         let cluster = Cluster::of_scenarios(repo);
         let mut hypervisors = None;
-        progress.test("test hosts", || {
+        progress.check("test hosts", || {
             hypervisors = Some(images.hypervisors(repo)?);
-            Ok(Counts::PASSED)
+            Ok(())
         });
         let (mut before, mut lock, mut has_older_image) = (None, None, false);
-        let is_up = progress.test("cluster", || {
+        let is_up = progress.check("cluster", || {
             lock = Some(Lock::take(repo, "scenarios")?);
             cluster.purge()?; // left by an interrupted run
             before = Some(Traces::read(&cluster));
             cluster.up()?;
             cluster.load(images)?;
             has_older_image = cluster.load_older(images)?;
-            Ok(Counts::PASSED)
+            Ok(())
         });
         if is_up {
             progress.test("features of the cluster", || conformance::check(repo, &cluster));
@@ -68,13 +68,12 @@ impl<'a> OfflineCluster<'a> {
             Some(target) => scenarios::run(self.repo, target, selection, progress),
             None => progress.not_tried("scenarios", "the cluster did not start"),
         }
-        progress.test("nothing left of the cluster", || {
+        progress.check("nothing left of the cluster", || {
             self.cluster.purge()?;
             let Some(before) = &self.before else {
                 bail!("the step \"cluster\" did not start")
             };
-            before.expect_no_more(&self.cluster)?;
-            Ok(Counts::PASSED)
+            before.expect_no_more(&self.cluster)
         });
     }
 }

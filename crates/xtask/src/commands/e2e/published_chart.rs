@@ -14,7 +14,7 @@ use crate::tools::HELM;
 const NAMESPACE: &str = "published-chart";
 
 pub(super) fn check(repo: &Repo, kubeconfig: &Path) -> Result<()> {
-    let log = |what: &str| repo.logs().join(format!("published-chart-{what}.log"));
+    let log = |what: &str| repo.log(&format!("published-chart-{what}"));
     let folder = tempfile::tempdir()?;
     let out = folder.path().join("dist");
     let helm = HELM.path(repo);

@@ -54,20 +54,20 @@ pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress:
         if checks_published_chart {
             LocalRegistry::compile(repo)?;
         }
-        HELM.install(repo).and_then(|()| HELM3.install(repo))
+        HELM.install(repo).and_then(|_| HELM3.install(repo))
     }) {
         progress.test("scenarios", || Err(error));
         return;
     }
     thread::scope(|scope| {
-        let check = || published_chart::check(repo, &target.kubeconfig).map(|()| Counts::PASSED);
+        let check = || published_chart::check(repo, &target.kubeconfig);
         let published = checks_published_chart.then(|| scope.spawn(check));
         let others = selection.from.as_ref().map(|_| format!("not {LAST_RELEASE}"));
         progress.test("scenarios", || {
             test(repo, target, selection, "scenarios", others.as_deref())
         });
         if let Some(published) = published {
-            progress.test("the chart from a registry, beside them", || {
+            progress.check("the chart from a registry, beside them", || {
                 published.join().map_err(|_| anyhow!("its thread panicked"))?
             });
         }

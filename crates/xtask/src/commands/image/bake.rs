@@ -135,6 +135,7 @@ fn file_time(version: Version, commit: &Commit) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::versions::Architecture::{Amd64, Arm64};
     use crate::versions::tests::versions;
 
     #[test]
@@ -168,12 +169,12 @@ mod tests {
         }
     }
 
-    fn one_of(release: &str) -> Result<Value> {
+    fn one_of(release: &str, architecture: Architecture) -> Result<Value> {
         let versions = versions(&[("7.0", "7.0.1"), ("7.2", "7.2.0")]);
         one(
             &versions,
             release.parse()?,
-            Architecture::Amd64,
+            architecture,
             "docker.io/a/b",
             &commit(),
         )
@@ -181,7 +182,7 @@ mod tests {
 
     #[test]
     fn one_release_is_pushed_by_its_digest() {
-        let file = one_of("7.2.0").unwrap();
+        let file = one_of("7.2.0", Amd64).unwrap();
         let target = &file["target"]["image"];
         assert_eq!(target["platforms"], json!(["linux/amd64"]));
         assert_eq!(target["tags"], json!([]));
@@ -196,27 +197,16 @@ mod tests {
     }
 
     #[test]
-    fn rejects_releases_newer_than_versions_json() {
-        let file = one_of("7.0.0").unwrap();
+    fn rejects_what_versions_json_does_not_have() {
+        let file = one_of("7.0.0", Amd64).unwrap();
         assert_eq!(file["target"]["image"]["args"]["ONE_VERSION"], "7.0.0");
-        for (release, finding) in [("7.0.2", "newer than 7.0.1"), ("8.0.0", "no line 8.0")] {
-            let error = one_of(release).unwrap_err().to_string();
+        for (release, architecture, finding) in [
+            ("7.0.2", Amd64, "newer than 7.0.1"),
+            ("8.0.0", Amd64, "no line 8.0"),
+            ("7.0.1", Arm64, "no packages for arm64"),
+        ] {
+            let error = one_of(release, architecture).unwrap_err().to_string();
             assert!(error.contains(finding), "{error}");
         }
-    }
-
-    #[test]
-    fn rejects_an_architecture_without_packages() {
-        let versions = versions(&[("7.0", "7.0.0")]);
-        let release = "7.0.0".parse().unwrap();
-        let error = one(
-            &versions,
-            release,
-            Architecture::Arm64,
-            "docker.io/a/b",
-            &commit(),
-        )
-        .unwrap_err();
-        assert!(error.to_string().contains("no packages for arm64"), "{error}");
     }
 }

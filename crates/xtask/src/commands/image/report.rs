@@ -5,25 +5,20 @@ use std::fmt::Write as _;
 
 use anyhow::{Context as _, Result};
 
+use crate::apt_repository::field;
 use crate::files;
 use crate::images::{self, Layer, Unpacked};
 use crate::machine::requirements::Distribution;
 use crate::progress::Progress;
 use crate::repo::Repo;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum EntryKind {
-    OpenNebula,
-    System,
-    Remove,
-    /// A program or file that `image/check.sh` looks for.
-    Required,
-}
+/// How the lines of `image/packages` begin. The last two name a program or file that `image/check.sh` looks for.
+const KINDS: [&str; 5] = ["opennebula", "system", "remove", "program", "file"];
 
 /// A line of `image/packages`.
 #[derive(Debug, PartialEq, Eq)]
 struct Entry<'a> {
-    kind: EntryKind,
+    kind: &'a str,
     name: &'a str,
     reason: &'a str,
 }
@@ -33,43 +28,26 @@ fn entries(text: &str) -> Result<Vec<Entry<'_>>> {
     lines
         .filter(|line| !line.is_empty() && !line.starts_with('#'))
         .map(|line| {
-            let mut words = line.splitn(2, char::is_whitespace);
-            let kind = match words.next() {
-                Some("opennebula") => Some(EntryKind::OpenNebula),
-                Some("system") => Some(EntryKind::System),
-                Some("remove") => Some(EntryKind::Remove),
-                Some("program" | "file") => Some(EntryKind::Required),
-                _ => None,
-            };
-            let (name, reason) = words
-                .next()
-                .and_then(|rest| rest.trim().split_once(char::is_whitespace))
-                .unwrap_or_default();
-            kind.filter(|_| !reason.trim().is_empty())
-                .map(|kind| Entry {
-                    kind,
-                    name,
-                    reason: reason.trim(),
-                })
-                .with_context(|| format!("image/packages: \"{line}\" must be KIND NAME REASON"))
+            entry(line).with_context(|| format!("image/packages: \"{line}\" must be KIND NAME REASON"))
         })
         .collect()
 }
 
+fn entry(line: &str) -> Option<Entry<'_>> {
+    let (kind, rest) = line.split_once(char::is_whitespace)?;
+    let (name, reason) = rest.trim().split_once(char::is_whitespace)?;
+    let reason = reason.trim();
+    KINDS.contains(&kind).then_some(Entry { kind, name, reason })
+}
+
 /// Installed packages with their sizes in KiB, from dpkg's status file.
 fn installed(status: &str) -> BTreeMap<&str, u64> {
-    let value = |stanza: &'_ str, key: &str| -> Option<String> {
-        stanza
-            .lines()
-            .find_map(|line| Some(line.strip_prefix(key)?.trim().to_owned()))
-    };
     status
         .split("\n\n")
-        .filter(|stanza| value(stanza, "Status:").is_some_and(|state| state.ends_with(" installed")))
+        .filter(|stanza| field(stanza, "Status").is_some_and(|state| state.ends_with(" installed")))
         .filter_map(|stanza| {
-            let name = stanza.lines().find_map(|line| line.strip_prefix("Package: "))?;
-            let size = value(stanza, "Installed-Size:").and_then(|size| size.parse().ok());
-            Some((name, size.unwrap_or_default()))
+            let size = field(stanza, "Installed-Size").and_then(|size| size.parse().ok());
+            Some((field(stanza, "Package")?, size.unwrap_or_default()))
         })
         .collect()
 }
@@ -105,13 +83,9 @@ fn tables(repo: &Repo, image: &Unpacked, layers: &[Layer]) -> Result<String> {
     );
     write_layers(&mut text, layers)?;
     for (kind, title, head) in [
-        (EntryKind::OpenNebula, "OpenNebula's packages", "package | reason"),
-        (
-            EntryKind::System,
-            "The distribution's packages",
-            "package | reason",
-        ),
-        (EntryKind::Remove, "Removed files", "path | reason"),
+        ("opennebula", "OpenNebula's packages", "package | reason"),
+        ("system", "The distribution's packages", "package | reason"),
+        ("remove", "Removed files", "path | reason"),
     ] {
         write!(text, "\n## {title}\n\n| {head} |\n|---|---|\n")?;
         for entry in entries.iter().filter(|entry| entry.kind == kind) {
@@ -170,12 +144,12 @@ mod tests {
         assert_eq!(
             read[0],
             Entry {
-                kind: EntryKind::OpenNebula,
+                kind: "opennebula",
                 name: "opennebula-form?",
                 reason: "OneForm, since 7.2"
             }
         );
-        assert_eq!((read[1].kind, read[1].name), (EntryKind::Remove, "/usr/bin/npm"));
+        assert_eq!((read[1].kind, read[1].name), ("remove", "/usr/bin/npm"));
         for wrong in ["system rsync", "other x y", "system  "] {
             let error = entries(wrong).unwrap_err().to_string();
             assert!(error.contains(wrong.trim()), "{error}");

@@ -72,23 +72,14 @@ impl Chart {
                 released,
                 destination,
             } => {
-                HELM.install(repo)?;
+                let helm = HELM.install(repo)?;
                 let image = released_image(root)?.filter(|_| released);
                 ensure!(image.is_some() || !released, "{RELEASED_IMAGE} does not exist");
-                let archive = package_for(
-                    &destination.resolve()?,
-                    root,
-                    &HELM.path(repo),
-                    &out,
-                    image.as_ref(),
-                )?;
+                let archive = package_for(&destination.resolve()?, root, &helm, &out, image.as_ref())?;
                 let digest = sha256(&fs::read(&archive)?);
                 vec![format!("{} sha256:{digest}", archive.display())]
             }
-            Self::Push { packages, to } => {
-                HELM.install(repo)?;
-                vec![push(repo, &HELM.path(repo), &packages, &to)?]
-            }
+            Self::Push { packages, to } => vec![push(repo, &HELM.install(repo)?, &packages, &to)?],
         };
         for line in lines {
             progress::say(&line);

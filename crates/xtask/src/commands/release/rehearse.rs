@@ -17,7 +17,7 @@ use super::ignores::today;
 use crate::commands::{push, suite};
 use crate::images;
 use crate::lock::Lock;
-use crate::progress::{self, Counts, Progress};
+use crate::progress::Progress;
 use crate::registry::{Digest, LocalRegistry};
 use crate::release::gate::prove;
 use crate::repo::Repo;
@@ -34,8 +34,7 @@ pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
 
 pub(crate) fn all(repo: &Repo, progress: &mut Progress) {
     if let Err(error) = rehearse(repo, progress) {
-        progress::complain(&error);
-        progress.not_tried("rehearsal of a release", "it could not be prepared");
+        progress.give_up(&error, "rehearsal of a release", "it could not be prepared");
     }
 }
 
@@ -49,11 +48,11 @@ fn rehearse(repo: &Repo, progress: &mut Progress) -> Result<()> {
     let registry = progress.step("local registry", || {
         LocalRegistry::start(repo, &dir.path().join("registry"))
     })?;
-    progress.test("make push prints a command that installs its image", || {
-        push::rehearse::run(repo, &registry).map(|()| Counts::PASSED)
+    progress.check("make push prints a command that installs its image", || {
+        push::rehearse::run(repo, &registry)
     });
-    progress.test("the gate finds planted vulnerabilities", || {
-        prove(repo, today()).map(|_| Counts::PASSED)
+    progress.check("the gate finds planted vulnerabilities", || {
+        prove(repo, today()).map(drop)
     });
     let name = format!("{}/{IMAGE}", registry.address);
     let release = Versions::read(&repo.versions())?.default_release()?.to_string();

@@ -103,7 +103,7 @@ pub(crate) fn set(repo: &Repo, version: &ChartVersion) -> Result<Vec<String>> {
     let workspace = chart::set(&workspace, "version = ", &format!("\"{version}\"")).context(WORKSPACE)?;
     replace(&root.join(WORKSPACE), &workspace)?;
     let update = cmd("cargo").args(["update", "--workspace", "--offline"]);
-    update.dir(root).run(&repo.logs().join("chart-version.log"))?;
+    update.dir(root).run(&repo.log("chart-version"))?;
     Ok(lines)
 }
 

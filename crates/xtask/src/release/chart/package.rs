@@ -78,7 +78,7 @@ pub(crate) fn push(repo: &Repo, helm: &Path, dir: &Path, target: &str) -> Result
         .args(plain)
         .arg(dir.join(format!("opennebula-{version}.tgz")))
         .arg(target)
-        .run(&repo.logs().join("chart-push.log"))?;
+        .run(&repo.log("chart-push"))?;
     let digest = repository.digest(&version)?;
     Ok(repository.by_digest(&digest.with_context(|| format!("{target} has no {version} after the push"))?))
 }

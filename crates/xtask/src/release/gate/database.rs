@@ -1,11 +1,12 @@
 //! A vulnerability database for Trivy with only planted vulnerabilities, in bbolt's file format (`internal/common` of
 //! go.etcd.io/bbolt). Trivy's own database has to be downloaded.
 
-use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use serde_json::{Value, json};
+
+use crate::files;
 
 const PAGE_SIZE: usize = 4096;
 /// Bytes of the header of a page, of an element and of a bucket.
@@ -39,10 +40,8 @@ pub(crate) fn write(cache: &Path, package: &str) -> Result<()> {
     file.resize(3 * PAGE_SIZE, 0);
     let metadata =
         json!({"Version": 2, "UpdatedAt": "2026-01-01T00:00:00Z", "NextUpdate": "2100-01-01T00:00:00Z"});
-    fs::create_dir_all(dir)
-        .and_then(|()| fs::write(dir.join("trivy.db"), file))
-        .and_then(|()| fs::write(dir.join("metadata.json"), metadata.to_string()))
-        .with_context(|| dir.display().to_string())
+    files::write(&dir.join("trivy.db"), file)?;
+    files::write(&dir.join("metadata.json"), metadata.to_string())
 }
 
 fn header(id: u64, flags: u16, count: usize) -> Vec<u8> {

@@ -276,8 +276,8 @@ impl Machine {
     /// Creates the git tag of each package, as its release on GitHub would.
     fn release_charts(&self) -> Result<()> {
         self.require("contents")?;
-        for package in fs::read_dir(self.workspace().join(".cr-release-packages"))? {
-            let file = package?.file_name().display().to_string();
+        for package in files::list(&self.workspace().join(".cr-release-packages"))? {
+            let file = files::name(&package);
             let tag = file.trim_end_matches(".tgz");
             if git(&self.origin(), &["tag", "--list", tag])?.is_empty() {
                 git(&self.origin(), &["tag", tag])?;

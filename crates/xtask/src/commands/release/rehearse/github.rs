@@ -33,12 +33,6 @@ pub(super) struct GitHub {
     runs: usize,
 }
 
-/// The names of the variable and the secret for the registry.
-pub(super) struct CredentialNames {
-    pub(super) username: &'static str,
-    pub(super) token: &'static str,
-}
-
 /// A finished run of a workflow.
 pub(super) struct Run {
     pub(super) workflow: &'static str,
@@ -63,12 +57,13 @@ impl Run {
 }
 
 impl GitHub {
-    /// An empty repository whose variables publish below `path` in the registry.
+    /// An empty repository whose variables publish below `path` in the registry. `credentials` begins the names of the variable
+    /// and the secret for that registry.
     pub(super) fn create(
         repo: &Repo,
         name: &str,
         (registry, path): (&LocalRegistry, &str),
-        credentials: &CredentialNames,
+        credentials: &str,
         machine: Machine,
     ) -> Result<Self> {
         let origin = machine.origin();
@@ -76,7 +71,8 @@ impl GitHub {
         git(&origin, &["init", "--initial-branch=main"])?;
         let [images, charts] =
             ["front-end", "charts"].map(|name| format!("{}/{path}/{name}", registry.address));
-        let token = json!({credentials.token: TOKEN});
+        let [username, token] = ["USERNAME", "TOKEN"].map(|name| format!("{credentials}_{name}"));
+        let token = json!({token: TOKEN});
         let logs = repo.logs().join(format!("rehearsal-{path}"));
         files::empty_folder(&logs)?;
         Ok(Self {
@@ -85,7 +81,7 @@ impl GitHub {
             machine,
             images: Repository::open(repo, &images)?,
             charts: Repository::open(repo, &format!("{charts}/opennebula"))?,
-            variables: json!({"IMAGE_REPOSITORY": images, "CHART_REGISTRY": charts, credentials.username: USERNAME, "BUMP_APP_ID": "1"}),
+            variables: json!({"IMAGE_REPOSITORY": images, "CHART_REGISTRY": charts, username: USERNAME, "BUMP_APP_ID": "1"}),
             secrets: json!({"candidate": token, "publish": token, "bump": {"BUMP_APP_KEY": "key"}}),
             logs,
             runs: 0,

@@ -6,7 +6,7 @@ use std::fs;
 use anyhow::{Context as _, Result, bail, ensure};
 
 use super::{BOTH, IMAGE, newer_than, with_architectures};
-use crate::progress::{self, Counts, Progress};
+use crate::progress::{self, Progress};
 use crate::registry::{Digest, LocalRegistry, Repository};
 use crate::release::destination::RawDestination;
 use crate::release::promote::{OurImages, apply, newest_build, plan, push_candidate};
@@ -110,7 +110,7 @@ fn play(
         }),
     ];
     for (name, scene) in scenes {
-        progress.test(name, || scene().map(|()| Counts::PASSED));
+        progress.check(name, scene);
     }
     Ok(())
 }

@@ -9,11 +9,11 @@ use std::path::Path;
 use anyhow::{Context as _, Result, ensure};
 
 use super::actions::Machine;
-use super::github::{CredentialNames, GitHub};
+use super::github::GitHub;
 use super::{BOTH, newer_than, with_architectures};
 use crate::commands::release::ignores::FILE as IGNORES;
 use crate::files;
-use crate::progress::{Counts, Progress};
+use crate::progress::Progress;
 use crate::registry::{Image, LocalRegistry};
 use crate::release::chart::checkout::follow;
 use crate::release::chart::{self, RELEASED_IMAGE};
@@ -79,7 +79,7 @@ pub(super) fn rehearse<'a>(
     let mut passed = true;
     for (name, scene) in scenes {
         if passed {
-            passed = progress.test(name, || scene(&mut stage).map(|()| Counts::PASSED));
+            passed = progress.check(name, || scene(&mut stage));
         } else {
             progress.not_tried(name, "an earlier scene failed");
         }
@@ -93,11 +93,7 @@ impl<'a> Stage<'a> {
         let machine = Machine::new(repo, &dir.join("upstream"), &vendor.options, image);
         machine.reuse_dependencies()?;
         database::write(&machine.trivy_cache(), "not-installed")?;
-        let credentials = CredentialNames {
-            username: "DOCKERHUB_USERNAME",
-            token: "DOCKERHUB_TOKEN",
-        };
-        let github = GitHub::create(repo, UPSTREAM, (registry, "upstream"), &credentials, machine)?;
+        let github = GitHub::create(repo, UPSTREAM, (registry, "upstream"), "DOCKERHUB", machine)?;
         github.copy_from(&repo.root)?;
         // Whatever this checkout has seen: nothing is published, and the vendor has only amd64.
         let versions = with_architectures(&Versions::read(&repo.versions())?, Architecture::Amd64);
@@ -213,7 +209,7 @@ impl<'a> Stage<'a> {
             .arg("test")
             .env("CARGO_TARGET_DIR", machine.target())
             .dir(machine.workspace())
-            .run(&self.repo.logs().join("rehearsal-tests.log"))
+            .run(&self.repo.log("rehearsal-tests"))
     }
 
     fn merge_bump(&mut self) -> Result<()> {
@@ -267,15 +263,11 @@ impl<'a> Stage<'a> {
             self.image,
         );
         database::write(&machine.trivy_cache(), "not-installed")?;
-        let credentials = CredentialNames {
-            username: "REGISTRY_USERNAME",
-            token: "REGISTRY_TOKEN",
-        };
         let fork = GitHub::create(
             self.repo,
             "Some-One/cloud",
             (&registry, "fork"),
-            &credentials,
+            "REGISTRY",
             machine,
         )?;
         fork.copy_from(&self.github.origin)?;
