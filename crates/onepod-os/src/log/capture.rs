@@ -174,6 +174,12 @@ impl Capture {
         Ok(Self { source, task })
     }
 
+    /// Starts one for each pipe that a process has. A pipe that cannot be read is closed.
+    pub fn start_all(pipes: [Option<OwnedFd>; 2], output: &Lines) -> Vec<Self> {
+        let start = |pipe| Self::start(pipe, output.sibling()).ok();
+        pipes.into_iter().flatten().filter_map(start).collect()
+    }
+
     /// Whether a process can still write to the pipe.
     pub fn is_open(&self) -> bool {
         !self.task.is_finished()

@@ -85,54 +85,19 @@ mod tests {
     use super::*;
     use crate::log::tests::cases;
 
-    /// Which of the lines match.
-    fn matches(lines: &[&str]) -> Vec<bool> {
-        let mut probe_lines = ProbeLines::default();
-        lines
-            .iter()
-            .map(|line| probe_lines.matches(line.as_bytes()))
-            .collect()
-    }
-
     #[test]
-    fn matches_successful_calls_of_the_probe() {
-        let oned = |text: &str| format!("Mon Nov 30 21:51:06 2026 [Z0][ReM]{text}");
-        let call = oned("[D]: Req:6352 UID:0 IP:127.0.0.1 one.user.info invoked , -1");
-        let call_since_7_2 = oned("[D]: Req:6352 UID:0 IP:127.0.0.1 one.user.info invoked -1");
-        let success = oned("[D]: Req:6352 UID:0 one.user.info result SUCCESS, \"<USER><ID>0</ID><GID...\"");
-        let failure = oned("[E]: Req:6352 UID:0 one.user.info result FAILURE [one.user.info] x");
-        let call_to_ipv6 = oned("[D]: Req:6352 UID:0 IP:::ffff:127.0.0.1 one.user.info invoked -1");
-        for call in [call, call_since_7_2, call_to_ipv6] {
-            assert_eq!(
-                matches(&[&call, &success, &failure]),
-                [true, true, false],
-                "{call}"
-            );
-        }
-        let zone = oned("[D]: Req:7 UID:0 IP:127.0.0.1 one.zone.info invoked 100");
-        let zone_result = oned("[D]: Req:7 UID:0 one.zone.info result SUCCESS, \"<ZONE><ID>100</ID>...\"");
-        assert_eq!(matches(&[&zone, &zone_result]), [true, true]);
-        for other in [
-            success,
-            oned("[D]: Req:1 UID:0 IP:127.0.0.1 one.zone.info invoked 0, 0"),
-            oned("[D]: Req:1 UID:0 IP:127.0.0.1 one.user.info invoked , -1, false"),
-            oned("[D]: Req:1 UID:0 IP:127.0.0.1 one.user.info invoked -1, 0"),
-            oned("[D]: Req:1 UID:0 IP:10.0.0.7 one.user.info invoked , -1"),
-            oned("[D]: Req:1 UID:0 IP:::ffff:10.0.0.7 one.user.info invoked , -1"),
-            oned("[D]: Req:1 UID:0 IP:127.0.0.1 one.user.info invoked , 0"),
-            oned(
-                "[E]: Req:1 UID:- one.user.info result FAILURE [one.user.info] User couldn't be authenticated",
-            ),
-        ] {
-            assert_eq!(matches(&[&other]), [false], "{other}");
-        }
-    }
-
-    #[test]
-    fn matches_http_requests_of_the_probe() {
-        for case in cases(include_str!("probe_lines/requests.txt")) {
-            let (line, expected) = case.split_once(" => ").unwrap();
-            assert_eq!(matches(&[line])[0].to_string(), expected, "{line}");
+    fn matches_only_successful_calls_and_requests_of_the_probe() {
+        let calls = include_str!("probe_lines/calls.txt").split("\n\n");
+        for log in calls.chain(cases(include_str!("probe_lines/requests.txt"))) {
+            let mut probe_lines = ProbeLines::default();
+            for case in cases(log) {
+                let (line, expected) = case.split_once(" => ").unwrap();
+                assert_eq!(
+                    probe_lines.matches(line.as_bytes()).to_string(),
+                    expected,
+                    "{line}"
+                );
+            }
         }
     }
 

@@ -1,14 +1,39 @@
-//! The stream with a real pipe.
+//! The stream with a real pipe, and what the tests of the log share.
 
 use std::io::{BufRead as _, BufReader};
+use std::path::PathBuf;
 
 use rustix::pipe::pipe;
+use tempfile::TempDir;
 
 use super::*;
 
 /// The lines of a file of test cases, without its comments.
 pub(super) fn cases(file: &str) -> impl Iterator<Item = &str> {
     file.lines().filter(|line| !line.starts_with('#'))
+}
+
+/// A directory of logs.
+pub(super) struct Logs(pub(super) TempDir);
+
+impl Logs {
+    pub(super) fn new() -> Self {
+        Self(tempfile::tempdir().unwrap())
+    }
+
+    pub(super) fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    /// Opens a log as its writer does.
+    pub(super) fn open(&self, name: &str) -> File {
+        let path = self.path(name);
+        File::options().append(true).create(true).open(path).unwrap()
+    }
+
+    pub(super) fn append(&self, name: &str, text: &str) {
+        self.open(name).write_all(text.as_bytes()).unwrap();
+    }
 }
 
 /// Records that a pipe takes at once, records over `PIPE_BUF`, and records larger than a whole pipe.

@@ -4,7 +4,6 @@
 //! `OneForm` starts Terraform and learns which machines Terraform created only when that exits (7.4.0,
 //! `src/form/lib/tools/terraform.rb`). If it is stopped earlier, machines remain that cost money and are in no database.
 
-use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
@@ -66,16 +65,9 @@ pub async fn wait(group: Pid, process: &str, deadline: Instant) -> Drained {
 
 fn members_in(proc: &Path, group: Pid, process: &str) -> Vec<Pid> {
     let group = group.as_raw_nonzero().get();
-    let Ok(directory) = fs::read_dir(proc) else {
-        return Vec::new();
-    };
-    directory
-        .filter_map(Result::ok)
-        .filter_map(|entry| {
-            let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-            let stat = Stat::read(&entry.path())?;
-            (stat.state != 'Z' && stat.name == process && stat.group == group).then_some(pid)
-        })
+    Stat::list(proc)
+        .filter(|(.., stat)| stat.state != 'Z' && stat.name == process && stat.group == group)
+        .filter_map(|(id, ..)| Pid::from_raw(id))
         .collect()
 }
 

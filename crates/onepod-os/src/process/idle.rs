@@ -18,7 +18,7 @@ pub async fn is_idle(service: Pid, helpers: PathBuf) -> bool {
 
 fn is_idle_in(proc: &Path, service: i32, helpers: &Path) -> bool {
     let mut children: HashMap<i32, Vec<i32>> = HashMap::new();
-    for (pid, stat) in stats(proc) {
+    for (pid, _, stat) in Stat::list(proc) {
         if stat.state != 'Z' {
             children.entry(stat.parent).or_default().push(pid);
         }
@@ -26,7 +26,7 @@ fn is_idle_in(proc: &Path, service: i32, helpers: &Path) -> bool {
     let mut pending = vec![service];
     while let Some(pid) = pending.pop() {
         let directory = proc.join(pid.to_string());
-        let sleeps = stats(&directory.join("task")).all(|(_, thread)| thread.state == 'S');
+        let sleeps = Stat::list(&directory.join("task")).all(|(.., thread)| thread.state == 'S');
         if !sleeps || (pid != service && !is_helper(&directory, helpers)) {
             return false;
         }
@@ -40,15 +40,6 @@ fn is_helper(process: &Path, helpers: &Path) -> bool {
     let command = fs::read_to_string(process.join("cmdline")).unwrap_or_default();
     let mut programs = command.split('\0').take(2);
     programs.any(|program| Path::new(program).starts_with(helpers))
-}
-
-/// The processes or threads in a directory of `/proc`.
-fn stats(directory: &Path) -> impl Iterator<Item = (i32, Stat)> + use<> {
-    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    entries.filter_map(|entry| {
-        let id = entry.file_name().to_str()?.parse().ok()?;
-        Some((id, Stat::read(&entry.path())?))
-    })
 }
 
 #[cfg(test)]

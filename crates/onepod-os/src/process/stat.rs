@@ -1,7 +1,7 @@
 //! The first fields of `/proc/PID/stat`, see `proc_pid_stat(5)`.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Stat {
@@ -16,6 +16,15 @@ impl Stat {
     /// Reads the directory of a process or a thread; `None` if that has ended.
     pub(super) fn read(directory: &Path) -> Option<Self> {
         Self::parse(&String::from_utf8_lossy(&fs::read(directory.join("stat")).ok()?))
+    }
+
+    /// The processes in `/proc`, or the threads in the `task` of one, each with its ID and its directory.
+    pub(super) fn list(directory: &Path) -> impl Iterator<Item = (i32, PathBuf, Self)> + use<> {
+        let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+        entries.filter_map(|entry| {
+            let id = entry.file_name().to_str()?.parse().ok()?;
+            Some((id, entry.path(), Self::read(&entry.path())?))
+        })
     }
 
     /// The name is in parentheses, and can contain any character.

@@ -185,14 +185,8 @@ pub async fn run(tools: &Tools, tool: Tool) -> Result<Ended, ToolError> {
         pid: started.pid,
     };
     let tail = Tail::default();
-    let captures: Vec<_> = [started.stdout, started.stderr]
-        .into_iter()
-        .flatten()
-        .filter_map(|pipe| {
-            let output = Lines::new(Arc::from(name), tools.log.clone(), tail.clone());
-            Capture::start(pipe, output).ok()
-        })
-        .collect();
+    let output = Lines::new(Arc::from(name), tools.log.clone(), tail.clone());
+    let captures = Capture::start_all([started.stdout, started.stderr], &output);
     let exit = tokio::select! {
         exit = time::timeout(timeout, started.exit) => exit,
         never = interrupt_after(tool.is_fatal, &tail, &group) => match never {},

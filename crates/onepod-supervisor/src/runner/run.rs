@@ -186,14 +186,8 @@ fn spawn(
             let program = Path::new(command.get_program());
             format!("cannot start {}: {error}", program.display())
         })?;
-    let captures = [stdout, stderr]
-        .into_iter()
-        .flatten()
-        .filter_map(|pipe| {
-            let lines = Lines::new(Arc::clone(&unit.name), context.log.clone(), tail.clone());
-            Capture::start(pipe, lines).ok()
-        })
-        .collect();
+    let output = Lines::new(Arc::clone(&unit.name), context.log.clone(), tail.clone());
+    let captures = Capture::start_all([stdout, stderr], &output);
     let probe = unit.readiness.clone().map(|readiness| {
         let probe = Probe::new(readiness, pid, notify, context.paths.one_auth(), unit.essential);
         let (board, name, reporter) = (context.board.clone(), Arc::clone(&unit.name), reporter.clone());

@@ -8,11 +8,12 @@ use rustix::fs::{CWD, FileType, Mode, mknodat};
 
 use super::file::CHUNK;
 use super::*;
+use crate::log::tests::Logs;
 use crate::log::{Format, rotate};
 
 /// A directory with a followed log, and the stream.
 struct Scene {
-    directory: tempfile::TempDir,
+    logs: Logs,
     follower: Follower,
     log: Log,
     output: File,
@@ -20,37 +21,23 @@ struct Scene {
 
 impl Scene {
     fn new(pattern: &str, before: &str) -> Self {
-        let directory = tempfile::tempdir().unwrap();
+        let logs = Logs::new();
         if !before.is_empty() {
-            fs::write(directory.path().join("a.log"), before).unwrap();
+            logs.append("a.log", before);
         }
         let output = tempfile::tempfile().unwrap();
         let log = Log::start(Format::Text, output.try_clone().unwrap().into()).unwrap();
         let files = Source {
             name: "a".into(),
-            path: directory.path().join(pattern),
+            path: logs.path(pattern),
             tail: Tail::default(),
         };
         Self {
             follower: Follower::new(vec![files], &log),
-            directory,
+            logs,
             log,
             output,
         }
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.directory.path().join(name)
-    }
-
-    /// Opens a log as its writer does.
-    fn open(&self, name: &str) -> File {
-        let path = self.path(name);
-        File::options().append(true).create(true).open(path).unwrap()
-    }
-
-    fn append(&self, name: &str, text: &str) {
-        self.open(name).write_all(text.as_bytes()).unwrap();
     }
 
     fn read(&self) {
@@ -124,7 +111,7 @@ proptest! {
         pattern in prop::sample::select(vec!["a.log", "a*.log"]),
     ) {
         let mut scene = Scene::new(pattern, "old\n");
-        let mut writer = scene.open("a.log");
+        let mut writer = scene.logs.open("a.log");
         let mut number = 0;
         let mut write = |writer: &mut File, lines: usize| {
             for _ in 0..lines {
@@ -141,28 +128,28 @@ proptest! {
                         scene.read();
                         write(&mut writer, 1);
                     }
-                    let _ = fs::rename(scene.path("a.log.1"), scene.path("a.log.2"));
-                    if scene.path("a.log").exists() {
-                        fs::copy(scene.path("a.log"), scene.path("a.log.1")).unwrap();
-                        File::options().write(true).truncate(true).open(scene.path("a.log")).unwrap();
+                    let _ = fs::rename(scene.logs.path("a.log.1"), scene.logs.path("a.log.2"));
+                    if scene.logs.path("a.log").exists() {
+                        fs::copy(scene.logs.path("a.log"), scene.logs.path("a.log.1")).unwrap();
+                        File::options().write(true).truncate(true).open(scene.logs.path("a.log")).unwrap();
                     }
                 }
                 Step::Rename => {
                     // After two renames at once, the file in between is lost.
                     scene.read();
-                    let _ = fs::rename(scene.path("a.log"), scene.path("a.log.1"));
+                    let _ = fs::rename(scene.logs.path("a.log"), scene.logs.path("a.log.1"));
                     scene.read();
                 }
                 Step::Reopen => {
                     scene.read();
-                    writer = scene.open("a.log");
+                    writer = scene.logs.open("a.log");
                     scene.read();
                 }
                 Step::Delete => {
                     // What is written to a deleted file is lost.
                     scene.read();
-                    writer = scene.open("a.log");
-                    let _ = fs::remove_file(scene.path("a.log.1"));
+                    writer = scene.logs.open("a.log");
+                    let _ = fs::remove_file(scene.logs.path("a.log.1"));
                 }
                 Step::Read => scene.read(),
             }
@@ -174,10 +161,12 @@ proptest! {
 #[test]
 fn a_truncated_file_that_has_grown_again_is_read_from_its_start() {
     let mut scene = Scene::new("a.log", "");
-    scene.append("a.log", "Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: before\n");
+    scene
+        .logs
+        .append("a.log", "Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: before\n");
     scene.read();
     let after = numbered_lines(100);
-    fs::write(scene.path("a.log"), after.join("\n") + "\n").unwrap();
+    fs::write(scene.logs.path("a.log"), after.join("\n") + "\n").unwrap();
     assert_eq!(
         scene.messages(),
         [vec!["[Z0][ONE][I]: before".to_owned()], after].concat()
@@ -187,15 +176,15 @@ fn a_truncated_file_that_has_grown_again_is_read_from_its_start() {
 #[test]
 fn new_files_that_match_the_pattern_are_followed() {
     let mut scene = Scene::new("fireedge*.log", "");
-    scene.append("fireedge.log", "one\n");
+    scene.logs.append("fireedge.log", "one\n");
     scene.read();
-    scene.append("fireedge1.log", "two\n");
-    scene.append("fireedge.log.1", "no match\n");
-    scene.append("oned.log", "no match\n");
+    scene.logs.append("fireedge1.log", "two\n");
+    scene.logs.append("fireedge.log.1", "no match\n");
+    scene.logs.append("oned.log", "no match\n");
     scene.read();
-    fs::rename(scene.path("fireedge1.log"), scene.path("fireedge2.log")).unwrap();
+    fs::rename(scene.logs.path("fireedge1.log"), scene.logs.path("fireedge2.log")).unwrap();
     scene.read();
-    scene.append("fireedge2.log", "three\n");
+    scene.logs.append("fireedge2.log", "three\n");
     let mut messages = scene.messages();
     messages.sort();
     assert_eq!(messages, ["one", "three", "two"]);
@@ -205,7 +194,7 @@ fn new_files_that_match_the_pattern_are_followed() {
 fn the_last_lines_are_read_from_a_new_file_even_after_a_slow_listing() {
     let mut scene = Scene::new("fireedge*.log", "");
     scene.follower.lock()[0].next_listing = Some(std::time::Instant::now() + Duration::from_mins(10));
-    scene.append("fireedge.log", "last\n");
+    scene.logs.append("fireedge.log", "last\n");
     assert_eq!(scene.messages(), ["last"]);
 }
 
@@ -213,7 +202,7 @@ fn the_last_lines_are_read_from_a_new_file_even_after_a_slow_listing() {
 async fn a_trace_in_pieces_is_one_record_with_a_deadline() {
     let scene = Scene::new("a.log", "");
     for piece in ["Error: it failed\n    at a (b.js:1:2)\n", "    at c (b.js:3:4)\n"] {
-        scene.append("a.log", piece);
+        scene.logs.append("a.log", piece);
         scene.read();
     }
     let deadline = scene.follower.deadline().unwrap();
@@ -227,7 +216,7 @@ async fn a_trace_in_pieces_is_one_record_with_a_deadline() {
     // A record that keeps growing has a final deadline.
     let start = Instant::now();
     for _ in 0..30 {
-        scene.append("a.log", "    more\n");
+        scene.logs.append("a.log", "    more\n");
         scene.read();
         if let Some(deadline) = scene.follower.deadline() {
             assert!(deadline <= start + Duration::from_secs(1));
@@ -239,7 +228,7 @@ async fn a_trace_in_pieces_is_one_record_with_a_deadline() {
 #[test]
 fn onepods_own_rotation_loses_no_line() {
     let mut scene = Scene::new("a.log", "");
-    let mut writer = scene.open("a.log");
+    let mut writer = scene.logs.open("a.log");
     let mut number = 0;
     let mut write = |text: &str| {
         number += 1;
@@ -252,7 +241,7 @@ fn onepods_own_rotation_loses_no_line() {
         }
         scene.read();
         write("after the last read");
-        let report = rotate::rotate(scene.directory.path(), SystemTime::now()).unwrap();
+        let report = rotate::rotate(scene.logs.0.path(), SystemTime::now()).unwrap();
         assert_eq!(report.changes.len(), 1, "{report:?}");
         scene.read();
     }
@@ -270,31 +259,25 @@ fn only_regular_files_of_the_directory_are_followed() {
     let mut scene = Scene::new("a*.log", "");
     let outside = tempfile::NamedTempFile::new().unwrap();
     fs::write(outside.path(), "-----BEGIN PRIVATE KEY-----\n").unwrap();
-    scene.append("target.txt", "through a link\n");
-    scene.append("a9.log", "a file\n");
-    fs::create_dir(scene.path("a6.log")).unwrap();
-    mknodat(
-        CWD,
-        scene.path("a5.log"),
-        FileType::Fifo,
-        Mode::RUSR | Mode::WUSR,
-        0,
-    )
-    .unwrap();
+    scene.logs.append("target.txt", "through a link\n");
+    scene.logs.append("a9.log", "a file\n");
+    fs::create_dir(scene.logs.path("a6.log")).unwrap();
+    let fifo = scene.logs.path("a5.log");
+    mknodat(CWD, fifo, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
     for (name, target) in [
         ("a1.log", outside.path()),
         ("a2.log", Path::new("/dev/urandom")),
         ("a3.log", Path::new("../etc/passwd")),
         ("a4.log", Path::new("a5.log")),
         ("a7.log", Path::new("target.txt")),
-        ("a7-absolute.log", &scene.path("target.txt")),
+        ("a7-absolute.log", &scene.logs.path("target.txt")),
         ("a8.log", Path::new("loop.log")),
         ("loop.log", Path::new("a8.log")),
     ] {
-        symlink(target, scene.path(name)).unwrap();
+        symlink(target, scene.logs.path(name)).unwrap();
     }
     assert_eq!(scene.messages(), ["through a link", "a file"]);
-    scene.append("target.txt", "more\n");
+    scene.logs.append("target.txt", "more\n");
     assert_eq!(scene.messages().len(), 3);
     let sources = scene.follower.lock();
     let skipped = sources[0]
@@ -313,12 +296,12 @@ fn the_number_of_files_and_of_bytes_at_once_is_limited() {
     let mut scene = Scene::new("a*.log", "");
     let chunk = "x".repeat(CHUNK - 1) + "\n";
     for number in 100..100 + 2 * MAX_FILES {
-        scene.append(&format!("a{number}.log"), &chunk.repeat(4));
+        scene.logs.append(&format!("a{number}.log"), &chunk.repeat(4));
     }
     // The stream may drop lines and report that, because more comes at once than its buffer holds.
     let lines = scene.stream().matches("a  xxx").count();
     assert!((1..=MAX_CATCH_UP_CHUNKS).contains(&lines), "{lines}");
     let sources = scene.follower.lock();
     assert_eq!(sources[0].files.len(), MAX_FILES);
-    assert!(sources[0].skipped.paths.contains(scene.directory.path()));
+    assert!(sources[0].skipped.paths.contains(scene.logs.0.path()));
 }

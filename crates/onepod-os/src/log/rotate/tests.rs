@@ -1,33 +1,9 @@
 use proptest::prelude::*;
-use tempfile::TempDir;
 
 use super::*;
-
-/// A directory of logs.
-struct Logs(TempDir);
+use crate::log::tests::Logs;
 
 impl Logs {
-    fn new() -> Self {
-        Self(tempfile::tempdir().unwrap())
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
-    }
-
-    /// Opens a log as its writer does.
-    fn open(&self, name: &str) -> File {
-        OpenOptions::new()
-            .append(true)
-            .create(true)
-            .open(self.path(name))
-            .unwrap()
-    }
-
-    fn append(&self, name: &str, text: &str) {
-        self.open(name).write_all(text.as_bytes()).unwrap();
-    }
-
     fn read(&self, name: &str) -> Option<String> {
         fs::read_to_string(self.path(name)).ok()
     }
