@@ -2,17 +2,13 @@
 
 use std::fs;
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::endpoint::control;
-use crate::pod::{Services, assert_contains, until};
-
-fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
-}
+use crate::pod::{Services, assert_contains, until_true};
 
 fn read(path: &str) -> String {
-    let file = repository().join(path);
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path);
     assert!(file.is_file(), "{path} does not exist");
     fs::read_to_string(file).unwrap()
 }
@@ -56,7 +52,7 @@ fn table_is_all_that_a_new_service_needs() {
     });
     let services = Services::new().good("oned", "essential = true");
     let log = services.directory().join("onenew.log");
-    let pod = services
+    let mut pod = services
         .table(&format!(
             "[services.onenew]\ncommand = [\"/bin/sh\", \"-c\", \"echo new line >> {log}; exec sleep 1000\"]\n\
              since = \"9.0\"\nenabled = false\nafter = [\"oned\"]\nrole = \"leader\"\nauth_file = \"onenew_auth\"\n\
@@ -64,8 +60,7 @@ fn table_is_all_that_a_new_service_needs() {
             log = log.display()
         ))
         .environment("ONEPOD_ENABLE", "onenew")
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     assert_eq!(pod.service("onenew")["state"], "ready");
     let status = pod.status();
     let planned = status["plan"].as_array().unwrap().last().unwrap();
@@ -79,11 +74,8 @@ fn table_is_all_that_a_new_service_needs() {
         "onepod_probe_seconds_count{service=\"onenew\"}",
     ];
     assert_contains(&metrics, &parts);
-    until("its log", || {
-        control(&pod, &["logs", "onenew"])
-            .1
-            .contains("new line")
-            .then_some(())
+    until_true("its log", || {
+        control(&pod, &["logs", "onenew"]).1.contains("new line")
     });
     let (code, text) = control(&pod, &["restart", "onenew"]);
     assert_eq!(code, 0, "{text}");

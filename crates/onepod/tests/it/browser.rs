@@ -6,9 +6,10 @@ use std::process::Command;
 
 use onepod::health::page;
 use onepod::status::view::Status;
+use support::process::Output;
 use tempfile::TempDir;
 
-use crate::pod::{Process, Services, assert_contains, until};
+use crate::pod::{Services, assert_contains, exits_with, until};
 
 /// Debian has the first; GitHub's runners have the others.
 const BROWSERS: [&str; 3] = ["chromium", "google-chrome", "google-chrome-stable"];
@@ -33,9 +34,9 @@ impl Browser {
         }
     }
 
-    /// Opens a URL. Returns standard output and standard error.
-    fn open(&self, url: &str, arguments: &[&str]) -> (String, String) {
-        let path = |name: &str| self.directory.path().join(name);
+    /// Opens a URL. The console is on standard error.
+    fn open(&self, url: &str, arguments: &[&str]) -> Output {
+        let profile = self.directory.path().join("profile");
         let mut command = Command::new(&self.program);
         command
             .args(["--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars"])
@@ -44,19 +45,13 @@ impl Browser {
                 "--enable-logging=stderr",
                 "--no-first-run",
             ])
-            .arg(format!("--user-data-dir={}", path("profile").display()))
+            .arg(format!("--user-data-dir={}", profile.display()))
             .args(arguments)
             .arg(url)
             .env("HOME", self.directory.path())
             .env_remove("http_proxy")
-            .env_remove("HTTP_PROXY")
-            .stdout(fs::File::create(path("stdout")).unwrap())
-            .stderr(fs::File::create(path("stderr")).unwrap());
-        let (mut process, _) = Process::start(&mut command);
-        let code = until("the end of the browser", || process.exit());
-        let read = |name: &str| String::from_utf8_lossy(&fs::read(path(name)).unwrap()).into_owned();
-        assert_eq!(code, 0, "{}", read("stderr"));
-        (read("stdout"), read("stderr"))
+            .env_remove("HTTP_PROXY");
+        exits_with(0, &mut command)
     }
 
     /// Takes a screenshot as PNG.
@@ -77,17 +72,17 @@ impl Browser {
 #[test]
 fn the_page_loads_without_errors() {
     let browser = Browser::new();
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("first", "essential = true")
         .good("second", "after = [\"first\"]")
         .script("broken", "echo '<b>it broke</b>'; exit 3", "after = [\"first\"]")
-        .start();
-    pod.until_ok("/readyz");
+        .ready();
     until("the exit of the broken service", || {
         (pod.service("broken")["restarts"].as_u64()? > 0).then_some(())
     });
     let url = format!("http://{}/status", pod.listen);
-    let (dom, console) = browser.open(&url, &["--dump-dom"]);
+    let opened = browser.open(&url, &["--dump-dom"]);
+    let (dom, console) = (opened.stdout, opened.stderr);
     let parts = [
         "<h1>OpenNebula of unknown version <span class=\"pill good\">ready</span></h1>",
         "<th scope=\"row\">first<span class=\"tag\">essential</span></th>",

@@ -4,12 +4,11 @@
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
-use std::process::Stdio;
 
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::pod::{Process, assert_contains, in_namespace, until};
+use crate::pod::{Process, assert_contains, in_namespace};
 
 struct Run {
     process: Process,
@@ -29,7 +28,6 @@ impl Run {
             api.local_addr().unwrap()
         );
         fs::write(dir.path().join("kubeconfig"), kubeconfig).unwrap();
-        let said = fs::File::create(dir.path().join("said")).unwrap();
         let mut command = in_namespace();
         command
             .arg(env!("CARGO_BIN_EXE_onepod"))
@@ -45,10 +43,8 @@ impl Run {
             ])
             .current_dir(dir.path())
             .env_remove("KUBERNETES_SERVICE_HOST")
-            .env("KUBECONFIG", dir.path().join("kubeconfig"))
-            .stdout(Stdio::from(said.try_clone().unwrap()))
-            .stderr(said);
-        let (process, _) = Process::start(&mut command);
+            .env("KUBECONFIG", dir.path().join("kubeconfig"));
+        let process = Process::start_logged(&mut command, &dir.path().join("said"));
         Self { process, api, dir }
     }
 
@@ -72,7 +68,7 @@ impl Run {
 
     /// Exit code, what was said, and the file's content.
     fn end(mut self) -> (i32, String, Option<String>) {
-        let code = until("its end", || self.process.exit());
+        let code = self.process.wait();
         let read = |name: &str| fs::read_to_string(self.dir.path().join(name)).ok();
         (code, read("said").unwrap(), read("address"))
     }

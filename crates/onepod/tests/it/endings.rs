@@ -8,8 +8,9 @@ use rustix::fs::{CWD, Mode, OFlags};
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::pod::{Process, Services, assert_contains, in_namespace, until};
-use crate::prepare::front::put;
+use crate::pod::{
+    Process, Services, assert_contains, exits_with, in_namespace, supervise, until, until_true,
+};
 
 #[test]
 fn stop_request_while_the_configuration_is_read_is_not_lost() {
@@ -18,39 +19,31 @@ fn stop_request_while_the_configuration_is_read_is_not_lost() {
     rustix::fs::mkfifoat(CWD, &services, Mode::RWXU).unwrap();
     let listen = support::ports::reserve().unwrap();
     let mut command = in_namespace();
-    command
-        .args([env!("CARGO_BIN_EXE_onepod"), "supervise", "--services"])
-        .arg(&services)
-        .arg("--root")
-        .arg(directory.path())
-        .env_clear()
+    supervise(command.arg(env!("CARGO_BIN_EXE_onepod")), directory.path())
         .env("ONEPOD_LISTEN", listen.to_string())
         .stdout(Stdio::null());
-    let (mut process, _) = Process::start(&mut command);
+    let mut process = Process::start(&mut command);
     let flags = OFlags::WRONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let pipe = until("a reader of the file", || {
         rustix::fs::open(&services, flags, Mode::empty()).ok()
     });
     process.signal_only_child(Signal::TERM);
     drop(pipe);
-    assert_eq!(until("the exit", || process.exit()), 0);
+    assert_eq!(process.wait(), 0);
 }
 
 #[test]
 fn second_stop_request_kills_the_services() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .script(
             "deaf",
             "trap '' TERM; touch ready-$NAME; while :; do sleep 0.05; done",
             "stop = { timeout_seconds = 280 }",
         )
         .environment("ONEPOD_STOP_TIMEOUT", "295")
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     pod.signal(Signal::TERM);
-    until("the stop", || {
-        (pod.service("deaf")["state"] == "stopping").then_some(())
-    });
+    until_true("the stop", || pod.service("deaf")["state"] == "stopping");
     let (status, body) = pod.get("/readyz").unwrap();
     assert_eq!((status, body.as_str()), (503, "the pod is stopping\n"));
     let again = Instant::now();
@@ -66,13 +59,11 @@ fn second_stop_request_kills_the_services() {
 fn service_that_does_not_stop_is_killed_after_its_timeout() {
     let deaf =
         "trap '' TERM; (while :; do sleep 0.05; done) & touch ready-$NAME; while :; do sleep 0.05; done";
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("a", "")
         .script("deaf", deaf, "after = [\"a\"]\nstop = { timeout_seconds = 1 }")
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     let asked = Instant::now();
-    let events = fs::File::open(pod.path("events")).unwrap();
     let (code, output) = pod.stop();
     let took = asked.elapsed();
     assert_eq!(code, 0);
@@ -83,17 +74,13 @@ fn service_that_does_not_stop_is_killed_after_its_timeout() {
     );
     assert!(output.contains("deaf: did not stop in time, killed"), "{output}");
     assert!(
-        std::io::read_to_string(events).unwrap().ends_with("stop a\n"),
+        pod.text("events").ends_with("stop a\n"),
         "a stops in order after it"
     );
 }
 
-/// Creates the file for the termination message, as the kubelet does. The open file outlives the pod's directory.
-fn termination_log(services: &Services) -> fs::File {
-    let path = services.directory().join("dev/termination-log");
-    put(&path, "");
-    fs::File::open(path).unwrap()
-}
+/// The file for the termination message, which the kubelet creates.
+const TERMINATION_LOG: &str = "dev/termination-log";
 
 #[test]
 fn failing_essential_service_ends_the_pod_with_a_message() {
@@ -102,12 +89,10 @@ fn failing_essential_service_ends_the_pod_with_a_message() {
         "yes wordy | head -n 200; echo first words; echo last words >&2; exit 7",
         "after = [\"a\"]\nessential = true",
     );
-    let message = termination_log(&services);
-    let pod = services.start();
-    let events = until("the start of a", || fs::File::open(pod.path("events")).ok());
+    let mut pod = services.file(TERMINATION_LOG, "").start();
     let (code, output) = pod.end();
     assert_eq!(code, 1, "{output}");
-    let message = std::io::read_to_string(message).unwrap();
+    let message = pod.text(TERMINATION_LOG);
     assert!(
         message.starts_with(
             "bad: failed 5 times in a row without being ready for 30 s; last failure: exit code 7 after "
@@ -120,7 +105,7 @@ fn failing_essential_service_ends_the_pod_with_a_message() {
     );
     assert_eq!(output.matches("bad: exit code 7 after").count(), 5, "{output}");
     assert!(
-        std::io::read_to_string(events).unwrap().ends_with("stop a\n"),
+        pod.text("events").ends_with("stop a\n"),
         "a stops in order after it"
     );
 }
@@ -131,10 +116,10 @@ fn termination_message_has_the_error_and_not_the_printed_configuration() {
     let script = "echo 'Error bootstrapping database.' >&2; printf '%s\\n' 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Configuration' \
                   $(seq -f 'KEY_%g=1' 200) 'Mon Nov 23 10:14:29 2026 [Z0][ONE][I]: Stopping'; exit 255";
     let services = Services::new().script("oned", script, "essential = true");
-    let message = termination_log(&services);
-    let (code, output) = services.start().end();
+    let mut pod = services.file(TERMINATION_LOG, "").start();
+    let (code, output) = pod.end();
     assert_eq!(code, 1, "{output}");
-    let message = std::io::read_to_string(message).unwrap();
+    let message = pod.text(TERMINATION_LOG);
     assert!(
         message
             .lines()
@@ -153,10 +138,9 @@ fn termination_message_has_the_error_and_not_the_printed_configuration() {
 #[test]
 fn service_that_is_not_ready_in_time_is_restarted() {
     let script = "echo $$ >> pids; [ -e tried ] && touch ready-$NAME; touch tried; sleep 1000 & wait";
-    let pod = Services::new()
+    let mut pod = Services::new()
         .script("slow", script, "essential = true\nstart_within_seconds = 5")
-        .start();
-    pod.until_ok("/readyz");
+        .ready();
     assert_eq!(pod.lines("pids").len(), 2);
     let output = pod.stop_cleanly();
     assert_contains(
@@ -164,29 +148,6 @@ fn service_that_is_not_ready_in_time_is_restarted() {
         &["slow: not ready within 5 s: ", "ready-slow: No such file"],
     );
     assert!(output.contains("; starts again in 0."), "{output}");
-}
-
-/// Runs onepod with an invalid configuration: its standard error, and its directory.
-fn rejected(services: &str, environment: &[(&str, &str)]) -> (String, TempDir) {
-    let directory = tempfile::tempdir().unwrap();
-    let (file, errors) = (
-        directory.path().join("services.toml"),
-        directory.path().join("stderr"),
-    );
-    fs::write(&file, services).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_onepod"));
-    command
-        .args(["supervise", "--services"])
-        .arg(&file)
-        .arg("--root")
-        .arg(directory.path())
-        .env_clear()
-        .envs(environment.iter().copied())
-        .stdout(Stdio::null())
-        .stderr(fs::File::create(&errors).unwrap());
-    let (mut process, _) = Process::start(&mut command);
-    assert_eq!(until("the end", || process.exit()), 64);
-    (fs::read_to_string(&errors).unwrap(), directory)
 }
 
 #[test]
@@ -221,14 +182,15 @@ fn invalid_configuration_exits_with_64_and_writes_nothing() {
             &["ONEPOD_DISABLE", "oneflow"],
         ),
     ] {
-        let (text, directory) = rejected(services, environment);
-        for part in parts {
-            assert!(text.contains(part), "{part} is missing in {text}");
-        }
+        let directory = TempDir::new().unwrap();
+        fs::write(directory.path().join("services.toml"), services).unwrap();
+        let mut onepod = Command::new(env!("CARGO_BIN_EXE_onepod"));
+        supervise(&mut onepod, directory.path()).envs(environment.iter().copied());
+        let text = exits_with(64, &mut onepod).stderr;
+        assert_contains(&text, parts);
         assert!(!text.contains("- c: "), "c is not installed: {text}");
         let entries = fs::read_dir(directory.path()).unwrap();
-        let mut files: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
-        files.sort();
-        assert_eq!(files, ["services.toml", "stderr"]);
+        let files: Vec<_> = entries.map(|entry| entry.unwrap().file_name()).collect();
+        assert_eq!(files, ["services.toml"]);
     }
 }

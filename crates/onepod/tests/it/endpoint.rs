@@ -10,30 +10,23 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Resource, Signal, getrlimit, getuid, kill_process, setrlimit};
+use rustix::process::{Resource, Signal, getrlimit, setrlimit};
 
-use crate::pod::{Pod, Process, Services, TIMEOUT, assert_contains, until};
+use crate::pod::{Pod, Process, Services, TIMEOUT, ask_raw, assert_contains, unshare, until, until_true};
 
 /// A verb against a pod, its standard output and error going to one file.
 fn verb(pod: &Pod, arguments: &[&str], output: &str) -> Process {
-    let output = fs::File::create(pod.path(output)).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_onepod"));
     command
         .args(arguments)
         .env_clear()
-        .env("ONEPOD_LISTEN", pod.listen.to_string())
-        .stdout(output.try_clone().unwrap())
-        .stderr(output);
-    Process::start(&mut command).0
+        .env("ONEPOD_LISTEN", pod.listen.to_string());
+    Process::start_logged(&mut command, &pod.path(output))
 }
 
 /// Runs a verb against a pod: exit code, standard output and error.
 fn ask(pod: &Pod, arguments: &[&str]) -> (i32, String) {
-    let mut process = verb(pod, arguments, "asked");
-    (
-        until("the verb's end", || process.exit()),
-        fs::read_to_string(pod.path("asked")).unwrap(),
-    )
+    (verb(pod, arguments, "asked").wait(), pod.text("asked"))
 }
 
 /// Runs a verb that speaks through the control socket.
@@ -44,15 +37,14 @@ pub(crate) fn control(pod: &Pod, arguments: &[&str]) -> (i32, String) {
 
 #[test]
 fn verbs_ask_the_running_pod() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("a", "essential = true")
         .script(
             "slow",
             "until [ -e go ]; do sleep 0.05; done; touch ready-$NAME; sleep 1000",
             "",
         )
-        .start();
-    pod.until_ok("/readyz");
+        .ready();
     assert_eq!(ask(&pod, &["probe", "live"]), (0, "alive\n".to_owned()));
     assert_eq!(ask(&pod, &["probe", "ready"]), (0, "ready\n".to_owned()));
     // The image's health check must not pass before all services have started.
@@ -82,16 +74,15 @@ fn verbs_ask_the_running_pod() {
 
 #[test]
 fn the_numbers_are_there_for_whoever_scrapes() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("a", "essential = true")
         .script(
             "busy",
             "touch ready-$NAME; setsid sh -c 'while :; do :; done' & wait",
             "",
         )
-        .start();
-    pod.until_ok("/startupz");
-    let answer = pod.ask_raw("/metrics", "");
+        .started();
+    let answer = ask_raw(pod.listen, "/metrics").unwrap();
     let (head, text) = answer.split_once("\r\n\r\n").unwrap();
     assert!(
         head.to_lowercase()
@@ -118,7 +109,7 @@ fn the_numbers_are_there_for_whoever_scrapes() {
 
 #[test]
 fn a_service_is_restarted_and_waited_for_and_its_failure_told() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("first", "essential = true")
         .good("second", "after = [\"first\"]")
         .script(
@@ -126,8 +117,7 @@ fn a_service_is_restarted_and_waited_for_and_its_failure_told() {
             "[ -e broken ] && { echo it is broken; exit 7; }; touch ready-$NAME; sleep 1000",
             "",
         )
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     let pid = |name: &str| pod.service(name)["pid"].as_u64().unwrap();
     let (first, second) = (pid("first"), pid("second"));
     let (code, text) = control(&pod, &["restart", "first"]);
@@ -161,17 +151,16 @@ fn a_service_is_restarted_and_waited_for_and_its_failure_told() {
 
 #[test]
 fn status_is_watched_also_without_a_terminal() {
-    let pod = Services::new().good("a", "essential = true").start();
-    pod.until_ok("/readyz");
+    let mut pod = Services::new().good("a", "essential = true").ready();
     let mut watcher = verb(&pod, &["status", "--watch", "1"], "watched");
     let blocks = || {
-        let text = fs::read_to_string(pod.path("watched")).unwrap();
+        let text = pod.text("watched");
         text.matches("OpenNebula of unknown version: ready;").count()
     };
-    until("the second look", || (blocks() >= 2).then_some(()));
+    until_true("the second look", || blocks() >= 2);
     watcher.signal(Signal::INT);
-    assert_eq!(until("the end of the watcher", || watcher.exit()), 0);
-    let text = fs::read_to_string(pod.path("watched")).unwrap();
+    assert_eq!(watcher.wait(), 0);
+    let text = pod.text("watched");
     assert!(!text.contains('\u{1b}'), "{text:?}");
     pod.stop_cleanly();
 }
@@ -181,13 +170,10 @@ fn on_a_terminal(pod: &Pod, verb: &str, variables: &[(&str, &str)], output: &str
     // Pseudo-terminals of its own: a machine without a usable /dev/pts, as containers may be, has none to give.
     const TERMINALS: &str = "mount -t devpts -o newinstance,ptmxmode=0666,mode=0620 devpts /dev/pts && \
         mount --bind /dev/pts/ptmx /dev/ptmx && exec script \"$@\"";
-    let mut command = Command::new("unshare");
-    if !getuid().is_root() {
-        command.arg("--map-root-user");
-    }
+    let mut command = unshare(&["--mount"]);
     let onepod = env!("CARGO_BIN_EXE_onepod");
     command
-        .args(["--mount", "sh", "-c", TERMINALS, "sh"])
+        .args(["sh", "-c", TERMINALS, "sh"])
         .args(["--quiet", "--return", "--flush", "--command"])
         .arg(format!("exec {onepod} {verb} --listen {}", pod.listen))
         .arg("/dev/null")
@@ -196,30 +182,27 @@ fn on_a_terminal(pod: &Pod, verb: &str, variables: &[(&str, &str)], output: &str
         .env("TERM", "xterm-256color")
         .envs(variables.iter().copied())
         .stdout(fs::File::create(pod.path(output)).unwrap());
-    Process::start(&mut command).0
+    Process::start(&mut command)
 }
 
 #[test]
 fn on_a_terminal_status_has_colours_and_is_watched_in_its_place() {
-    let pod = Services::new().good("a", "essential = true").start();
-    pod.until_ok("/readyz");
-    let shown = |file: &str| fs::read_to_string(pod.path(file)).unwrap();
+    let mut pod = Services::new().good("a", "essential = true").ready();
     for (variables, colours) in [(&[][..], true), (&[("NO_COLOR", "1")][..], false)] {
-        let mut process = on_a_terminal(&pod, "status", variables, "once");
-        let code = until("the verb's end", || process.exit());
-        let text = shown("once");
+        let code = on_a_terminal(&pod, "status", variables, "once").wait();
+        let text = pod.text("once");
         assert_eq!(code, 0, "{text}");
         assert!(text.contains("SERVICE"), "{text:?}");
         assert_eq!(text.contains("\u{1b}[32mready\u{1b}[0m"), colours, "{text:?}");
         assert_eq!(text.contains('\u{1b}'), colours, "{text:?}");
     }
     let mut process = on_a_terminal(&pod, "status --watch 1", &[], "watched");
-    until("two pictures", || {
-        (shown("watched").matches("\u{1b}[H").count() >= 2).then_some(())
+    until_true("two pictures", || {
+        pod.text("watched").matches("\u{1b}[H").count() >= 2
     });
-    kill_process(until("the verb", || process.child()), Signal::INT).unwrap();
-    assert_eq!(until("the verb's end", || process.exit()), 0);
-    let text = shown("watched");
+    process.signal_only_child(Signal::INT);
+    assert_eq!(process.wait(), 0);
+    let text = pod.text("watched");
     // A screen of its own, given back at the end with the cursor, and never cleared in between.
     assert!(text.starts_with("\u{1b}[?1049h\u{1b}[?25l"), "{text:?}");
     assert!(text.ends_with("\u{1b}[?25h\u{1b}[?1049l"), "{text:?}");
@@ -229,15 +212,14 @@ fn on_a_terminal_status_has_colours_and_is_watched_in_its_place() {
 
 #[test]
 fn logs_are_shown_by_service_and_followed() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .script(
             "talker",
             "echo first; echo second; touch ready-$NAME; until [ -e go ]; do sleep 0.05; done; echo third; sleep 1000",
             "",
         )
         .good("quiet", "")
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     // A record is complete when it is clear that no further line belongs to it.
     let text = until("both records", || {
         let (code, text) = control(&pod, &["logs", "talker"]);
@@ -264,10 +246,10 @@ fn logs_are_shown_by_service_and_followed() {
         &["logs", "-f", "-n", "1", "talker", "--root", &root],
         "followed",
     );
-    let shown = || fs::read_to_string(pod.path("followed")).unwrap();
-    until("the last record", || shown().contains("second").then_some(()));
+    let shown = || pod.text("followed");
+    until_true("the last record", || shown().contains("second"));
     fs::write(pod.path("go"), "").unwrap();
-    until("the new record", || shown().contains("third").then_some(()));
+    until_true("the new record", || shown().contains("third"));
     assert!(!shown().contains("first"), "{}", shown());
 
     let (code, text) = control(&pod, &["logs", "taker"]);
@@ -279,14 +261,13 @@ fn logs_are_shown_by_service_and_followed() {
     );
     pod.stop_cleanly();
     // It ends with the pod.
-    until("the end of the follower", || follower.exit());
+    follower.wait();
 }
 
 /// Health is asked of the services at onepod's own pace: nobody outside can make it ask more.
 #[test]
 fn however_many_ask_for_health_the_services_are_not_asked_more_often() {
-    let pod = Services::new().good("a", "essential = true").start();
-    pod.until_ok("/readyz");
+    let mut pod = Services::new().good("a", "essential = true").ready();
     let probes = || -> f64 {
         let (_, text) = pod.get("/metrics").unwrap();
         let series = "onepod_probe_seconds_count{service=\"a\"} ";
@@ -359,12 +340,9 @@ fn probes_are_answered_at_once_under_a_flood_of_silent_connections() {
     let mut limit = getrlimit(Resource::Nofile);
     limit.current = limit.maximum;
     setrlimit(Resource::Nofile, limit).unwrap();
-    let pod = Services::new().good("a", "essential = true").start();
-    pod.until_ok("/startupz");
+    let mut pod = Services::new().good("a", "essential = true").started();
     let flood = Flood::start(pod.listen, 3000);
-    until("the flood", || {
-        (flood.opened.load(Ordering::Relaxed) > 3000).then_some(())
-    });
+    until_true("the flood", || flood.opened.load(Ordering::Relaxed) > 3000);
     let mut times: Vec<Duration> = Vec::new();
     for path in ["/livez", "/readyz", "/startupz"].repeat(70) {
         let asked = Instant::now();
@@ -390,8 +368,7 @@ fn probes_are_answered_at_once_under_a_flood_of_silent_connections() {
 /// pages holds up nobody.
 #[test]
 fn whoever_asks_for_pages_holds_up_no_probe() {
-    let pod = Services::new().good("a", "essential = true").start();
-    pod.until_ok("/startupz");
+    let mut pod = Services::new().good("a", "essential = true").started();
     let stop = Arc::new(AtomicBool::new(false));
     let askers: Vec<_> = (0..4)
         .map(|_| {
@@ -420,7 +397,7 @@ fn whoever_asks_for_pages_holds_up_no_probe() {
 
 #[test]
 fn clients_that_say_nothing_or_too_much_do_not_silence_the_endpoint() {
-    let pod = Services::new().good("a", "").start();
+    let mut pod = Services::new().good("a", "").start();
     pod.until_ok("/livez");
     let silent: Vec<TcpStream> = (0..100)
         .map(|_| TcpStream::connect(pod.listen).unwrap())

@@ -4,7 +4,7 @@ use crate::pod::{Services, assert_contains};
 
 #[test]
 fn services_get_proxies_certificates_and_time_zone() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .environment("TZ", "Europe/Madrid")
         .environment("HTTPS_PROXY", "http://one:hunter2hunter2@proxy.example.org:3128")
         .environment("NO_PROXY", ".svc")
@@ -17,8 +17,7 @@ fn services_get_proxies_certificates_and_time_zone() {
             "env | sort > environment; echo proxy is $HTTPS_PROXY; touch ready-$NAME; while :; do sleep 0.05 & wait $!; done",
             "environment = { SSL_CERT_FILE = \"/its/own.pem\" }\nessential = true",
         )
-        .start();
-    pod.until_ok("/readyz");
+        .ready();
     let got = pod.lines("environment");
     for line in [
         "TZ=Europe/Madrid",

@@ -6,9 +6,14 @@ use std::io::Write as _;
 use serde_json::Value;
 
 use crate::endpoint::control;
-use crate::pod::{Services, until};
+use crate::pod::{Services, until, until_true};
 
 const LINES: u64 = 100_000;
+
+/// How many lines of the output end with a text.
+fn count(output: &str, end: &str) -> usize {
+    output.lines().filter(|line| line.ends_with(end)).count()
+}
 
 #[test]
 fn a_reader_that_stops_blocks_no_service_and_learns_how_many_lines_it_lost() {
@@ -21,8 +26,7 @@ fn a_reader_that_stops_blocks_no_service_and_learns_how_many_lines_it_lost() {
     pod.read(stdout);
     pod.until_output("log lines were dropped");
     let output = pod.stop_cleanly();
-    let line = format!("loud  {text}");
-    let received = output.lines().filter(|found| found.ends_with(&line)).count() as u64;
+    let received = count(&output, &format!("loud  {text}")) as u64;
     let reports = output.lines().filter_map(|line| {
         line.strip_suffix(" log lines were dropped because standard output was not read")?
             .rsplit(' ')
@@ -41,8 +45,7 @@ fn a_reader_that_stops_blocks_no_service_and_learns_how_many_lines_it_lost() {
 fn long_lines_are_split_and_invalid_bytes_replaced() {
     let script = "head -c 40000 /dev/zero | tr '\\0' x; echo; printf 'b\\377d\\n'; printf '\\033[31mred\\033[0m\\n'
         echo 'Mon Nov 23 10:14:29 2026 [Z0][ONE][E]: it failed' >&2; printf 'no newline'; touch ready-$NAME; sleep 1000";
-    let pod = Services::new().script("a", script, "").start();
-    pod.until_ok("/startupz");
+    let mut pod = Services::new().script("a", script, "").started();
     let (_, output) = pod.stop();
     let lengths = output
         .lines()
@@ -54,31 +57,22 @@ fn long_lines_are_split_and_invalid_bytes_replaced() {
         "ERROR a  [Z0][ONE][E]: it failed",
         "INFO  a  no newline",
     ] {
-        let found = output.lines().any(|found| found.ends_with(line));
-        assert!(found, "{line:?} is missing in {output}");
+        assert!(count(&output, line) > 0, "{line:?} is missing in {output}");
     }
 }
 
 #[test]
 fn a_log_file_is_followed_from_its_end_through_rotation_and_truncation() {
-    let services = Services::new();
+    let services = Services::new().file("a.log", "old\n");
     let path = services.directory().join("a.log");
-    fs::write(&path, "old\n").unwrap();
-    let pod = services
+    let mut pod = services
         .good("a", &format!("logs = [\"{}\"]", path.display()))
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     // Waits for each line: what is written just before a truncation may be lost.
     let append = |line: &str| {
         let mut file = fs::File::options().append(true).create(true).open(&path).unwrap();
         writeln!(file, "{line}").unwrap();
-        until(line, || {
-            let output = pod.output();
-            output
-                .lines()
-                .any(|found| found.ends_with(&format!("a  {line}")))
-                .then_some(())
-        });
+        until_true(line, || count(&pod.output(), &format!("a  {line}")) > 0);
     };
     append("one");
     fs::rename(&path, path.with_extension("1")).unwrap();
@@ -88,29 +82,26 @@ fn a_log_file_is_followed_from_its_end_through_rotation_and_truncation() {
     fs::remove_file(&path).unwrap();
     append("four");
     let (_, output) = pod.stop();
-    for (line, count) in [("old", 0), ("one", 1), ("two", 1), ("3", 1), ("four", 1)] {
+    for (line, times) in [("old", 0), ("one", 1), ("two", 1), ("3", 1), ("four", 1)] {
         let line = format!("a  {line}");
-        let found = output.lines().filter(|found| found.ends_with(&line));
-        assert_eq!(found.count(), count, "{line:?} in {output}");
+        assert_eq!(count(&output, &line), times, "{line:?} in {output}");
     }
 }
 
 #[test]
 fn only_regular_files_are_followed() {
-    let services = Services::new();
+    let services = Services::new().file("key", "a private line\n");
     let logs = services.directory().join("logs");
     fs::create_dir(&logs).unwrap();
-    fs::write(services.directory().join("key"), "a private line\n").unwrap();
     let script = "cd logs; mkfifo web1.log; ln -s ../key web2.log; ln -s /dev/zero web3.log; mkdir web4.log
         echo a line of a file > web5.log; touch ../ready-$NAME; sleep 1000";
-    let pod = services
+    let mut pod = services
         .script(
             "web",
             script,
             &format!("logs = [\"{}/web*.log\"]", logs.display()),
         )
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     pod.until_output("web  a line of a file");
     pod.until_ok("/livez");
     let output = pod.stop_cleanly();
@@ -121,8 +112,7 @@ fn only_regular_files_are_followed() {
         ("web4.log", "it is a directory, not a regular file"),
     ] {
         let warning = format!("{name} is not followed: {reason}");
-        let found = output.lines().filter(|line| line.ends_with(&warning));
-        assert_eq!(found.count(), 1, "{name} in {output}");
+        assert_eq!(count(&output, &warning), 1, "{name} in {output}");
     }
     assert!(!output.contains("private"), "{output}");
 }
@@ -133,11 +123,10 @@ fn no_service_can_forge_a_line_or_control_the_terminal() {
         printf '\\033]52;c;aGk=\\007 \\302\\233 \\342\\200\\256txt\\n'
         printf '\\033[31m Error: refused \\033[0m\\n\\033[33m slow \\033[0m\\n'; echo end; touch ready-$NAME; sleep 1000";
     for format in ["text", "json"] {
-        let pod = Services::new()
+        let mut pod = Services::new()
             .environment("ONEPOD_LOG_FORMAT", format)
             .script("evil", script, "")
-            .start();
-        pod.until_ok("/startupz");
+            .started();
         pod.until_output("end");
         let (_, logs) = control(&pod, &["logs", "evil"]);
         let (_, output) = pod.stop();
@@ -157,8 +146,7 @@ fn no_service_can_forge_a_line_or_control_the_terminal() {
             "ERROR evil  Error: refused",
             "WARN  evil  slow",
         ] {
-            let found = output.lines().any(|found| found.ends_with(line));
-            assert!(found, "{line} is missing in {output}");
+            assert!(count(&output, line) > 0, "{line} is missing in {output}");
         }
     }
 }
@@ -168,14 +156,13 @@ fn processes_that_outlive_their_service_do_not_use_up_the_file_descriptors() {
     // Each run leaves a process that holds its output and has left its process group.
     let script = "rm -f left; setsid sh -c 'touch left; echo a-run-was-here; exec sleep 1000' &
         until [ -e left ]; do sleep 0.01; done; exit 1";
-    let pod = Services::new().script("leaver", script, "").good("a", "").start();
-    pod.until_ok("/readyz");
+    let mut pod = Services::new().script("leaver", script, "").good("a", "").ready();
     let before = pod.descriptors();
     let runs = || pod.output().matches("a-run-was-here").count();
     for _ in 0..8 {
         let earlier = runs();
         let _ = control(&pod, &["restart", "leaver"]);
-        until("another run", || (runs() > earlier).then_some(()));
+        until_true("another run", || runs() > earlier);
     }
     pod.until_output("the output of the oldest is closed");
     let after = pod.descriptors();
@@ -206,12 +193,11 @@ fn a_stack_trace_is_one_record_without_other_lines_in_between() {
     let chatter =
         "trap 'exit 0' TERM; touch ready-$NAME; while :; do echo chatter; echo chatter; sleep 0.01; done";
     for format in ["text", "json"] {
-        let pod = Services::new()
+        let mut pod = Services::new()
             .environment("ONEPOD_LOG_FORMAT", format)
             .script("chatter", chatter, "")
             .script("traces", script, "after = [\"chatter\"]")
-            .start();
-        pod.until_ok("/startupz");
+            .started();
         let output = pod.stop_cleanly();
         if format == "json" {
             let records = output
@@ -249,7 +235,7 @@ fn secrets_that_a_service_prints_are_replaced_everywhere() {
         echo 'password S3cret-of-the-test' >> followed-$NAME; touch ready-$NAME; sleep 1000";
     let services = Services::new();
     let followed = services.directory().join("followed-chatty");
-    let pod = services
+    let mut pod = services
         .environment("ONEADMIN_PASSWORD", "S3cret-of-the-test")
         .script("chatty", script, &format!("logs = [\"{}\"]", followed.display()))
         .script("dying", "echo 'gave up with S3cret-of-the-test'; exit 3", "")

@@ -9,20 +9,17 @@ use crate::pod::{Services, assert_contains, until};
 
 #[test]
 fn services_start_in_order_and_stop_in_reverse() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("a", "")
         .good("b", "after = [\"a\"]")
         .good("c", "after = [\"b\"]\nessential = true")
         .good("absent", "after = [\"a\"]\ninstalled = \"/nowhere\"")
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     pod.until_ok("/readyz");
     assert_eq!(pod.lines("events"), ["start a", "start b", "start c"]);
     assert_eq!(pod.service("absent")["state"], "absent");
-    let path = pod.path("events");
-    let events = fs::File::open(&path).unwrap();
     let output = pod.stop_cleanly();
-    let all = std::io::read_to_string(events).unwrap();
+    let all = pod.text("events");
     assert_eq!(
         all, "start a\nstart b\nstart c\nstop c\nstop b\nstop a\n",
         "{output}"
@@ -32,7 +29,7 @@ fn services_start_in_order_and_stop_in_reverse() {
 
 #[test]
 fn service_waits_for_its_dependency_and_readyz_says_for_which() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .script(
             "slow",
             "until [ -e go ]; do sleep 0.05; done; touch ready-$NAME; sleep 1000",
@@ -73,15 +70,13 @@ fn provisioning() -> Services {
 
 #[test]
 fn stop_waits_for_running_work() {
-    let pod = provisioning().start();
-    pod.until_ok("/startupz");
+    let mut pod = provisioning().started();
     pod.signal(Signal::TERM);
     pod.until_output("oneform: waiting for terraform to finish");
-    let events = fs::File::open(pod.path("events")).unwrap();
     fs::write(pod.path("finish"), "").unwrap();
     let (code, output) = pod.end();
     assert_eq!(code, 0, "{output}");
-    let all = std::io::read_to_string(events).unwrap();
+    let all = pod.text("events");
     assert_eq!(all, "start oned\napplied\nstop oneform\nstop oned\n", "{output}");
     assert!(output.contains("oneform: terraform has finished"), "{output}");
 }
@@ -100,19 +95,16 @@ fn deaf() -> Services {
 
 #[test]
 fn stop_kills_a_service_without_work_that_ignores_the_signal() {
-    let pod = deaf().start();
-    pod.until_ok("/startupz");
-    let events = fs::File::open(pod.path("events")).unwrap();
+    let mut pod = deaf().started();
     let output = pod.stop_cleanly();
-    let all = std::io::read_to_string(events).unwrap();
+    let all = pod.text("events");
     assert_eq!(all, "start oned\nsignal\nstop oned\n", "{output}");
     assert_contains(&output, &["oneform: did not stop in time, killed"]);
 }
 
 #[test]
 fn restart_kills_a_service_without_work_that_ignores_the_signal() {
-    let pod = deaf().start();
-    pod.until_ok("/startupz");
+    let pod = deaf().started();
     let (code, text) = control(&pod, &["restart", "oneform"]);
     assert_eq!(code, 0, "{text}");
     assert_eq!(pod.service("oneform")["restarts"], 1);
@@ -121,11 +113,9 @@ fn restart_kills_a_service_without_work_that_ignores_the_signal() {
 
 #[test]
 fn stop_interrupts_work_in_time_for_the_dependencies() {
-    let pod = provisioning().environment("ONEPOD_STOP_TIMEOUT", "10").start();
-    pod.until_ok("/startupz");
-    let events = fs::File::open(pod.path("events")).unwrap();
+    let mut pod = provisioning().environment("ONEPOD_STOP_TIMEOUT", "10").started();
     let output = pod.stop_cleanly();
-    let all = std::io::read_to_string(events).unwrap();
+    let all = pod.text("events");
     assert_eq!(
         all, "start oned\ninterrupted\nstop oneform\nstop oned\n",
         "{output}"

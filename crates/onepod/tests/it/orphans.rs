@@ -33,7 +33,7 @@ fn reaps_every_process_and_loses_no_status() {
         .arg("orphans::reaps_every_process_and_loses_no_status")
         .env(IS_PID_1, "1")
         .stdout(Stdio::inherit());
-    let (mut process, _) = Process::start(&mut command);
+    let mut process = Process::start(&mut command);
     // Only for a hang: on a busy machine, 100,000 processes take several minutes.
     let deadline = Instant::now() + Duration::from_mins(15);
     let code = loop {

@@ -10,13 +10,17 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, WaitOptions, getuid, kill_process};
-use tempfile::TempDir;
+use rustix::process::{Signal, getuid};
+use support::process::{self, Output, Running};
+use tempfile::{NamedTempFile, TempDir};
+
+use crate::prepare::front::put;
 
 /// How long a test waits for a condition.
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Waits until the condition returns a value. Panics with `what` at the timeout.
+#[track_caller]
 pub(crate) fn until<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + TIMEOUT;
     loop {
@@ -28,16 +32,14 @@ pub(crate) fn until<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> 
             "{what}: not within {} s",
             TIMEOUT.as_secs()
         );
-        pause();
+        support::wait::pause(Duration::from_millis(5));
     }
 }
 
-#[expect(
-    clippy::disallowed_methods,
-    reason = "the interval between two checks of a condition that has a deadline"
-)]
-fn pause() {
-    std::thread::sleep(Duration::from_millis(5));
+/// The same for a condition without a value.
+#[track_caller]
+pub(crate) fn until_true(what: &str, mut condition: impl FnMut() -> bool) {
+    until(what, || condition().then_some(()));
 }
 
 /// Fails unless a text contains all parts.
@@ -48,85 +50,97 @@ pub(crate) fn assert_contains(text: &str, parts: &[&str]) {
     }
 }
 
-/// `unshare` for the command that is added to it, which becomes PID 1 of a new PID namespace.
-pub(crate) fn in_namespace() -> Command {
+/// `unshare` with these options, for the command that is added to it. Without root it needs a user namespace.
+pub(crate) fn unshare(options: &[&str]) -> Command {
     let mut command = Command::new("unshare");
-    command.args(["--pid", "--fork", "--mount-proc", "--kill-child"]);
+    command.args(options);
     if !getuid().is_root() {
         command.arg("--map-root-user");
     }
     command
 }
 
-/// A process that a test has started. It is killed on drop.
-#[derive(Debug)]
-pub(crate) struct Process {
-    pid: Pid,
-    exit: Option<i32>,
+/// `unshare` for the command that is added to it, which becomes PID 1 of a new PID namespace.
+pub(crate) fn in_namespace() -> Command {
+    unshare(&["--pid", "--fork", "--mount-proc", "--kill-child"])
 }
 
+/// Makes a call of onepod supervise the `services.toml` of a directory, in an empty environment.
+pub(crate) fn supervise<'a>(onepod: &'a mut Command, root: &Path) -> &'a mut Command {
+    onepod
+        .args(["supervise", "--services"])
+        .arg(root.join("services.toml"))
+        .arg("--root")
+        .arg(root)
+        .env_clear()
+}
+
+/// Runs a command to its end. Its output goes to files, because processes that it leaves behind would keep a pipe open.
+#[track_caller]
+pub(crate) fn run(command: &mut Command) -> Output {
+    let [stdout, stderr] = [(); 2].map(|()| NamedTempFile::new().unwrap());
+    command
+        .stdout(stdout.reopen().unwrap())
+        .stderr(stderr.reopen().unwrap());
+    let code = Process::start(command).wait();
+    let [stdout, stderr] =
+        [stdout, stderr].map(|file| String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned());
+    Output { code, stdout, stderr }
+}
+
+/// Runs a command that must exit with this code.
+#[track_caller]
+pub(crate) fn exits_with(code: i32, command: &mut Command) -> Output {
+    let output = run(command);
+    assert_eq!(output.code, code, "{command:?}: {}", output.text());
+    output
+}
+
+/// A process that a test has started. It is killed on drop.
+#[derive(Debug)]
+pub(crate) struct Process(Running);
+
 impl Process {
-    /// Starts a command. Returns its standard output if that is a pipe.
-    #[expect(
-        clippy::disallowed_methods,
-        clippy::zombie_processes,
-        reason = "tests have no reaper of their own; exit() waits"
-    )]
-    pub(crate) fn start(command: &mut Command) -> (Self, Option<ChildStdout>) {
-        let mut child = command.stdin(Stdio::null()).spawn().unwrap();
-        let stdout = child.stdout.take();
-        (
-            Self {
-                pid: Pid::from_raw(i32::try_from(child.id()).unwrap()).unwrap(),
-                exit: None,
-            },
-            stdout,
-        )
+    pub(crate) fn start(command: &mut Command) -> Self {
+        Self(Running::start(command.stdin(Stdio::null())).unwrap())
+    }
+
+    /// Starts a command with both of its outputs in a new file.
+    pub(crate) fn start_logged(command: &mut Command, log: &Path) -> Self {
+        let log = fs::File::create(log).unwrap();
+        Self::start(command.stdout(log.try_clone().unwrap()).stderr(log))
     }
 
     /// The exit code, or 128 plus the number of the signal that killed it. `None` while it runs.
-    #[expect(clippy::disallowed_methods, reason = "tests have no reaper of their own")]
     pub(crate) fn exit(&mut self) -> Option<i32> {
-        if self.exit.is_none() {
-            self.exit = rustix::process::waitpid(Some(self.pid), WaitOptions::NOHANG)
-                .unwrap()
-                .map(|(_, status)| {
-                    status
-                        .exit_status()
-                        .unwrap_or_else(|| 128 + status.terminating_signal().unwrap())
-                });
-        }
-        self.exit
+        self.0.exit_code().unwrap()
+    }
+
+    /// Waits for its exit code.
+    #[track_caller]
+    pub(crate) fn wait(&mut self) -> i32 {
+        until("the end of the process", || self.exit())
     }
 
     /// The root directory with the mounts that this process sees.
     pub(crate) fn root(&self) -> PathBuf {
-        PathBuf::from(format!("/proc/{}/root", self.pid.as_raw_nonzero()))
+        PathBuf::from(format!("/proc/{}/root", self.0.pid()))
     }
 
     pub(crate) fn signal(&self, signal: Signal) {
-        kill_process(self.pid, signal).unwrap();
+        process::signal(self.0.pid(), signal).unwrap();
     }
 
-    /// Signals PID 1 of the namespace that `unshare` has created: its only child.
+    /// Signals its only child, such as PID 1 of the namespace that `unshare` has created.
     pub(crate) fn signal_only_child(&self, signal: Signal) {
-        kill_process(until("PID 1", || self.child()), signal).unwrap();
+        process::signal(until("its child", || self.child()), signal).unwrap();
     }
 
     /// The PID of its only child outside the namespace.
-    pub(crate) fn child(&self) -> Option<Pid> {
-        let pid = self.pid.as_raw_nonzero();
+    pub(crate) fn child(&self) -> Option<u32> {
+        let pid = self.0.pid();
         let children = fs::read_to_string(format!("/proc/{pid}/task/{pid}/children")).ok()?;
-        Pid::from_raw(children.split_ascii_whitespace().next()?.parse().ok()?)
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        if self.exit().is_none() {
-            let _ = kill_process(self.pid, Signal::KILL);
-            until("the end of the killed process", || self.exit());
-        }
+        children.split_ascii_whitespace().next()?.parse().ok()
     }
 }
 
@@ -155,6 +169,12 @@ impl Services {
 
     pub(crate) fn directory(&self) -> &Path {
         self.directory.path()
+    }
+
+    /// Creates a file in the test's directory.
+    pub(crate) fn file(self, name: &str, content: &str) -> Self {
+        put(&self.directory().join(name), content);
+        self
     }
 
     /// Adds a service that is ready at once, exits on SIGTERM, and writes `start NAME` and `stop NAME` to the file `events`. `more` is
@@ -211,24 +231,31 @@ impl Services {
         pod
     }
 
+    /// Starts the pod, and waits until all its services have started.
+    pub(crate) fn started(self) -> Pod {
+        let pod = self.start();
+        pod.until_ok("/startupz");
+        pod
+    }
+
+    /// Starts the pod, and waits until it is ready.
+    pub(crate) fn ready(self) -> Pod {
+        let pod = self.start();
+        pod.until_ok("/readyz");
+        pod
+    }
+
     /// Starts the pod without reading its output.
     pub(crate) fn start_unread(self) -> (Pod, ChildStdout) {
-        let services = self.directory().join("services.toml");
-        fs::write(&services, &self.text).unwrap();
+        put(&self.directory().join("services.toml"), &self.text);
         let listen = support::ports::reserve().unwrap();
         let mut command = in_namespace();
-        command
-            .arg(env!("CARGO_BIN_EXE_onepod"))
-            .arg("supervise")
-            .arg("--services")
-            .arg(services)
-            .arg("--root")
-            .arg(self.directory())
-            .env_clear()
+        supervise(command.arg(env!("CARGO_BIN_EXE_onepod")), self.directory())
             .env("ONEPOD_LISTEN", listen.to_string())
             .envs(self.environment)
             .stdout(Stdio::piped());
-        let (process, stdout) = Process::start(&mut command);
+        let mut process = Process::start(&mut command);
+        let stdout = process.0.stdout().unwrap();
         let pod = Pod {
             directory: self.directory,
             process,
@@ -236,7 +263,7 @@ impl Services {
             shown: Arc::default(),
             reader: None,
         };
-        (pod, stdout.unwrap())
+        (pod, stdout)
     }
 }
 
@@ -270,6 +297,11 @@ impl Pod {
         self.shown.lock().unwrap().clone()
     }
 
+    /// The text of a file in the test's directory.
+    pub(crate) fn text(&self, file: &str) -> String {
+        fs::read_to_string(self.path(file)).unwrap()
+    }
+
     /// The lines of a file in the test's directory.
     pub(crate) fn lines(&self, file: &str) -> Vec<String> {
         fs::read_to_string(self.path(file))
@@ -284,11 +316,6 @@ impl Pod {
         get(self.listen, path).ok()
     }
 
-    /// The whole response to a GET with additional header lines.
-    pub(crate) fn ask_raw(&self, path: &str, head: &str) -> String {
-        ask_raw(self.listen, path, head).unwrap()
-    }
-
     /// Waits until a path of the endpoint returns 200.
     pub(crate) fn until_ok(&self, path: &str) {
         until(path, || self.get(path).filter(|(status, _)| *status == 200));
@@ -296,7 +323,7 @@ impl Pod {
 
     /// Waits until the pod's output contains a text.
     pub(crate) fn until_output(&self, text: &str) {
-        until(text, || self.output().contains(text).then_some(()));
+        until_true(text, || self.output().contains(text));
     }
 
     /// The entry of a service in `/status`. Waits until there is one.
@@ -321,21 +348,20 @@ impl Pod {
     /// The number of open file descriptors of PID 1.
     pub(crate) fn descriptors(&self) -> usize {
         let init = until("PID 1", || self.process.child());
-        fs::read_dir(format!("/proc/{}/fd", init.as_raw_nonzero()))
-            .unwrap()
-            .count()
+        fs::read_dir(format!("/proc/{init}/fd")).unwrap().count()
     }
 
     /// Signals a process by its PID inside the pod.
     pub(crate) fn signal_inside(&self, pid: u64, signal: Signal) {
         let init = until("PID 1", || self.process.child());
-        let outside = until("the process", || outside_number(init, pid));
-        kill_process(outside, signal).unwrap();
+        let inside = u32::try_from(pid).unwrap();
+        let outside = until("the process", || process::outer_pid(init, inside));
+        process::signal(outside, signal).unwrap();
     }
 
     /// Waits until the pod exits. Returns its exit code and its output.
-    pub(crate) fn end(mut self) -> (i32, String) {
-        let code = until("the pod's end", || self.process.exit());
+    pub(crate) fn end(&mut self) -> (i32, String) {
+        let code = self.process.wait();
         if let Some(reader) = self.reader.take() {
             reader.join().unwrap();
         }
@@ -343,43 +369,23 @@ impl Pod {
     }
 
     /// Sends SIGTERM and waits until the pod exits.
-    pub(crate) fn stop(self) -> (i32, String) {
+    pub(crate) fn stop(&mut self) -> (i32, String) {
         self.signal(Signal::TERM);
         self.end()
     }
 
     /// Stops the pod, which must exit with 0. Returns its output.
     #[track_caller]
-    pub(crate) fn stop_cleanly(self) -> String {
+    pub(crate) fn stop_cleanly(&mut self) -> String {
         let (code, output) = self.stop();
         assert_eq!(code, 0, "{output}");
         output
     }
 }
 
-/// The PID outside of the process that has the PID `inside` in the namespace of `init`, see `NSpid` in `proc_pid_status(5)`.
-fn outside_number(init: Pid, inside: u64) -> Option<Pid> {
-    let namespace = |pid: &str| fs::read_link(format!("/proc/{pid}/ns/pid")).ok();
-    let wanted = namespace(&init.as_raw_nonzero().to_string())?;
-    fs::read_dir("/proc")
-        .ok()?
-        .filter_map(Result::ok)
-        .find_map(|entry| {
-            let pid = entry
-                .file_name()
-                .into_string()
-                .ok()
-                .filter(|name| name.bytes().all(|byte| byte.is_ascii_digit()))?;
-            let status = fs::read_to_string(entry.path().join("status")).ok()?;
-            let numbers = status.lines().find_map(|line| line.strip_prefix("NSpid:"))?;
-            let same = numbers.split_ascii_whitespace().next_back()?.parse() == Ok(inside);
-            (same && namespace(&pid)? == wanted).then(|| Pid::from_raw(pid.parse().ok()?))?
-        })
-}
-
 /// The status code and body of a GET.
 pub(crate) fn get(address: SocketAddr, path: &str) -> io::Result<(u16, String)> {
-    let answer = ask_raw(address, path, "")?;
+    let answer = ask_raw(address, path)?;
     let (head, body) = answer.split_once("\r\n\r\n").ok_or(io::ErrorKind::InvalidData)?;
     let status = head
         .split(' ')
@@ -389,14 +395,12 @@ pub(crate) fn get(address: SocketAddr, path: &str) -> io::Result<(u16, String)> 
     Ok((status, body.to_owned()))
 }
 
-/// The whole response to a GET with additional header lines.
-fn ask_raw(address: SocketAddr, path: &str, head: &str) -> io::Result<String> {
+/// The whole response to a GET.
+pub(crate) fn ask_raw(address: SocketAddr, path: &str) -> io::Result<String> {
     let mut stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(TIMEOUT))?;
-    io::Write::write_all(
-        &mut stream,
-        format!("GET {path} HTTP/1.1\r\nHost: pod\r\n{head}\r\n").as_bytes(),
-    )?;
+    let request = format!("GET {path} HTTP/1.1\r\nHost: pod\r\n\r\n");
+    io::Write::write_all(&mut stream, request.as_bytes())?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;
     Ok(answer)

@@ -5,17 +5,16 @@ use std::time::Instant;
 use rustix::process::Signal;
 
 use crate::endpoint::control;
-use crate::pod::{Services, assert_contains, until};
+use crate::pod::{Services, assert_contains, until, until_true};
 
 #[test]
 fn killed_service_is_restarted_without_leftover_processes() {
     let script = "sleep 1000 & echo $! >> helpers; echo $$ >> pids; touch ready-$NAME; wait";
-    let pod = Services::new().script("a", script, "essential = true").start();
-    pod.until_ok("/readyz");
+    let mut pod = Services::new().script("a", script, "essential = true").ready();
     let first = pod.service("a")["pid"].as_u64().unwrap();
     let killed = Instant::now();
     pod.signal_inside(first, Signal::KILL);
-    until("the restart", || (pod.lines("pids").len() == 2).then_some(()));
+    until_true("the restart", || pod.lines("pids").len() == 2);
     println!(
         "restarted {:.0} ms after the kill (first failure)",
         killed.elapsed().as_secs_f64() * 1e3
@@ -39,12 +38,12 @@ fn killed_service_is_restarted_without_leftover_processes() {
 
 #[test]
 fn failures_of_an_optional_service_are_reported_and_do_not_end_the_pod() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .script("bad", "echo first words; echo last words; exit 7", "")
         .good("good", "")
         .start();
-    until("three failures", || {
-        (pod.service("bad")["restarts"].as_u64().unwrap() >= 2).then_some(())
+    until_true("three failures", || {
+        pod.service("bad")["restarts"].as_u64().unwrap() >= 2
     });
     pod.until_ok("/readyz");
     let (_, held) = until("the end of the start", || {

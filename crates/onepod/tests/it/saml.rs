@@ -7,7 +7,7 @@ use std::process::Command;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::pod::{Process, until};
+use crate::pod::run;
 
 const PROGRAM: &str = include_str!("../../../onepod-settings/src/external_auth/saml-authenticate");
 const DRIVER: &str = "/usr/share/onepod/data/remotes/auth/saml/authenticate";
@@ -50,17 +50,10 @@ fn authenticate(request: &str) -> Result<String, String> {
     )
     .unwrap();
     // A file that this process wrote may be open in a fork of another test, and could not be executed.
-    let mut shell = Command::new("sh");
-    shell
-        .args([
-            "-c",
-            "install script driver && cat request | ruby program 2>errors",
-        ])
-        .current_dir(dir.path());
-    let (mut process, _) = Process::start(&mut shell);
-    let code = until("the end of the program", || process.exit());
+    let script = "install script driver && cat request | ruby program";
+    let output = run(Command::new("sh").args(["-c", script]).current_dir(dir.path()));
     let received = fs::read_to_string(path("received"));
-    let errors = fs::read_to_string(path("errors")).unwrap();
+    let (code, errors) = (output.code, output.stderr);
     assert_eq!(code, if received.is_ok() { DRIVER_CODE } else { 1 }, "{errors}");
     received.map_err(|_| errors)
 }

@@ -3,16 +3,16 @@
 //! Each test has its own mounts, processes and network. That needs root.
 
 use std::fs::{self, Permissions};
-use std::io::Read as _;
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use onepod::settings::SshKey;
-use rustix::process::{Signal, getuid, kill_process};
+use rustix::process::{Signal, getuid};
+use support::process::{self, Output};
 
-use crate::pod::{Process, in_namespace, until};
-use crate::prepare::front::Front;
+use crate::pod::{Process, exits_with, in_namespace, run, until};
+use crate::prepare::front::{self, Front};
 
 /// The user of the image.
 const ONEADMIN: (u32, u32) = (9869, 9869);
@@ -42,10 +42,7 @@ impl Machine {
         );
         let front = Front::new();
         let root = front.dir.path().display().to_string();
-        let put = |path: PathBuf, text: &str| {
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(path, text.replace("ROOT", &root)).unwrap();
-        };
+        let put = |path: PathBuf, text: &str| front::put(&path, &text.replace("ROOT", &root));
         put(front.paths.services(), include_str!("ssh/services.toml"));
         put(front.paths.vendor_ssh_config(), CLIENT_CONFIG);
         let passwd = format!(
@@ -102,7 +99,7 @@ impl Machine {
             .env("ONEPOD_LISTEN", "127.0.0.1:8080")
             .envs(self.settings.iter().map(|(name, value)| (name, value)))
             .stdout(fs::File::create(self.front.dir.path().join("log")).unwrap());
-        let (process, _) = Process::start(&mut command);
+        let process = Process::start(&mut command);
         let running = Running {
             machine: self,
             process,
@@ -139,25 +136,15 @@ impl Drop for Running<'_> {
     fn drop(&mut self) {
         // onepod does not get the signal that unshare sends to its child when it exits, because it has changed its user.
         if let Some(pid) = self.process.child() {
-            let _ = kill_process(pid, Signal::KILL);
+            let _ = process::signal(pid, Signal::KILL);
         }
     }
-}
-
-#[derive(Debug)]
-struct Output {
-    code: i32,
-    out: String,
-    err: String,
 }
 
 impl Running<'_> {
     /// Runs a command in the pod as its user.
     fn run(&self, arguments: &[&str]) -> Output {
-        let pid = until("PID 1", || self.process.child())
-            .as_raw_nonzero()
-            .to_string();
-        let err = tempfile::NamedTempFile::new().unwrap();
+        let pid = until("PID 1", || self.process.child()).to_string();
         let mut command = Command::new("nsenter");
         command
             .args(["--target", &pid, "--mount", "--net", "--pid"])
@@ -169,24 +156,15 @@ impl Running<'_> {
             .env(
                 "SSH_AUTH_SOCK",
                 self.machine.front.paths.run_one().join("ssh-agent.sock"),
-            )
-            .stdout(Stdio::piped())
-            .stderr(err.reopen().unwrap());
-        let (mut process, stdout) = Process::start(&mut command);
-        let mut out = String::new();
-        stdout.unwrap().read_to_string(&mut out).unwrap();
-        Output {
-            code: until("the end of the command", || process.exit()),
-            out,
-            err: fs::read_to_string(err.path()).unwrap(),
-        }
+            );
+        run(&mut command)
     }
 
     /// Runs a command that must succeed. Returns its standard output.
     fn get(&self, arguments: &[&str]) -> String {
         let output = self.run(arguments);
         assert_eq!(output.code, 0, "{arguments:?}: {output:?}\n{}", self.log());
-        output.out
+        output.stdout
     }
 
     fn log(&self) -> String {
@@ -203,8 +181,8 @@ impl Running<'_> {
 
     /// Stops the pod and waits until it exits.
     fn stop(mut self) {
-        kill_process(self.process.child().unwrap(), Signal::TERM).unwrap();
-        let code = until("the pod's end", || self.process.exit());
+        self.process.signal_only_child(Signal::TERM);
+        let code = self.process.wait();
         assert_eq!(code, 0, "{}", self.log());
     }
 }
@@ -274,8 +252,8 @@ fn only_oneadmins_key_logs_in_and_forwarding_is_refused() {
         .concat();
         let output = pod.ssh(&options, arguments);
         match expected {
-            Ok(text) => assert_eq!((output.code, output.out.as_str()), (0, text), "{output:?}"),
-            Err(text) => assert!(output.code == 255 && output.err.contains(text), "{output:?}"),
+            Ok(text) => assert_eq!((output.code, output.stdout.as_str()), (0, text), "{output:?}"),
+            Err(text) => assert!(output.code == 255 && output.stderr.contains(text), "{output:?}"),
         }
     }
     pod.stop();
@@ -305,14 +283,13 @@ fn the_host_key_survives_a_restart_and_a_changed_one_is_rejected() {
         let key = machine.home().join(kind);
         let mut command = Command::new("ssh-keygen");
         command.args(["-q", "-t", kind, "-N", "", "-f", key.to_str().unwrap()]);
-        let (mut process, _) = Process::start(&mut command);
-        assert_eq!(until("ssh-keygen", || process.exit()), 0);
+        exits_with(0, &mut command);
         let public = fs::read_to_string(key.with_added_extension("pub")).unwrap();
         machine.set("SSH_KNOWN_HOSTS", &format!("[127.0.0.1]:2222 {public}"));
         let pod = machine.start();
         let output = pod.run(&login);
         assert!(
-            output.code == 255 && output.err.contains("REMOTE HOST IDENTIFICATION HAS CHANGED"),
+            output.code == 255 && output.stderr.contains("REMOTE HOST IDENTIFICATION HAS CHANGED"),
             "{kind}: {output:?}"
         );
         pod.stop();
@@ -326,12 +303,12 @@ fn the_agent_has_the_key_and_can_be_forwarded() {
     let public = fs::read_to_string(machine.front.paths.ssh_dir().join("id_ed25519.pub")).unwrap();
     let keys = until("the key in the agent", || {
         let output = pod.run(&["ssh-add", "-L"]);
-        (output.code == 0).then_some(output.out)
+        (output.code == 0).then_some(output.stdout)
     });
     assert_eq!(keys, public);
     let options = [&ACCEPT_ANY_HOST[..], &["IdentityFile=none"]].concat();
     let output = pod.ssh(&options, &["oneadmin@127.0.0.1", "echo in"]);
-    assert_eq!((output.code, output.out.as_str()), (0, "in\n"), "{output:?}");
+    assert_eq!((output.code, output.stdout.as_str()), (0, "in\n"), "{output:?}");
     // From the front-end to a third host with the client's key, like OpenNebula's ssh_forward.
     let onward = format!("ssh -o IdentityFile=none -o BatchMode=yes {NAME} echo there");
     let options = [

@@ -9,11 +9,10 @@ const FAILING_START: &str =
 
 #[test]
 fn service_that_is_off_by_default_says_how_to_enable_it() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("a", "")
         .good("extra", "enabled = false")
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     assert_eq!(pod.service("extra")["state"], "off");
     assert_eq!(pod.lines("events"), ["start a"]);
     let (code, text) = control(&pod, &["restart", "extra"]);
@@ -27,7 +26,7 @@ fn service_that_is_off_by_default_says_how_to_enable_it() {
 
 #[test]
 fn reason_of_a_failing_start_is_in_log_and_status() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .environment("ONEPOD_ENABLE", "extra, a")
         .good("a", "essential = true")
         .script("extra", FAILING_START, "enabled = false")

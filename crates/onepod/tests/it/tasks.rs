@@ -5,11 +5,11 @@ use std::fs;
 use rustix::process::Signal;
 
 use crate::endpoint::control;
-use crate::pod::{Services, assert_contains, until};
+use crate::pod::{Services, assert_contains, until_true};
 
 #[test]
 fn dependent_of_a_task_starts_after_its_success() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("first", "")
         .short(
             "tasks",
@@ -18,8 +18,7 @@ fn dependent_of_a_task_starts_after_its_success() {
             "after = [\"first\"]\nessential = true",
         )
         .good("last", "after = [\"prepare\"]\nessential = true")
-        .start();
-    pod.until_ok("/readyz");
+        .ready();
     assert_eq!(
         pod.lines("events"),
         ["start first", "run prepare", "run prepare", "start last"]
@@ -48,10 +47,9 @@ fn dependent_of_a_task_starts_after_its_success() {
 fn task_is_stopped_after_its_timeout_and_retried() {
     let script = "if [ -e helper ]; then kill -0 $(cat helper) 2> /dev/null && echo alive > found || echo gone > found; exit 0; fi
         sleep 1000 & echo $! > helper; while :; do sleep 0.05; done";
-    let pod = Services::new()
+    let mut pod = Services::new()
         .short("tasks", "slow", script, "timeout_seconds = 1\nessential = true")
-        .start();
-    pod.until_ok("/readyz");
+        .ready();
     assert_eq!(pod.lines("found"), ["gone"]);
     let output = pod.stop_cleanly();
     let parts = [
@@ -72,7 +70,7 @@ fn timers_run_unless_there_is_nothing_to_do() {
         format!("schedule = {{ every_seconds = 1 }}\nonly_if_not_empty = \"{directory}\"")
     };
     let (empty, full) = (only("empty"), only("full"));
-    let pod = services
+    let mut pod = services
         .good("a", "essential = true")
         .short("timers", "works", "echo run >> works; echo tidied", &full)
         .short("timers", "idle", "echo run >> idles", &empty)
@@ -83,8 +81,8 @@ fn timers_run_unless_there_is_nothing_to_do() {
             "after = [\"a\"]\nschedule = { every_seconds = 1 }",
         )
         .start();
-    until("two runs of each", || {
-        (pod.lines("works").len() >= 2 && pod.lines("fails").len() >= 2).then_some(())
+    until_true("two runs of each", || {
+        pod.lines("works").len() >= 2 && pod.lines("fails").len() >= 2
     });
     assert_eq!(pod.lines("idles"), Vec::<String>::new());
     let timers = pod.status()["timers"].clone();
@@ -107,7 +105,7 @@ fn timers_run_unless_there_is_nothing_to_do() {
 
 #[test]
 fn running_timer_stops_before_its_dependency() {
-    let pod = Services::new()
+    let mut pod = Services::new()
         .good("a", "")
         .short(
             "timers",
@@ -115,22 +113,19 @@ fn running_timer_stops_before_its_dependency() {
             "trap 'echo stop $NAME >> events; exit 0' TERM; echo run $NAME >> events; while :; do sleep 0.05 & wait $!; done",
             "after = [\"a\"]\nschedule = { cron = \"0 0 * * *\" }",
         )
-        .start();
-    pod.until_ok("/startupz");
+        .started();
     // The run ends with the pod, and so does the request.
-    let asked = std::thread::scope(|scope| {
+    let (asked, answer) = std::thread::scope(|scope| {
         let asked = scope.spawn(|| control(&pod, &["restart", "long"]));
-        until("its run", || (pod.lines("events").len() == 2).then_some(()));
-        let events = fs::File::open(pod.path("events")).unwrap();
+        until_true("its run", || pod.lines("events").len() == 2);
         pod.signal(Signal::TERM);
-        let (code, text) = asked.join().unwrap();
-        (code, text, events)
+        asked.join().unwrap()
     });
     let (code, output) = pod.end();
     assert_eq!(code, 0, "{output}");
-    assert_ne!(asked.0, 0, "{}", asked.1);
+    assert_ne!(asked, 0, "{answer}");
     assert_eq!(
-        std::io::read_to_string(asked.2).unwrap(),
+        pod.text("events"),
         "start a\nrun long\nstop long\nstop a\n",
         "{output}"
     );
@@ -144,14 +139,11 @@ fn missed_daily_run_is_made_up_for() {
         "echo run >> runs",
         "after = [\"a\"]\nschedule = { cron = \"0 0 * * *\" }",
     );
-    let last_run = services.directory().join("var/lib/one/.onepod/timers/daily");
-    fs::create_dir_all(last_run.parent().unwrap()).unwrap();
-    fs::write(&last_run, "2026-01-01T00:00:00Z\n").unwrap();
-    let pod = services.start();
-    until("the run", || (pod.lines("runs").len() == 1).then_some(()));
-    until("its time on the volume", || {
-        let text = fs::read_to_string(&last_run).ok()?;
-        (!text.starts_with("2026-01-01T00:00:00")).then_some(())
+    let last_run = "var/lib/one/.onepod/timers/daily";
+    let mut pod = services.file(last_run, "2026-01-01T00:00:00Z\n").start();
+    until_true("the run", || pod.lines("runs").len() == 1);
+    until_true("its time on the volume", || {
+        !pod.text(last_run).starts_with("2026-01-01T00:00:00")
     });
     pod.stop_cleanly();
 }

@@ -5,20 +5,9 @@ use std::fs;
 use onepod::status::{StageState, StatusBoard};
 use tokio::net::TcpListener;
 
-use super::front::{Front, in_use, notes, settle, waits_for};
-use super::mariadb::{PASSWORD, Server, soon};
+use super::front::{Front, in_use, notes, settle, waits};
+use super::mariadb::{PASSWORD, Server};
 use crate::pod::assert_contains;
-
-/// Waits until the stage database waits for something with all these parts. The password must never be among them.
-async fn waits(board: &StatusBoard, parts: &[&str]) {
-    let what = format!("the stage database says {parts:?}");
-    soon(&what, async || {
-        let cause = waits_for(board, "database")?;
-        assert!(!cause.contains(PASSWORD), "{cause}");
-        parts.iter().all(|part| cause.contains(part)).then_some(())
-    })
-    .await;
-}
 
 /// The tables of the database but onepod's own.
 async fn tables(server: &Server) -> Vec<String> {
@@ -32,7 +21,7 @@ async fn tables(server: &Server) -> Vec<String> {
 
 #[tokio::test]
 async fn refuses_character_sets_that_oned_cannot_work_with() {
-    let (server, _running) = Server::with_user(PASSWORD).await;
+    let server = Server::with_user(PASSWORD).await;
     let front = Front::new();
     let given = [("ONEADMIN_PASSWORD", "given"), ("ONEPOD_CONVERT_CHARSET", "no")];
     let pairs = [&server.settings()[..], &given].concat();
@@ -72,7 +61,7 @@ async fn refuses_character_sets_that_oned_cannot_work_with() {
 
 #[tokio::test]
 async fn gives_an_empty_database_the_character_set_that_oned_needs() {
-    let (server, _running) = Server::with_user(PASSWORD).await;
+    let server = Server::with_user(PASSWORD).await;
     server.recreate("one_test", "CHARACTER SET latin1", &[]).await;
     let stages = Front::new().prepare(&server.settings()).await.unwrap();
     assert_contains(&notes(&stages), &["was latin1; it is utf8mb4 now"]);
@@ -84,7 +73,7 @@ async fn gives_an_empty_database_the_character_set_that_oned_needs() {
 
 #[tokio::test]
 async fn waits_for_the_server_the_password_and_the_privileges() {
-    let (server, front, board) = (Server::install().await, Front::new(), StatusBoard::new());
+    let (server, front, board) = (Server::install(), Front::new(), StatusBoard::new());
     let file = front.dir.path().join("password");
     fs::write(&file, "not-this-one\n").unwrap();
     let settings = settle(&[
@@ -96,7 +85,7 @@ async fn waits_for_the_server_the_password_and_the_privileges() {
     let story = async {
         let address = format!("127.0.0.1:{}", server.port);
         waits(&board, &[&address, "connection refused", "DB_HOST", "DB_PORT"]).await;
-        let running = server.start().await;
+        server.start().await;
         let user = format!("CREATE USER oneadmin@'%' IDENTIFIED BY '{PASSWORD}'");
         server
             .administer(&[
@@ -118,9 +107,8 @@ async fn waits_for_the_server_the_password_and_the_privileges() {
         server
             .administer(&["GRANT ALL ON opennebula.* TO oneadmin@'%'"])
             .await;
-        running
     };
-    let (prepared, _running) = tokio::join!(front.start(&settings, &board), story);
+    let (prepared, ()) = tokio::join!(front.start(&settings, &board), story);
     prepared.unwrap();
     // The database itself does not exist yet: oned creates it.
     assert!(front.text(".one/one_auth").starts_with("oneadmin:"));
@@ -132,7 +120,7 @@ async fn waits_for_the_server_the_password_and_the_privileges() {
 
 #[tokio::test]
 async fn starts_only_its_own_interrupted_bootstrap_again() {
-    let (server, _running) = Server::with_user(PASSWORD).await;
+    let server = Server::with_user(PASSWORD).await;
     let (front, pairs) = (Front::new(), server.settings());
     // A failed bootstrap leaves tables without users, and files on the volume.
     let begun = [
@@ -180,7 +168,7 @@ async fn starts_only_its_own_interrupted_bootstrap_again() {
 
 #[tokio::test]
 async fn keeps_the_credentials_of_a_database_in_use() {
-    let (server, _running) = Server::with_user(PASSWORD).await;
+    let server = Server::with_user(PASSWORD).await;
     let (front, pairs) = (Front::new(), server.settings());
     server.recreate("one_test", "", &in_use("7.0.0")).await;
     front.volume(".one/one_auth", "oneadmin:kept\n");
@@ -209,7 +197,7 @@ async fn keeps_the_credentials_of_a_database_in_use() {
 
 #[tokio::test]
 async fn no_authentication_plugin_leads_to_a_start_without_the_lease() {
-    let (server, _running) = Server::with_user(PASSWORD).await;
+    let server = Server::with_user(PASSWORD).await;
     let user = format!("CREATE USER modern@'%' IDENTIFIED VIA ed25519 USING PASSWORD('{PASSWORD}')");
     server
         .administer(&[
@@ -235,12 +223,8 @@ async fn no_authentication_plugin_leads_to_a_start_without_the_lease() {
 
     // PAM knows no such user.
     let (front, board, settings) = (Front::new(), StatusBoard::new(), of("pam"));
-    let is_rejected =
-        async || waits_for(&board, "database").filter(|cause| cause.contains("wrong user or password"));
-    tokio::select! {
-        _ = front.start(&settings, &board) => panic!("it was let in"),
-        _ = soon("the rejection", is_rejected) => {}
-    }
+    let rejection = waits(&board, &["wrong user or password"]);
+    front.waiting(&settings, &board, rejection).await;
 }
 
 #[tokio::test]
@@ -251,10 +235,8 @@ async fn names_an_unknown_host_and_can_be_stopped() {
         ("DB_HOST", "database.invalid"),
         ("DB_PASSWORD", PASSWORD),
     ]);
-    tokio::select! {
-        prepared = front.start(&settings, &board) => panic!("{prepared:?}"),
-        () = waits(&board, &["database.invalid:3306", "host name is unknown", "DB_HOST"]) => {}
-    }
+    let parts = ["database.invalid:3306", "host name is unknown", "DB_HOST"];
+    front.waiting(&settings, &board, waits(&board, &parts)).await;
     let stages = board.stages();
     let last = stages.last().unwrap();
     assert_eq!((last.name.as_str(), last.state), ("database", StageState::Failed));
@@ -279,15 +261,12 @@ async fn recognises_a_server_that_is_not_mariadb() {
         let _silent = listener.accept().await.unwrap();
         waits(&board, &["no answer within 5 s", "DB_PORT"]).await;
     };
-    tokio::select! {
-        prepared = front.start(&settings, &board) => panic!("{prepared:?}"),
-        () = story => {}
-    }
+    front.waiting(&settings, &board, story).await;
 }
 
 #[tokio::test]
 async fn refuses_a_server_that_allows_too_few_connections() {
-    let (server, _running) = Server::with_user(PASSWORD).await;
+    let server = Server::with_user(PASSWORD).await;
     let (front, pairs) = (Front::new(), server.settings());
     server.administer(&["SET GLOBAL max_connections = 42"]).await;
     let error = front.prepare(&pairs).await.unwrap_err().to_string();

@@ -16,6 +16,8 @@ use onepod::settings::{self, Settings};
 use onepod::status::{StageState, StageView, StatusBoard};
 use tempfile::TempDir;
 
+use super::mariadb::{PASSWORD, soon};
+
 /// Minimal files of the packages, by their paths below /usr/share/onepod.
 const SHIPPED: [(&str, &str); 11] = [
     ("release", "7.0.0\n"),
@@ -141,11 +143,39 @@ impl Front {
         self.start(settings, &StatusBoard::new()).await.unwrap()
     }
 
+    /// Runs `story` beside a start that must not end meanwhile, and then drops the start.
+    pub(crate) async fn waiting<T>(
+        &self,
+        settings: &Settings,
+        board: &StatusBoard,
+        story: impl Future<Output = T>,
+    ) -> T {
+        tokio::select! {
+            prepared = self.start(settings, board) => panic!("the start did not wait: {prepared:?}"),
+            value = story => value,
+        }
+    }
+
     /// Runs all stages with a board of their own, and releases the locks.
     pub(crate) async fn prepare(&self, pairs: &[(&str, &str)]) -> Result<Vec<StageView>, PrepareError> {
         let board = StatusBoard::new();
         self.start(&settle(pairs), &board).await?;
         Ok(board.stages())
+    }
+
+    /// Runs statements in the sqlite file.
+    pub(crate) fn execute(&self, statements: &str) {
+        fs::create_dir_all(self.paths.data()).unwrap();
+        let connection = rusqlite::Connection::open(self.paths.sqlite()).unwrap();
+        connection.execute_batch(statements).unwrap();
+    }
+
+    /// The first column of a query in the sqlite file.
+    pub(crate) fn query(&self, query: &str) -> Vec<String> {
+        let connection = rusqlite::Connection::open(self.paths.sqlite()).unwrap();
+        let mut statement = connection.prepare(query).unwrap();
+        let rows = statement.query_map([], |row| row.get(0)).unwrap();
+        rows.map(Result::unwrap).collect()
     }
 
     /// Every file below the volume and /etc/one, with its mode and content.
@@ -183,6 +213,16 @@ pub(crate) fn waits_for(board: &StatusBoard, stage: &str) -> Option<String> {
     stages
         .find(|found| found.name == stage && found.state == StageState::Waiting)?
         .cause
+}
+
+/// Waits until the stage database waits for something with all these parts, and returns that. The password must never be in it.
+pub(crate) async fn waits(board: &StatusBoard, parts: &[&str]) -> String {
+    soon(&format!("the stage database says {parts:?}"), async || {
+        let cause = waits_for(board, "database")?;
+        assert!(!cause.contains(PASSWORD), "{cause}");
+        parts.iter().all(|part| cause.contains(part)).then_some(cause)
+    })
+    .await
 }
 
 /// All warnings of the stages.

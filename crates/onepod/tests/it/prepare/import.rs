@@ -8,9 +8,9 @@ use std::process::Command;
 use flate2::read::GzDecoder;
 
 use super::front::Front;
-use super::mariadb::{PASSWORD, Running, Server};
-use super::program::{end, onepod, output};
-use crate::pod::assert_contains;
+use super::mariadb::{PASSWORD, Server};
+use super::program::onepod;
+use crate::pod::{assert_contains, exits_with};
 
 /// Columns to which `rows.sql` gives values.
 const FILLED: [(&str, &[&str]); 5] = [
@@ -25,12 +25,11 @@ const FILLED: [(&str, &[&str]); 5] = [
 struct World {
     front: Front,
     server: Server,
-    _running: Running,
 }
 
 impl World {
     async fn new() -> Self {
-        let (server, running) = Server::with_user(PASSWORD).await;
+        let server = Server::with_user(PASSWORD).await;
         server
             .administer(&[
                 // Tables are created much faster so.
@@ -51,7 +50,6 @@ impl World {
         Self {
             front: Front::new(),
             server,
-            _running: running,
         }
     }
 
@@ -60,7 +58,7 @@ impl World {
         let file = self.front.dir.path().join("dumped");
         let mut command = self.server.client("mariadb-dump");
         command.arg("--result-file").arg(&file).args(options.split(' '));
-        assert_eq!(output(&mut command).0, 0, "{options}");
+        exits_with(0, &mut command);
         fs::read(file).unwrap()
     }
 
@@ -85,8 +83,8 @@ impl World {
     async fn imports(&self, name: &str, dump: &[u8]) -> String {
         self.server.recreate("one_test", "", &[]).await;
         let before = self.rest_of_server().await;
-        let (code, log) = end(&self.front, &mut self.command(dump));
-        assert_eq!(code, 0, "{name}: {log}");
+        println!("importing {name}");
+        let log = exits_with(0, &mut self.command(dump)).stderr;
         assert_eq!(
             self.contents("one_test").await,
             self.contents("opennebula").await,
@@ -100,8 +98,8 @@ impl World {
     async fn refuses(&self, dump: &[u8], parts: &[&str]) {
         let drops = "SHOW GLOBAL STATUS LIKE 'Com_drop_table'";
         let before: Vec<(String, String)> = self.server.query(drops).await;
-        let (code, log) = end(&self.front, &mut self.command(dump));
-        assert_eq!(code, 1, "{parts:?}: {log}");
+        println!("expecting {parts:?}");
+        let log = exits_with(1, &mut self.command(dump)).stderr;
         assert_contains(&log, &[parts, &["Nothing was changed"]].concat());
         assert_eq!(
             self.server.query::<(String, String)>(drops).await,
@@ -304,8 +302,7 @@ async fn names_the_line_that_the_server_rejects_and_gives_the_database_back() {
     world.imports("the first import", &whole).await;
     let (before, after) = whole.split_at(position(&whole, "INSERT IGNORE INTO `zone_pool`"));
     let row = b"INSERT IGNORE INTO `user_pool` (oid, name) VALUES (9, 'ONEADMIN');\n";
-    let (code, log) = end(&world.front, &mut world.command(&[before, row, after].concat()));
-    assert_eq!(code, 1, "{log}");
+    let log = exits_with(1, &mut world.command(&[before, row, after].concat())).stderr;
     let line = format!("at line {}:", before.split(|byte| *byte == b'\n').count());
     assert_contains(
         &log,

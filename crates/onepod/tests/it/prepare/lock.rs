@@ -12,15 +12,15 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-use super::front::{Front, in_use, notes, settle, waits_for};
-use super::mariadb::{PASSWORD, Running, Server, soon};
+use super::front::{Front, in_use, notes, settle, waits, waits_for};
+use super::mariadb::{PASSWORD, Server, soon};
 use crate::pod::assert_contains;
 
 /// A server with an empty database, and the settings for it.
-async fn server() -> (Server, Running, Settings) {
-    let (server, running) = Server::with_user(PASSWORD).await;
+async fn server() -> (Server, Settings) {
+    let server = Server::with_user(PASSWORD).await;
     let settings = settings(&server, &[]);
-    (server, running, settings)
+    (server, settings)
 }
 
 fn settings(server: &Server, changed: &[(&str, &str)]) -> Settings {
@@ -54,14 +54,6 @@ fn lock(board: &StatusBoard) -> Option<DatabaseLock> {
 
 fn lease(prepared: &Prepared) -> LeaseState {
     prepared.database.lease_state().unwrap().borrow().clone()
-}
-
-/// Waits until the stage database waits for something that contains `part`.
-async fn waits(board: &StatusBoard, part: &str) -> String {
-    soon(part, async || {
-        waits_for(board, "database").filter(|cause| cause.contains(part))
-    })
-    .await
 }
 
 /// A proxy to the server that can freeze, as the network does in a partition: nothing is refused or closed.
@@ -110,14 +102,14 @@ async fn forward(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, mut frozen: wa
 
 #[tokio::test]
 async fn a_second_front_end_names_the_first_and_takes_over_at_once() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let (first, second) = (Front::new(), Front::new());
     let board = StatusBoard::new();
     let holder = first.start(&with_long_lease(&server), &board).await.unwrap();
     assert_eq!(lock(&board), Some(DatabaseLock::Held));
     let board = StatusBoard::new();
     let story = async {
-        let cause = waits(&board, "two front-ends").await;
+        let cause = waits(&board, &["two front-ends"]).await;
         assert_contains(
             &cause,
             &["one_test", &pod(), "from localhost", "since 20", "DB_NAME"],
@@ -141,7 +133,7 @@ async fn a_second_front_end_names_the_first_and_takes_over_at_once() {
 
 #[tokio::test]
 async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let (front, other) = (Front::new(), Front::new());
     // Dropping it releases the lock of the volume but not the lease, like a SIGKILL.
     drop(front.started(&with_long_lease(&server)).await);
@@ -167,7 +159,7 @@ async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
 
 #[tokio::test]
 async fn a_killed_connection_of_the_holder_lets_nobody_in() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let (front, second, board) = (Front::new(), Front::new(), StatusBoard::new());
     let first = front.start(&settings, &board).await.unwrap();
     let holder = "SELECT IS_USED_LOCK(CONCAT('onepod.one_test.', LEFT(SHA2('one_test', 256), 12)))";
@@ -189,16 +181,12 @@ async fn a_killed_connection_of_the_holder_lets_nobody_in() {
         .await;
         assert_eq!(lease(&first), LeaseState::Held);
     };
-    let second_board = StatusBoard::new();
-    tokio::select! {
-        _ = second.start(&settings, &second_board) => panic!("it was let in"),
-        () = story => {}
-    }
+    second.waiting(&settings, &StatusBoard::new(), story).await;
 }
 
 #[tokio::test]
 async fn a_holder_without_network_stops_writing_before_another_one_begins() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let (front, second) = (Front::new(), Front::new());
     let proxy = Proxy::start(&server).await;
     let through_proxy = self::settings(&server, &[("DB_PORT", &proxy.port)]);
@@ -235,7 +223,7 @@ async fn a_holder_without_network_stops_writing_before_another_one_begins() {
 
 #[tokio::test]
 async fn a_dump_that_locks_the_tables_does_not_end_the_lease() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let (front, second, board) = (Front::new(), Front::new(), StatusBoard::new());
     let first = front.started(&settings).await;
     let mut dump = server.connect().await.unwrap();
@@ -243,27 +231,24 @@ async fn a_dump_that_locks_the_tables_does_not_end_the_lease() {
         .await
         .unwrap();
     let story = async {
-        waits(&board, "although the lease").await;
+        waits(&board, &["although the lease"]).await;
         assert_eq!(lease(&first), LeaseState::Held);
         dump.query_drop("UNLOCK TABLES").await.unwrap();
-        waits(&board, "corrupt it. This one continues").await;
+        waits(&board, &["corrupt it. This one continues"]).await;
         assert_eq!(lease(&first), LeaseState::Held);
     };
-    tokio::select! {
-        _ = second.start(&settings, &board) => panic!("it was let in"),
-        () = story => {}
-    }
+    second.waiting(&settings, &board, story).await;
 }
 
 #[tokio::test]
 async fn waits_for_active_sessions_of_other_clients() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let (front, board) = (Front::new(), StatusBoard::new());
     // A front-end that does not know the lease, such as one on a machine.
     let foreign = Conn::new(login_over_tcp(&server)).await.unwrap();
     let story = async {
         let session = format!("number {} of one@localhost", foreign.id());
-        let cause = waits(&board, &session).await;
+        let cause = waits(&board, &[&session]).await;
         assert_contains(&cause, &["one_test", "of their own"]);
         assert!(!front.paths.one_auth().exists());
         foreign.disconnect().await.unwrap();
@@ -273,7 +258,7 @@ async fn waits_for_active_sessions_of_other_clients() {
 
 #[tokio::test]
 async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let (front, second) = (Front::new(), Front::new());
     let proxy = Proxy::start(&server).await;
     let changed = [("DB_PORT", proxy.port.as_str()), ("ONEPOD_LEASE_DURATION", "5")];
@@ -293,7 +278,7 @@ async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
 
 #[tokio::test]
 async fn the_lease_is_renewed_while_the_main_thread_is_blocked() {
-    let (server, _running, _) = server().await;
+    let (server, _) = server().await;
     let (front, settings) = (Front::new(), settings(&server, &[("ONEPOD_LEASE_DURATION", "5")]));
     let _prepared = front.started(&settings).await;
     // As a read of a stalled volume does.
@@ -314,13 +299,13 @@ async fn the_lease_is_renewed_while_the_main_thread_is_blocked() {
 
 #[tokio::test]
 async fn waits_for_the_privilege_to_create_the_lease() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     server
         .administer(&["REVOKE CREATE ON one_test.* FROM one@'%'"])
         .await;
     let (front, board) = (Front::new(), StatusBoard::new());
     let story = async {
-        waits(&board, "GRANT ALL").await;
+        waits(&board, &["GRANT ALL"]).await;
         server.administer(&["GRANT ALL ON one_test.* TO one@'%'"]).await;
     };
     tokio::join!(front.start(&settings, &board), story).0.unwrap();
@@ -329,7 +314,7 @@ async fn waits_for_the_privilege_to_create_the_lease() {
 // Both lose their connections, and the waiting one reconnects faster: it must not take what the holder still uses.
 #[tokio::test]
 async fn the_holder_keeps_its_lease_when_the_server_restarts() {
-    let (server, running, settings) = server().await;
+    let (server, settings) = server().await;
     let (front, second) = (Front::new(), Front::new());
     let (first_board, board) = (StatusBoard::new(), StatusBoard::new());
     let first = front.start(&settings, &first_board).await.unwrap();
@@ -338,16 +323,15 @@ async fn the_holder_keeps_its_lease_when_the_server_restarts() {
         soon(&what, async || (lock(&first_board) == Some(state)).then_some(())).await;
     };
     let story = async {
-        waits(&board, "two front-ends").await;
-        drop(running);
+        waits(&board, &["two front-ends"]).await;
+        server.kill();
         becomes(DatabaseLock::Lost).await;
-        let running = server.start().await;
+        server.start().await;
         becomes(DatabaseLock::Held).await;
         assert_ne!(lock(&board), Some(DatabaseLock::Held));
         first.database.release().await;
-        running
     };
-    let (prepared, _running) = tokio::join!(second.start(&settings, &board), story);
+    let (prepared, ()) = tokio::join!(second.start(&settings, &board), story);
     prepared.unwrap();
 }
 
@@ -365,15 +349,13 @@ async fn a_volume_has_one_front_end_at_a_time() {
 
     std::fs::remove_file(front.paths.root().join("var/lib/one/.onepod/volume.lock")).unwrap();
     let board = StatusBoard::new();
-    tokio::select! {
-        _ = front.start(&settings, &board) => panic!("it was let in"),
-        _ = soon("the wait", async || waits_for(&board, "layout")) => {}
-    }
+    let story = soon("the wait", async || waits_for(&board, "layout"));
+    front.waiting(&settings, &board, story).await;
 }
 
 #[tokio::test]
 async fn refuses_a_database_before_anything_is_changed() {
-    let (server, _running, settings) = server().await;
+    let (server, settings) = server().await;
     let foreign = ["wp_posts", "wp_users"].map(|table| format!("CREATE TABLE {table} (id INT)"));
     let mut unversioned = in_use("7.0.0");
     unversioned.truncate(8);
@@ -406,16 +388,14 @@ async fn refuses_a_database_before_anything_is_changed() {
 
 #[tokio::test]
 async fn waits_with_an_empty_database_under_a_used_volume() {
-    let (server, _running, _) = server().await;
+    let (server, _) = server().await;
     server.recreate("one_test", "", &in_use("7.0.0")).await;
     let (front, board) = (Front::new(), StatusBoard::new());
     front.volume(".one/one_auth", "oneadmin:kept\n");
     front.volume(".one/sunstone_auth", "serveradmin:s\n");
     let settings = settings(&server, &[("DB_NAME", "other")]);
-    let reason = tokio::select! {
-        _ = front.start(&settings, &board) => panic!("the start did not wait"),
-        reason = waits(&board, "is empty") => reason,
-    };
+    let story = waits(&board, &["is empty"]);
+    let reason = front.waiting(&settings, &board, story).await;
     assert_contains(
         &reason,
         &[

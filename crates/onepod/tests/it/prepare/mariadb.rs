@@ -2,12 +2,13 @@
 
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::Mutex;
 
 use mysql_async::prelude::{FromRow, Queryable as _};
 use mysql_async::{Conn, OptsBuilder};
 use tempfile::TempDir;
 
-use crate::pod::Process;
+use crate::pod::{Process, exits_with};
 
 /// The default of 96 MiB would be written for each test.
 const SMALL_LOG: &str = "--innodb-log-file-size=4M";
@@ -17,18 +18,15 @@ pub(crate) const PASSWORD: &str = "S3cr3t-of-the-database";
 
 /// A server that is installed, and perhaps not running.
 pub(crate) struct Server {
+    /// Comes before the directory, so that the server is killed before its files are removed.
+    process: Mutex<Option<Process>>,
     pub(crate) dir: TempDir,
     pub(crate) port: String,
 }
 
-/// A server that runs until it is dropped.
-pub(crate) struct Running {
-    _process: Process,
-}
-
 impl Server {
     /// Creates the data directory and picks a port.
-    pub(crate) async fn install() -> Self {
+    pub(crate) fn install() -> Self {
         let programs = ["/usr/bin/mariadb-install-db", "/usr/sbin/mariadbd"];
         assert!(
             programs.iter().all(|program| Path::new(program).exists()),
@@ -47,20 +45,17 @@ impl Server {
             ])
             .args(user())
             .arg(format!("--datadir={}", dir.path().join("data").display()))
-            .arg(format!("--tmpdir={}", dir.path().join("tmp").display()))
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        let (mut process, _) = Process::start(&mut command);
-        let code = soon("the data directory", async || process.exit()).await;
-        assert_eq!(code, 0, "mariadb-install-db");
+            .arg(format!("--tmpdir={}", dir.path().join("tmp").display()));
+        exits_with(0, &mut command);
         let port = support::ports::reserve().unwrap().port().to_string();
-        Self { dir, port }
+        let process = Mutex::default();
+        Self { process, dir, port }
     }
 
     /// Installs and starts a server with the user `one`, who may use the databases `one_test` and `other`. The first exists.
-    pub(crate) async fn with_user(password: &str) -> (Self, Running) {
-        let server = Self::install().await;
-        let running = server.start().await;
+    pub(crate) async fn with_user(password: &str) -> Self {
+        let server = Self::install();
+        server.start().await;
         let password = password.replace('\\', r"\\").replace('\'', "''");
         server
             .administer(&[
@@ -73,7 +68,7 @@ impl Server {
                 "CREATE DATABASE one_test",
             ])
             .await;
-        (server, running)
+        server
     }
 
     /// Settings for the user `one` with [`PASSWORD`].
@@ -89,7 +84,7 @@ impl Server {
     }
 
     /// Starts it and waits until it answers.
-    pub(crate) async fn start(&self) -> Running {
+    pub(crate) async fn start(&self) {
         let path = |name: &str| self.dir.path().join(name).display().to_string();
         let mut command = Command::new("/usr/sbin/mariadbd");
         command
@@ -109,9 +104,12 @@ impl Server {
             .arg(format!("--pid-file={}", path("pid")))
             .stdout(Stdio::null())
             .stderr(Stdio::null());
-        let (process, _) = Process::start(&mut command);
+        *self.process.lock().unwrap() = Some(Process::start(&mut command));
         soon("MariaDB", async || self.connect().await.ok()).await;
-        Running { _process: process }
+    }
+
+    pub(crate) fn kill(&self) {
+        *self.process.lock().unwrap() = None;
     }
 
     /// Logs in as the administrator.
@@ -150,7 +148,7 @@ impl Server {
             .args(["--comments", database, "--execute"])
             .arg(format!("source {}", file.display()));
         command.arg("--abort-source-on-error");
-        assert_eq!(super::program::output(&mut command).0, 0, "{}", file.display());
+        exits_with(0, &mut command);
     }
 
     /// Creates a database again, and runs statements in it.

@@ -8,9 +8,9 @@ use std::process::{Command, Stdio};
 use mysql_async::prelude::Queryable as _;
 use rustix::process::Signal;
 
-use super::front::{Front, in_use, mode};
-use super::mariadb::{Running, Server, soon};
-use crate::pod::{Process, TIMEOUT, assert_contains, get, in_namespace};
+use super::front::{Front, in_use, mode, put};
+use super::mariadb::{Server, soon};
+use crate::pod::{Process, TIMEOUT, assert_contains, get, in_namespace, unshare};
 
 mod stored_formats;
 
@@ -24,7 +24,6 @@ const ONEDB: &str = include_str!("migrate/onedb.sh");
 struct World {
     front: Front,
     server: Server,
-    _running: Running,
 }
 
 /// What a pod leaves when it has ended.
@@ -37,12 +36,11 @@ struct End {
 
 impl World {
     async fn new() -> Self {
-        let (server, running) = Server::with_user(PASSWORD).await;
+        let server = Server::with_user(PASSWORD).await;
         server.recreate("one_test", "", &in_use("6.10.0")).await;
         Self {
             front: front_with_onedb(),
             server,
-            _running: running,
         }
     }
 
@@ -111,8 +109,7 @@ fn front_with_onedb() -> Front {
     let front = Front::new();
     for (path, content) in [("usr/bin/onedb", ONEDB), ("dev/termination-log", "")] {
         let path = front.dir.path().join(path);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(&path, content).unwrap();
+        put(&path, content);
         fs::set_permissions(&path, Permissions::from_mode(0o755)).unwrap();
     }
     front.volume(".one/one_auth", "oneadmin:kept\n");
@@ -130,9 +127,7 @@ struct Pod<'a> {
 impl<'a> Pod<'a> {
     /// Starts it with a command that runs its arguments.
     fn start(front: &'a Front, mut command: Command, pairs: &[(&str, &str)]) -> Self {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let listen = listener.local_addr().unwrap();
-        drop(listener);
+        let listen = support::ports::reserve().unwrap();
         let _ = fs::remove_file(front.dir.path().join("calls"));
         let log = fs::File::create(front.dir.path().join("log")).unwrap();
         command
@@ -144,7 +139,7 @@ impl<'a> Pod<'a> {
             .env("ONEPOD_LISTEN", listen.to_string())
             .envs(pairs.iter().copied())
             .stdout(Stdio::from(log));
-        let (process, _) = Process::start(&mut command);
+        let process = Process::start(&mut command);
         Self {
             front,
             process,
@@ -350,11 +345,7 @@ async fn never_restores_a_dump_into_another_database() {
 #[tokio::test]
 async fn refuses_a_migration_without_space_for_a_dump() {
     let world = World::new().await;
-    let mut command = Command::new("unshare");
-    command.arg("--mount");
-    if !rustix::process::getuid().is_root() {
-        command.arg("--map-root-user");
-    }
+    let mut command = unshare(&["--mount"]);
     let mount = format!(
         "mount -t tmpfs -o size=3m tmpfs {} && exec \"$@\"",
         world.front.paths.data().display()
@@ -373,23 +364,18 @@ async fn refuses_a_migration_without_space_for_a_dump() {
 #[tokio::test]
 async fn migrates_an_sqlite_file_and_undoes_a_failure() {
     let front = front_with_onedb();
-    let query = |text: &str| -> Vec<String> {
-        let connection = rusqlite::Connection::open(front.paths.sqlite()).unwrap();
-        let mut statement = connection.prepare(text).unwrap();
-        let rows = statement.query_map([], |row| row.get(0)).unwrap();
-        rows.map(Result::unwrap).collect()
-    };
-    rusqlite::Connection::open(front.paths.sqlite())
-        .unwrap()
-        .execute_batch(&in_use("6.10.0").join(";"))
-        .unwrap();
+    front.execute(&in_use("6.10.0").join(";"));
     let fail = front.dir.path().join("fail");
     fs::write(&fail, "").unwrap();
     let end = Pod::start(&front, in_namespace(), &[]).end().await;
     assert_eq!(end.code, 1, "{}", end.log);
     assert_eq!(end.calls, ["backup", "upgrade", "restore"]);
-    assert_eq!(query("SELECT version FROM db_versioning"), ["6.10.0"]);
-    assert!(query("SELECT name FROM sqlite_master WHERE name = 'half'").is_empty());
+    assert_eq!(front.query("SELECT version FROM db_versioning"), ["6.10.0"]);
+    assert!(
+        front
+            .query("SELECT name FROM sqlite_master WHERE name = 'half'")
+            .is_empty()
+    );
     assert!(front.exists("one.db.half-migrated"));
     assert_contains(&end.log, &["one.db.half-migrated"]);
 
@@ -397,7 +383,7 @@ async fn migrates_an_sqlite_file_and_undoes_a_failure() {
     let end = Pod::start(&front, in_namespace(), &[]).ready_and_stop().await;
     assert_eq!(end.calls, ["backup", "upgrade", "version"]);
     assert_eq!(
-        query("SELECT version FROM local_db_versioning"),
+        front.query("SELECT version FROM local_db_versioning"),
         ["6.10.0", "7.0.0"]
     );
 }

@@ -5,13 +5,13 @@ use std::fmt::Write as _;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use rustix::process::getuid;
 
 use super::front::{Front, put};
-use super::program::{ONEADMIN, end, in_mount_namespace, output, start_and_stop};
-use crate::pod::assert_contains;
+use super::program::{ONEADMIN, in_mount_namespace, start_and_stop};
+use crate::pod::{assert_contains, exits_with};
 
 /// Source and target of a pod's mount, both below the front-end's directory.
 type Mount<'a> = (&'a str, &'a str);
@@ -71,9 +71,7 @@ fn pod(front: &Front, mounts: &[Mount<'_>], arguments: &str) -> (Command, std::n
 
 /// Runs `onepod layout`, as in an init container that has only the volumes, and returns what it prints.
 fn layout(front: &Front) -> String {
-    let (code, text) = output(&mut pod(front, &[], "layout").0);
-    assert_eq!(code, 0, "{text}");
-    text
+    exits_with(0, &mut pod(front, &[], "layout").0).stdout
 }
 
 /// Starts the front-end, looks at its file system when it is ready, and stops it.
@@ -85,15 +83,14 @@ fn start(front: &Front, mounts: &[Mount<'_>], look: impl FnOnce(&Path)) {
 
 /// Starts a front-end that refuses to run, and returns its output.
 fn refused(front: &Front, mounts: &[Mount<'_>]) -> String {
-    let (code, text) = output(&mut pod(front, mounts, "run").0);
-    assert_eq!(code, 1, "{text}");
+    let text = exits_with(1, &mut pod(front, mounts, "run").0).stdout;
     assert!(!text.contains("fsGroup"), "{text}");
     text
 }
 
-/// The exit code and the errors of a command.
-fn errors(front: &Front, mount: Mount<'_>, arguments: &str) -> (i32, String) {
-    end(front, &mut pod(front, &[mount], arguments).0)
+/// The errors of a command that rejects the settings.
+fn errors(front: &Front, mount: Mount<'_>, arguments: &str) -> String {
+    exits_with(64, &mut pod(front, &[mount], arguments).0).stderr
 }
 
 fn owner(path: &Path) -> u32 {
@@ -222,8 +219,7 @@ fn refuses_a_mounted_oned_conf_without_the_settings() {
     let content = "LOG = [ SYSTEM = \"file\" ]\nDB = [ BACKEND = \"mysql\" ]\n";
     put_mounted(&front, "oned.conf", content);
     for verb in ["run", "check", "check --diff"] {
-        let (code, text) = errors(&front, ONED, verb);
-        assert_eq!(code, 64, "{verb}: {text}");
+        let text = errors(&front, ONED, verb);
         let parts = [
             "oned.conf is mounted into the pod",
             "HOSTNAME, DB/BACKEND",
@@ -251,24 +247,20 @@ fn refuses_a_mounted_server_configuration_that_it_would_have_to_change() {
     let front = front();
     put_mounted(&front, "oneflow-server.conf", ":host: 127.0.0.1\n:port: 2474\n");
     let mount = ("mounted/oneflow-server.conf", "etc/one/oneflow-server.conf");
-    let (code, text) = errors(&front, mount, "check");
-    assert_eq!(code, 64, "{text}");
+    let text = errors(&front, mount, "check");
     assert_contains(&text, &["cannot write host into it"]);
 }
 
 #[test]
 fn render_writes_the_configuration_unless_a_front_end_runs() {
     let front = front();
-    let (code, text) = output(&mut pod(&front, &[], "render").0);
-    assert_eq!(code, 0, "{text}");
+    exits_with(0, &mut pod(&front, &[], "render").0);
     let oned = fs::read_to_string(front.paths.oned_conf()).unwrap();
     assert_contains(&oned, &["HOSTNAME = \"one\"", "BACKEND = \"sqlite\""]);
     start(&front, &[], |_| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_onepod"));
         command.arg("render").arg("--root").arg(front.dir.path());
-        command.env("OPENNEBULA_HOSTNAME", "other").stderr(Stdio::null());
-        let (code, _) = output(&mut command);
-        assert_eq!(code, 1);
+        exits_with(1, command.env("OPENNEBULA_HOSTNAME", "other"));
         assert_eq!(fs::read_to_string(front.paths.oned_conf()).unwrap(), oned);
     });
 }

@@ -1,7 +1,6 @@
 //! Scenarios with the program itself: invalid settings, volumes that cannot be written, and the volumes of a real pod.
 
 use std::fs::{self, Permissions};
-use std::io::Read as _;
 use std::net::SocketAddr;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::os::unix::process::CommandExt as _;
@@ -11,7 +10,7 @@ use std::process::{Command, Stdio};
 use rustix::process::{Signal, getuid};
 
 use super::front::{Front, mode};
-use crate::pod::{Process, assert_contains, get, until};
+use crate::pod::{Process, assert_contains, exits_with, get, unshare, until};
 
 /// The user of the image.
 pub(super) const ONEADMIN: u32 = 9869;
@@ -32,31 +31,16 @@ fn command(program: &Path, front: &Front, arguments: &[&str], pairs: &[(&str, &s
     command
 }
 
-/// Runs a command to its end: exit code and standard error.
-pub(super) fn end(front: &Front, command: &mut Command) -> (i32, String) {
-    let path = front.dir.path().join("stderr");
-    let (code, _) = output(command.stderr(fs::File::create(&path).unwrap()));
-    (code, fs::read_to_string(path).unwrap())
-}
-
-/// Runs a command to its end: exit code and standard output.
-pub(super) fn output(command: &mut Command) -> (i32, String) {
-    let (mut process, stdout) = Process::start(command.stdout(Stdio::piped()));
-    let mut text = String::new();
-    stdout.unwrap().read_to_string(&mut text).unwrap();
-    (until("the end of onepod", || process.exit()), text)
-}
-
 /// Starts a front-end, calls `look` when it is ready, and stops it.
 pub(super) fn start_and_stop((mut command, listen): (Command, SocketAddr), look: impl FnOnce(&Process)) {
-    let (mut process, _) = Process::start(command.stdout(Stdio::null()));
+    let mut process = Process::start(command.stdout(Stdio::null()));
     until("/readyz", || {
         assert_eq!(process.exit(), None, "onepod ended");
         get(listen, "/readyz").ok().filter(|(status, _)| *status == 200)
     });
     look(&process);
     process.signal(Signal::TERM);
-    assert_eq!(until("the end of onepod", || process.exit()), 0);
+    assert_eq!(process.wait(), 0);
 }
 
 #[test]
@@ -69,8 +53,7 @@ fn invalid_settings_end_run_and_check_before_anything_is_written() {
     ];
     for verb in ["run", "check"] {
         let before = front.dir.path().join("var");
-        let (code, text) = end(&front, &mut onepod(&front, &[verb], &pairs));
-        assert_eq!(code, 64, "{text}");
+        let text = exits_with(64, &mut onepod(&front, &[verb], &pairs)).stderr;
         let parts = [
             "4 errors",
             "DB_HOST",
@@ -88,11 +71,8 @@ fn invalid_settings_end_run_and_check_before_anything_is_written() {
 #[test]
 fn check_of_valid_settings_ends_with_0() {
     let front = Front::new();
-    let (code, text) = end(
-        &front,
-        &mut onepod(&front, &["check"], &[("OPENNEBULA_HOSTNAME", "one")]),
-    );
-    assert_eq!((code, text.as_str()), (0, ""));
+    let mut check = onepod(&front, &["check"], &[("OPENNEBULA_HOSTNAME", "one")]);
+    assert_eq!(exits_with(0, &mut check).stderr, "");
 }
 
 /// `onepod run` as the image's user, on a free port.
@@ -101,8 +81,8 @@ fn run_as_oneadmin(front: &Front) -> (Command, SocketAddr) {
     // The repository may be in a directory that only its owner can enter, such as /root.
     let program = front.dir.path().join("onepod");
     // In another process: a child of another test would inherit the open file, which then cannot be executed.
-    let (code, _) = output(Command::new("cp").arg(env!("CARGO_BIN_EXE_onepod")).arg(&program));
-    assert_eq!(code, 0);
+    let mut copy = Command::new("cp");
+    exits_with(0, copy.arg(env!("CARGO_BIN_EXE_onepod")).arg(&program));
     let listen_on = listen.to_string();
     let pairs = [("OPENNEBULA_HOSTNAME", "one"), ("ONEPOD_LISTEN", &listen_on)];
     let mut command = command(&program, front, &["run"], &pairs);
@@ -115,13 +95,8 @@ fn run_as_oneadmin(front: &Front) -> (Command, SocketAddr) {
 /// Runs a shell script in a mount namespace, with the program as $0, the root as $1, and settings for `onepod run`.
 pub(super) fn in_mount_namespace(front: &Front, script: &str) -> (Command, SocketAddr) {
     let listen = support::ports::reserve().unwrap();
-    let mut command = Command::new("unshare");
+    let mut command = unshare(&["--mount"]);
     command
-        .args(if getuid().is_root() {
-            &["--mount"][..]
-        } else {
-            &["--mount", "--map-root-user"]
-        })
         .args(["sh", "-c", script, env!("CARGO_BIN_EXE_onepod")])
         .arg(front.dir.path())
         .env_clear()
@@ -150,8 +125,7 @@ fn refuses_a_volume_of_another_user() {
         let (mut command, _) = run_as_oneadmin(&front);
         command.env_remove("KUBERNETES_SERVICE_HOST");
         command.envs(is_in_kubernetes.then_some(("KUBERNETES_SERVICE_HOST", "127.0.0.1")));
-        let (code, text) = output(&mut command);
-        assert_eq!(code, 1, "{text}");
+        let text = exits_with(1, &mut command).stdout;
         let owner = format!("{shown} belongs to 0:0 with mode {mode:04o}");
         assert_contains(&text, &[&format!("cannot write in {shown}"), &owner, advice]);
         assert_eq!(text.contains("fsGroup"), is_in_kubernetes, "{text}");
@@ -176,8 +150,7 @@ fn names_a_directory_that_cannot_be_written() {
              for path in {directories}; do [ $path = {missing} ] || mount -t tmpfs tmpfs $path; done && \
              mount -o remount,bind,ro \"$1\" && exec \"$0\" run --root \"$1\""
         );
-        let (code, text) = output(&mut in_mount_namespace(&front, &script).0);
-        assert_eq!(code, 1, "{text}");
+        let text = exits_with(1, &mut in_mount_namespace(&front, &script).0).stdout;
         let path = front.dir.path().join(missing);
         assert_contains(
             &text,
@@ -237,7 +210,7 @@ fn a_waiting_start_says_why_and_can_be_stopped() {
         .env("DB_HOST", "127.0.0.1")
         .env("DB_PORT", port.to_string())
         .env("DB_PASSWORD", "hunter2hunter2");
-    let (mut process, _) = Process::start(command.stdout(Stdio::null()));
+    let mut process = Process::start(command.stdout(Stdio::null()));
     let cause = format!("database 127.0.0.1:{port}: connection refused");
     let body = until("/readyz says why", || {
         let (status, body) = get(listen, "/readyz").ok()?;
@@ -246,7 +219,7 @@ fn a_waiting_start_says_why_and_can_be_stopped() {
     assert!(!body.contains("hunter2"), "{body}");
     assert_eq!(get(listen, "/livez").unwrap().0, 200);
     process.signal(Signal::TERM);
-    assert_eq!(until("the end of onepod", || process.exit()), 0);
+    assert_eq!(process.wait(), 0);
     assert!(!front.paths.one_auth().exists());
 }
 
@@ -281,7 +254,6 @@ fn names_a_full_volume() {
     let big = front.paths.pristine_data().join("remotes/big");
     fs::write(&big, vec![b'x'; 1 << 20]).unwrap();
     let script = "mount -t tmpfs -o size=256k tmpfs \"$1/var/lib/one\" && exec \"$0\" run --root \"$1\"";
-    let (code, text) = output(&mut in_mount_namespace(&front, script).0);
-    assert_eq!(code, 1, "{text}");
+    let text = exits_with(1, &mut in_mount_namespace(&front, script).0).stdout;
     assert_contains(&text, &["var/lib/one/remotes/big", "enlarge the volume"]);
 }

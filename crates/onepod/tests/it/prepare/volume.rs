@@ -8,28 +8,14 @@ use std::task::{Context, Waker};
 use onepod::prepare;
 use onepod::status::{StageState, StatusBoard};
 
-use super::front::{Front, in_use, mode, notes, settle};
+use super::front::{Front, in_use, mode, notes, put, settle};
 use crate::pod::assert_contains;
 
 const USER_POOL: &str = "CREATE TABLE user_pool (oid INTEGER PRIMARY KEY, name VARCHAR(256), body TEXT)";
 
-fn sqlite(front: &Front, statements: &str) {
-    fs::create_dir_all(front.paths.data()).unwrap();
-    let connection = rusqlite::Connection::open(front.paths.sqlite()).unwrap();
-    connection.execute_batch(statements).unwrap();
-}
-
 /// The tables of the database.
 fn tables(front: &Front) -> Vec<String> {
-    let connection = rusqlite::Connection::open(front.paths.sqlite()).unwrap();
-    let mut names = connection
-        .prepare("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name")
-        .unwrap();
-    names
-        .query_map([], |row| row.get(0))
-        .unwrap()
-        .collect::<rusqlite::Result<_>>()
-        .unwrap()
+    front.query("SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name")
 }
 
 #[tokio::test]
@@ -139,8 +125,7 @@ async fn removes_the_lock_of_a_killed_oned() {
 async fn configuration_of_an_older_image_does_not_survive() {
     let front = Front::new();
     let old = front.paths.etc_one().join("old/dropped-in-this-release.conf");
-    fs::create_dir_all(old.parent().unwrap()).unwrap();
-    fs::write(&old, "").unwrap();
+    put(&old, "");
     fs::write(front.paths.oned_conf(), "PORT = 1\n").unwrap();
     front.prepare(&[]).await.unwrap();
     assert!(!old.parent().unwrap().exists());
@@ -156,7 +141,7 @@ async fn starts_an_interrupted_bootstrap_again() {
     front.volume(".one/one_auth", "oneadmin:kept\n");
     front.volume(".one/one_key", &"0f".repeat(32));
     front.volume(".one/sunstone_auth", "serveradmin:half\n");
-    sqlite(&front, USER_POOL);
+    front.execute(USER_POOL);
     let stages = front.prepare(&[]).await.unwrap();
     assert!(!front.exists(".one/sunstone_auth"));
     assert_contains(&notes(&stages), &["sunstone_auth", "the database is emptied"]);
@@ -169,7 +154,7 @@ async fn starts_an_interrupted_bootstrap_again() {
 #[tokio::test]
 async fn refuses_an_incomplete_bootstrap_that_began_elsewhere() {
     let front = Front::new();
-    sqlite(&front, USER_POOL);
+    front.execute(USER_POOL);
     let database = fs::read(front.paths.sqlite()).unwrap();
     let error = front.prepare(&[]).await.unwrap_err().to_string();
     assert_contains(&error, &["missing: user 0", "was not empty when", "one.db away"]);
@@ -188,7 +173,7 @@ async fn keeps_the_credentials_of_a_database_in_use() {
     ] {
         front.volume(&format!(".one/{name}"), content);
     }
-    sqlite(&front, &in_use("7.0.0").join(";"));
+    front.execute(&in_use("7.0.0").join(";"));
     let stages = front.prepare(&[]).await.unwrap();
     assert_eq!(notes(&stages), "");
     assert_eq!(front.text(".one/sunstone_auth"), "serveradmin:s\n");
