@@ -83,6 +83,17 @@ mount_system() {
   mount -t tmpfs -o mode=755 tmpfs /run
 }
 
+# With cgroups v1, after mount_system: gives the node's programs one share of the processors together, as systemd does, and as join_cgroups
+# does with v2. Otherwise each of their busy threads would weigh half as much as all pods, and could starve a pod for many seconds.
+group_node_programs() {
+  local shares
+  for shares in /sys/fs/cgroup/*/cpu.shares; do
+    [[ -e $shares ]] || continue
+    mkdir -p "${shares%/*}/node"
+    echo $$ >"${shares%/*}/node/cgroup.procs"
+  done
+}
+
 # shadow_kernel_settings NAME...: covers settings of /proc/sys with files, because the kubelet or dockerd would change them for the whole machine.
 shadow_kernel_settings() {
   local file
