@@ -150,7 +150,7 @@ impl Incumbent {
 }
 
 /// What a standby remembers in order to decide whether to offer to replace the lease holder: since when
-/// Kubernetes has seen the standby's pod as fit for clients.
+/// the standby's pod has had Kubernetes' condition `Ready`.
 #[derive(Debug, Default)]
 pub(in crate::lease) struct Successor {
     routed_since: Option<Instant>,
