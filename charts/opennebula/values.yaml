@@ -727,6 +727,38 @@ networkPolicy:
   #  - to: [{ipBlock: {cidr: 192.0.2.53/32}}]
   #    ports: [{port: 636, protocol: TCP}]
 
+# @section Federation
+
+# Makes this release a zone of a federation, whose zones share users, groups, VDCs and ACLs. See docs/federation.md.
+federation:
+  # A federation has one master, which writes the shared tables. A slave joins with the Secret that `onepod zone link` prints on the
+  # master. Empty: no federation, and only existingSecret below has an effect.
+  # @schema {"enum": ["", "master", "slave"]}
+  role: ""
+  # Name of this zone: up to 63 letters, digits and `._-`. A master requires it. A slave takes its name from the link, and only
+  # compares this value with that name.
+  # @schema {"pattern": "^[A-Za-z0-9._-]{0,63}$"}
+  name: ""
+  # URL at which the other zones reach this zone's API (service.api): http://HOST:PORT/RPC2. A master requires it. A slave takes its
+  # address from the link, and only compares this value with that address.
+  # @schema {"pattern": "^(http://[^/@ ]+:[0-9]{1,5}/RPC2)?$"}
+  address: ""
+  # Secret that `onepod zone link` printed, with the keys link, one-key and oneadmin-password. The last two take precedence over
+  # opennebula.existingSecret and opennebula.adminPassword. Empty: opennebula-federation for a slave, and no Secret otherwise. A zone
+  # that leaves the federation must name the Secret here, because its database is encrypted with that one-key.
+  # @schema secretName
+  existingSecret: ""
+  # The other zones, for the NetworkPolicies. The front-end and the preflight may connect to them, and they may connect to port 2633 in
+  # addition to networkPolicy.clients. Empty: everyone.
+  # @schema networkPeers
+  peers: []
+  #  - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: zone-b}}
+  #  - ipBlock: {cidr: 198.51.100.0/24}
+  # Ports in the addresses of the other zones, such as node ports, for the NetworkPolicies. 2633 and the port of federation.address are
+  # always allowed.
+  # @schema {"items": {"type": "integer", "minimum": 1, "maximum": 65535}}
+  ports: []
+
 # @section Pods
 
 # The requests fit an idle front-end; memory usage grows with the number of VMs. uploads.maxSize is added to ephemeral-storage.

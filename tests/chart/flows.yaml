@@ -208,6 +208,51 @@
     - {from: [FrontEnd], to: [OtherWebsite], tcp: [2633, 1636, 3128]} # another address
     - {from: [FrontEnd], to: [Metadata, AzureHost, MetadataAlibaba, LinkLocal6, Metadata6Aws, Metadata6Google], tcp: [2200]} # not a hypervisor
 
+- title: A master at a node port, without peers
+  values:
+    networkPolicy: *listed
+    federation: {role: master, name: a, address: "http://192.0.2.200:30633/RPC2", ports: [31633]}
+  passes:
+    - {from: [FrontEnd, Preflight], to: [OtherZone, ZoneInCluster], tcp: [2633]} # a load balancer, and a Service
+    - {from: [FrontEnd, Preflight], to: [OtherZone, Website6], tcp: [30633, 31633]} # the port of its own address, and the listed one
+    - {from: [OtherZone, ZoneInCluster, Client], to: [FrontEnd], tcp: [2633]} # without peers, everyone may be a zone
+  refused:
+    - {from: [FrontEnd, Preflight], to: [OtherZone, ZoneInCluster], tcp: [2634, 30634]} # another port
+    - {from: [FrontEnd, Preflight], to: [Metadata, AzureHost, MetadataAlibaba, LinkLocal6, Metadata6Aws, Metadata6Google], tcp: [30633, 31633]} # the port could be 80
+    - {from: [OtherZone, ZoneInCluster], to: [FrontEnd], tcp: [2616, 2634, 8080]} # only the API
+    - {from: [SecretsJob, Verify, Quiesce], to: [OtherZone, ZoneInCluster], tcp: [2633]} # they ask no other zone
+
+- title: A slave with peers
+  values:
+    networkPolicy: *listed
+    upgrade: {rehearse: true}
+    federation:
+      role: slave
+      ports: [30633]
+      peers:
+        - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: zone-b}}
+        - ipBlock: {cidr: 198.51.100.26/32}
+  passes:
+    - {from: [FrontEnd, Preflight], to: [OtherZone, ZoneInCluster], tcp: [2633, 30633]} # every peer at every port
+    - {from: [OtherZone, ZoneInCluster], to: [FrontEnd], tcp: [2633]} # the master replicates to it
+    - {from: [IngressController], to: [FrontEnd], tcp: [2633]} # still a client
+  refused:
+    - {from: [FrontEnd, Preflight], to: [OtherWebsite, OtherFrontEnd], tcp: [2633, 30633]} # not a peer
+    - {from: [FrontEnd, Preflight], to: [OtherZone, ZoneInCluster], tcp: [2634, 30634]} # another port
+    - {from: [Client, OtherFrontEnd], to: [FrontEnd], tcp: [2633]} # neither a peer nor a client
+    - {from: [OtherZone, ZoneInCluster], to: [FrontEnd], tcp: [2616, 2634, 8080]} # only the API
+    - {from: [Drill], to: [OtherZone, ZoneInCluster], tcp: [2633, 30633]} # its oned has a copy of the zones' addresses, and must not reach them
+
+- title: A zone that has left its federation
+  values:
+    networkPolicy: *listed
+    federation: {existingSecret: opennebula-federation, peers: [{ipBlock: {cidr: 198.51.100.26/32}}]}
+  passes:
+    - {from: [IngressController], to: [FrontEnd], tcp: [2633]} # listed as a client
+  refused:
+    - {from: [FrontEnd, Preflight], to: [OtherZone, ZoneInCluster], tcp: [2633]} # the rules need a role
+    - {from: [OtherZone, ZoneInCluster], to: [FrontEnd], tcp: [2633]} # the rules need a role
+
 - title: An external database by name
   values:
     mariadb: {enabled: false}

@@ -344,6 +344,20 @@ groups:
             {{ $value }} changes that OpenNebula has confirmed are missing in it, and never come. For the servers: "kubectl -n {{ $labels.namespace }} exec
             {{ $labels.pod }} -c opennebula -- onezone show 0".
 
+      # Only in a federation. The master reports every other zone, and a slave reports itself. A zone is behind for a moment after each change.
+      - alert: OpenNebulaZoneNotInSync
+        expr: |-
+          max by (namespace, pod, zone) (onepod_zone_state{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", state=~"diverged|unknown"}) == 1
+          or max by (namespace, pod, zone) (onepod_zone_lag_seconds{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"}) > 60
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Zone {{ $labels.zone }} is not in sync with the master of its federation
+          description: >-
+            For 10 minutes, the zone has diverged, could not be compared, or has been more than a minute behind. For the reason:
+            "kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c opennebula -- onepod status".
+
   # Needs backup.drill.schedule.
   - name: opennebula-drills
     rules:

@@ -26,6 +26,24 @@ if is_there "$PREFLIGHT/installed"; then
   [ -z "$missing" ] || refuse "The new pod would not start without:$missing"
 fi
 
+# BEGIN slave
+# preflight.yaml removes the parts between these marks unless federation.role is slave. A slave needs its link even before its first
+# installation, because `onepod preflight` asks the master. Only a Secret that the release itself brings may come later.
+missing=
+for key in link one-key oneadmin-password; do
+  [ -f "/run/secrets/opennebula/$key" ] || missing="$missing
+  - the key $key of Secret $PREFLIGHT_LINK_SOURCE"
+done
+if [ -n "$missing" ]; then
+  if [ -z "${PREFLIGHT_LINK_LATER:-}" ] || is_there "$PREFLIGHT/installed"; then
+    refuse "The new pod would not start without:$missing
+Create the Secret from the output of 'onepod zone link' on the master: see docs/federation.md."
+  fi
+  echo "Warning: the master was not asked, because the Secret $PREFLIGHT_LINK_SOURCE is still missing. The pod waits for the Secret."
+  unset ONEPOD_ZONE_ROLE ONEPOD_ZONE_NAME ONEPOD_ZONE_ADDRESS ONEPOD_ZONE_LINK_FILE
+fi
+# END slave
+
 # MariaDB's image takes these bytes for a part of the password, and onepod does not.
 if [ -n "${PREFLIGHT_MARIADB_SOURCE:-}" ] && [ -f "${DB_PASSWORD_FILE:-}" ]; then
   case $(cat "$DB_PASSWORD_FILE") in
@@ -87,3 +105,11 @@ if [ -f "$PREFLIGHT/release/release.json" ] && is_there "$PREFLIGHT/installed" &
   /usr/local/bin/onepod preflight "$PREFLIGHT/release/release.json" --installed "$PREFLIGHT/installed" ${PREFLIGHT_OPTIONS:+"$PREFLIGHT_OPTIONS"} 2>&1 ||
     refuse "If the preflight is wrong about this, skip it with upgrade.preflight=false."
 fi
+
+# BEGIN slave
+# A first installation has no pods to protect, but the master may refuse the link.
+if [ -f "$PREFLIGHT/release/release.json" ] && ! is_there "$PREFLIGHT/installed" && [ -n "${ONEPOD_ZONE_ROLE:-}" ]; then
+  /usr/local/bin/onepod preflight "$PREFLIGHT/release/release.json" --installed "$PREFLIGHT/installed" ${PREFLIGHT_OPTIONS:+"$PREFLIGHT_OPTIONS"} 2>&1 ||
+    refuse "If the preflight is wrong about this, skip it with upgrade.preflight=false."
+fi
+# END slave

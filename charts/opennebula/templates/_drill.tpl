@@ -42,7 +42,7 @@ name of the ConfigMap or Secret with overrides, if they matter. A rehearsal also
 {{- $files := ternary (include "opennebula.files.access" (dict "root" .root "name" "rehearsal-files") | fromYaml) dict (not (empty .rehearsal)) -}}
 {{- $isHook := .rehearsal -}}
 {{- with .root -}}
-{{- $oneKey := .Values.opennebula.existingSecretKeys.oneKey -}}
+{{- $oneKey := include "opennebula.oneKey" . | fromYaml -}}
 {{- $image := .Values.backup.drill.databaseImage -}}
 {{- $hasBackups := include "opennebula.backup.enabled" . -}}
 {{- $volume := and (not $hasBackups) .Values.persistence.enabled -}}
@@ -104,10 +104,17 @@ initContainers:
   {{- if not $hasBackups }}
   - name: dump
     args: [dump, /import/opennebula.sql]
+    {{- /* The whole ConfigMap of a zone would give this container a role without a link. While a zone leaves, it still has the role. */}}
+    {{- $isZone := or .Values.federation.role .Values.federation.existingSecret }}
+    {{- if not $isZone }}
     envFrom:
       - configMapRef:
           name: {{ include "opennebula.fullname" . | quote }}
+    {{- end }}
     env:
+      {{- range ternary list (list "DB_BACKEND" "DB_HOST" "DB_PORT" "DB_NAME" "DB_USER" "DB_TLS") (not $isZone) }}
+      - {name: {{ . }}, valueFrom: {configMapKeyRef: {name: {{ include "opennebula.fullname" $.root | quote }}, key: {{ . }}, optional: true}}}
+      {{- end }}
       {{- include "opennebula.database.env" . | trim | nindent 6 }}
     volumeMounts:
       - name: import
@@ -134,7 +141,7 @@ containers:
         valueFrom:
           fieldRef:
             fieldPath: metadata.uid
-      {{- if $oneKey }}
+      {{- if $oneKey.key }}
       - name: ONE_KEY_FILE
         value: /run/secrets/opennebula/one-key
       {{- end }}
@@ -162,7 +169,7 @@ containers:
         mountPath: /import/var/lib/one
         readOnly: true
       {{- end }}
-      {{- if $oneKey }}
+      {{- if $oneKey.key }}
       - name: one-key
         mountPath: /run/secrets/opennebula
         readOnly: true
@@ -198,10 +205,10 @@ volumes:
     persistentVolumeClaim:
       claimName: {{ include "opennebula.claimName" . | quote }}
   {{- end }}
-  {{- if $oneKey }}
+  {{- if $oneKey.key }}
   - name: one-key
     projected:
-      {{- include "opennebula.projected" (list (dict "secret" (include "opennebula.secretName" .) "key" $oneKey "path" "one-key")) | nindent 6 }}
+      {{- include "opennebula.projected" (list (merge (dict "path" "one-key") $oneKey)) | nindent 6 }}
   {{- end }}
   {{- if $config }}
   {{- include "opennebula.config.volumes" (dict "root" . "name" $config) | nindent 2 }}

@@ -63,6 +63,10 @@ ONEPOD_PURGE_HISTORY: {{ ternary "yes" "no" .history | quote }}
 ONEPOD_PURGE_SCHEDULE: {{ .schedule | quote }}
 {{- end }}
 {{- end }}
+{{- $zone := .Values.federation }}
+{{- range $name, $value := dict "ONEPOD_ZONE_ROLE" $zone.role "ONEPOD_ZONE_NAME" $zone.name "ONEPOD_ZONE_ADDRESS" $zone.address }}
+{{- if and $zone.role $value }}{{ printf "\n%s: %q" $name $value }}{{ end }}
+{{- end }}
 {{- with .Values.hypervisors.drivers }}
 OPENNEBULA_HYPERVISOR_DRIVERS: {{ join "," . | quote }}
 {{- end }}

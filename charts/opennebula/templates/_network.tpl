@@ -159,6 +159,16 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 {{- end }}
 {{- end -}}
 
+{{/* The rules for the other zones' API. Without peers, port 2633 has no ipBlock: some network plugins do not include pods in 0.0.0.0/0. */}}
+{{- define "opennebula.egress.zones" -}}
+{{- $outside := include "opennebula.peersWithoutMetadata" (list "0.0.0.0/0" "::/0") | fromYamlArray -}}
+{{- $ownPort := (include "opennebula.server" .Values.federation.address | fromYaml).port -}}
+{{- range concat (list 2633 $ownPort) .Values.federation.ports | compact | toStrings | uniq }}
+- ports: [{port: {{ . }}, protocol: TCP}]
+  {{ with $.Values.federation.peers | default (ternary list $outside (eq . "2633")) }}to: {{ toJson . }}{{ end }}
+{{- end }}
+{{- end -}}
+
 {{/* The rules for proxies; empty without one. */}}
 {{- define "opennebula.egress.proxy" -}}
 {{- $addresses := list .Values.proxy.url -}}

@@ -10,15 +10,26 @@
 {{- printf "%s-admin" (include "opennebula.fullname" .) -}}
 {{- end -}}
 
+{{/* The Secret that `onepod zone link` printed; empty without one. A zone that has left its federation still needs the keys in it. */}}
+{{- define "opennebula.federationSecret" -}}
+{{- .Values.federation.existingSecret | default (ternary "opennebula-federation" "" (eq .Values.federation.role "slave")) -}}
+{{- end -}}
+
 {{/* As YAML: secret and key of oneadmin's password. */}}
 {{- define "opennebula.password" -}}
-{{- if .Values.opennebula.adminPassword -}}
-secret: {{ include "opennebula.adminSecretName" . | quote }}
+{{- if or (include "opennebula.federationSecret" .) .Values.opennebula.adminPassword -}}
+secret: {{ include "opennebula.federationSecret" . | default (include "opennebula.adminSecretName" .) | quote }}
 key: oneadmin-password
 {{- else -}}
 secret: {{ include "opennebula.secretName" . | quote }}
 key: {{ .Values.opennebula.existingSecretKeys.password | quote }}
 {{- end -}}
+{{- end -}}
+
+{{/* As YAML: secret and key of ONE_KEY. The key is empty if the front-end generates ONE_KEY itself. */}}
+{{- define "opennebula.oneKey" -}}
+secret: {{ include "opennebula.federationSecret" . | default (include "opennebula.secretName" .) | quote }}
+key: {{ ternary .Values.opennebula.existingSecretKeys.oneKey "one-key" (empty (include "opennebula.federationSecret" .)) | quote }}
 {{- end -}}
 
 {{/*
@@ -31,6 +42,7 @@ The Secrets that the Secrets Job generates, as YAML map: name of the Secret, key
 {{- $own := dict ($keys.oneKey | default "") "hex64:one-key" ($keys.fireedgeKey | default "") "alphanumeric32" ($keys.serveradminSecret | default "") "hex64" -}}
 {{- if not .Values.opennebula.adminPassword }}{{ $_ := set $own ($keys.password | default "") "password:oneadmin-password" }}{{ end -}}
 {{- if not .Values.ssh.existingSecret }}{{ $_ := set $own ($keys.sshPrivateKey | default "") "ed25519:ssh-private-key" }}{{ end -}}
+{{- if include "opennebula.federationSecret" . }}{{ $own = omit $own $keys.oneKey $keys.password }}{{ end -}}
 {{- $_ := set $generated (include "opennebula.secretName" .) $own -}}
 {{- end -}}
 {{- if and .Values.mariadb.enabled (not .Values.mariadb.auth.existingSecret) -}}

@@ -184,7 +184,8 @@ Do not add checks here: ARCHITECTURE.md ("Where a check belongs") names the bett
 {{- end -}}
 {{- if include "opennebula.hasOwnFiles" . -}}
 {{- range $name := list "oneKey" "fireedgeKey" "serveradminSecret" "sshPrivateKey" -}}
-{{- if and (not (get $.Values.opennebula.existingSecretKeys $name)) (not (and (eq $name "sshPrivateKey") $.Values.ssh.existingSecret)) -}}
+{{- $otherSecrets := dict "sshPrivateKey" $.Values.ssh.existingSecret "oneKey" (include "opennebula.federationSecret" $) -}}
+{{- if not (or (get $.Values.opennebula.existingSecretKeys $name) (get $otherSecrets $name)) -}}
 {{- $errors = append $errors (printf "replicas is %d, but opennebula.existingSecretKeys.%s is empty: each front-end would generate another one on its own volume. Add it to the Secret %s, and name its key." $replicas $name $.Values.opennebula.existingSecret) -}}
 {{- end -}}
 {{- end -}}

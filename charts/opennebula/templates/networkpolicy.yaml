@@ -29,6 +29,16 @@ spec:
             matchLabels:
               {{- include "opennebula.selectorLabels" $ | nindent 14 }}
       {{- end }}
+    {{- if and $.Values.federation.role .clients }}
+    # The other zones of the federation. Without a list, all addresses.
+    - ports:
+        - port: 2633
+          protocol: TCP
+      {{- with $.Values.federation.peers }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
     {{- with .hypervisors }}
     # Hypervisors: monitoring, image transfers, and VMs that access OneGate through them.
     - ports:
@@ -78,6 +88,10 @@ spec:
       ports:
         - port: 2633
           protocol: TCP
+    {{- if $.Values.federation.role }}
+    # The other zones of the federation
+    {{- include "opennebula.egress.zones" $ | trim | nindent 4 }}
+    {{- end }}
     {{- range include "opennebula.destinations" $ | fromYamlArray }}
     {{- if not (include "opennebula.isWebsite" .) }}
     # For {{ .name | quote }}

@@ -154,6 +154,10 @@ spec:
     # The memory that the running front-end uses.
     - to: [{podSelector: {matchLabels: {{ include "opennebula.selectorLabels" . | fromYaml | toJson }}}}]
       ports: [{port: 8080, protocol: TCP}]
+    {{- if .Values.federation.role }}
+    # The other zones of the federation
+    {{- include "opennebula.egress.zones" . | trim | nindent 4 }}
+    {{- end }}
   {{- end }}
 ---
 {{- end }}
@@ -200,6 +204,14 @@ spec:
 {{- end }}
 {{- /* mariadb-operator changes users and Services together with the release, so the new login may not work yet. */}}
 {{- if .Values.mariadbOperator.enabled }}{{ $env = append $env (dict "name" "PREFLIGHT_OPTIONS" "value" "--without-database") }}{{ end }}
+{{- $script := .Files.Get "files/preflight.sh" }}
+{{- if eq .Values.federation.role "slave" }}
+{{- $link := include "opennebula.federationSecret" . }}
+{{- $env = append $env (dict "name" "PREFLIGHT_LINK_SOURCE" "value" $link) }}
+{{- if or (not .Chart.IsRoot) (hasKey $later $link) }}{{ $env = append $env (dict "name" "PREFLIGHT_LINK_LATER" "value" "yes") }}{{ end }}
+{{- else }}
+{{- $script = regexReplaceAll "(?s)\n# BEGIN slave\n.*?# END slave\n" $script "" }}
+{{- end }}
 {{- $cloudKeys := include "opennebula.cloud.references" . | splitList " " | compact }}
 {{- $laterKeys := list }}
 {{- range $cloudKeys }}{{ if or (not $.Chart.IsRoot) (hasKey $later (dir .)) }}{{ $laterKeys = append $laterKeys . }}{{ end }}{{ end }}
@@ -212,7 +224,7 @@ spec:
 
 {{- $spec := dict "volumes" list "containers" (list (dict
       "name" "preflight"
-      "command" (list "/bin/sh" "-c" (.Files.Get "files/preflight.sh") "preflight")
+      "command" (list "/bin/sh" "-c" $script "preflight")
       "args" $arguments
       "envFrom" $container.envFrom
       "env" $env

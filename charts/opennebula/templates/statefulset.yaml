@@ -19,8 +19,12 @@
 {{- $secret := include "opennebula.secretName" . -}}
 {{- $keys := .Values.opennebula.existingSecretKeys -}}
 {{- $files := list (merge (dict "path" "oneadmin-password") (include "opennebula.password" . | fromYaml)) -}}
-{{- range $path, $key := dict "one-key" $keys.oneKey "fireedge-key" $keys.fireedgeKey "serveradmin-secret" $keys.serveradminSecret -}}
-{{- if $key }}{{ $files = append $files (dict "path" $path "secret" $secret "key" $key) }}{{ end -}}
+{{- $oneKey := include "opennebula.oneKey" . | fromYaml -}}
+{{- if eq .Values.federation.role "slave" -}}
+{{- $files = append $files (dict "path" "link" "secret" (include "opennebula.federationSecret" .) "key" "link") -}}
+{{- end -}}
+{{- range $path, $key := dict "one-key" $oneKey.key "fireedge-key" $keys.fireedgeKey "serveradmin-secret" $keys.serveradminSecret -}}
+{{- if $key }}{{ $files = append $files (dict "path" $path "secret" (ternary $oneKey.secret $secret (eq $path "one-key")) "key" $key) }}{{ end -}}
 {{- end -}}
 {{- if .Values.ssh.existingSecret -}}
 {{- $files = append $files (dict "path" "ssh-private-key" "secret" .Values.ssh.existingSecret "key" .Values.ssh.existingSecretKeys.privateKey) -}}
@@ -161,7 +165,7 @@ spec:
             {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 12 }}
             {{- end }}
           env:
-            {{- $variables := dict "oneadmin-password" "ONEADMIN_PASSWORD_FILE" "one-key" "ONE_KEY_FILE" "fireedge-key" "FIREEDGE_KEY_FILE" "serveradmin-secret" "SERVERADMIN_SECRET_FILE" "ssh-private-key" "SSH_PRIVATE_KEY_FILE" }}
+            {{- $variables := dict "oneadmin-password" "ONEADMIN_PASSWORD_FILE" "one-key" "ONE_KEY_FILE" "fireedge-key" "FIREEDGE_KEY_FILE" "serveradmin-secret" "SERVERADMIN_SECRET_FILE" "ssh-private-key" "SSH_PRIVATE_KEY_FILE" "link" "ONEPOD_ZONE_LINK_FILE" }}
             {{- range $files }}
             - name: {{ get $variables .path }}
               value: /run/secrets/opennebula/{{ .path }}

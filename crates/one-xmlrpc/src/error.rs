@@ -72,6 +72,11 @@ pub enum Error {
         /// Never quotes the answer itself, which may hold secrets.
         reason: String,
     },
+    /// A slave of a federation has passed a change on to its master, and has not got it back in time.
+    #[error(
+        "the master has accepted the change, but has not replicated it to this zone: see `onepod status`"
+    )]
+    NotReplicated,
 }
 
 /// A method that was refused, and the server's text without the method's name.

@@ -5,13 +5,15 @@
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use super::{objects, query};
+use super::{federation, objects, query};
 
 /// Begins the name of a driver that does not exist. oned monitors a datastore in every state, and `dummy` would report success.
 const NO_DRIVER: &str = "clone-of-";
 
 /// Sets all hosts offline, removes the hooks, ends the scheduled actions, and takes the drivers from datastores on other machines.
+/// The copy of a zone also forgets the other zones of its federation.
 pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String> {
+    federation::detach(settings, paths).await?;
     let mut statements = vec![offline_statement(), "DELETE FROM hook_pool".to_owned()];
     let tables = query::tables(settings, paths).await?;
     if tables.iter().any(|table| table == "schedaction_pool") {

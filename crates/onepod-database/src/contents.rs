@@ -54,6 +54,7 @@ impl Contents {
         let (columns, condition) = match table {
             BOOTSTRAP | MIGRATION => ("state, id", "WHERE id = 1"),
             "db_versioning" | "local_db_versioning" => ("version, oid", "ORDER BY oid DESC"),
+            "system_attributes" => ("name, 0", "WHERE name = 'ONEPOD_ZONE'"),
             _ if self.mark() == Some(Mark::Complete) => return None,
             "pool_control" => ("tablename, last_oid", ""),
             "group_quotas" => ("'', group_oid", ""),
@@ -84,6 +85,11 @@ impl Contents {
     /// What the front-end has written that began to migrate this database, and has not finished.
     pub fn migration(&self) -> Option<&str> {
         Some(&self.rows(MIGRATION).first()?.0)
+    }
+
+    /// Whether onepod has given the database a role in a federation: see [`crate::federation::Membership`].
+    pub fn is_zone(&self) -> bool {
+        !self.rows("system_attributes").is_empty()
     }
 
     /// The newest version in `db_versioning` or `local_db_versioning`.

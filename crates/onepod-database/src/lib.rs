@@ -22,6 +22,7 @@ pub mod counters;
 pub mod dump;
 pub mod encoded_twice;
 pub mod encryption;
+pub mod federation;
 pub mod growth;
 pub mod installation;
 pub mod lease;

@@ -5,6 +5,7 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
+use super::federation::Membership;
 use super::query::{self, QueryError};
 
 mod mark;
@@ -38,7 +39,8 @@ pub async fn disable(
     Ok(true)
 }
 
-/// Changes an attribute of all zones. `change` gets its value, and an empty text stands for none.
+/// Changes an attribute of this zone, or of all zones if the database does not say which one it is. `change` gets
+/// the attribute's value, and an empty text stands for none.
 pub async fn update(
     attribute: &str,
     change: impl Fn(&str) -> String,
@@ -52,7 +54,10 @@ pub async fn update(
     {
         return Ok(());
     }
-    for (id, body) in query::pairs("SELECT CAST(oid AS CHAR), body FROM zone_pool", settings, paths).await? {
+    let own = Membership::read(settings, paths).await?;
+    let condition = own.map_or("TRUE".to_owned(), |own| format!("oid = {}", own.zone_id));
+    let zones = format!("SELECT CAST(oid AS CHAR), body FROM zone_pool WHERE {condition}");
+    for (id, body) in query::pairs(&zones, settings, paths).await? {
         let (rest, old) = take(&body, attribute);
         let new = change(old);
         if let Some(body) = put(&rest, attribute, &new).filter(|_| new != old) {
@@ -89,7 +94,7 @@ fn disabled(body: &str, attribute: &str, value: &str) -> Option<String> {
 }
 
 /// The document without an attribute, and the attribute's value.
-fn take<'a>(body: &'a str, attribute: &str) -> (String, &'a str) {
+pub(crate) fn take<'a>(body: &'a str, attribute: &str) -> (String, &'a str) {
     let found = body.split_once(&format!("<{attribute}>"));
     match found.and_then(|(before, rest)| Some((before, rest.split_once(&format!("</{attribute}>"))?))) {
         Some((before, (value, after))) => (

@@ -7,6 +7,7 @@ use std::fmt;
 use onepod_status::declared::DeclaredState;
 use onepod_status::probes::{BOUNDS, ProbeStats};
 use onepod_status::view::{Phase, Role, Status};
+use onepod_status::zones::ZoneState;
 use onepod_status::{DatabaseLock, ObjectKind, ServiceState, StageState};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
@@ -61,6 +62,7 @@ impl Collector for Scrape {
         self.lease(&mut out)?;
         self.interrupted(&mut out)?;
         self.declared(&mut out)?;
+        self.zones(&mut out)?;
         self.backup(&mut out)?;
         self.process(&mut out)
     }
@@ -275,6 +277,30 @@ impl Scrape {
             "onepod_raft_skipped_records",
             "Changes of the zone that are missing in this server's database, with OpenNebula's own Raft.",
             self.status.raft_skipped_records.map(|count| (vec![], count)),
+        )
+    }
+
+    fn zones(&self, out: &mut Out<'_>) -> fmt::Result {
+        let zones = || self.status.zones.iter().map(|zone| (("zone", &*zone.name), zone));
+        out.gauge(
+            "onepod_zone_state",
+            "1 for the current state of a slave's shared tables, in a federation.",
+            zones().flat_map(|(label, zone)| {
+                let sample = move |any: &ZoneState| {
+                    (vec![label, ("state", any.name())], u64::from(zone.state == *any))
+                };
+                ZoneState::ALL.iter().map(sample)
+            }),
+        )?;
+        out.gauge(
+            "onepod_zone_lag_records",
+            "Shared changes of the master that a slave has not applied.",
+            zones().filter_map(|(label, zone)| Some((vec![label], zone.lag_records?))),
+        )?;
+        out.gauge(
+            "onepod_zone_lag_seconds",
+            "The age of the oldest shared change that a slave has not applied.",
+            zones().filter_map(|(label, zone)| Some((vec![label], zone.lag_seconds?))),
         )
     }
 

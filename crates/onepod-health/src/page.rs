@@ -83,6 +83,8 @@ impl Page<'_> {
         let declared: Vec<_> = declared
             .map(|one| format!("{}: {}", one.path, one.state.name()))
             .collect();
+        let zones = status.zones.iter().filter(|zone| !zone.reason.is_empty());
+        let zones: Vec<_> = zones.map(|one| format!("{}: {}", one.name, one.reason)).collect();
         html! {
             (DOCTYPE)
             html lang="en" {
@@ -110,6 +112,7 @@ impl Page<'_> {
                         (alert("node", "One node", status.node_warning().as_slice()))
                         (alert("datastores", "Unusable datastores", &datastores))
                         (alert("declared", "Not as declared", &declared))
+                        (alert("zones", "Zones that are not in sync", &zones))
                         (section("services", "Services and tasks", &self.services()))
                         @if !status.plan.is_empty() { (section("order", "Start order", &self.order())) }
                         (section("start", "Start timeline", &self.start()))

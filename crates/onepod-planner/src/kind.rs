@@ -149,11 +149,11 @@ impl Kind {
         self.options().any(|option| option == key)
     }
 
-    /// What oned creates at its first start.
+    /// What oned creates at its first start, and the user that the master of a federation creates.
     pub(crate) fn built_in(self) -> &'static [&'static str] {
         match self {
             Self::Group => &["oneadmin", "users"],
-            Self::User => &["oneadmin", "serveradmin"],
+            Self::User => &["oneadmin", "serveradmin", "onepod-zones"],
             Self::Vdc | Self::Cluster | Self::SecurityGroup => &["default"],
             Self::Datastore => &["system", "default", "files"],
             _ => &[],

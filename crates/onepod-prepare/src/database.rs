@@ -225,6 +225,10 @@ impl OpenDatabase {
         unfinished::interrupted(&self.state, self.contents.migration(), &self.settings, paths)
     }
 
+    pub(crate) fn is_zone(&self) -> bool {
+        self.contents.is_zone()
+    }
+
     /// Whether the database has data that a restore would destroy.
     pub(crate) fn is_in_use(&self) -> bool {
         !matches!(

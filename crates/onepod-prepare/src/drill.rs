@@ -4,35 +4,24 @@
 //! lost afterwards, there is no ssh key, and the restore is that of a clone.
 
 use std::path::Path;
-use std::time::Duration;
 
 use jiff::Timestamp;
-use one_xmlrpc::{Client, Endpoint, UserRef};
 use onepod_backup::repository::select::{self, Requester, SelectError};
 use onepod_backup::repository::{drill_results, list};
 use onepod_backup::{BackupError, Restic, cloud_id, configured, own_key};
-use onepod_database::{clone, encryption};
+use onepod_database::{clone, encryption, federation};
 use onepod_os::error::{BoxError, fail};
-use onepod_os::files::regular;
 use onepod_os::paths::Paths;
-use onepod_os::process::tool::{self, Tool, Tools};
+use onepod_os::process::tool::Tools;
 use onepod_settings::auth;
 use onepod_settings::{Restore, Settings};
 use onepod_status::{DrillView, StatusBoard};
-use tokio::time;
 
 use crate::import::{self, Request};
-
-/// oned reads all objects at its start.
-const START_TIMEOUT: Duration = Duration::from_mins(10);
-
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+use crate::oned;
 
 /// In bytes: the result must fit into a pipe.
 const MAX_PROBLEM_LENGTH: usize = 2000;
-
-/// The part of oned's log that explains why it does not answer, in bytes.
-const LOG_TAIL: usize = 1000;
 
 /// Makes a drill and keeps its result in the repository, also if it failed.
 pub async fn run(settings: &Settings, paths: &Paths, tools: &Tools) -> Result<DrillView, BackupError> {
@@ -99,6 +88,8 @@ pub async fn try_copy(
         is_own: true,
     };
     Box::pin(import::run(&request, settings, paths, board, tools)).await?;
+    // A start without a role refuses the database of a zone.
+    federation::detach(settings, paths).await?;
     try_backup(None, settings, paths, tools, board).await
 }
 
@@ -161,7 +152,7 @@ pub async fn try_backup(
         stage.done();
     }
     let stage = board.stage("oned");
-    ask_oned(paths, tools).await?;
+    oned::run_until_it_answers(paths, tools).await?;
     stage.done();
     Ok(inconsistencies)
 }
@@ -178,33 +169,4 @@ async fn try_key(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     }
     tracing::info!("drill: {result}");
     Ok(())
-}
-
-/// Starts oned until it answers a call as oneadmin.
-async fn ask_oned(paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
-    let login = auth::read(&paths.one_auth())?.ok_or("there is no login")?;
-    let endpoint: Endpoint = "http://127.0.0.1:2633/RPC2".parse()?;
-    let client = Client::new(endpoint, login.credentials()?);
-    let mut oned = Tool::new("oned", paths.root().join("usr/bin/oned"), START_TIMEOUT);
-    oned.arguments = vec!["-f".into()];
-    let answer = async {
-        while client.user_info(UserRef::Caller).await.is_err() {
-            time::sleep(POLL_INTERVAL).await;
-        }
-    };
-    let reason = tokio::select! {
-        ended = tool::run(tools, oned) => match ended.and_then(tool::Ended::success) {
-            Ok(()) => "oned has stopped".to_owned(),
-            Err(error) => error.to_string(),
-        },
-        () = answer => return Ok(()),
-    };
-    let log = last_lines(&paths.log().join("oned.log"));
-    fail(format!("{reason}; the end of its log: {log}"))
-}
-
-fn last_lines(path: &Path) -> String {
-    let text = regular::read_text(path, u64::MAX).unwrap_or_default();
-    let start = text.ceil_char_boundary(text.len().saturating_sub(LOG_TAIL));
-    text.get(start..).unwrap_or_default().trim().to_owned()
 }

@@ -1,6 +1,7 @@
 //! The errors with which the start of a front-end can fail.
 
 use onepod_backup::BackupError;
+use onepod_os::error::BoxError;
 use onepod_os::files::FileError;
 use onepod_render::RenderError;
 
@@ -39,6 +40,9 @@ pub enum PrepareError {
     /// The database could not be migrated.
     #[error("migrate: {0}")]
     Migrate(#[from] MigrateError),
+    /// The role in a federation does not fit the database, or the master cannot be used.
+    #[error("zone: {0}")]
+    Zone(#[source] BoxError),
     /// oned's credentials are incomplete.
     #[error("credentials: {0}")]
     Credentials(#[from] CredentialsError),

@@ -27,6 +27,7 @@ pub mod inspection;
 pub mod layout;
 mod marker;
 mod migrate;
+mod oned;
 mod progress;
 mod remotes;
 pub(crate) mod restore;
@@ -35,6 +36,7 @@ mod saved_files;
 pub mod ssh;
 mod start;
 mod unfinished;
+pub mod zone;
 
 pub use credentials::CredentialsError;
 pub use database::DatabaseError;
@@ -79,12 +81,16 @@ pub async fn prepare(
     let (mut content, stage) = Box::pin(start.decide_content(volume)).await?;
     let with_lease = async {
         let (interrupted, proxy) = start.validate_database(&mut content, stage).await?;
-        let database = &mut content.database;
+        let (database, installation) = (&mut content.database, &content.ready.installation.id);
+        let zone = Box::pin(start.admit_zone(database, installation)).await?;
         // The configuration comes before the migration, because OpenNebula's migration tool reads oned.conf.
         start.render(database)?;
         start.migrate(database, interrupted).await?;
         start.credentials(database)?;
         start.ssh(database)?;
+        if let Some(zone) = zone {
+            Box::pin(start.enter_zone(zone, database, installation)).await?;
+        }
         Ok(proxy)
     };
     let outcome = Box::pin(with_lease).await;

@@ -6,9 +6,10 @@
 
 use onepod_backup::BackupError;
 use onepod_backup::installation::store;
-use onepod_database::counters;
 use onepod_database::lease::volume::{self, VolumeLock};
 use onepod_database::proxy::{Proxy, Supervision};
+use onepod_database::{counters, mysql};
+use onepod_os::error::fail;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_render as render;
@@ -19,7 +20,7 @@ use crate::database::{self, Oneadmin, OpenDatabase};
 use crate::error::PrepareError;
 use crate::marker::Marker;
 use crate::restore::{self, Outcome, Ready};
-use crate::{backup_directory, credentials, layout, migrate, remotes, ssh};
+use crate::{backup_directory, credentials, layout, migrate, remotes, ssh, zone};
 
 /// The settings and tools that all stages of one start use. Results of stages are passed on as values.
 pub(crate) struct Start<'a> {
@@ -204,7 +205,7 @@ impl<'a> Start<'a> {
         Ok(())
     }
 
-    /// Waits for the database and for its lease. The returned database keeps the volume's `lock` alive.
+    /// Waits for the database and for its lease. The result owns the volume's `lock`, which ends on drop.
     pub(crate) async fn open(&self, lock: Option<VolumeLock>, stage: &Stage) -> OpenDatabase {
         database::open(self.settings.clone(), self.paths, self.board, stage, lock, false).await
     }
@@ -301,6 +302,63 @@ impl<'a> Start<'a> {
         let proxy = database::start_proxy(&database.settings, paths, supervision)?;
         stage.done();
         Ok((interrupted, proxy))
+    }
+
+    /// Refuses a role in a federation that does not fit the database. Returns `None`, and shows no stage, for a
+    /// cloud that has no role and has never had one.
+    pub(crate) async fn admit_zone(
+        &self,
+        database: &mut OpenDatabase,
+        installation: &str,
+    ) -> Result<Option<zone::Admitted>, PrepareError> {
+        if !database.is_zone() && database.settings.zone_role().is_none() {
+            return Ok(None);
+        }
+        let (stage, mut attempt) = (self.board.stage("zone"), 0);
+        let admitted = loop {
+            match zone::admit(
+                &mut database.settings,
+                &database.state,
+                Some(installation),
+                self.paths,
+            )
+            .await
+            {
+                Err(error) if onepod_federation::is_unreachable(&error) => {
+                    stage.waiting(&format!(
+                        "the master cannot be reached, and nothing is changed without it: {error}"
+                    ));
+                }
+                outcome => break outcome.map_err(PrepareError::Zone)?,
+            }
+            tokio::time::sleep(mysql::retry_delay(attempt)).await;
+            attempt = attempt.saturating_add(1);
+        };
+        admitted
+            .give_up_key(&database.settings, self.paths, &stage)
+            .map_err(PrepareError::Zone)?;
+        stage.done();
+        Ok(Some(admitted))
+    }
+
+    pub(crate) async fn enter_zone(
+        &self,
+        admitted: zone::Admitted,
+        database: &mut OpenDatabase,
+        installation: &str,
+    ) -> Result<(), PrepareError> {
+        let stage = self.board.stage("federation");
+        let entered = tokio::select! {
+            biased;
+            reason = database.guard.lost() => fail(reason),
+            entered = zone::enter(admitted, database, installation, self.paths, self.tools) => entered,
+        };
+        entered.map_err(PrepareError::Zone)?;
+        // The database may have been empty before.
+        let refreshed = database.refresh(self.paths, self.board, &stage).await;
+        refreshed.map_err(PrepareError::Zone)?;
+        stage.done();
+        Ok(())
     }
 
     pub(crate) fn render(&self, database: &OpenDatabase) -> Result<(), PrepareError> {

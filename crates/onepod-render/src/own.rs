@@ -26,6 +26,8 @@ pub(super) fn has_values(file: &File) -> bool {
 /// them.
 const LISTENING: &str = "the address to listen on";
 
+const ROLE: &str = "ONEPOD_ZONE_ROLE";
+
 /// The values for a file of a release, of which this is the text. A mounted file keeps its own address to listen on if the server
 /// can be reached there.
 pub(super) fn edits(
@@ -41,6 +43,7 @@ pub(super) fn edits(
         // gRPC takes 0.0.0.0 for the addresses of IPv6 too (seen with 7.4.0).
         "oned" => Ok(oned(settings, release)
             .into_iter()
+            .chain(federation(settings))
             .chain(listening(&keys::API_ADDRESS))
             .chain(onegate_endpoint(settings).filter(|_| !is_mounted))
             .chain(scheduler(settings, text).into_iter().filter(|_| !is_mounted))
@@ -59,6 +62,8 @@ pub(super) fn edits(
                 .chain(listening(&keys::MONITORD_ADDRESS))
                 .collect())
         }
+        // `default_zone` stays 0 in a slave. Sunstone always takes zone 0 for the default, so with another value it would show this
+        // zone's objects under the master's name (7.0.2 and 7.4.0, `PRELOAD_STATE` in `routes/entrypoints/App.js`).
         "fireedge" => Ok(listening(&keys::FIREEDGE_ADDRESS).into_iter().collect()),
         "oneflow" => listen(text, &keys::ONEFLOW_ADDRESS, &any_address, is_mounted),
         "onegate" => listen(text, &keys::ONEGATE_ADDRESS, &any_address, is_mounted),
@@ -110,6 +115,25 @@ fn oned(settings: &Settings, release: &str) -> Vec<Edit> {
         ("DB_NAME", keys::DB_NAME, server.name()),
     ];
     edits.extend(values.map(|(setting, key, value)| edit(setting, &key, value)));
+    edits
+}
+
+fn federation(settings: &Settings) -> Vec<Edit> {
+    let Some(id) = settings.zone_id() else {
+        // oned creates the tables of a new zone in this mode.
+        return Vec::from_iter(
+            settings
+                .zone_role()
+                .map(|_| edit(ROLE, &keys::FEDERATION_MODE, "STANDALONE")),
+        );
+    };
+    let master = settings.zone_link().map(|link| link.master.to_string());
+    let mode = if master.is_some() { "SLAVE" } else { "MASTER" };
+    let mut edits = vec![
+        edit(ROLE, &keys::FEDERATION_MODE, mode),
+        edit(ROLE, &keys::FEDERATION_ZONE, &id.to_string()),
+    ];
+    edits.extend(master.map(|master| edit(ROLE, &keys::FEDERATION_MASTER, &master)));
     edits
 }
 

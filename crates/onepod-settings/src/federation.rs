@@ -6,6 +6,10 @@ use onepod_os::paths::Paths;
 
 use crate::vendor::keys::{self, Key};
 
+pub(crate) mod role;
+
+pub use role::{Link, Role, zone_address, zone_name};
+
 /// Whether there is no `FEDERATION/SERVER_ID`, or one below 0.
 pub fn is_single(paths: &Paths) -> bool {
     let id = attribute(&keys::SERVER_ID, paths).ok().flatten();

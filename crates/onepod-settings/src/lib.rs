@@ -66,7 +66,7 @@ pub use secret::Secret;
 pub(crate) use service_environment::ServiceEnvironment;
 pub use ssh_key::{SshKey, SshKeyError};
 pub use tls::Tls;
-pub use values::{is_host_name, switch};
+pub use values::{InvalidValue, is_host_name, switch};
 
 /// The settings of one start.
 #[derive(Debug, Clone)]
@@ -96,6 +96,9 @@ pub struct Settings {
     /// Boxed, because settings are part of large futures.
     backup: Option<Box<Backup>>,
     restore: Option<Restore>,
+    /// Boxed, because settings are part of large futures.
+    zone_role: Option<Box<federation::Role>>,
+    zone_id: Option<i32>,
     installation_name: Option<String>,
     start_empty: Option<String>,
     object_metrics: Option<ObjectMetrics>,

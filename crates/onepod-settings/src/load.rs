@@ -53,6 +53,12 @@ impl Settings {
             }
         }
         fresh.monitor_address.clone_from(&self.monitor_address);
+        // The start has compared the role with the database.
+        fresh = fresh.with_zone(self.zone_id, self.zone_role.is_some());
+        if self.zone_link().is_some() {
+            // A slave gets these from its master, so a change of its Secret has no effect.
+            fresh = fresh.with_logins(self.oneadmin_password.clone(), self.serveradmin_secret.clone());
+        }
         fresh.config.clone_from(&self.config);
         fresh.overrides.clone_from(&self.overrides);
         *fresh.external_auth = self.external_auth.clone().with_reloaded_passwords();

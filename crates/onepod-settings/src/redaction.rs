@@ -68,6 +68,7 @@ fn given(settings: &Settings) -> impl Iterator<Item = (&'static str, &Secret)> {
         ("FIREEDGE_KEY", settings.fireedge_key()),
         ("SERVERADMIN_SECRET", settings.serveradmin_secret()),
         ("DB_PASSWORD", database),
+        ("ONEPOD_ZONE_LINK", settings.zone_link().map(|link| &link.token)),
     ]
     .into_iter()
     .filter_map(|(name, secret)| Some((name, secret?)))

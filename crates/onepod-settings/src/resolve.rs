@@ -15,6 +15,7 @@ use super::backup::{self, Backup, Repository, Restore};
 use super::error::{ConfigError, ConfigErrors, Origin};
 use super::external_auth::ExternalAuth;
 use super::extra_files::{self, ExtraFile};
+use super::federation::Role;
 use super::metrics::{self, ObjectMetrics};
 use super::overrides::{Overrides, mask};
 use super::purge::{self, Purge};
@@ -27,6 +28,8 @@ use super::table::{self, Form, Setting, TABLE};
 use super::tls::{self, Pem, Tls, Verification};
 use super::values::{self, Backend, InvalidValue};
 use super::{Database, MySql, Row, Settings, pem, text};
+
+mod zone;
 
 /// Typed settings, or all errors: `errors` has those of the reading.
 pub(super) fn resolve(
@@ -140,6 +143,7 @@ impl Resolver<'_> {
         let hypervisor_drivers = self.value("OPENNEBULA_HYPERVISOR_DRIVERS", values::driver_names);
         let (config, overrides, external_auth) = self.config_file();
         let restore = self.restore(&overrides);
+        let zone_role = self.zone_role(database.as_ref(), &overrides, restore.as_ref());
         let installation_name = self.value("OPENNEBULA_INSTALLATION_NAME", backup::installation_name);
         let extra_cas = self.extra_cas();
         let service_environment = service_environment::read(source).unwrap_or_else(|errors| {
@@ -176,6 +180,8 @@ impl Resolver<'_> {
             converts_charset: converts_charset?,
             backup: backup.map(Box::new),
             restore,
+            zone_id: zone_role.as_ref().map(Role::zone_id),
+            zone_role: zone_role.map(Box::new),
             installation_name,
             start_empty: self.start_empty(),
             object_metrics: metrics_interval.map(|interval| ObjectMetrics {

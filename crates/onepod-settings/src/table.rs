@@ -409,6 +409,30 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Plain,
     },
     Setting {
+        name: "ONEPOD_ZONE_ROLE",
+        default: "none",
+        description: "The role of this cloud in a federation of zones: master or slave.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_ZONE_NAME",
+        default: "none",
+        description: "The name of this zone. A master needs it; a slave compares it with its link.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_ZONE_ADDRESS",
+        default: "none",
+        description: "The URL at which the other zones reach this zone's API. A master needs it; a slave compares it with its link.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "ONEPOD_ZONE_LINK",
+        default: "none",
+        description: "For a slave: the key link of the Secret that `onepod zone link` prints on the master.",
+        form: Form::Secret,
+    },
+    Setting {
         name: "ONEPOD_CLOUD",
         default: CLOUD_FILE,
         description: "Path of a YAML file that declares hosts, networks, users and other objects below cloud. It is applied at each start, and when it changes. The default file may be missing.",

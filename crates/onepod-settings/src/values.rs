@@ -9,8 +9,9 @@ use onepod_os::log::{Format, Severity};
 use ssh_key::PublicKey;
 
 /// What is wrong with a value (a clause) and what to do about it (a sentence).
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct InvalidValue {
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{problem}. {advice}")]
+pub struct InvalidValue {
     pub(super) problem: String,
     pub(super) advice: String,
 }

@@ -24,6 +24,7 @@ mod stage;
 mod timeline;
 pub mod view;
 mod words;
+pub mod zones;
 
 pub use crate::view::{
     BackupView, Bar, BarKind, DatabaseLock, DatabaseView, DrillView, ErrorView, FileView, InstallationView,

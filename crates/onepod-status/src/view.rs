@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::declared::DeclaredView;
 use crate::growth::GrowthView;
 use crate::words::words;
+use crate::zones::ZoneView;
 
 mod backup;
 mod database;
@@ -153,6 +154,9 @@ pub struct Status {
     /// The first warnings about the declared cloud, such as of what is no longer declared.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub declared_warnings: Vec<String>,
+    /// On the master of a federation, all slaves. On a slave, only its own zone.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub zones: Vec<ZoneView>,
     /// `None` until it was measured, a minute after the start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub growth: Option<GrowthView>,

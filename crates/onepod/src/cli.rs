@@ -11,7 +11,7 @@ use onepod_settings::schema::schema;
 use crate::commands::{
     CommandResult, EXIT_USAGE, backup, check, cloud, discover, drill, dump, host, import, layout, logs,
     preflight, print, print_error, probe, proxy, quiesce, recover, render, restart, restore, route, run,
-    secrets, ssh_key, status, verify,
+    secrets, ssh_key, status, verify, zone,
 };
 
 /// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
@@ -277,6 +277,24 @@ Examples:
         #[command(subcommand)]
         command: cloud::Command,
     },
+    /// Add a zone to a federation, repair it, or take it out
+    #[command(after_help = "\
+The front-end needs a role: federation.role in the chart, or ONEPOD_ZONE_ROLE. `onepod status` shows the state of the zones. All three
+commands are safe to repeat. The Secret that link prints has oneadmin's password.
+
+Exit codes:
+   0  done
+   1  failed; the reason is on standard error
+  64  the front-end has another role, or an argument is not valid
+
+Examples:
+  onepod zone link edge --address http://edge.example.org:2633/RPC2
+  kubectl exec service/opennebula-api -- onepod zone sync
+  onepod zone leave")]
+    Zone {
+        #[command(subcommand)]
+        command: zone::Command,
+    },
     /// Print the front-end's public ssh keys for the hypervisors
     SshKey(ssh_key::Args),
     /// Test-restore the latest backup (the chart's drill)
@@ -453,6 +471,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Import(args) => block_on(import::run(&args, &paths)),
         Command::Host { command } => block_on(host::run(command, &paths)),
         Command::Cloud { command } => block_on(cloud::run(command, &paths)),
+        Command::Zone { command } => block_on(zone::run(command, &paths)),
         Command::SshKey(args) => ssh_key::run(&args, &paths),
         Command::Preflight(args) => block_on(preflight::run(&args, &paths)),
         Command::StandIn { ports } => block_on(preflight::stand_in::run(&ports)),

@@ -34,6 +34,7 @@ mod table;
 mod terminal;
 mod tools;
 pub(crate) mod verify;
+pub(crate) mod zone;
 
 /// Exit code for invalid settings or arguments (`EX_USAGE` of sysexits.h).
 pub(crate) const EXIT_USAGE: u8 = 64;

@@ -8,14 +8,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use one_xmlrpc::{Client, Endpoint};
+use one_xmlrpc::{Client, Credentials, Endpoint};
+use onepod_federation::logins::{self, Current};
+use onepod_os::error::BoxError;
 use onepod_os::format;
 use onepod_os::log::Log;
 use onepod_os::paths::Paths;
 use onepod_prepare::{FileError, database};
 use onepod_settings::Settings;
-use onepod_settings::auth::Login;
-use onepod_settings::federation;
+use onepod_settings::auth::{self, Login, ONEADMIN};
+use onepod_settings::federation::{self, Role};
 use onepod_settings::redaction;
 use onepod_status::{ServiceState, StatusBoard};
 use onepod_supervisor::handle::Handle;
@@ -59,6 +61,9 @@ pub(crate) enum ReconcileError {
         /// oned's answer.
         source: one_xmlrpc::Error,
     },
+    /// The passwords could not be exchanged with the other zones of a federation.
+    #[error("cannot share the passwords between the zones: {0}")]
+    Federation(#[from] BoxError),
     /// A call failed.
     #[error("{0}")]
     Call(#[from] one_xmlrpc::Error),
@@ -131,6 +136,11 @@ impl Reconciler {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// The settings with the mounted Secrets as they were last read.
+    pub(crate) fn current_settings(&self) -> Settings {
+        self.settings().clone()
+    }
+
     /// The built-in task `credentials`: reconciles, logs what was done, and restarts services that have read old secrets.
     pub(crate) async fn run(&self) -> Result<(), ReconcileError> {
         let outcome = self.reconcile().await?;
@@ -150,7 +160,7 @@ impl Reconciler {
     /// Reconciles, and reports to the log and the board.
     async fn reconcile(&self) -> Result<Outcome, ReconcileError> {
         let _turn = self.shared.turn.lock().await;
-        let settings = self.settings().clone();
+        let settings = self.current_settings();
         let shared = &self.shared;
         let outcome = reconcile(&settings, &shared.paths, &shared.endpoint, &shared.auth_files).await;
         self.shared.log.hide(redaction::of_volume(&self.shared.paths));
@@ -166,7 +176,7 @@ impl Reconciler {
     }
 
     /// Restarts services, each in a task of its own: one that stops slowly does not delay the others.
-    fn restart(&self, names: impl IntoIterator<Item = impl Into<String>>) {
+    pub(crate) fn restart(&self, names: impl IntoIterator<Item = impl Into<String>>) {
         let services = self.shared.handle.services().borrow().clone();
         for name in names {
             let name = name.into();
@@ -197,8 +207,13 @@ pub(crate) async fn reconcile(
     endpoint: &Endpoint,
     auth_files: &BTreeMap<String, String>,
 ) -> Result<Outcome, ReconcileError> {
+    let of_slave = match settings.zone_link() {
+        Some(_) => Some(Current::read(settings, paths).await?.applied_to(settings.clone())),
+        None => None,
+    };
+    publish(settings, paths, endpoint).await?;
     let mut run = Run {
-        settings,
+        settings: of_slave.as_ref().unwrap_or(settings),
         paths,
         endpoint,
         auth_files,
@@ -207,7 +222,22 @@ pub(crate) async fn reconcile(
     };
     let (login, serveradmin) = run.oneadmin().await?;
     run.serveradmin(&login, serveradmin).await?;
+    publish(settings, paths, endpoint).await?;
     Ok(run.outcome)
+}
+
+/// On the master of a federation: gives the slaves each password that is valid or is about to be. If no password
+/// is valid, there is nothing to give, and the caller explains why.
+async fn publish(settings: &Settings, paths: &Paths, endpoint: &Endpoint) -> Result<(), ReconcileError> {
+    if let Some(Role::Master { .. }) = settings.zone_role() {
+        let given = settings
+            .oneadmin_password()
+            .map(|password| Credentials::new(ONEADMIN, password.expose()));
+        if let Ok(client) = auth::log_in(endpoint, given.transpose()?, paths).await {
+            logins::publish(&client, settings, paths).await?;
+        }
+    }
+    Ok(())
 }
 
 struct Run<'a> {

@@ -653,6 +653,53 @@ tests:
                 FULLNAME-0 -c opennebula -- onezone show 0".
       - {alertname: OpenNebulaRaftDiverged, eval_time: 45m}
 
+  - name: a zone cannot be asked, has diverged when it answers again, and is synchronized
+    interval: 1m
+    input_series:
+      - series: onepod_zone_state{namespace="NAMESPACE", pod="FULLNAME-0", zone="b", state="in-sync"}
+        values: 1x9 0x19 1x10
+      - series: onepod_zone_state{namespace="NAMESPACE", pod="FULLNAME-0", zone="b", state="unknown"}
+        values: 0x9 1x5 0x24
+      - series: onepod_zone_state{namespace="NAMESPACE", pod="FULLNAME-0", zone="b", state="diverged"}
+        values: 0x15 1x13 0x10
+    alert_rule_test:
+      - {alertname: OpenNebulaZoneNotInSync, eval_time: 19m}
+      - alertname: OpenNebulaZoneNotInSync
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0, zone: b}
+            exp_annotations:
+              summary: Zone b is not in sync with the master of its federation
+              description: >-
+                For 10 minutes, the zone has diverged, could not be compared, or has been more than a minute behind. For the reason:
+                "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
+      - {alertname: OpenNebulaZoneNotInSync, eval_time: 31m}
+
+  - name: one zone stays far behind, one is always a little behind, and one is away for five minutes
+    interval: 1m
+    input_series:
+      - series: onepod_zone_state{namespace="NAMESPACE", pod="FULLNAME-0", zone="b", state="behind"}
+        values: 1x30
+      - series: onepod_zone_lag_seconds{namespace="NAMESPACE", pod="FULLNAME-0", zone="b"}
+        values: 0+60x30
+      - series: onepod_zone_state{namespace="NAMESPACE", pod="FULLNAME-0", zone="c", state="behind"}
+        values: 1x30
+      - series: onepod_zone_lag_seconds{namespace="NAMESPACE", pod="FULLNAME-0", zone="c"}
+        values: 60x30
+      - series: onepod_zone_state{namespace="NAMESPACE", pod="FULLNAME-0", zone="d", state="unknown"}
+        values: 0x8 1x4 0x16
+    alert_rule_test:
+      - {alertname: OpenNebulaZoneNotInSync, eval_time: 11m}
+      - alertname: OpenNebulaZoneNotInSync
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0, zone: b}
+            exp_annotations:
+              summary: Zone b is not in sync with the master of its federation
+              description: >-
+                For 10 minutes, the zone has diverged, could not be compared, or has been more than a minute behind. For the reason:
+                "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
+
   - name: volumes, and those of others
     interval: 1m
     input_series:

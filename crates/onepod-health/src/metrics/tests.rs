@@ -124,6 +124,7 @@ fn full_board() -> StatusBoard {
         finished_vms: 12,
     });
     board.set_raft_skipped_records(5);
+    board.replace_zones(vec![lagging_zone()]);
     board.replace_quiesced(Some(onepod_cloud::quiesce::Until::NextStart.view()));
     board.set_remotes(RemotesReport {
         differences: vec![RemoteDifference {
@@ -263,5 +264,15 @@ fn the_documentation_names_the_metrics_of_the_cloud() {
     );
     for (name, _) in documented.difference(&told) {
         assert!(sources.contains(&format!("\"{name}\"")), "there is no {name}");
+    }
+}
+
+fn lagging_zone() -> onepod_status::zones::ZoneView {
+    onepod_status::zones::ZoneView {
+        name: "edge".to_owned(),
+        state: ZoneState::Behind,
+        lag_records: Some(7),
+        lag_seconds: Some(90),
+        reason: String::new(),
     }
 }

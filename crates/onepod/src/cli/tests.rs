@@ -161,8 +161,9 @@ fn documented_commands_are_valid() {
                 continue;
             };
             let command = rest.split([';', '|', '#', '<', '>', '\'', '"']).next().unwrap();
-            // The tutorial's variables.
+            // The variables of the pages.
             let command = command.replace("$HOST", "kvm-").replace("$DRIVER", "kvm");
+            let command = command.replace("$ZONE", "edge");
             let words: Vec<&str> = command.split_whitespace().collect();
             let is_command = (before.is_empty() || before.ends_with(' '))
                 && !before.contains('#')
@@ -174,7 +175,8 @@ fn documented_commands_are_valid() {
             found += 1;
             if let Err(error) = Cli::try_parse_from([&["onepod"], &words[..]].concat()) {
                 // A subcommand that is only mentioned has no arguments.
-                let mentioned = words.len() == 1 && error.kind() == ErrorKind::MissingRequiredArgument;
+                let is_name = words.len() == 1 || words == ["zone", "link"];
+                let mentioned = is_name && error.kind() == ErrorKind::MissingRequiredArgument;
                 assert!(mentioned, "{}: {line}: {error}", page.display());
             }
         }

@@ -31,6 +31,7 @@ pub(crate) mod stand_in;
 mod tests;
 mod trial;
 mod trial_pod;
+mod zone;
 
 /// The part of the Job's deadline that is left for its own start, and for the report.
 const DEADLINE_MARGIN: Duration = Duration::from_secs(30);
@@ -95,6 +96,7 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let file = std::fs::read(&args.release).map_err(unreadable)?;
     let release: Release = serde_json::from_slice(&file).map_err(|error| unreadable(error.into()))?;
     let settings = settings::load(env::vars_os()).map_err(usage)?;
+    Box::pin(zone::check(&args.installed, &settings, paths)).await?;
     let checks = async {
         let namespace = Namespace::own().await?;
         let preflight = Preflight {

@@ -145,7 +145,7 @@ async fn update_status(paths: &Paths) {
 }
 
 /// Waits until no driver works, and prints what it waits for.
-async fn wait(client: &Client, timeout: Duration, force: bool) -> Result<(), BoxError> {
+pub(super) async fn wait(client: &Client, timeout: Duration, force: bool) -> Result<(), BoxError> {
     let deadline = Instant::now() + timeout;
     let mut shown = Vec::new();
     loop {

@@ -18,6 +18,7 @@ use onepod_supervisor::services::builtin::{Builtins, EXPECT_NO_STATEMENTS, Trigg
 use tokio::task::JoinSet;
 
 use super::context::Context;
+use super::zones;
 use crate::reconcile::watch::Watch;
 
 /// The one function that also runs in a pod without oned.
@@ -35,6 +36,8 @@ fn register(tasks: &mut Tasks) {
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(report_missing_drivers);
     tasks.background(maintain_indexes);
+    tasks.background(zones::compare);
+    tasks.background(zones::follow_logins);
     tasks.builtin("backup", back_up);
     tasks.builtin("backup-check", async |cx, _| cx.backups().prune_and_check().await);
     tasks.builtin("bootstrap", async |cx, _| cx.confirm_bootstrap().await);

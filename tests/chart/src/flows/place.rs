@@ -34,6 +34,7 @@ pub enum Place {
     OtherWebsite,
     Directory,
     OtherZone,
+    ZoneInCluster,
     Metadata,
     Metadata6Aws,
     Metadata6Google,
@@ -43,7 +44,7 @@ pub enum Place {
 }
 
 /// Names of the places in messages.
-const TITLES: [(Place, &str); 36] = [
+const TITLES: [(Place, &str); 37] = [
     (Place::FrontEnd, "front-end"),
     (Place::OwnService, "front-end behind its own Service"),
     (Place::Database, "database"),
@@ -74,6 +75,7 @@ const TITLES: [(Place, &str); 36] = [
     (Place::OtherWebsite, "unlisted web address"),
     (Place::Directory, "LDAP server"),
     (Place::OtherZone, "front-end of another zone"),
+    (Place::ZoneInCluster, "zone in another namespace"),
     (Place::Metadata, "cloud metadata (169.254.169.254)"),
     (Place::Metadata6Aws, "AWS metadata (fd00:ec2::254)"),
     (Place::Metadata6Google, "Google metadata (fd20:ce::254)"),
@@ -126,6 +128,7 @@ impl Place {
                 &[(NAME, "ingress-nginx"), (COMPONENT, "controller")],
             ),
             Self::Prometheus => ("prometheus", Some("monitoring"), &[(NAME, "prometheus")]),
+            Self::ZoneInCluster => ("opennebula-0", Some("zone-b"), &[(NAME, "opennebula")]),
             Self::NameServer => ("coredns", Some("kube-system"), &[("k8s-app", "kube-dns")]),
             _ => return None,
         };

@@ -134,6 +134,7 @@ fn values_of(metric: &str, label: &str) -> Option<BTreeSet<String>> {
     let keys = |table: &str| services[table].as_object().unwrap().keys().cloned();
     let row = match label {
         "state" if metric == "onepod_declared_state" => "| `onepod_declared_state{",
+        "state" if metric == "onepod_zone_state" => "| `onepod_zone_state{",
         "state" => "| `onepod_service_state{",
         "phase" => "| `onepod_phase{",
         "role" => "| `onepod_role{",

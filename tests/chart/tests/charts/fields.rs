@@ -48,6 +48,11 @@ fn settings_reach_their_fields() {
     check(include_str!("fields/settings.yaml"));
 }
 
+#[test]
+fn values_of_a_federation_reach_their_fields() {
+    check(include_str!("fields/federation.yaml"));
+}
+
 fn check(file: &str) {
     let rules: BTreeMap<String, Vec<Map<String, Value>>> = serde_saphyr::from_str(file).unwrap();
     for (rule, cases) in rules {

@@ -21,3 +21,8 @@
 - [{files: {/etc/one/auth/ldap_auth.conf: {secretKeyRef: {name: a, key: b}}}}, networkPolicy.extraEgress, "the LDAP servers in /etc/one/auth/ldap_auth.conf"]
 - [{config: {oned: {FEDERATION: {MODE: master}}}}, "the other zones of the federation", "port: 2633"]
 - [{config: {oned: {FEDERATION/MASTER_ONED: "https://m.example.org/RPC2"}}, networkPolicy: {web: [192.0.2.0/24]}}, "m.example.org (config.oned.FEDERATION/MASTER_ONED)"]
+- [{federation: {role: master, name: a, address: "http://a.example.org:2633/RPC2"}}, "the master a.", "exec opennebula-0 -- onepod zone link NAME --address", "federation.existingSecret=opennebula-federation\n"]
+- [{federation: {role: master, name: a, address: "http://192.0.2.1:30633/RPC2"}}, "--set 'federation.ports={30633}'"]
+- [{federation: {role: slave}}, "This zone is a slave", "get secret opennebula-federation", "federation.md\n\nAdd a hypervisor"]
+- [{federation: {role: slave}, networkPolicy: {clients: [{podSelector: {}}]}}, "WARNING: federation.peers is empty"]
+- [{federation: {existingSecret: former}}, get secret former]

@@ -59,3 +59,28 @@ fn it_gets_both_statefulsets_as_they_will_be_installed() {
     );
     assert_eq!(rollback.pod().unwrap(), job(&objects));
 }
+
+#[test]
+fn only_a_slave_asks_the_master_before_its_first_installation() {
+    for (role, calls) in [("master", 1), ("slave", 2)] {
+        let objects = render(&json!({"federation": {"role": role}}));
+        let script = job(&objects)["containers"][0]["command"][2].as_str().unwrap();
+        assert_eq!(script.matches("--installed").count(), calls, "{script}");
+    }
+}
+
+/// With a role, the oned of a drill would take the place of its original in the federation.
+#[test]
+fn no_other_job_gets_the_settings_of_a_zone() {
+    for repository in ["", "s3:x"] {
+        let objects = render(&json!({
+            "federation": {"role": "slave"}, "backup": {"repository": repository}, "upgrade": {"rehearse": true},
+        }));
+        for object in objects.iter().filter(|object| object.pod().is_some()) {
+            let (name, pod) = (object.name(), object.pod().unwrap().to_string());
+            let is_zone = pod.contains("ONEPOD_ZONE_") || pod.contains("configMapRef");
+            let must_be_zone = name == "opennebula" || name.contains("preflight");
+            assert_eq!(is_zone, must_be_zone, "{name}");
+        }
+    }
+}

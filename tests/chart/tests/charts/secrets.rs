@@ -145,6 +145,16 @@ fn the_ssh_key_may_have_a_secret_of_its_own() {
 }
 
 #[test]
+fn the_job_does_not_generate_the_keys_of_a_federation() {
+    for federation in [json!({"role": "slave"}), json!({"existingSecret": "former"})] {
+        let objects = render(&json!({"federation": federation}));
+        let created = created_keys(&objects).join(" ");
+        assert!(created.contains("opennebula/fireedge-key"), "{created}");
+        assert!(!created.contains("opennebula/one"), "{created}");
+    }
+}
+
+#[test]
 fn keys_of_existing_secrets_get_the_names_that_the_programs_read() {
     let objects = render(&own());
     let front_end_pod = pod(&objects, "opennebula");

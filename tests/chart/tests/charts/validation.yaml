@@ -279,3 +279,14 @@
 # The proxy also works without encryption.
 - [{replicas: 2, persistence: {shared: {enabled: true}}, mariadb: {enabled: false}, externalDatabase: {host: db, existingSecret: db}}]
 - [{replicas: 2, persistence: {shared: {enabled: true}}, mariadb: {tls: {enabled: false}}}]
+
+# A federation. onepod checks the combinations.
+- [{federation: {role: primary}}, /federation/role]
+- [{federation: {name: "zone a"}}, /federation/name]
+- [{federation: {address: "a.example.org:2633"}}, /federation/address]
+- [{federation: {address: "http://a.example.org/RPC2"}}, /federation/address]
+- [{federation: {existingSecret: Link}}, /federation/existingSecret]
+- [{federation: {peers: [192.0.2.0/24]}}, /federation/peers/0]
+- [{federation: {ports: [0]}}, /federation/ports/0]
+- [{federation: {role: master, name: A_1.b-c, address: "http://[2001:db8::1]:2633/RPC2"}}]
+- [{federation: {role: slave}, replicas: 2, persistence: {shared: {enabled: true}}, opennebula: {existingSecret: mine, existingSecretKeys: {oneKey: ""}}}]

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use onepod_os::format::{count, mebibytes, seconds, span};
 use onepod_status::declared::DeclaredState;
 use onepod_status::view::{Phase, Role, Status, with_line};
+use onepod_status::zones::ZoneState;
 use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
 use onepod_supervisor::services::Kind;
 
@@ -29,6 +30,7 @@ pub(super) fn all(status: &Status, now: Timestamp, view: View) -> String {
         files(status, view),
         datastores(status, view),
         declared(status, now, view),
+        zones(status, view),
         errors(status, now, view),
         counts(status),
     ];
@@ -336,6 +338,27 @@ fn declared(status: &Status, now: Timestamp, view: View) -> String {
         table.render(view),
         warnings.render(view)
     )
+}
+
+fn zones(status: &Status, view: View) -> String {
+    let mut table = Table::new(["ZONE", "STATE", "LAG", "REASON"], &[]);
+    for zone in &status.zones {
+        let colour = match zone.state {
+            ZoneState::InSync => Colour::Good,
+            ZoneState::Behind => Colour::Busy,
+            ZoneState::Diverged | ZoneState::Unknown => Colour::Bad,
+        };
+        let lag = zone.lag_records.zip(zone.lag_seconds);
+        let lag = lag.map(|(records, seconds)| format!("{records} changes, {seconds} s"));
+        let state = coloured(zone.state.name(), colour);
+        table.push([
+            cell(&zone.name),
+            state,
+            cell(lag.unwrap_or_default()),
+            cell(&zone.reason),
+        ]);
+    }
+    table.render(view)
 }
 
 fn errors(status: &Status, now: Timestamp, view: View) -> String {

@@ -1,0 +1,170 @@
+//! What a zone's own database says about its federation.
+
+use onepod_os::format;
+use onepod_os::paths::Paths;
+use onepod_settings::Settings;
+
+use super::query::{self, QueryError};
+use super::zone;
+
+/// The tables that the master replicates to its slaves (7.0.2 to 7.4.0, `FEDERATED_TABLES` of `onedb`). That list
+/// also has `db_versioning`, which each zone's own migration keeps up to date.
+pub const SHARED_TABLES: [&str; 7] = [
+    "user_pool",
+    "group_pool",
+    "acl",
+    "zone_pool",
+    "vdc_pool",
+    "marketplace_pool",
+    "marketplaceapp_pool",
+];
+
+/// The OpenNebula user as which a slave fetches the master's passwords.
+pub const LINK_USER: &str = "onepod-zones";
+
+/// The row of `system_attributes` with the [`Membership`]. That table is not shared, and is part of every backup.
+const MEMBERSHIP: &str = "ONEPOD_ZONE";
+
+/// Which zone a database is. VDCs and ACL rules name zones by id, so a database keeps its id for good: under
+/// another id, the rights that were given for another zone would apply to this one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Membership {
+    pub zone_id: i32,
+    pub is_slave: bool,
+}
+
+impl Membership {
+    /// `None` if onepod has never given the database a role.
+    pub async fn read(settings: &Settings, paths: &Paths) -> Result<Option<Self>, QueryError> {
+        if !query::tables(settings, paths)
+            .await?
+            .iter()
+            .any(|table| table == "system_attributes")
+        {
+            return Ok(None);
+        }
+        let query = format!("SELECT name, body FROM system_attributes WHERE name = '{MEMBERSHIP}'");
+        Ok(query::pairs(&query, settings, paths)
+            .await?
+            .pop()
+            .and_then(|(_, body)| {
+                Some(Self {
+                    zone_id: attribute(&body, "ID").parse().ok()?,
+                    is_slave: attribute(&body, "ROLE") == "slave",
+                })
+            }))
+    }
+
+    /// For a front-end with the role of a slave: whether `onepod zone leave` has detached its database.
+    pub async fn has_left(settings: &Settings, paths: &Paths) -> Result<bool, QueryError> {
+        Ok(Self::read(settings, paths)
+            .await?
+            .is_some_and(|own| !own.is_slave))
+    }
+
+    pub async fn write(self, settings: &Settings, paths: &Paths) -> Result<(), QueryError> {
+        query::execute(&[&self.statement()], settings, paths).await
+    }
+
+    /// The statement that stores the membership.
+    pub fn statement(self) -> String {
+        let (id, role) = (self.zone_id, if self.is_slave { "slave" } else { "master" });
+        format!(
+            "REPLACE INTO system_attributes (name, body) VALUES ('{MEMBERSHIP}', '<ZONE><ID>{id}</ID><ROLE>{role}\
+             </ROLE></ZONE>')"
+        )
+    }
+}
+
+/// The text of the first element with this name in one of oned's documents, or an empty text.
+pub fn attribute<'a>(document: &'a str, name: &str) -> &'a str {
+    zone::take(document, name).1
+}
+
+/// The name and the address of each zone but `own_id`.
+pub async fn other_zones(
+    own_id: i32,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Vec<(String, String)>, QueryError> {
+    let query = format!("SELECT name, body FROM zone_pool WHERE oid <> {own_id} ORDER BY oid");
+    let rows = query::pairs(&query, settings, paths).await?.into_iter();
+    Ok(rows
+        .map(|(name, body)| (name, attribute(&body, "ENDPOINT").to_owned()))
+        .collect())
+}
+
+/// The shared objects that oned's first start does not create, such as `user alice`; at most ten.
+pub async fn own_objects(settings: &Settings, paths: &Paths) -> Result<Vec<String>, QueryError> {
+    let kinds = [
+        ("user", 1),
+        ("group", 99),
+        ("vdc", 99),
+        ("zone", 99),
+        ("marketplace", 99),
+    ];
+    let selects =
+        kinds.map(|(kind, last)| format!("SELECT '{kind}', name FROM {kind}_pool WHERE oid > {last}"));
+    let rows = query::pairs(&(selects.join(" UNION ALL ") + " LIMIT 10"), settings, paths).await?;
+    Ok(rows
+        .into_iter()
+        .map(|(kind, name)| format!("{kind} {name}"))
+        .collect())
+}
+
+/// The documents of oneadmin, serveradmin and the link user. That of a missing user is empty.
+pub async fn system_users(settings: &Settings, paths: &Paths) -> Result<[String; 3], QueryError> {
+    let query = format!(
+        "SELECT CAST(LEAST(oid, 2) AS CHAR), body FROM user_pool WHERE oid < 2 OR name = '{LINK_USER}'"
+    );
+    let rows = query::pairs(&query, settings, paths).await?;
+    Ok(["0", "1", "2"].map(|wanted| {
+        let row = rows.iter().find(|(number, _)| number == wanted);
+        row.map(|(_, body)| body.clone()).unwrap_or_default()
+    }))
+}
+
+/// Replaces oneadmin's document, unless the replication has changed it from `old` meanwhile.
+pub async fn replace_oneadmin(
+    old: &str,
+    new: &str,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), QueryError> {
+    let [old, new] = [old, new].map(|body| format::hexadecimal(body.as_bytes()));
+    let update =
+        format!("UPDATE user_pool SET body = _utf8mb4 X'{new}' WHERE oid = 0 AND BINARY body = X'{old}'");
+    query::execute(&[&update], settings, paths).await
+}
+
+/// Makes a zone's database that of a cloud of its own, which knows no other zone.
+/// A database without a membership stays as it is.
+pub async fn detach(settings: &Settings, paths: &Paths) -> Result<(), QueryError> {
+    let Some(Membership { zone_id, .. }) = Membership::read(settings, paths).await? else {
+        return Ok(());
+    };
+    let alone = Membership {
+        zone_id,
+        is_slave: false,
+    };
+    let statements = [
+        "BEGIN",
+        &format!("DELETE FROM zone_pool WHERE oid <> {zone_id}"),
+        // If the master has deleted this zone, the replication has deleted its row here too.
+        &format!(
+            "INSERT IGNORE INTO zone_pool VALUES ({zone_id}, 'zone-{zone_id}', '<ZONE><ID>{zone_id}</ID><NAME>zone-{zone_id}\
+             </NAME><STATE>0</STATE><TEMPLATE></TEMPLATE><SERVER_POOL></SERVER_POOL></ZONE>', 0, 0, 1, 1, 0)"
+        ),
+        &alone.statement(),
+        "COMMIT",
+    ];
+    query::execute(&statements, settings, paths).await?;
+    // Clients that switch to the zone connect to this address, which for a clone would be its original's.
+    zone::update(
+        "ENDPOINT",
+        |_| "http://localhost:2633/RPC2".to_owned(),
+        settings,
+        paths,
+    )
+    .await
+}

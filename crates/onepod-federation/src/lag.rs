@@ -1,0 +1,218 @@
+//! Compares a slave with its master.
+//!
+//! oned changes a shared table and writes the record of its log in two statements without a transaction (7.0.2 to
+//! 7.4.0, `LogDB::_exec_wr`). If the master is killed between them, no slave ever gets the change, although all
+//! logs are equal. The comparison therefore looks at the content of the tables too.
+
+use one_xmlrpc::{Client, Error};
+use onepod_database::federation::SHARED_TABLES;
+use onepod_os::error::{BoxError, fail};
+use onepod_os::format;
+use onepod_status::zones::{ZoneState, ZoneView};
+
+use crate::sql::{self, NOT_SHARED};
+
+/// Checksums read whole tables, so only one of so many comparisons has them, unless the last ones differed.
+const CHECKSUM_PERIOD: u32 = 4;
+
+const ADVICE: &str = "Run `onepod zone sync` in that zone";
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Comparison {
+    /// The index of the last record that the slave has applied.
+    pub position: u64,
+    /// Whether the master's log has that record. Otherwise the master cannot send the next one.
+    pub is_in_log: bool,
+    /// The number of records that the slave lacks, and the age of the oldest one.
+    pub records: u64,
+    pub seconds: u64,
+    /// The tables whose content differs. `None` unless both sides had checksums at the same position.
+    pub differing: Option<Vec<&'static str>>,
+}
+
+pub async fn compare(master: &Client, slave: &Client, has_checksums: bool) -> Result<Comparison, BoxError> {
+    let checksums = SHARED_TABLES.iter().filter(|_| has_checksums).map(|table| {
+        let row = if *table == "acl" {
+            "oid, userset, resource, rights, zone"
+        } else {
+            "oid, body"
+        };
+        format!("(SELECT COALESCE(SUM(CRC32(CONCAT_WS(',', {row}))), 0) FROM {table})")
+    });
+    let expressions: Vec<String> = [sql::position()].into_iter().chain(checksums).collect();
+    let of_slave = sql::words(slave, &expressions).await?;
+    let position = of_slave.first().ok_or("the slave has no log")?.parse()?;
+    let mut comparison = behind(master, position).await?;
+    if has_checksums && comparison.records == 0 {
+        let of_master = sql::words(master, &expressions).await?;
+        let tables = SHARED_TABLES
+            .into_iter()
+            .zip(of_master.iter().zip(&of_slave).skip(1));
+        let differing = tables
+            .filter(|(_, (one, other))| one != other)
+            .map(|(table, _)| table);
+        comparison.differing = (of_master.first() == of_slave.first()).then(|| differing.collect());
+    }
+    Ok(comparison)
+}
+
+/// Whether the master's log has the position of a slave's running oned, which the slave's database may not have.
+pub async fn can_continue(master: &Client, slave: &Client) -> Result<bool, BoxError> {
+    let mut position = None;
+    let read = slave.elements("one.zone.raftstatus", &[], |part| {
+        position = position.or(part
+            .text
+            .trim()
+            .parse()
+            .ok()
+            .filter(|_| part.name == "FEDLOG_INDEX"));
+    });
+    read.await?;
+    Ok(match position {
+        Some(position) if position != NOT_SHARED => behind(master, position).await?.is_in_log,
+        _ => false,
+    })
+}
+
+/// How far a position is behind the end of the master's log.
+pub(crate) async fn behind(master: &Client, position: u64) -> Result<Comparison, BoxError> {
+    let later = format!("FROM logdb WHERE fed_index > {position} AND fed_index < {NOT_SHARED}");
+    let expressions = [
+        format!("(SELECT COUNT(*) FROM logdb WHERE fed_index = {position})"),
+        format!("(SELECT COUNT(*) {later})"),
+        format!("(SELECT COALESCE(GREATEST(UNIX_TIMESTAMP() - MIN(timestamp), 0), 0) {later})"),
+    ];
+    let [found, records, seconds] = &sql::words(master, &expressions).await?[..] else {
+        return fail("the master has not described its log");
+    };
+    Ok(Comparison {
+        position,
+        is_in_log: found != "0",
+        records: records.parse()?,
+        seconds: seconds.parse()?,
+        differing: None,
+    })
+}
+
+/// Makes a shared change without any effect. After its own start, or after a slave has refused a record, the
+/// master sends nothing more until the next shared change (7.4.0, `src/raft/FedReplicaManager.cc`).
+pub async fn resume_replication(master: &Client) -> Result<(), Error> {
+    sql::replicate(master, "UPDATE zone_pool SET oid = oid WHERE oid < 0").await
+}
+
+/// Judges the successive comparisons of one slave.
+#[derive(Debug, Default)]
+pub struct Tracker {
+    count: u32,
+    position: u64,
+    /// How many successive comparisons have found the slave behind, at the same position.
+    stalls: u32,
+    /// How many successive checksums have differed, and in which tables the last ones have.
+    mismatches: u32,
+    differing: Vec<&'static str>,
+}
+
+impl Tracker {
+    pub fn wants_checksums(&self) -> bool {
+        self.count.is_multiple_of(CHECKSUM_PERIOD) || self.mismatches > 0
+    }
+
+    /// Whether [`resume_replication`] is due. Each call adds a record, so it is repeated only once in a while.
+    pub fn wants_resumption(&self) -> bool {
+        self.stalls % CHECKSUM_PERIOD == 1
+    }
+
+    pub fn update(&mut self, name: &str, comparison: &Result<Comparison, BoxError>) -> ZoneView {
+        let view = |state, reason: String| ZoneView {
+            name: name.to_owned(),
+            state,
+            lag_records: comparison.as_ref().ok().map(|found| found.records),
+            lag_seconds: comparison.as_ref().ok().map(|found| found.seconds),
+            reason,
+        };
+        let found = match comparison {
+            Ok(found) => found,
+            Err(error) => {
+                self.stalls = 0;
+                return view(ZoneState::Unknown, error.to_string());
+            }
+        };
+        self.count = self.count.wrapping_add(1);
+        let is_stalled = found.is_in_log && found.records > 0 && found.position == self.position;
+        self.stalls = if is_stalled {
+            self.stalls.saturating_add(1)
+        } else {
+            0
+        };
+        self.position = found.position;
+        if let Some(differing) = &found.differing {
+            self.mismatches = if differing.is_empty() {
+                0
+            } else {
+                self.mismatches.saturating_add(1)
+            };
+            self.differing.clone_from(differing);
+        }
+        if !found.is_in_log {
+            let reason = format!(
+                "the master's log lacks the last change that the zone has applied: the master was restored from \
+                 an older backup, or the zone was away for too long. {ADVICE}"
+            );
+            view(ZoneState::Diverged, reason)
+        } else if self.mismatches > 1 {
+            // A single mismatch can be a change that the master has made and is about to log.
+            let tables = format::list(&self.differing);
+            view(
+                ZoneState::Diverged,
+                format!("other content than on the master in {tables}. {ADVICE}"),
+            )
+        } else if self.stalls > 1 {
+            let reason = "the zone applies no changes. Check that the master can reach the zone's address; if it \
+                          can, run `onepod zone sync` in that zone";
+            view(ZoneState::Behind, reason.to_owned())
+        } else if found.records > 0 {
+            view(ZoneState::Behind, String::new())
+        } else {
+            view(ZoneState::InSync, String::new())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ZoneState::{Behind, Diverged, InSync, Unknown};
+
+    use super::*;
+
+    #[test]
+    fn a_slave_is_diverged_from_the_second_mismatch_until_a_match() {
+        let mut tracker = Tracker::default();
+        let (same, other) = (Some(vec![]), Some(vec!["acl"]));
+        for (position, records, differing, state, resumes) in [
+            (5, 0, &other, InSync, false),
+            (5, 0, &same, InSync, false),
+            (5, 2, &None, Behind, true),
+            (5, 3, &None, Behind, false),
+            (8, 0, &other, InSync, false),
+            (9, 0, &other, Diverged, false),
+            (10, 1, &None, Diverged, false),
+            (11, 0, &same, InSync, false),
+            (0, 0, &None, Diverged, false),
+        ] {
+            let comparison = Comparison {
+                position,
+                is_in_log: position > 0,
+                records,
+                seconds: 0,
+                differing: differing.clone(),
+            };
+            let found = tracker.update("edge", &Ok(comparison)).state;
+            assert_eq!(
+                (found, tracker.wants_resumption()),
+                (state, resumes),
+                "at {position}"
+            );
+        }
+        assert_eq!(tracker.update("edge", &fail("no answer")).state, Unknown);
+    }
+}

@@ -1,0 +1,32 @@
+//! Sets up and watches OpenNebula's federation: several zones, each with its own database, that share users,
+//! groups, VDCs, ACL rules and marketplaces.
+//!
+//! oned does the replication: the master writes each shared change into its log, the table `logdb`, and sends
+//! the records to the other zones, its slaves. This crate adds what the vendor leaves to the administrator:
+//!
+//! * [`registry`] keeps the master's list of zones.
+//! * [`logins`] gives the slaves the passwords that they must share with the master.
+//! * [`copy`] copies the shared tables from the master, for a new slave or for one that has diverged.
+//! * [`lag`] compares a slave with the master, because oned can lose a shared change without any report.
+//!
+//! All requests between zones go to oned's own API.
+
+#![expect(
+    missing_docs,
+    clippy::must_use_candidate,
+    reason = "public only for the other crates of onepod"
+)]
+
+use onepod_os::error::BoxError;
+
+pub mod copy;
+pub mod lag;
+pub mod logins;
+pub mod registry;
+mod sql;
+
+/// Whether a call has got no answer from oned, so that waiting may help.
+pub fn is_unreachable(error: &BoxError) -> bool {
+    let error = error.downcast_ref::<one_xmlrpc::Error>();
+    error.is_some_and(one_xmlrpc::Error::is_transport)
+}

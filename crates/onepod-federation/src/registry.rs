@@ -1,0 +1,197 @@
+//! The master's list of zones: OpenNebula's zone pool, which `onezone list` shows.
+
+use std::net::IpAddr;
+
+use one_xmlrpc::{Argument, Client, Endpoint, Error};
+use onepod_database::schema::Version;
+use onepod_os::error::{BoxError, fail};
+use onepod_settings::federation::Link;
+
+/// The attribute of a zone with the id of the installation that has joined as this zone.
+const JOINED_BY: &str = "ONEPOD_JOINED_BY";
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Zone {
+    pub id: i32,
+    pub name: String,
+    /// The URL of the zone's API.
+    pub address: String,
+    joined_by: String,
+}
+
+impl Zone {
+    /// A master that was restored from an older backup can have given the id of a link to another zone.
+    pub fn is_of(&self, link: &Link) -> bool {
+        self.id == link.zone_id && self.address == link.zone_address.to_string()
+    }
+}
+
+pub async fn zones(client: &Client) -> Result<Vec<Zone>, Error> {
+    let mut zones = Vec::new();
+    let read = client.elements("one.zonepool.info", &[], |zone| {
+        zones.extend(zone.text_at("ID").parse().map(|id| Zone {
+            id,
+            name: zone.text_at("NAME").to_owned(),
+            address: zone.text_at("TEMPLATE/ENDPOINT").to_owned(),
+            joined_by: zone.text_at(&format!("TEMPLATE/{JOINED_BY}")).to_owned(),
+        }));
+    });
+    read.await?;
+    Ok(zones)
+}
+
+/// Gives the master's own zone the name and the address from the settings.
+pub async fn describe_master(master: &Client, id: i32, name: &str, address: &Endpoint) -> Result<(), Error> {
+    let own = zones(master).await?.into_iter().find(|zone| zone.id == id);
+    if own.as_ref().is_some_and(|own| own.name != name) {
+        let arguments = [Argument::Int(id), Argument::Text(name)];
+        master.execute("one.zone.rename", &arguments).await?;
+    }
+    if own.is_some_and(|own| own.address != address.to_string()) {
+        // oned's first start sets the address for gRPC to localhost, which is wrong in every other zone.
+        let attributes = format!("ENDPOINT = \"{address}\"\nENDPOINT_GRPC = \"\"");
+        master.zone_update(id, &attributes).await?;
+    }
+    Ok(())
+}
+
+/// Adds a zone, unless the master has the same one already. Returns the zone's id.
+pub async fn register(master: &Client, own_id: i32, name: &str, address: &Endpoint) -> Result<i32, BoxError> {
+    let address = address.to_string();
+    if let Some(id) = registered(&zones(master).await?, own_id, name, &address)? {
+        return Ok(id);
+    }
+    let template = format!("NAME = \"{name}\"\nENDPOINT = \"{address}\"");
+    master
+        .execute("one.zone.allocate", &[Argument::Text(&template)])
+        .await?;
+    let id = registered(&zones(master).await?, own_id, name, &address)?;
+    Ok(id.ok_or("the new zone has been deleted again")?)
+}
+
+/// The id of the slave with this name and this address. Fails if a zone has only one of the two.
+fn registered(zones: &[Zone], own_id: i32, name: &str, address: &str) -> Result<Option<i32>, BoxError> {
+    let is_related = |zone: &&Zone| zone.name.eq_ignore_ascii_case(name) || zone.address == address;
+    match zones.iter().find(is_related) {
+        None => Ok(None),
+        Some(zone) if zone.id != own_id && zone.name == name && zone.address == address => Ok(Some(zone.id)),
+        Some(zone) => fail(format!(
+            "zone {} is named {} and has the address {}, and no two zones can share a name or an address. Nothing \
+             was changed. Choose another name and address{}",
+            zone.id,
+            zone.name,
+            zone.address,
+            if zone.id == own_id {
+                ""
+            } else {
+                ", or remove that zone with `onezone delete`"
+            }
+        )),
+    }
+}
+
+/// Whether only the pods of one Kubernetes cluster can resolve the host name of this address.
+pub fn is_cluster_local(address: &Endpoint) -> bool {
+    let host = address.host().trim_end_matches('.');
+    let labels: Vec<&str> = host.split('.').collect();
+    host.parse::<IpAddr>().is_err() && (labels.len() == 1 || labels.get(2) == Some(&"svc"))
+}
+
+/// The slave's own entry in the master's list. Fails if the master no longer has the zone of this link.
+pub async fn linked_zone(master: &Client, link: &Link) -> Result<Zone, BoxError> {
+    let found = zones(master).await?.into_iter().find(|zone| zone.is_of(link));
+    found.ok_or_else(|| {
+        BoxError::from(format!(
+            "the link is outdated: the master has no zone {} with the address {}. Run `onepod zone link` on the \
+             master again, and apply the Secret that it prints",
+            link.zone_id, link.zone_address
+        ))
+    })
+}
+
+/// Fails unless the master is one, and runs the same release line as this slave. oned sends plain SQL between
+/// zones, which only fits the same schema.
+pub async fn check_master(master: &Client, release: &Version) -> Result<(), BoxError> {
+    let (mut mode, address) = (String::new(), master.endpoint());
+    let read = master.elements("one.system.config", &[], |attribute| {
+        if attribute.name == "FEDERATION" {
+            mode = attribute.text_at("MODE").to_uppercase();
+        }
+    });
+    read.await?;
+    if mode != "MASTER" {
+        return fail(format!(
+            "OpenNebula at {address} is not the master of a federation: its mode is {mode}. Give it the role master"
+        ));
+    }
+    let running = Version::parse(&master.system_version().await?);
+    if running.line() != release.line() {
+        return fail(format!(
+            "the master at {address} runs OpenNebula {running}, but this image has the schema of {release}. All \
+             zones need the same release line: use the master's image, or follow \"Upgrade a federation\" in \
+             docs/federation.md"
+        ));
+    }
+    Ok(())
+}
+
+/// Records on the master that `installation` is this zone. Two installations under one zone id would both
+/// accept clients, but only one of them would get the master's changes.
+pub async fn claim(master: &Client, zone: &Zone, installation: &str) -> Result<(), BoxError> {
+    check_unclaimed(zone, installation)?;
+    let attribute = format!("{JOINED_BY} = \"{installation}\"");
+    Ok(master.zone_update(zone.id, &attribute).await?)
+}
+
+pub fn check_unclaimed(zone: &Zone, installation: &str) -> Result<(), BoxError> {
+    let Zone {
+        id, name, joined_by, ..
+    } = zone;
+    if joined_by.is_empty() || joined_by == installation {
+        return Ok(());
+    }
+    fail(format!(
+        "zone {id} ({name}) is in use: the installation {joined_by} has joined with this link. Link a zone of \
+         another name. If that installation is lost, restore its backup; without a backup, run `onezone delete \
+         {id}` and `onepod zone link` on the master"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_zone_is_registered_again_only_with_the_same_name_and_address() {
+        let zones = [(0, "main"), (100, "edge")].map(|(id, name)| Zone {
+            id,
+            name: name.to_owned(),
+            address: format!("to-{name}"),
+            joined_by: "one".to_owned(),
+        });
+        let id = |name, address| registered(&zones, 0, name, address).ok();
+        assert_eq!(
+            (id("edge", "to-edge"), id("new", "to-new")),
+            (Some(Some(100)), Some(None))
+        );
+        for (name, address) in [("EDGE", "to-new"), ("new", "to-edge"), ("main", "to-main")] {
+            assert_eq!(id(name, address), None, "{name} at {address}");
+        }
+        assert!(check_unclaimed(&zones[1], "one").is_ok() && check_unclaimed(&zones[1], "two").is_err());
+    }
+
+    #[test]
+    fn names_of_services_are_local_to_their_cluster() {
+        let is_local = |host| is_cluster_local(&format!("http://{host}:2633").parse().unwrap());
+        assert!(
+            ["api", "api.edge.svc", "api.edge.svc.cluster.local."]
+                .into_iter()
+                .all(is_local)
+        );
+        assert!(
+            !["one.example.org", "192.0.2.1", "[2001:db8::1]"]
+                .into_iter()
+                .any(is_local)
+        );
+    }
+}

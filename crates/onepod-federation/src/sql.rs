@@ -1,0 +1,39 @@
+//! SQL on the database of any zone, through oned's API. Only oneadmin may make these calls.
+
+use one_xmlrpc::{Argument, Client, Error};
+
+/// The value of `logdb.fed_index` for a record that is not replicated to other zones.
+pub(crate) const NOT_SHARED: u64 = u64::MAX;
+
+/// The first column of each row. A value must be neither NULL nor XML, which oned does not return as it is.
+pub(crate) async fn column(client: &Client, query: &str) -> Result<Vec<String>, Error> {
+    let mut values = Vec::new();
+    let arguments = [Argument::Text(query)];
+    let read = client.elements("one.system.sqlquery", &arguments, |part| {
+        let cells = part
+            .children
+            .into_iter()
+            .filter_map(|row| row.children.into_iter().next());
+        values.extend(cells.map(|cell| cell.text));
+    });
+    read.await?;
+    Ok(values)
+}
+
+/// The values of several expressions without blanks, which one statement reads at the same instant.
+pub(crate) async fn words(client: &Client, expressions: &[String]) -> Result<Vec<String>, Error> {
+    let query = format!("SELECT CONCAT_WS(' ', {}) AS words", expressions.join(", "));
+    let row = column(client, &query).await?.concat();
+    Ok(row.split(' ').map(str::to_owned).collect())
+}
+
+/// Executes a statement on the master, which replicates it to all slaves.
+pub(crate) async fn replicate(master: &Client, statement: &str) -> Result<(), Error> {
+    let arguments = [Argument::Text(statement), Argument::Bool(true)];
+    master.execute("one.system.sql", &arguments).await
+}
+
+/// An expression for a zone's position in the master's log: the index of its last shared record.
+pub(crate) fn position() -> String {
+    format!("(SELECT COALESCE(MAX(fed_index), 0) FROM logdb WHERE fed_index < {NOT_SHARED})")
+}

@@ -1,0 +1,44 @@
+//! Whether the new front-end could take its role in a federation.
+
+use std::path::Path;
+use std::time::Duration;
+
+use onepod_database::QueryError;
+use onepod_os::error::{BoxError, explained};
+use onepod_os::paths::Paths;
+use onepod_prepare::zone;
+use onepod_settings::Settings;
+use tokio::time::{Instant, sleep};
+
+/// Network policies can refuse all connections of a new pod at first.
+const NETWORK_TIMEOUT: Duration = Duration::from_secs(15);
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// `installed` is the directory with the variables of the installed front-end.
+pub(super) async fn check(installed: &Path, settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+    let is_installed = |variable| installed.join(variable).exists();
+    // A restore replaces the database, and a restored slave starts without its master.
+    if !is_installed("ONEPOD_ZONE_ROLE") && settings.zone_role().is_none() || settings.restore().is_some() {
+        return Ok(());
+    }
+    let deadline = Instant::now() + NETWORK_TIMEOUT;
+    loop {
+        let Err(error) = zone::check(is_installed("DB_HOST"), settings, paths).await else {
+            return Ok(());
+        };
+        let is_of_database = error.is::<QueryError>();
+        if (is_of_database || onepod_federation::is_unreachable(&error)) && Instant::now() < deadline {
+            sleep(RETRY_INTERVAL).await;
+        } else if is_of_database {
+            // An upgrade must be able to repair the database.
+            super::warn(&format!("the zone's role was not checked: {error}"));
+            return Ok(());
+        } else {
+            return Err(explained(
+                format!("The new front-end could not start as a zone: {error}"),
+                error,
+            ));
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! `onepod zone`: adds a zone to a federation, repairs it, and takes it out again.
+
+use std::env;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use one_xmlrpc::{Argument, Client, Endpoint};
+use onepod_database::federation::Membership;
+use onepod_database::schema::Schema;
+use onepod_federation::copy::Copy;
+use onepod_federation::{lag, logins, registry};
+use onepod_os::error::{BoxError, fail};
+use onepod_os::format;
+use onepod_os::paths::Paths;
+use onepod_prepare::zone;
+use onepod_settings::federation::{Link, Role, zone_address, zone_name};
+use onepod_settings::{self as settings, Database, Secret, Settings, auth};
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+
+use super::quiesce::{self, Api};
+use super::{CommandResult, Failure, print, print_error, restart, usage};
+
+/// How long a command waits for running operations before it restarts oned.
+const OPERATIONS_TIMEOUT: Duration = Duration::from_mins(10);
+
+/// How long `sync` waits until the zone has caught up.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_mins(2);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+const NOT_A_SLAVE: &str = "this front-end is not a slave of a federation: run the command in the slave's pod";
+
+/// Commands of `onepod zone`.
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// On the master: register a slave, and print the Secret with which it joins
+    Link {
+        /// Name of the new zone
+        #[arg(value_parser = zone_name)]
+        name: String,
+        /// URL at which the master and the other zones reach the new zone's API
+        #[arg(long, value_name = "http://HOST:2633/RPC2", value_parser = zone_address)]
+        address: Endpoint,
+        /// Name of the Secret
+        #[arg(long, value_name = "NAME", default_value = "opennebula-federation")]
+        secret: String,
+        #[command(flatten)]
+        api: Api,
+    },
+    /// On a slave: copy the shared tables from the master again
+    Sync(Api),
+    /// On a slave: leave the federation, and keep a copy of its users
+    Leave {
+        /// Leave although the master cannot be told
+        #[arg(long)]
+        force: bool,
+        #[command(flatten)]
+        api: Api,
+    },
+}
+
+pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
+    let settings = settings::load(env::vars_os()).map_err(usage)?;
+    match command {
+        Command::Link {
+            name,
+            address,
+            secret,
+            api,
+        } => {
+            let link = link(name, address, &api, &settings, paths).await?;
+            print(&manifest(&secret, &link, &settings, paths)?);
+        }
+        Command::Sync(api) => sync(&api, &settings, paths).await?,
+        Command::Leave { force, api } => leave(force, &api, &settings, paths).await?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn link(
+    name: String,
+    address: Endpoint,
+    api: &Api,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Link, Failure> {
+    let Some(Role::Master {
+        name: own_name,
+        address: own_address,
+    }) = settings.zone_role()
+    else {
+        return Err(usage(
+            "only the master links zones, and this front-end's ONEPOD_ZONE_ROLE (federation.role of the chart) is not master",
+        ));
+    };
+    let client = api.log_in(paths).await?;
+    registry::check_master(&client, &Schema::installed(paths)?.local).await?;
+    let own_id = client.own_zone().await?.id;
+    registry::describe_master(&client, own_id, own_name, own_address).await?;
+    let zone_id = registry::register(&client, own_id, &name, &address).await?;
+    for local in [own_address, &address]
+        .into_iter()
+        .filter(|one| registry::is_cluster_local(one))
+    {
+        print_error(&format!(
+            "warning: only pods of one cluster can resolve {}, so all zones must be in that cluster",
+            local.host()
+        ));
+    }
+    Ok(Link {
+        token: logins::publish(&client, settings, paths).await?,
+        zone_id,
+        zone_name: name,
+        zone_address: address,
+        master: own_address.clone(),
+    })
+}
+
+/// The Secret as YAML. Its values are quoted as in JSON.
+fn manifest(name: &str, link: &Link, settings: &Settings, paths: &Paths) -> Result<String, BoxError> {
+    let login = auth::read(&paths.one_auth())?.ok_or("oneadmin's password is unknown")?;
+    let values = [
+        link.to_secret(),
+        logins::one_key(settings, paths)?,
+        login.password().clone(),
+    ];
+    let [link, key, password] = values.each_ref().map(Secret::expose).map(|value| json!(value));
+    Ok(format!(
+        "apiVersion: v1\nkind: Secret\nmetadata:\n  name: {}\nstringData:\n  link: {link}\n  one-key: {key}\n  \
+         oneadmin-password: {password}\n",
+        json!(name)
+    ))
+}
+
+async fn sync(api: &Api, settings: &Settings, paths: &Paths) -> Result<(), Failure> {
+    let (Some(link), Database::MySql(server)) = (settings.zone_link(), settings.database()) else {
+        return Err(usage(NOT_A_SLAVE));
+    };
+    if Membership::has_left(settings, paths).await? {
+        return Err(usage("this zone has left its federation"));
+    }
+    let own = api.log_in(paths).await?;
+    let (master, _) = zone::ask_master(link, settings, paths).await?;
+    let keeps_position = lag::can_continue(&master.client, &own).await?;
+    if !keeps_position {
+        print("The master's log does not have this zone's position, so oned will be restarted\n");
+        quiesce::wait(&own, OPERATIONS_TIMEOUT, false).await?;
+    }
+    auth::remember(&paths.one_auth(), std::slice::from_ref(&master.login))?;
+    let copy = Copy::new(&master.client, server).await?;
+    for loss in copy
+        .repair(keeps_position, &|step| print(&format!("{step}\n")))
+        .await?
+    {
+        print_error(&format!("warning: {loss}"));
+    }
+    if !keeps_position {
+        restart_oned(paths).await?;
+    }
+    lag::resume_replication(&master.client).await?;
+    expect_equal(&master.client, &master.client.at(own.endpoint().clone())).await?;
+    print(&format!(
+        "The shared tables of {} are equal to the master's\n",
+        link.zone_name
+    ));
+    Ok(())
+}
+
+/// Waits until the slave has caught up, and the checksums of its tables are the master's.
+async fn expect_equal(master: &Client, own: &Client) -> Result<(), BoxError> {
+    let deadline = Instant::now() + CATCH_UP_TIMEOUT;
+    loop {
+        let problem = match lag::compare(master, own, true)
+            .await
+            .map(|found| (found.records, found.differing))
+        {
+            Ok((_, Some(tables))) if tables.is_empty() => return Ok(()),
+            Ok((_, Some(tables))) => format!("{} differ from the master's", format::list(&tables)),
+            Ok((records, None)) => format!("the zone lacks {records} changes of the master"),
+            Err(error) => error.to_string(),
+        };
+        if Instant::now() >= deadline {
+            return fail(format!(
+                "the tables are copied, but {problem}. Check that the master can reach this zone, and see `onepod status`"
+            ));
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// oned stops being a slave before the master deletes the zone. Otherwise the master would replicate that deletion,
+/// and with it the deletion of all rights for this zone.
+async fn leave(force: bool, api: &Api, settings: &Settings, paths: &Paths) -> Result<(), Failure> {
+    let link = settings.zone_link().ok_or_else(|| usage(NOT_A_SLAVE))?;
+    let own = api.log_in(paths).await?;
+    let master = logins::connect(link, &logins::one_key(settings, paths)?).await;
+    if let (Err(error), false) = (&master, force) {
+        let advice = "Nothing was changed. If the master is lost for good, add --force";
+        return Err(format!("the master cannot be told: {error}. {advice}").into());
+    }
+    quiesce::wait(&own, OPERATIONS_TIMEOUT, false).await?;
+    zone::detach(settings, paths).await?;
+    restart_oned(paths).await?;
+    let id = link.zone_id;
+    match master.map(|master| master.client) {
+        Ok(master)
+            if registry::zones(&master)
+                .await?
+                .iter()
+                .any(|zone| zone.is_of(link)) =>
+        {
+            master.execute("one.zone.delete", &[Argument::Int(id)]).await?;
+        }
+        Ok(_) => {}
+        Err(error) => print_error(&format!(
+            "warning: {error}. If the master returns, run `onezone delete {id}` there"
+        )),
+    }
+    print(&format!(
+        "{} has left the federation, and is a cloud of its own. Remove its role now\n",
+        link.zone_name
+    ));
+    Ok(())
+}
+
+async fn restart_oned(paths: &Paths) -> Result<(), Failure> {
+    let name = "oned".to_owned();
+    restart::run(restart::Args { name, timeout: 300 }, paths)
+        .await
+        .map(drop)
+}

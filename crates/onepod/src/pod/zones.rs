@@ -1,0 +1,198 @@
+//! The background tasks of a zone in a federation.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use one_xmlrpc::Client;
+use onepod_cloud::operations;
+use onepod_database::federation::Membership;
+use onepod_federation::lag::{self, Tracker};
+use onepod_federation::logins::{self, Current, Master};
+use onepod_federation::registry::{self, Zone};
+use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::wakeups::{self, BEAT};
+use onepod_settings::Settings;
+use onepod_settings::auth::{self, Login};
+use onepod_settings::federation::{Link, Role};
+use onepod_status::zones::ZoneView;
+use tokio::time::sleep_until;
+
+use super::context::Context;
+
+const SOURCE: &str = "zone";
+
+/// The time between two comparisons of a slave with its master: 16 s.
+const COMPARISON_INTERVAL: Duration = BEAT.saturating_mul(4);
+
+/// Reports the state of each slave on the master, and a slave's own state on the slave.
+pub(super) async fn compare(cx: Arc<Context>) {
+    if cx.settings.zone_role().is_none() || !cx.is_ready().await {
+        return;
+    }
+    let mut comparer = Comparer::default();
+    loop {
+        match Box::pin(comparer.compare(&cx)).await {
+            Ok(views) => report(&cx, &views),
+            // The probe of oned reports an oned that does not answer.
+            Err(error) if onepod_federation::is_unreachable(&error) => {}
+            Err(error) => cx.board.error(SOURCE, &error.to_string()),
+        }
+        sleep_until(wakeups::next(COMPARISON_INTERVAL)).await;
+    }
+}
+
+#[derive(Default)]
+struct Comparer {
+    session: Session,
+    trackers: BTreeMap<i32, Tracker>,
+    /// The zones of the last round.
+    zones: Option<Vec<(i32, String, String)>>,
+}
+
+impl Comparer {
+    async fn compare(&mut self, cx: &Context) -> Result<Vec<ZoneView>, BoxError> {
+        let settings = cx.reconciler.current_settings();
+        let own = log_in(cx)?;
+        let own_id = cx.settings.zone_id().unwrap_or_default();
+        if let Some(Role::Master { name, address }) = settings.zone_role() {
+            registry::describe_master(&own, own_id, name, address).await?;
+        }
+        let mut zones = registry::zones(&own).await?;
+        let listed: Vec<_> = zones
+            .iter()
+            .map(|zone| (zone.id, zone.name.clone(), zone.address.clone()))
+            .collect();
+        if self
+            .zones
+            .replace(listed.clone())
+            .is_some_and(|before| before != listed)
+        {
+            tracing::info!(
+                "{SOURCE}: the zones have changed: restarting fireedge, which reads them only once"
+            );
+            cx.reconciler.restart(["fireedge"]);
+        }
+        if let Some(link) = settings.zone_link() {
+            if Membership::has_left(&settings, &cx.paths).await? {
+                return Ok(Vec::new());
+            }
+            let tracker = self.trackers.entry(own_id).or_default();
+            let comparison = async {
+                let master = self.session.master(link, &settings, cx).await?;
+                registry::linked_zone(&master.client, link).await?;
+                if logins::admit_master(&master, &settings, &cx.paths).await? {
+                    tracing::info!("{SOURCE}: oneadmin's password has changed on the master");
+                }
+                lag::compare(&master.client, &own, tracker.wants_checksums()).await
+            };
+            let comparison = comparison.await;
+            return Ok(vec![tracker.update(&link.zone_name, &comparison)]);
+        }
+        zones.retain(|zone| zone.id != own_id);
+        self.trackers = zones
+            .iter()
+            .map(|zone| (zone.id, self.trackers.remove(&zone.id).unwrap_or_default()))
+            .collect();
+        zones.sort_by_key(|zone| zone.id);
+        let slaves = zones.iter().zip(self.trackers.values_mut());
+        let views = join_all(slaves.map(|(zone, tracker)| compare_slave(&own, zone, tracker))).await;
+        if self.trackers.values().any(Tracker::wants_resumption) {
+            lag::resume_replication(&own).await?;
+        }
+        Ok(views)
+    }
+}
+
+async fn compare_slave(master: &Client, zone: &Zone, tracker: &mut Tracker) -> ZoneView {
+    let comparison = match zone.address.parse() {
+        Ok(endpoint) => lag::compare(master, &master.at(endpoint), tracker.wants_checksums()).await,
+        Err(error) => Err(error).explain(|error| format!("{} is not a valid address: {error}", zone.address)),
+    };
+    tracker.update(&zone.name, &comparison)
+}
+
+fn report(cx: &Context, views: &[ZoneView]) {
+    let before = cx.board.replace_zones(views.to_vec());
+    for view in views {
+        let old = before
+            .iter()
+            .find(|old| old.name == view.name)
+            .map_or("", |old| &old.reason);
+        match &*view.reason {
+            reason if reason == old => {}
+            "" => tracing::info!("{SOURCE}: {} follows its master", view.name),
+            reason => tracing::warn!("{SOURCE}: {}: {reason}", view.name),
+        }
+    }
+}
+
+/// On a slave: adopts the passwords that the master has set, as soon as they are in the slave's database.
+pub(super) async fn follow_logins(cx: Arc<Context>) {
+    if cx.settings.zone_link().is_none() {
+        return;
+    }
+    let of_oned = auth::read(&cx.paths.one_auth()).ok().flatten();
+    let mut follower = Follower {
+        applied: None,
+        of_oned,
+    };
+    if !cx.is_ready().await {
+        return;
+    }
+    loop {
+        // The lease reports a database that is away, and the probe an oned that does not answer.
+        if let Err(error) = Box::pin(follower.follow(&cx)).await {
+            tracing::debug!("{SOURCE}: {error}");
+        }
+        sleep_until(wakeups::next(BEAT)).await;
+    }
+}
+
+struct Follower {
+    /// The passwords with which the credentials were last reconciled.
+    applied: Option<Current>,
+    /// The login that oned has read at its start.
+    of_oned: Option<Login>,
+}
+
+impl Follower {
+    async fn follow(&mut self, cx: &Context) -> Result<(), BoxError> {
+        let settings = cx.reconciler.current_settings();
+        let current = Current::read(&settings, &cx.paths).await?;
+        if self.applied.as_ref().is_some_and(|applied| *applied != current) {
+            cx.reconciler.run().await?;
+        }
+        let valid = &self.applied.insert(current).oneadmin;
+        // oned logs in to the master with the password of its own start, for example to create an LDAP user.
+        let in_file = auth::read(&cx.paths.one_auth())?;
+        if in_file != self.of_oned && in_file == *valid && operations::all(&log_in(cx)?).await?.is_empty() {
+            tracing::info!(
+                "{SOURCE}: restarting oned, which needs oneadmin's new password for its calls to the master"
+            );
+            cx.handle.restart("oned").await?;
+            self.of_oned = in_file;
+        }
+        Ok(())
+    }
+}
+
+/// A slave's login to its master. It is kept, because the master's oned logs the calls of each new login.
+#[derive(Default)]
+struct Session(Option<Master>);
+
+impl Session {
+    async fn master(&mut self, link: &Link, settings: &Settings, cx: &Context) -> Result<Master, BoxError> {
+        let master = match self.0.take() {
+            Some(kept) if kept.client.raft_status().await.is_ok() => kept,
+            _ => logins::connect(link, &logins::one_key(settings, &cx.paths)?).await?,
+        };
+        Ok(self.0.insert(master).clone())
+    }
+}
+
+fn log_in(cx: &Context) -> Result<Client, BoxError> {
+    let login = auth::read(&cx.paths.one_auth())?.ok_or("oneadmin's password is unknown")?;
+    Ok(Client::new(cx.oned.clone(), login.credentials()?))
+}
