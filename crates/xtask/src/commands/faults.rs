@@ -14,6 +14,9 @@ use crate::progress::Counts;
 use crate::repo::{Profile, Repo};
 use crate::tools::MYSQL;
 
+/// Only an image with the simulated packages has this folder.
+const SIMULATOR: &str = "usr/lib/onesim";
+
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Part {
     All,
@@ -42,6 +45,11 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         what: what.to_owned(),
         tests: "test(/^mysql::/)",
     });
+    let federation = rootfs.join(SIMULATOR).is_dir().then(|| Missing {
+        what: "real packages: set ONE_REPOSITORY".to_owned(),
+        tests: "test(/^federation::/)",
+    });
+    let missing: Vec<Missing> = missing.into_iter().chain(federation).collect();
     let mysql = MYSQL.path(repo);
     let (log, only) = match part {
         Part::All => ("faults", None),
@@ -56,7 +64,7 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
             ("TEST_MYSQL", mysql.as_os_str()),
         ],
         only,
-        missing: missing.as_slice(),
+        missing: &missing,
         args,
         ..Suite::default()
     };

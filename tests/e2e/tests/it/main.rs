@@ -40,6 +40,7 @@ mod declared;
 mod demo;
 mod expect;
 mod failed_upgrade;
+mod federation;
 mod forward;
 mod gitops;
 mod helm;

@@ -14,13 +14,14 @@ use crate::release::Release;
 /// Pages have loops that wait without a limit.
 const BLOCK_TIMEOUT: Duration = Duration::from_mins(15);
 
-/// Makes `kubectl` and `helm` of the commands use the namespace, the chart and the images of the scenario.
+/// Makes `kubectl` and `helm` of the commands use the namespace, the chart and the images of the scenario. Only the namespace of a
+/// further zone stays.
 const WRAPPER: &str = r#"#!/bin/bash
 [[ "$*" == "create namespace "* ]] && exit
 PATH=${PATH#*:} # or a plain `kubectl` would be this script again
 arguments=()
 for argument; do
-  [[ $before == --namespace ]] && argument=$TEST_NAMESPACE
+  [[ $before == --namespace && $argument != "$ZONE" ]] && argument=$TEST_NAMESPACE
   [[ $argument == oci://* || $argument == charts/opennebula ]] && argument=$CHART
   arguments+=("$argument")
   before=$argument

@@ -26,6 +26,7 @@ mod database_image;
 mod declared;
 mod drivers;
 mod encryption;
+mod federation;
 mod files;
 mod first_start;
 mod handover;

@@ -138,7 +138,7 @@ fn test(
             "TEST_REAL_PACKAGES",
             target.has_guest.then_some(OsStr::new("1")),
             "real packages on test hosts: set ONE_REPOSITORY",
-            "test(=hypervisors::tutorial::tutorial)",
+            "test(=hypervisors::tutorial::tutorial) | test(/^federation::/)",
         ),
         (
             "TEST_OLDER_TAG",

@@ -1,0 +1,418 @@
+//! Federations of real zones. The simulator has no replication, so these tests need real packages.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use support::container::{Container, Stdout};
+use support::opennebula::Value::{Bool, Empty, Int, Text};
+use support::opennebula::call_at;
+use support::random::word;
+use support::testbed::TestBed;
+use support::wait::{pause, until, until_every};
+
+use self::zone::{TIMEOUT, Zone};
+use crate::lease::wait_standby;
+use crate::{backup, fault, fault_within};
+
+mod zone;
+
+const LONG_TIMEOUT: Duration = Duration::from_mins(25);
+
+fn expect_failure(zone: &Zone, arguments: &[&str], words: &str) -> Result<()> {
+    let output = zone.onepod(arguments)?;
+    ensure!(
+        output.code != 0 && output.stderr.contains(words),
+        "{}",
+        output.text()
+    );
+    Ok(())
+}
+
+/// Starts a new master and joins a new slave.
+fn master_and_slave(bed: &mut TestBed) -> Result<(Zone, Zone)> {
+    zone::prepare(bed)?;
+    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    main.make_master();
+    main.start(bed)?;
+    edge.make_slave(&main.link(&edge)?)?;
+    edge.start(bed)?;
+    Ok((main, edge))
+}
+
+/// A running cloud becomes a master, and a running cloud without users becomes its slave and leaves again.
+#[fault]
+fn join_and_leave() -> Result<()> {
+    fault_within(LONG_TIMEOUT, join_and_leave, |bed| {
+        zone::prepare(bed)?;
+        let admin = bed.session();
+        let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+        edge.pod.set_secret("one-key", Some(&"ab".repeat(32)))?;
+        for zone in [&mut main, &mut edge] {
+            zone.start(bed)?;
+        }
+        main.add_user(&admin, "alice")?;
+        let bob = edge.add_user(&admin, "bob")?;
+        main.make_master();
+        main.start(bed)?;
+        let secret = main.link(&edge)?;
+        ensure!(main.link(&edge)? == secret, "a repeated link differs");
+        expect_failure(
+            &main,
+            &["zone", "link", "edge", "--address", "http://10.9.9.2:2633"],
+            "can share a name",
+        )?;
+
+        edge.make_slave(&secret)?;
+        edge.expect_refusal(bed, "has its own user bob")?;
+        bed.database
+            .query(&format!("DELETE FROM of_edge.user_pool WHERE oid = {bob}"))?;
+        edge.make_slave(&secret.replace("link: \"100", "link: \"101"))?;
+        edge.expect_refusal(bed, "the link is outdated")?;
+        edge.make_slave(&secret)?;
+        main.set_connected(false)?;
+        edge.launch(bed)?
+            .wait_unready(&["the master cannot be reached"])?;
+        main.set_connected(true)?;
+        edge.expect_running_vm("alice:alice")?;
+        edge.expect_web_login("alice", "alice")?;
+        edge.add_user(&admin, "carol")?;
+        edge.expect_tables_of(&main, bed)?;
+        main.expect_state("edge", &["in-sync"])?;
+
+        let mut twin = Zone::new(bed, "twin", 3)?;
+        twin.make_slave(&secret)?;
+        twin.expect_refusal(bed, "is in use")?;
+        edge.onepod(&["quiesce"])?.success()?;
+        edge.make_master();
+        edge.expect_refusal(bed, "cannot have a second master")?;
+        edge.make_slave(&secret)?;
+        edge.start(bed)?;
+        edge.expect_running_vm("carol:carol")?;
+        main.remove_role();
+        main.expect_refusal(bed, "is the master of edge")?;
+        main.make_master();
+        main.start(bed)?;
+
+        edge.onepod(&["zone", "leave"])?.success()?;
+        edge.expect_running_vm("alice:alice")?;
+        edge.add_user(&admin, "dave")?;
+        bed.database.query("DELETE FROM of_edge.zone_pool")?; // as after `onezone delete` on the master
+        edge.onepod(&["zone", "leave"])?.success()?;
+        edge.remove_role();
+        edge.start(bed)?;
+        edge.call(&admin, "one.zone.info", &[Int(100)])?;
+        edge.expect_running_vm("dave:dave")?;
+        ensure!(
+            !main.call(&admin, "one.userpool.info", &[])?.contains("dave"),
+            "the master has dave"
+        );
+        main.remove_role();
+        main.start(bed)?;
+        let zones = main.call(&admin, "one.zonepool.info", &[])?;
+        ensure!(
+            !zones.contains("10.9."),
+            "an address of the federation is left: {zones}"
+        );
+        Ok(())
+    })
+}
+
+/// The passwords change on the master while the slave is connected, and while it is cut off.
+#[fault]
+fn passwords() -> Result<()> {
+    fault_within(LONG_TIMEOUT, passwords, |bed| {
+        let (mut main, mut edge) = master_and_slave(bed)?;
+        // The token of the link is revoked first.
+        main.container()?
+            .exec(&[], &["oneuser", "delete", "onepod-zones"])?
+            .success()?;
+        edge.make_slave(&main.link(&edge)?)?;
+        for is_connected in [true, false] {
+            let (before, password) = (edge.container()?.service("oned")?, word(24));
+            edge.set_connected(is_connected)?;
+            main.pod.set_secret("serveradmin-secret", Some(&word(40)))?;
+            main.pod.set_secret("oneadmin-password", Some(&password))?;
+            let (admin, user) = (format!("oneadmin:{password}"), word(8));
+            main.add_user(&admin, &user)?;
+            edge.set_connected(true)?;
+            until("a new oned", TIMEOUT, || {
+                edge.container()?.wait_restarted(&before)
+            })?;
+            edge.expect_web_login(&user, &user)?;
+            edge.expect_tables_of(&main, bed)?;
+            // oned calls the master with its own login for this.
+            edge.call(&admin, "one.zone.enable", &[Int(100), Bool(true)])?;
+        }
+        // The slave's Secret has the first password, and its volume is lost too.
+        main.add_user(
+            &format!("oneadmin:{}", main.pod.secret()["oneadmin-password"]),
+            "alice",
+        )?;
+        edge.expect_tables_of(&main, bed)?;
+        main.stop()?;
+        edge.stop()?;
+        edge.pod.replace_volume()?;
+        edge.start(bed)?;
+        edge.expect_running_vm("alice:alice")?;
+        edge.expect_web_login("alice", "alice")?;
+        edge.expect_state("edge", &["unknown"]).map(drop)
+    })
+}
+
+/// Backups of a slave and of the master, a clone, and the order of an upgrade.
+#[fault]
+fn backups() -> Result<()> {
+    fault_within(LONG_TIMEOUT, backups, |bed| {
+        let (mut main, mut edge) = master_and_slave(bed)?;
+        let admin = bed.session();
+        let backup = backup::back_up(main.container()?)?;
+        let lost = main.add_user(&admin, "lost")?;
+        edge.expect_running_vm("lost:lost")?;
+        backup::back_up(edge.container()?)?;
+
+        main.pod.set("ONEPOD_RESTORE_SNAPSHOT", &backup);
+        main.pod.set("ONEPOD_RESTORE_OVERWRITE", "of_main");
+        main.start(bed)?;
+        edge.expect_state("edge", &["diverged"])?;
+        main.expect_state("edge", &["diverged"])?;
+        let synced = edge.onepod(&["zone", "sync"])?;
+        ensure!(
+            synced.code == 0 && synced.stderr.contains("(lost)"),
+            "{}",
+            synced.text()
+        );
+        println!("{}", synced.text());
+        ensure!(
+            main.add_user(&admin, "new")? > lost,
+            "the new user owns the lost one's VM"
+        );
+        edge.expect_running_vm("new:new")?;
+        main.expect_state("edge", &["in-sync"])?;
+
+        let mut clone = Zone::new(bed, "clone", 3)?;
+        support::process::run(
+            std::process::Command::new("cp")
+                .arg("-aT")
+                .args([&edge, &clone].map(|zone| zone.pod.path("-backup"))),
+        )?;
+        clone.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        clone.pod.set("ONEPOD_RESTORE_CLONE", "yes");
+        clone.start(bed)?;
+        clone.add_user(&admin, "cloned")?;
+        let zones = clone.call(&admin, "one.zonepool.info", &[])?;
+        ensure!(
+            !zones.contains("10.9."),
+            "the clone knows an address of the federation: {zones}"
+        );
+        clone.stop()?;
+        bed.database
+            .query("DROP DATABASE of_clone; CREATE DATABASE of_clone CHARACTER SET utf8mb4")?;
+        clone.pod.replace_volume()?;
+        clone
+            .pod
+            .environment
+            .retain(|name, _| !name.starts_with("ONEPOD_RESTORE_"));
+        clone.pod.command = ["/usr/local/bin/onepod", "drill"].map(str::to_owned).to_vec();
+        let drill = clone.launch(bed)?;
+        ensure!(drill.wait()? == 0, "{}", drill.output());
+        clone.kill(None);
+
+        let make_older = |zone: &mut Zone| {
+            zone.stop()?;
+            let older = |table| {
+                format!(
+                    "UPDATE of_{}.{table} SET version = '{}';",
+                    zone.name,
+                    crate::migration::OLDER
+                )
+            };
+            bed.database
+                .query(&(older("db_versioning") + &older("local_db_versioning")))
+        };
+        make_older(&mut main)?;
+        main.expect_refusal(bed, "the zone edge still runs")?;
+        make_older(&mut edge)?;
+        edge.launch(bed)?
+            .wait_unready(&["the master cannot be reached"])
+            .map(drop)
+    })
+}
+
+/// Creates users on the master until `work` ends. Returns the names that the master has acknowledged.
+fn with_writer(
+    main: &mut Zone,
+    admin: &str,
+    work: impl FnOnce(&mut Zone) -> Result<()>,
+) -> Result<Vec<String>> {
+    let (is_over, api) = (AtomicBool::new(false), main.api);
+    thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            let mut names = Vec::new();
+            while !is_over.load(Ordering::Relaxed) {
+                let name = word(12);
+                let user = [Text(&name), Text(&name), Text("core"), Empty];
+                names.extend(call_at(api, admin, "one.user.allocate", &user).map(|_| name.clone()));
+                pause(Duration::from_millis(200));
+            }
+            names
+        });
+        let outcome = work(main);
+        is_over.store(true, Ordering::Relaxed);
+        outcome.and(writer.join().map_err(|_| anyhow!("the writer has panicked")))
+    })
+}
+
+/// A third zone joins, is killed meanwhile and is cut off for five minutes, and the master fails over, all under a writer.
+#[fault]
+fn partition() -> Result<()> {
+    fault_within(LONG_TIMEOUT, partition, |bed| {
+        bed.pod.set("ONEPOD_STANDBY", "yes");
+        let (mut main, edge) = master_and_slave(bed)?;
+        let (admin, mut far) = (bed.session(), Zone::new(bed, "far", 3)?);
+        let mut second = main.pod.sibling("second")?;
+        second.network = main.pod.network;
+        second.add_volume("/backup")?;
+        second.write_hosts("10.9.1.2", "10.9.1.1")?;
+        second.set("ONEPOD_LISTEN", "10.9.1.2:8081");
+        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+        wait_standby(&mut standby)?;
+        let acknowledged = with_writer(&mut main, &admin, |main| {
+            far.make_slave(&main.link(&far)?)?;
+            far.launch(bed)?.wait_output("rows of user_pool")?;
+            far.kill(None);
+            far.start(bed)?;
+            far.set_connected(false)?;
+            let began = Instant::now();
+            main.expect_state("far", &["unknown"])?;
+            far.expect_running_vm(&admin)?;
+            main.kill(Some(standby));
+            main.add_user(&admin, "after")?;
+            pause(Duration::from_mins(5).saturating_sub(began.elapsed()));
+            Ok(())
+        })?;
+        // Without a later change, a master that has just started sends nothing by itself.
+        main.onepod(&["restart", "oned"])?.success()?;
+        far.set_connected(true)?;
+        let began = Instant::now();
+        for zone in [&edge, &far] {
+            let last = acknowledged.last().map_or("", String::as_str);
+            zone.expect_running_vm(&format!("{last}:{last}"))?;
+            println!("{} has caught up after {:.0?}", zone.name, began.elapsed());
+            // The kill may have come between a change and its record in the log.
+            if zone.shared_tables(bed)? != main.shared_tables(bed)? {
+                println!("{}", main.expect_state(zone.name, &["diverged"])?);
+                zone.onepod(&["zone", "sync"])?.success()?;
+            }
+            zone.expect_tables_of(&main, bed)?;
+            let users = zone.call(&admin, "one.userpool.info", &[])?;
+            ensure!(
+                acknowledged.iter().all(|name| users.contains(name)),
+                "{} lacks a user",
+                zone.name
+            );
+        }
+        println!(
+            "{} users were acknowledged, and are in all zones",
+            acknowledged.len()
+        );
+        Ok(())
+    })
+}
+
+/// The master is killed between a change and its record, the slave has applied a record without noting it, and the slave is restored.
+#[fault]
+fn kills() -> Result<()> {
+    fault_within(LONG_TIMEOUT, kills, |bed| {
+        let (mut main, mut edge) = master_and_slave(bed)?;
+        let (admin, api, database) = (bed.session(), main.api, &bed.database);
+        let wait_for_row = |query| {
+            until(query, TIMEOUT, || {
+                database.query(query)?.chars().next().context("no row")
+            })
+        };
+        thread::scope(|scope| {
+            scope.spawn(|| database.query("LOCK TABLES of_main.logdb WRITE; DO SLEEP(10)"));
+            wait_for_row("SHOW OPEN TABLES FROM of_main WHERE `Table` = 'logdb' AND In_use > 0")?;
+            scope.spawn(|| {
+                call_at(
+                    api,
+                    &admin,
+                    "one.user.update",
+                    &[Int(0), Text("LOST = yes"), Int(1)],
+                )
+            });
+            wait_for_row("SELECT oid FROM of_main.user_pool WHERE body LIKE '%<LOST>%'")
+                .map(|_| main.kill(None))
+        })?;
+        main.start(bed)?;
+        main.expect_state("edge", &["diverged"])?;
+        edge.onepod(&["zone", "sync"])?.success()?;
+        edge.expect_tables_of(&main, bed)?;
+
+        let backup = backup::back_up(edge.container()?)?;
+        edge.stop()?;
+        let id = main.add_user(&admin, "twice")?;
+        database.query(&format!(
+            "INSERT INTO of_edge.user_pool SELECT * FROM of_main.user_pool WHERE oid = {id}"
+        ))?;
+        edge.start(bed)?;
+        until("a report of the stalled slave", TIMEOUT, || {
+            let report = edge.expect_state("edge", &["behind"])?.to_string();
+            support::text::expect(&report, &["applies no changes"])
+        })?;
+        edge.onepod(&["zone", "sync"])?.success()?;
+        edge.expect_tables_of(&main, bed)?;
+
+        edge.pod.set("ONEPOD_RESTORE_SNAPSHOT", &backup);
+        edge.pod.set("ONEPOD_RESTORE_OVERWRITE", "of_edge");
+        edge.start(bed)?;
+        edge.expect_tables_of(&main, bed)
+    })
+}
+
+/// Users that reach the master's database without a record in its log are found and copied. The test also prints how long a new
+/// user takes to reach the slave, which docs/federation.md reports.
+#[fault]
+fn lost_changes() -> Result<()> {
+    fault_within(LONG_TIMEOUT, lost_changes, |bed| {
+        let (mut main, edge) = master_and_slave(bed)?;
+        let admin = bed.session();
+        main.add_user(&admin, "model")?;
+        for (first, last) in [(1_000, 1_099), (2_000, 11_899)] {
+            bed.database.query(&format!(
+                "USE of_main; SET group_concat_max_len = 1000000;
+                 INSERT INTO user_pool SELECT seq, CONCAT('u', seq), REPLACE(REPLACE(body, '>model<', CONCAT('>u', seq, '<')),
+                   CONCAT('<USER><ID>', oid), CONCAT('<USER><ID>', seq)), uid, gid, owner_u, group_u, other_u
+                   FROM user_pool, seq_{first}_to_{last} WHERE name = 'model';
+                 UPDATE group_pool SET body = REPLACE(body, '</USERS>',
+                   (SELECT CONCAT(GROUP_CONCAT('<ID>', seq, '</ID>' SEPARATOR ''), '</USERS>') FROM seq_{first}_to_{last})) WHERE oid = 1;
+                 UPDATE pool_control SET last_oid = {last} WHERE tablename = 'user_pool'"
+            ))?;
+            let report = edge.expect_state("edge", &["diverged"])?.to_string();
+            ensure!(report.contains("user_pool, group_pool"), "{report}");
+            let (oned, began) = (edge.container()?.service("oned")?, Instant::now());
+            let sync = |_: &mut Zone| edge.onepod(&["zone", "sync"])?.success().map(drop);
+            with_writer(&mut main, &admin, sync)?;
+            let took = began.elapsed();
+            edge.container()?.expect_not_restarted(&oned)?;
+            edge.expect_tables_of(&main, bed)?;
+            edge.expect_state("edge", &["in-sync"])?;
+            let mut delays = Vec::new();
+            for _ in 0..21 {
+                let id = main.add_user(&admin, &word(12))?;
+                let began = Instant::now();
+                let arrived = || call_at(edge.api, &admin, "one.user.info", &[Int(id)]);
+                until_every(Duration::from_millis(2), "the new user", TIMEOUT, arrived)?;
+                delays.push(began.elapsed());
+            }
+            delays.sort();
+            println!(
+                "up to user {last}: sync {took:.1?}; delay {:.0?}, at most {:.0?}",
+                delays[10], delays[20]
+            );
+        }
+        Ok(())
+    })
+}

@@ -1,0 +1,247 @@
+//! A zone of a test's federation: a pod in a network of its own, and a database of its own on the test's server.
+
+use std::fs;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value as Json, json};
+use support::container::{Container, Stdout};
+use support::opennebula::Value::{self, Empty, Int, Text};
+use support::opennebula::call_at;
+use support::pod::Pod;
+use support::process::Output;
+use support::testbed::TestBed;
+use support::wait::until;
+use support::{http, mariadb};
+
+pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
+
+const CONFIG: &str = "oned: {'VM_MAD[NAME=dummy]': {EXECUTABLE: one_vmm_dummy, TYPE: xml}}\n\
+    monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: -r 3 -t 15 -w 90 dummy, THREADS: 0}}";
+
+const CLOUD: &str =
+    "cloud: {hosts: {kvm: {IM_MAD: dummy}}, datastores: {d: {TYPE: SYSTEM_DS, TM_MAD: dummy}}}";
+
+pub(super) struct Zone {
+    pub(super) name: &'static str,
+    pub(super) pod: Pod,
+    pub(super) api: SocketAddr,
+    container: Option<Container>,
+}
+
+/// Makes the test's network a router between the zones, and its database server theirs.
+pub(super) fn prepare(bed: &mut TestBed) -> Result<()> {
+    fs::write("/proc/sys/net/ipv4/ip_forward", "1")?;
+    bed.database.options.push("--max-connections=400".to_owned());
+    bed.database.move_to("0.0.0.0")?;
+    bed.image.write("etc/zone.yaml", CONFIG, 0o644)?;
+    bed.image.write("etc/cloud.yaml", CLOUD, 0o644)?;
+    bed.pod.set("ONEPOD_CONFIG", "/etc/zone.yaml");
+    bed.pod.set("ONEPOD_CLOUD", "/etc/cloud.yaml");
+    bed.pod
+        .set("ONEPOD_DISABLE", "oneflow,onegate,oneform,onehem,guacd,sshd");
+    Ok(())
+}
+
+impl Zone {
+    pub(super) fn new(bed: &TestBed, name: &'static str, number: u8) -> Result<Self> {
+        let [own, router] = [2, 1].map(|host| Ipv4Addr::new(10, 9, number, host).to_string());
+        let mut pod = bed.pod.sibling(name)?;
+        pod.join_network(name, &own, &router)?;
+        pod.write_hosts(&own, &router)?;
+        pod.set("ONEPOD_LISTEN", &format!("{own}:8080"));
+        pod.set("DB_NAME", &format!("of_{name}"));
+        pod.add_volume("/backup")?;
+        pod.set("ONEPOD_BACKUP_REPOSITORY", "/backup");
+        pod.set("ONEPOD_BACKUP_PASSWORD", "of a test's federation");
+        let route = ["-n", name, "route", "add", "default", "via", &router];
+        support::process::run(std::process::Command::new("ip").args(route))?;
+        bed.database.query(&format!(
+            "CREATE DATABASE of_{name} CHARACTER SET utf8mb4; GRANT ALL ON of_{name}.* TO '{}'@'%'",
+            mariadb::USER
+        ))?;
+        let api = SocketAddr::new(own.parse()?, 2633);
+        Ok(Self {
+            name,
+            pod,
+            api,
+            container: None,
+        })
+    }
+
+    pub(super) fn address(&self) -> String {
+        format!("http://{}/RPC2", self.api)
+    }
+
+    pub(super) fn make_master(&mut self) {
+        self.remove_role();
+        for (name, value) in [
+            ("ROLE", "master"),
+            ("NAME", self.name),
+            ("ADDRESS", &self.address()),
+        ] {
+            self.pod.set(&format!("ONEPOD_ZONE_{name}"), value);
+        }
+    }
+
+    pub(super) fn remove_role(&mut self) {
+        self.pod
+            .environment
+            .retain(|name, _| !name.starts_with("ONEPOD_ZONE_"));
+    }
+
+    /// Runs `onepod zone link` for a slave on this master, and returns the Secret. Users get the slave's hosts.
+    pub(super) fn link(&self, slave: &Self) -> Result<String> {
+        let secret = self
+            .onepod(&["zone", "link", slave.name, "--address", &slave.address()])?
+            .success()?;
+        // A repeated link finds the zone in the VDC already.
+        self.container()?
+            .exec(&[], &["onevdc", "addcluster", "default", slave.name, "ALL"])?;
+        Ok(secret)
+    }
+
+    /// Mounts the Secret of a link, as the chart does for a slave.
+    pub(super) fn make_slave(&mut self, secret: &str) -> Result<()> {
+        let (_, values) = secret
+            .split_once("stringData:\n")
+            .context("the Secret has no values")?;
+        for (key, value) in values.lines().filter_map(|line| line.trim().split_once(": ")) {
+            self.pod
+                .set_secret(key, Some(&serde_json::from_str::<String>(value)?))?;
+        }
+        self.remove_role();
+        self.pod.set("ONEPOD_ZONE_ROLE", "slave");
+        self.pod
+            .set("ONEPOD_ZONE_LINK_FILE", "/run/secrets/opennebula/link");
+        Ok(())
+    }
+
+    /// Replaces the pod, and waits for nothing.
+    pub(super) fn launch(&mut self, bed: &TestBed) -> Result<&mut Container> {
+        self.stop()?;
+        self.pod.replace_empty_dirs()?;
+        Ok(self
+            .container
+            .insert(Container::start(&bed.image, &mut self.pod, Stdout::File)?))
+    }
+
+    pub(super) fn start(&mut self, bed: &TestBed) -> Result<()> {
+        self.launch(bed)?.wait_started()
+    }
+
+    pub(super) fn stop(&mut self) -> Result<()> {
+        self.container
+            .take()
+            .map_or(Ok(()), |mut container| container.stop())
+    }
+
+    /// Ends all processes with SIGKILL, and makes a standby's container that of the zone.
+    pub(super) fn kill(&mut self, standby: Option<Container>) {
+        self.container = standby;
+    }
+
+    pub(super) fn expect_refusal(&mut self, bed: &TestBed, words: &str) -> Result<()> {
+        ensure!(self.launch(bed)?.wait()? == 1, "{} was not refused", self.name);
+        self.container = None;
+        self.pod.expect_message(&[words])
+    }
+
+    pub(super) fn container(&self) -> Result<&Container> {
+        self.container.as_ref().context("the zone does not run")
+    }
+
+    pub(super) fn onepod(&self, arguments: &[&str]) -> Result<Output> {
+        self.container()?.exec(&[], &[&["onepod"], arguments].concat())
+    }
+
+    /// Calls the API once the zone accepts the login, which may still be on its way from the master.
+    pub(super) fn call(&self, session: &str, method: &str, arguments: &[Value<'_>]) -> Result<String> {
+        until("a login", TIMEOUT, || {
+            call_at(self.api, session, "one.user.info", &[Int(-1)])
+        })?;
+        call_at(self.api, session, method, arguments)
+    }
+
+    /// Creates a user whose password is the name; returns the user's id.
+    pub(super) fn add_user(&self, admin: &str, name: &str) -> Result<i64> {
+        let arguments = [Text(name), Text(name), Text("core"), Empty];
+        Ok(self.call(admin, "one.user.allocate", &arguments)?.parse()?)
+    }
+
+    pub(super) fn expect_running_vm(&self, session: &str) -> Result<()> {
+        let template = [Text("CPU = 0.1\nMEMORY = 64"), Value::Bool(false)];
+        let vm = self.call(session, "one.vm.allocate", &template)?.parse()?;
+        until("a running VM", TIMEOUT, || {
+            let vm = self.call(session, "one.vm.info", &[Int(vm)])?;
+            ensure!(vm.contains("<LCM_STATE>3<"), "{vm}");
+            Ok(())
+        })
+    }
+
+    /// A login to FireEdge also needs the secret of serveradmin.
+    pub(super) fn expect_web_login(&self, user: &str, password: &str) -> Result<()> {
+        let (fireedge, body) = (
+            SocketAddr::new(self.api.ip(), 2616),
+            json!({"user": user, "token": password}),
+        );
+        until("a login to FireEdge", TIMEOUT, || {
+            http::post_json(fireedge, "/fireedge/api/auth", &[], &body.to_string())?
+                .success()
+                .map(drop)
+        })
+    }
+
+    /// Waits until this zone reports the state for a slave; returns the report.
+    pub(super) fn expect_state(&self, slave: &str, states: &[&str]) -> Result<Json> {
+        until(&format!("{slave} {states:?} in {}", self.name), TIMEOUT, || {
+            let zones = self.container()?.status()?["zones"].take();
+            let is_wanted =
+                |zone: &&Json| zone["name"] == slave && states.iter().any(|state| zone["state"] == *state);
+            let found = zones.as_array().and_then(|all| all.iter().find(is_wanted));
+            found.cloned().with_context(|| zones.to_string())
+        })
+    }
+
+    /// Drops or passes the packets between this zone and the others. Its database stays reachable.
+    pub(super) fn set_connected(&self, is_connected: bool) -> Result<()> {
+        let setting = format!("/proc/sys/net/ipv4/conf/{}/forwarding", self.name);
+        Ok(fs::write(setting, u8::from(is_connected).to_string())?)
+    }
+
+    /// A digest of the shared tables, as the database server computes it.
+    pub(super) fn shared_tables(&self, bed: &TestBed) -> Result<String> {
+        let tables = "user_pool, group_pool, acl, zone_pool, vdc_pool, marketplace_pool, marketplaceapp_pool";
+        let database = format!("of_{}", self.name);
+        Ok(bed
+            .database
+            .query(&format!("USE {database}; CHECKSUM TABLE {tables}"))?
+            .replace(&database, ""))
+    }
+
+    pub(super) fn expect_tables_of(&self, master: &Self, bed: &TestBed) -> Result<()> {
+        until(&format!("the master's tables in {}", self.name), TIMEOUT, || {
+            let (own, wanted) = (self.shared_tables(bed)?, master.shared_tables(bed)?);
+            ensure!(own == wanted, "{own}differs from\n{wanted}");
+            Ok(())
+        })
+    }
+}
+
+/// A failed test shows what each zone has logged last.
+impl Drop for Zone {
+    #[expect(clippy::print_stdout, reason = "the output of a test")]
+    fn drop(&mut self) {
+        let output = self.container.as_ref().map(Container::output).unwrap_or_default();
+        let own = output
+            .lines()
+            .filter(|line| line.contains(" onepod "))
+            .collect::<Vec<_>>();
+        println!(
+            "--- {}\n{}",
+            self.name,
+            own[own.len().saturating_sub(15)..].join("\n")
+        );
+    }
+}
