@@ -5,7 +5,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use support::container::{Container, Stdout};
 use support::opennebula::Value::{Bool, Empty, Int, Text};
 use support::opennebula::call_at;
 use support::random::word;
@@ -13,7 +12,6 @@ use support::testbed::TestBed;
 use support::wait::{pause, until, until_every};
 
 use self::zone::{TIMEOUT, Zone};
-use crate::lease::wait_standby;
 use crate::{backup, fault, fault_within};
 
 mod zone;
@@ -161,6 +159,28 @@ fn passwords() -> Result<()> {
     })
 }
 
+/// The standby of a slave takes over with an outdated password in its Secret. Secrets of another federation are refused.
+#[fault]
+fn standby() -> Result<()> {
+    fault_within(LONG_TIMEOUT, standby, |bed| {
+        bed.pod.set("ONEPOD_STANDBY", "yes");
+        let (mut main, mut edge) = master_and_slave(bed)?;
+        let (standby, password) = (edge.start_standby(bed)?, word(24));
+        main.pod.set_secret("oneadmin-password", Some(&password))?;
+        main.add_user(&format!("oneadmin:{password}"), "alice")?;
+        edge.expect_tables_of(&main, bed)?;
+        edge.kill(Some(standby));
+        main.add_user(&format!("oneadmin:{password}"), "bob")?;
+        edge.expect_web_login("bob", "bob")?;
+
+        let mut far = Zone::new(bed, "far", 3)?;
+        far.make_slave(&main.link(&far)?.replace("\"\n  one-key", "0\"\n  one-key"))?;
+        far.expect_refusal(bed, "rejects the link")?;
+        edge.pod.set_secret("one-key", Some(&"ab".repeat(32)))?;
+        edge.expect_refusal(bed, "belong to another federation")
+    })
+}
+
 /// Backups of a slave and of the master, a clone, and the order of an upgrade.
 #[fault]
 fn backups() -> Result<()> {
@@ -271,13 +291,7 @@ fn partition() -> Result<()> {
         bed.pod.set("ONEPOD_STANDBY", "yes");
         let (mut main, edge) = master_and_slave(bed)?;
         let (admin, mut far) = (bed.session(), Zone::new(bed, "far", 3)?);
-        let mut second = main.pod.sibling("second")?;
-        second.network = main.pod.network;
-        second.add_volume("/backup")?;
-        second.write_hosts("10.9.1.2", "10.9.1.1")?;
-        second.set("ONEPOD_LISTEN", "10.9.1.2:8081");
-        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
-        wait_standby(&mut standby)?;
+        let standby = main.start_standby(bed)?;
         let acknowledged = with_writer(&mut main, &admin, |main| {
             far.make_slave(&main.link(&far)?)?;
             far.launch(bed)?.wait_output("rows of user_pool")?;

@@ -131,6 +131,18 @@ impl Zone {
         self.launch(bed)?.wait_started()
     }
 
+    /// Starts a standby with a volume of its own. It shares the pod's network, where a Service would lead to the active one.
+    pub(super) fn start_standby(&self, bed: &TestBed) -> Result<Container> {
+        let mut second = self.pod.sibling(&format!("{}-2", self.name))?;
+        second.network = self.pod.network;
+        second.add_volume("/backup")?;
+        fs::copy(self.pod.path("hosts"), second.path("hosts"))?;
+        second.set("ONEPOD_LISTEN", &format!("{}:8081", self.api.ip()));
+        let mut standby = Container::start(&bed.image, &mut second, Stdout::File)?;
+        crate::lease::wait_standby(&mut standby)?;
+        Ok(standby)
+    }
+
     pub(super) fn stop(&mut self) -> Result<()> {
         self.container
             .take()
