@@ -12,7 +12,7 @@ use onepod_status::zones::{ZoneState, ZoneView};
 
 use crate::sql::{self, NOT_SHARED};
 
-/// Checksums read whole tables, so only one of so many comparisons has them, unless the last ones differed.
+/// Checksums read whole tables, so after equal checksums, the next ones are due only so many comparisons later.
 const CHECKSUM_PERIOD: u32 = 4;
 
 const ADVICE: &str = "Run `onepod zone sync` in that zone";
@@ -103,7 +103,8 @@ pub async fn resume_replication(master: &Client) -> Result<(), Error> {
 /// Judges the successive comparisons of one slave.
 #[derive(Debug, Default)]
 pub struct Tracker {
-    count: u32,
+    /// How many more comparisons may go without checksums. Only equal checksums raise the number.
+    unchecked: u32,
     position: u64,
     /// How many successive comparisons have found the slave behind, at the same position.
     stalls: u32,
@@ -114,7 +115,7 @@ pub struct Tracker {
 
 impl Tracker {
     pub fn wants_checksums(&self) -> bool {
-        self.count.is_multiple_of(CHECKSUM_PERIOD) || self.mismatches > 0
+        self.unchecked == 0
     }
 
     /// Whether [`resume_replication`] is due. Each call adds a record, so it is repeated only once in a while.
@@ -134,10 +135,15 @@ impl Tracker {
             Ok(found) => found,
             Err(error) => {
                 self.stalls = 0;
-                return view(ZoneState::Unknown, error.to_string());
+                return ZoneView::unknown(name, error.to_string());
             }
         };
-        self.count = self.count.wrapping_add(1);
+        let is_content_equal = found.differing.as_ref().map_or(self.unchecked > 0, Vec::is_empty);
+        self.unchecked = match &found.differing {
+            Some(_) if is_content_equal => CHECKSUM_PERIOD - 1,
+            Some(_) => 0,
+            None => self.unchecked.saturating_sub(1),
+        };
         let is_stalled = found.is_in_log && found.records > 0 && found.position == self.position;
         self.stalls = if is_stalled {
             self.stalls.saturating_add(1)
@@ -170,7 +176,7 @@ impl Tracker {
             let reason = "the zone applies no changes. Check that the master can reach the zone's address; if it \
                           can, run `onepod zone sync` in that zone";
             view(ZoneState::Behind, reason.to_owned())
-        } else if found.records > 0 {
+        } else if found.records > 0 || !is_content_equal {
             view(ZoneState::Behind, String::new())
         } else {
             view(ZoneState::InSync, String::new())
@@ -189,11 +195,11 @@ mod tests {
         let mut tracker = Tracker::default();
         let (same, other) = (Some(vec![]), Some(vec!["acl"]));
         for (position, records, differing, state, resumes) in [
-            (5, 0, &other, InSync, false),
+            (5, 0, &other, Behind, false),
             (5, 0, &same, InSync, false),
             (5, 2, &None, Behind, true),
             (5, 3, &None, Behind, false),
-            (8, 0, &other, InSync, false),
+            (8, 0, &other, Behind, false),
             (9, 0, &other, Diverged, false),
             (10, 1, &None, Diverged, false),
             (11, 0, &same, InSync, false),
@@ -214,5 +220,30 @@ mod tests {
             );
         }
         assert_eq!(tracker.update("edge", &fail("no answer")).state, Unknown);
+    }
+
+    #[test]
+    fn checksums_stay_due_and_the_slave_is_not_in_sync_until_they_are_equal() {
+        let mut tracker = Tracker::default();
+        for (round, (differing, state, are_due)) in [
+            (None, Behind, true),
+            (Some(vec![]), InSync, false),
+            (None, InSync, false),
+            (None, InSync, false),
+            (None, InSync, true),
+            (None, Behind, true),
+            (Some(vec!["acl"]), Behind, true),
+        ]
+        .into_iter()
+        .enumerate()
+        {
+            let comparison = Comparison {
+                is_in_log: true,
+                differing,
+                ..Comparison::default()
+            };
+            let found = tracker.update("edge", &Ok(comparison)).state;
+            assert_eq!((found, tracker.wants_checksums()), (state, are_due), "{round}");
+        }
     }
 }

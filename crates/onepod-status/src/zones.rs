@@ -9,7 +9,7 @@ words! {
     /// The state of a slave's shared tables.
     ZoneState {
         InSync "in-sync"
-        /// The master has changes that the slave has not applied yet.
+        /// The master has changes that the slave has not applied yet, or checksums have not confirmed the tables.
         Behind "behind"
         /// The replication cannot make the tables equal again.
         Diverged "diverged"
@@ -27,6 +27,19 @@ pub struct ZoneView {
     pub lag_seconds: Option<u64>,
     /// What is wrong and what to do. It is empty for a slave that is only a moment behind.
     pub reason: String,
+}
+
+impl ZoneView {
+    /// The view of a slave that could not be compared with its master.
+    pub fn unknown(name: &str, reason: String) -> Self {
+        Self {
+            name: name.to_owned(),
+            state: ZoneState::Unknown,
+            lag_records: None,
+            lag_seconds: None,
+            reason,
+        }
+    }
 }
 
 impl StatusBoard {

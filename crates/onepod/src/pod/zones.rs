@@ -32,13 +32,17 @@ pub(super) async fn compare(cx: Arc<Context>) {
         return;
     }
     let mut comparer = Comparer::default();
+    let mut views = Vec::new();
     loop {
-        match Box::pin(comparer.compare(&cx)).await {
-            Ok(views) => report(&cx, &views),
+        views = Box::pin(comparer.compare(&cx)).await.unwrap_or_else(|error| {
             // The probe of oned reports an oned that does not answer.
-            Err(error) if onepod_federation::is_unreachable(&error) => {}
-            Err(error) => cx.board.error(SOURCE, &error.to_string()),
-        }
+            if !onepod_federation::is_unreachable(&error) {
+                cx.board.error(SOURCE, &error.to_string());
+            }
+            let unknown = |old: &ZoneView| ZoneView::unknown(&old.name, error.to_string());
+            views.iter().map(unknown).collect()
+        });
+        report(&cx, &views);
         sleep_until(wakeups::next(COMPARISON_INTERVAL)).await;
     }
 }

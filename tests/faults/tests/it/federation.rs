@@ -159,6 +159,21 @@ fn passwords() -> Result<()> {
     })
 }
 
+/// A master that cannot list its zones does not keep the result of its last comparison.
+#[fault]
+fn failed_comparison() -> Result<()> {
+    fault_within(LONG_TIMEOUT, failed_comparison, |bed| {
+        let (main, _edge) = master_and_slave(bed)?;
+        main.expect_state("edge", &["in-sync"])?;
+        for (from, to, state) in [("zone_pool", "away", "unknown"), ("away", "zone_pool", "in-sync")] {
+            bed.database
+                .query(&format!("USE of_main; RENAME TABLE {from} TO {to}"))?;
+            main.expect_state("edge", &[state])?;
+        }
+        Ok(())
+    })
+}
+
 /// The standby of a slave takes over with an outdated password in its Secret. Secrets of another federation are refused.
 #[fault]
 fn standby() -> Result<()> {
