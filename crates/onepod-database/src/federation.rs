@@ -7,8 +7,8 @@ use onepod_settings::Settings;
 use super::query::{self, QueryError};
 use super::zone;
 
-/// The tables that the master replicates to its slaves (7.0.2 to 7.4.0, `FEDERATED_TABLES` of `onedb`). That list
-/// also has `db_versioning`, which each zone's own migration keeps up to date.
+/// The tables that the master replicates to its slaves (7.0.2 to 7.4.0, `FEDERATED_TABLES` of `onedb`). The list
+/// of `onedb` also has `db_versioning`, which each zone's own migration keeps up to date.
 pub const SHARED_TABLES: [&str; 7] = [
     "user_pool",
     "group_pool",
@@ -112,7 +112,7 @@ pub async fn own_objects(settings: &Settings, paths: &Paths) -> Result<Vec<Strin
         .collect())
 }
 
-/// The documents of oneadmin, serveradmin and the link user. That of a missing user is empty.
+/// The documents of oneadmin, serveradmin and the link user. A missing user's document is empty.
 pub async fn system_users(settings: &Settings, paths: &Paths) -> Result<[String; 3], QueryError> {
     let query = format!(
         "SELECT CAST(LEAST(oid, 2) AS CHAR), body FROM user_pool WHERE oid < 2 OR name = '{LINK_USER}'"

@@ -1,7 +1,7 @@
 //! Replaces a slave's shared tables by the master's, in one transaction.
 //!
-//! The master keeps changing its tables while they are read, so the copy has no single instant. That is harmless,
-//! because the master then sends every record of its log from before the copy began, and a record stores whole
+//! The master keeps changing its tables while they are read, so the copy has no single instant. No change is lost,
+//! because the master then sends every record that it has logged since the copy began, and a record stores whole
 //! rows. Only an `INSERT` cannot be applied twice: it would fail and stop the replication. The copy therefore
 //! leaves out the rows that such a record will insert.
 
@@ -52,7 +52,7 @@ impl<'a> Copy<'a> {
         Ok(copy)
     }
 
-    /// Makes the database that of the slave `zone_id`. oned must not run.
+    /// Turns the database into the database of the slave `zone_id`. oned must not run.
     pub async fn join(mut self, zone_id: i32, progress: &dyn Fn(&str)) -> Result<(), BoxError> {
         self.replace(false, progress).await?;
         let membership = Membership {

@@ -28,7 +28,7 @@ use super::row::Row;
 pub(super) mod handover;
 
 /// How long a waiting front-end must see the lease unchanged on a working server before claiming it. After an
-/// outage that hit all front-ends, this delay lets the holder renew first, which avoids a needless takeover.
+/// outage of all front-ends, the delay lets the holder renew first, so that no other front-end takes over.
 const FIRST_CHANCE: Duration = Duration::from_secs(3);
 
 /// A waiting front-end must see the lease unchanged for [`FIRST_CHANCE`] before it claims the lease. The time
