@@ -67,11 +67,7 @@ fn write(state: &State, secrets: &BTreeSet<String>, refused: &[Problem]) -> Expo
     for kind in Kind::IN_ORDER {
         let mut objects: Vec<_> = state
             .all(kind)
-            .filter(|object| {
-                kind != Kind::User
-                    || object.name == "oneadmin"
-                    || object.id > 1 && !kind.built_in().contains(&&*object.name)
-            })
+            .filter(|object| kind != Kind::User || object.name == "oneadmin" || !object.is_system_user())
             .collect();
         objects.sort_by_key(|object| (&object.name, object.owner));
         let mut names = BTreeSet::new();

@@ -149,11 +149,11 @@ impl Kind {
         self.options().any(|option| option == key)
     }
 
-    /// What oned creates at its first start, and the user that the master of a federation creates.
+    /// What oned creates at its first start.
     pub(crate) fn built_in(self) -> &'static [&'static str] {
         match self {
             Self::Group => &["oneadmin", "users"],
-            Self::User => &["oneadmin", "serveradmin", "onepod-zones"],
+            Self::User => &["oneadmin", "serveradmin"],
             Self::Vdc | Self::Cluster | Self::SecurityGroup => &["default"],
             Self::Datastore => &["system", "default", "files"],
             _ => &[],

@@ -176,7 +176,9 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
                 draft.problems.push(Problem::new(kind.path(name), message));
             }
             Some(object)
-                if *kind == Kind::User && object.id <= 1 && (name != "oneadmin" || declared.is_absent) =>
+                if *kind == Kind::User
+                    && object.is_system_user()
+                    && (name != "oneadmin" || declared.is_absent) =>
             {
                 let message = "the front-end manages this user itself: remove it";
                 draft.problems.push(Problem::new(kind.path(name), message));

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use one_xmlrpc::Element;
+use onepod_settings::federation::{LINK_USER, LOGINS_ATTRIBUTE};
 
 use crate::attributes::{self, Attributes, Item, Vector, get, yes_or_no};
 use crate::declaration::Declared;
@@ -251,6 +252,11 @@ impl State {
 }
 
 impl Object {
+    /// For a user: whether it is oneadmin, serveradmin, or the user that the master of a federation has created.
+    pub(crate) fn is_system_user(&self) -> bool {
+        self.id <= 1 || self.name == LINK_USER && !self.attributes.text(LOGINS_ATTRIBUTE).is_empty()
+    }
+
     fn of(kind: Kind, id: i32, element: &Element) -> Self {
         let ids = |path| {
             element

@@ -243,6 +243,18 @@ fn a_slave_changes_no_user() {
 }
 
 #[test]
+fn the_name_of_the_link_user_is_only_reserved_in_a_federation() {
+    for (attributes, is_accepted) in [("", true), ("<ONEPOD_LOGINS>a</ONEPOD_LOGINS>", false)] {
+        let user =
+            format!("<USER><ID>9</ID><NAME>onepod-zones</NAME><TEMPLATE>{attributes}</TEMPLATE></USER>");
+        for declared in ["{}", "{ensure: absent}"] {
+            let result = try_plan(&format!("{{users: {{onepod-zones: {declared}}}}}"), &state(&user));
+            assert_eq!(result.is_ok(), is_accepted, "{declared} with {attributes}");
+        }
+    }
+}
+
+#[test]
 fn an_image_comes_from_the_app_of_its_marketplace() {
     let app = |id: i32, marketplace: &str| {
         format!(

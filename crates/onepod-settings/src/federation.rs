@@ -10,6 +10,12 @@ pub(crate) mod role;
 
 pub use role::{Link, Role, zone_address, zone_name};
 
+/// The OpenNebula user as which a slave fetches the master's passwords.
+pub const LINK_USER: &str = "onepod-zones";
+
+/// The attribute of [`LINK_USER`] in which the master publishes the passwords.
+pub const LOGINS_ATTRIBUTE: &str = "ONEPOD_LOGINS";
+
 /// Whether there is no `FEDERATION/SERVER_ID`, or one below 0.
 pub fn is_single(paths: &Paths) -> bool {
     let id = attribute(&keys::SERVER_ID, paths).ok().flatten();
