@@ -13,6 +13,7 @@ use support::process::Running;
 
 use crate::cluster::until;
 
+pub(crate) const SUNSTONE_PORT: u16 = 2616;
 /// The key of an element's id in an answer (`WebDriver`, section 12.2).
 const ELEMENT: &str = "element-6066-11e4-a52e-4f735466cecf";
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -107,6 +108,15 @@ impl Browser {
 
     pub(crate) fn open_page(&self, url: &str) -> Result<()> {
         self.post("/url", &json!({"url": url})).map(drop)
+    }
+
+    /// Logs in to the real Sunstone.
+    pub(crate) fn log_in(&self, sunstone: &str, user: &str, password: &str) -> Result<()> {
+        self.open_page(sunstone)?;
+        self.type_into("form input[type=text]", user)?;
+        self.type_into("form input[type=password]", password)?;
+        self.click("[data-cy=login-button]")?;
+        self.wait_for_text("[data-cy=main-layout]", "")
     }
 
     /// Types into the element of a CSS selector, once it accepts input. The text may be a password and is in no error.

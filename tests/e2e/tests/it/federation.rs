@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
+use crate::browser::{Browser, SUNSTONE_PORT};
 use crate::cluster::until;
-use crate::release::{Release, dummy_drivers, scenario};
+use crate::release::{FRONT_END, Release, dummy_drivers, scenario};
 use crate::shell::Shell;
 
 const PAGE: &str = include_str!("../../../../docs/federation.md");
@@ -41,6 +42,11 @@ fn with_slaves(main: &Release, edge: &mut Release, far: &mut Release) -> Result<
         main.exec(&["oneuser", "create", "alice", "her-password"])?;
         [main, edge, far].into_iter().try_for_each(start_vm)?;
         edge.helm.test()
+    })?;
+    edge.step("Sunstone switches the zone", |edge| {
+        [main, edge]
+            .into_iter()
+            .try_for_each(|zone| switch_zones(zone, [main, edge, far]))
     })?;
     edge.step("synchronize", |edge| play(main, edge, "## Repair a zone"))?;
     far.step("a second master is refused", |far| {
@@ -80,6 +86,38 @@ fn play(main: &Release, slave: &Release, heading: &str) -> Result<()> {
     shell.play(&page, heading).map(drop)
 }
 
+/// Logs in to the Sunstone of `entry`, and finds each zone's VM by the menu.
+fn switch_zones(entry: &Release, [main, edge, far]: [&Release; 3]) -> Result<()> {
+    const IS_LOADED: &str =
+        "return performance.getEntriesByType('resource').some(({name}) => name.includes('vmpool/infoset'))";
+    let forward = entry.cluster.forward(FRONT_END, SUNSTONE_PORT)?;
+    let browser = Browser::open_on_localhost()?;
+    let sunstone = format!("http://localhost:{}", forward.address.port());
+    let switch = |(id, zone)| {
+        browser.open_page(&format!("{sunstone}/fireedge/sunstone/vm"))?;
+        browser.wait_for_text("[data-cy=main-layout]", &vm_name(main))?;
+        // Sunstone 7.4.0 does not repeat a request that is still open at the switch.
+        until("the details of the VM", TIMEOUT, || {
+            (browser.evaluate(IS_LOADED)? == true)
+                .then_some(())
+                .context("not loaded")
+        })?;
+        browser.click("[data-cy=header-zone-button]")?;
+        browser.click(&format!("[data-cy=header-zone-{id}]"))?;
+        browser.wait_for_text("[data-cy=main-layout]", &vm_name(zone))
+    };
+    let result = browser
+        .log_in(&sunstone, "alice", "her-password")
+        .and_then(|()| [(100, edge), (101, far)].into_iter().try_for_each(switch));
+    browser.save_picture("zones.png")?;
+    browser.close()?;
+    result
+}
+
+fn vm_name(zone: &Release) -> String {
+    format!("vm-of-{}", zone.cluster.namespace)
+}
+
 fn start_vm(zone: &Release) -> Result<()> {
     let as_alice = |arguments: &[&str]| {
         zone.exec(
@@ -92,7 +130,15 @@ fn start_vm(zone: &Release) -> Result<()> {
         )
     };
     let created = until("a new VM", TIMEOUT, || {
-        as_alice(&["create", "--cpu", "0.1", "--memory", "64"])
+        as_alice(&[
+            "create",
+            "--cpu",
+            "0.1",
+            "--memory",
+            "64",
+            "--name",
+            &vm_name(zone),
+        ])
     })?;
     until("the VM runs", TIMEOUT, || {
         let shown = as_alice(&["show", created.trim_start_matches("ID:").trim()])?;

@@ -8,12 +8,11 @@ use anyhow::{Context as _, Result, ensure};
 use support::http;
 use support::process::Running;
 
-use crate::browser::Browser;
+use crate::browser::{Browser, SUNSTONE_PORT};
 use crate::cluster::until;
 use crate::release::{FRONT_END, Release};
 use crate::shell::Shell;
 
-const SUNSTONE_PORT: u16 = 2616;
 /// Counts the pixels in VGA's blue, the background of the guest's banner.
 const BLUE_PIXELS: &str = "
     let count = 0;
@@ -59,11 +58,7 @@ fn password_and_login_page(kubectl: &mut Running) -> Result<String> {
 }
 
 fn show_console(browser: &Browser, sunstone: &str, password: &str) -> Result<()> {
-    browser.open_page(sunstone)?;
-    browser.type_into("form input[type=text]", "oneadmin")?;
-    browser.type_into("form input[type=password]", password)?;
-    browser.click("[data-cy=login-button]")?;
-    browser.wait_for_text("[data-cy=main-layout]", "")?;
+    browser.log_in(sunstone, "oneadmin", password)?;
     browser.open_page(&format!("{sunstone}/fireedge/sunstone/vm"))?;
     browser.wait_for_text("[data-cy=main-layout]", "first")?;
     browser.save_picture("tutorial-vms.png")?;
