@@ -1,13 +1,15 @@
 // Loaded into FireEdge. After the first login, FireEdge reaches every zone at the address in the zone's ENDPOINT, and expects the zone's
 // events on port 2101 of that host. In a federation, this zone's ENDPOINT is a Service or a load balancer, which has no such port. So
 // FireEdge gets the addresses inside the pod for its own zone, as it does without a federation.
-const configuration = require("node:fs").readFileSync("/etc/one/oned.conf", "utf8");
-const ownId = /^\s*FEDERATION\s*=\s*\[[^\]]*\bZONE_ID\s*=\s*"?(\d+)/m.exec(configuration)?.[1];
-const isFederated = /^\s*FEDERATION\s*=\s*\[[^\]]*\bMODE\s*=\s*"?(MASTER|SLAVE)/m.test(configuration);
+const { existsSync, readFileSync } = require("node:fs");
+
+// onepod writes this file only in a zone that it has set up.
+const idFile = "/run/onepod/zone-id";
 const local = { rpc: "http://localhost:2633/RPC2", zeromq: "tcp://localhost:2101" };
 
 let zones;
-if (isFederated) {
+if (existsSync(idFile)) {
+  const ownId = readFileSync(idFile, "utf8");
   Object.defineProperty(globalThis, "zones", {
     get: () => zones,
     set: (all) => {

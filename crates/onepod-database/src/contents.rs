@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::bootstrap_mark::Mark;
+use super::federation::MEMBERSHIP;
 use super::tables::{BOOTSTRAP, MIGRATION, is_own_table};
 
 /// Rows that are read from one table: enough to see that there are more than those of the bootstrap.
@@ -54,7 +55,7 @@ impl Contents {
         let (columns, condition) = match table {
             BOOTSTRAP | MIGRATION => ("state, id", "WHERE id = 1"),
             "db_versioning" | "local_db_versioning" => ("version, oid", "ORDER BY oid DESC"),
-            "system_attributes" => ("name, 0", "WHERE name = 'ONEPOD_ZONE'"),
+            "system_attributes" => ("name, 0", &*format!("WHERE name = '{MEMBERSHIP}'")),
             _ if self.mark() == Some(Mark::Complete) => return None,
             "pool_control" => ("tablename, last_oid", ""),
             "group_quotas" => ("'', group_oid", ""),

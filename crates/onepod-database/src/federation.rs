@@ -1,8 +1,10 @@
 //! What a zone's own database says about its federation.
 
+use one_xmlrpc::Endpoint;
 use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
+use onepod_settings::federation::LINK_USER;
 
 use super::query::{self, QueryError};
 use super::zone;
@@ -19,11 +21,15 @@ pub const SHARED_TABLES: [&str; 7] = [
     "marketplaceapp_pool",
 ];
 
-/// The OpenNebula user as which a slave fetches the master's passwords.
-pub const LINK_USER: &str = "onepod-zones";
-
 /// The row of `system_attributes` with the [`Membership`]. That table is not shared, and is part of every backup.
-const MEMBERSHIP: &str = "ONEPOD_ZONE";
+pub(crate) const MEMBERSHIP: &str = "ONEPOD_ZONE";
+
+/// The row of `system_attributes` with the id of the installation that has last run as this zone. A restore or a
+/// move begins a new installation, so another id in this row shows that the database is a copy.
+const HOLDER: &str = "ONEPOD_ZONE_HOLDER";
+
+/// The value of `logdb.fed_index` for a record that is not replicated to other zones.
+pub const NOT_SHARED: u64 = u64::MAX;
 
 /// Which zone a database is. VDCs and ACL rules name zones by id, so a database keeps its id for good: under
 /// another id, the rights that were given for another zone would apply to this one.
@@ -81,20 +87,73 @@ pub fn attribute<'a>(document: &'a str, name: &str) -> &'a str {
     zone::take(document, name).1
 }
 
-/// The name and the address of each zone but `own_id`.
-pub async fn other_zones(
-    own_id: i32,
-    settings: &Settings,
-    paths: &Paths,
-) -> Result<Vec<(String, String)>, QueryError> {
-    let query = format!("SELECT name, body FROM zone_pool WHERE oid <> {own_id} ORDER BY oid");
-    let rows = query::pairs(&query, settings, paths).await?.into_iter();
-    Ok(rows
-        .map(|(name, body)| (name, attribute(&body, "ENDPOINT").to_owned()))
-        .collect())
+/// A zone in the database's copy of the zone pool.
+#[derive(Debug)]
+pub struct KnownZone {
+    pub id: i32,
+    pub name: String,
+    pub address: String,
 }
 
-/// The shared objects that oned's first start does not create, such as `user alice`; at most ten.
+impl KnownZone {
+    pub fn has_address(&self, address: &Endpoint) -> bool {
+        self.address.parse().is_ok_and(|own: Endpoint| own == *address)
+    }
+}
+
+/// All zones, in the order of their ids.
+pub async fn zones(settings: &Settings, paths: &Paths) -> Result<Vec<KnownZone>, QueryError> {
+    let rows = query::pairs("SELECT name, body FROM zone_pool ORDER BY oid", settings, paths).await?;
+    let zone = |(name, body): (String, String)| {
+        Some(KnownZone {
+            id: attribute(&body, "ID").parse().ok()?,
+            name,
+            address: attribute(&body, "ENDPOINT").to_owned(),
+        })
+    };
+    Ok(rows.into_iter().filter_map(zone).collect())
+}
+
+pub async fn holder(settings: &Settings, paths: &Paths) -> Result<Option<String>, QueryError> {
+    let query = format!("SELECT name, body FROM system_attributes WHERE name = '{HOLDER}'");
+    let row = query::pairs(&query, settings, paths).await?.pop();
+    Ok(row.map(|(_, body)| attribute(&body, "INSTALLATION").to_owned()))
+}
+
+pub async fn set_holder(installation: &str, settings: &Settings, paths: &Paths) -> Result<(), QueryError> {
+    let id: String = installation.chars().filter(char::is_ascii_alphanumeric).collect();
+    let replace = format!(
+        "REPLACE INTO system_attributes (name, body) VALUES ('{HOLDER}', '<ZONE><INSTALLATION>{id}</INSTALLATION></ZONE>')"
+    );
+    query::execute(&[&replace], settings, paths).await
+}
+
+/// Whether the last shared record in oned's log has come from a master. A master numbers its own shared records
+/// with their index in its log (7.0.2 to 7.4.0, `LogDB::insert_log_record`).
+pub async fn has_applied_log(settings: &Settings, paths: &Paths) -> Result<bool, QueryError> {
+    let query = format!(
+        "SELECT CAST(log_index AS CHAR), CAST(fed_index AS CHAR) FROM logdb WHERE fed_index < {NOT_SHARED} ORDER BY \
+         fed_index DESC LIMIT 1"
+    );
+    let last = query::pairs(&query, settings, paths).await?.pop();
+    Ok(last.is_some_and(|(own, shared)| own != shared))
+}
+
+/// The condition for the link user's row. A user with the same name outside the group oneadmin is a tenant's.
+pub fn is_link_user() -> String {
+    format!("(name = '{LINK_USER}' AND gid = 0)")
+}
+
+/// Whether a tenant has a user with the name of the link user.
+pub async fn is_link_user_taken(settings: &Settings, paths: &Paths) -> Result<bool, QueryError> {
+    let query = format!(
+        "SELECT name, name FROM user_pool WHERE name = '{LINK_USER}' AND NOT {}",
+        is_link_user()
+    );
+    Ok(!query::pairs(&query, settings, paths).await?.is_empty())
+}
+
+/// The shared objects that neither oned nor onepod has created, such as `user alice`; at most ten.
 pub async fn own_objects(settings: &Settings, paths: &Paths) -> Result<Vec<String>, QueryError> {
     let kinds = [
         ("user", 1),
@@ -103,8 +162,12 @@ pub async fn own_objects(settings: &Settings, paths: &Paths) -> Result<Vec<Strin
         ("zone", 99),
         ("marketplace", 99),
     ];
-    let selects =
-        kinds.map(|(kind, last)| format!("SELECT '{kind}', name FROM {kind}_pool WHERE oid > {last}"));
+    let selects = kinds.map(|(kind, last)| {
+        format!(
+            "SELECT '{kind}', name FROM {kind}_pool WHERE oid > {last} AND NOT {}",
+            is_link_user()
+        )
+    });
     let rows = query::pairs(&(selects.join(" UNION ALL ") + " LIMIT 10"), settings, paths).await?;
     Ok(rows
         .into_iter()
@@ -115,7 +178,8 @@ pub async fn own_objects(settings: &Settings, paths: &Paths) -> Result<Vec<Strin
 /// The documents of oneadmin, serveradmin and the link user. A missing user's document is empty.
 pub async fn system_users(settings: &Settings, paths: &Paths) -> Result<[String; 3], QueryError> {
     let query = format!(
-        "SELECT CAST(LEAST(oid, 2) AS CHAR), body FROM user_pool WHERE oid < 2 OR name = '{LINK_USER}'"
+        "SELECT CAST(LEAST(oid, 2) AS CHAR), body FROM user_pool WHERE oid < 2 OR {}",
+        is_link_user()
     );
     let rows = query::pairs(&query, settings, paths).await?;
     Ok(["0", "1", "2"].map(|wanted| {

@@ -15,13 +15,12 @@ use flate2::read::ZlibDecoder;
 use mysql_async::Conn;
 use mysql_async::prelude::{FromRow, Queryable as _};
 use one_xmlrpc::Client;
-use onepod_database::federation::{Membership, SHARED_TABLES};
+use onepod_database::federation::{Membership, NOT_SHARED, SHARED_TABLES};
 use onepod_database::mysql;
 use onepod_os::error::{BoxError, fail};
 use onepod_settings::MySql;
 
-use crate::lag;
-use crate::sql::{self, NOT_SHARED};
+use crate::{lag, sql};
 
 /// The number of rows that one call reads from the master.
 const PAGE: usize = 200;
@@ -91,14 +90,12 @@ impl<'a> Copy<'a> {
     /// ones, which would then own the lost ones' objects in this zone.
     async fn reserve_ids(&mut self) -> Result<(), BoxError> {
         for (table, _) in OWNERS {
-            let counter = format!("pool_control WHERE tablename = '{table}'");
+            let row = format!("WHERE tablename = '{table}'");
             for last in self
-                .query::<i32>(format!("SELECT last_oid FROM {counter}"))
+                .query::<i32>(format!("SELECT last_oid FROM pool_control {row}"))
                 .await?
             {
-                let raise = format!(
-                    "UPDATE pool_control SET last_oid = GREATEST(last_oid, {last}) WHERE tablename = '{table}'"
-                );
+                let raise = format!("UPDATE pool_control SET last_oid = GREATEST(last_oid, {last}) {row}");
                 sql::replicate(&self.master, &raise).await?;
             }
         }

@@ -5,15 +5,18 @@
 //! logs are equal. The comparison therefore looks at the content of the tables too.
 
 use one_xmlrpc::{Client, Error};
-use onepod_database::federation::SHARED_TABLES;
+use onepod_database::federation::{NOT_SHARED, SHARED_TABLES};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 use onepod_status::zones::{ZoneState, ZoneView};
 
-use crate::sql::{self, NOT_SHARED};
+use crate::sql;
 
 /// Checksums read whole tables, so after equal checksums, the next ones are due only so many comparisons later.
 const CHECKSUM_PERIOD: u32 = 4;
+
+/// Each resumption adds a record to the log, so a stalled slave gets one only once in so many comparisons.
+const RESUMPTION_PERIOD: u32 = 4;
 
 const ADVICE: &str = "Run `onepod zone sync` in that zone";
 
@@ -118,9 +121,9 @@ impl Tracker {
         self.unchecked == 0
     }
 
-    /// Whether [`resume_replication`] is due. Each call adds a record, so it is repeated only once in a while.
+    /// Whether [`resume_replication`] is due.
     pub fn wants_resumption(&self) -> bool {
-        self.stalls % CHECKSUM_PERIOD == 1
+        self.stalls % RESUMPTION_PERIOD == 1
     }
 
     pub fn update(&mut self, name: &str, comparison: &Result<Comparison, BoxError>) -> ZoneView {

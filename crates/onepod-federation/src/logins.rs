@@ -10,20 +10,18 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use one_xmlrpc::Argument::{Int, Ints, Text};
 use one_xmlrpc::{Client, Credentials, Element, Error};
-use onepod_database::federation::{self as local, LINK_USER};
+use onepod_database::federation as local;
 use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::format::hexadecimal;
 use onepod_os::paths::Paths;
 use onepod_settings::auth::{self, Login};
-use onepod_settings::federation::Link;
+use onepod_settings::federation::{LINK_USER, LOGINS_ATTRIBUTE, Link};
 use onepod_settings::{Secret, Settings};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use crate::sql;
-
-const ATTRIBUTE: &str = "ONEPOD_LOGINS";
 
 /// The passwords that are valid now, and those that the master is about to set.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,7 +60,7 @@ impl Published {
 
 /// oned uses `one_key` directly with AES, so this cipher gets a key of its own that is derived from it.
 fn cipher(one_key: &Secret) -> Result<LessSafeKey, BoxError> {
-    let key = Sha256::digest(format!("{ATTRIBUTE}:{}", one_key.expose()));
+    let key = Sha256::digest(format!("{LOGINS_ATTRIBUTE}:{}", one_key.expose()));
     let key = UnboundKey::new(&CHACHA20_POLY1305, &key).map_err(|_| "the key has a wrong length")?;
     Ok(LessSafeKey::new(key))
 }
@@ -91,8 +89,9 @@ pub async fn publish(master: &Client, settings: &Settings, paths: &Paths) -> Res
     };
     let (id, key) = (link_user(master).await?, one_key(settings, paths)?);
     let mut user = read_user(master, id).await?;
-    if Published::open(user.text_at(&format!("TEMPLATE/{ATTRIBUTE}")), &key).as_ref() != Some(&wanted) {
-        let attribute = format!("{ATTRIBUTE} = \"{}\"", wanted.seal(&key)?);
+    if Published::open(user.text_at(&format!("TEMPLATE/{LOGINS_ATTRIBUTE}")), &key).as_ref() != Some(&wanted)
+    {
+        let attribute = format!("{LOGINS_ATTRIBUTE} = \"{}\"", wanted.seal(&key)?);
         let merge = [Int(id), Text(&attribute), Int(1)];
         master.execute("one.user.update", &merge).await?;
     }
@@ -106,7 +105,7 @@ pub async fn publish(master: &Client, settings: &Settings, paths: &Paths) -> Res
 
 /// The id of the link user. The user is in the group oneadmin, where no administrator of a tenant can change it.
 async fn link_user(master: &Client) -> Result<i32, BoxError> {
-    let query = format!("SELECT oid FROM user_pool WHERE name = '{LINK_USER}'");
+    let query = format!("SELECT oid FROM user_pool WHERE {}", local::is_link_user());
     if sql::column(master, &query).await?.is_empty() {
         let unused_password = hexadecimal(&rand::random::<[u8; 32]>());
         let arguments = [Text(LINK_USER), Text(&unused_password), Text("core"), Ints(&[0])];
@@ -144,7 +143,8 @@ pub async fn connect(link: &Link, one_key: &Secret) -> Result<Master, BoxError> 
         }
         user => user?,
     };
-    let Some(published) = Published::open(user.text_at(&format!("TEMPLATE/{ATTRIBUTE}")), one_key) else {
+    let Some(published) = Published::open(user.text_at(&format!("TEMPLATE/{LOGINS_ATTRIBUTE}")), one_key)
+    else {
         return fail(format!(
             "this zone's one_key is not the key of the master at {address}. {advice}"
         ));
@@ -176,7 +176,7 @@ pub struct Current {
 impl Current {
     pub async fn read(settings: &Settings, paths: &Paths) -> Result<Self, BoxError> {
         let [oneadmin, serveradmin, link_user] = local::system_users(settings, paths).await?;
-        let sealed = local::attribute(&link_user, ATTRIBUTE);
+        let sealed = local::attribute(&link_user, LOGINS_ATTRIBUTE);
         let published = Published::open(sealed, &one_key(settings, paths)?).unwrap_or_default();
         let password = published
             .passwords
@@ -202,7 +202,7 @@ impl Current {
 /// Fails if the key in a slave's settings is not that of the federation whose users are in the slave's database.
 pub async fn check_key(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     let [.., link_user] = local::system_users(settings, paths).await?;
-    let sealed = local::attribute(&link_user, ATTRIBUTE);
+    let sealed = local::attribute(&link_user, LOGINS_ATTRIBUTE);
     if sealed.is_empty()
         || settings
             .one_key()

@@ -21,7 +21,7 @@ pub struct Zone {
 
 impl Zone {
     /// A master that was restored from an older backup can have given the id of a link to another zone.
-    pub fn is_of(&self, link: &Link) -> bool {
+    fn is_of(&self, link: &Link) -> bool {
         self.id == link.zone_id && self.address == link.zone_address.to_string()
     }
 }
@@ -109,16 +109,41 @@ pub async fn linked_zone(master: &Client, link: &Link) -> Result<Zone, BoxError>
     })
 }
 
-/// Fails unless the master is one, and runs the same release line as this slave. oned sends plain SQL between
-/// zones, which only fits the same schema.
-pub async fn check_master(master: &Client, release: &Version) -> Result<(), BoxError> {
-    let (mut mode, address) = (String::new(), master.endpoint());
-    let read = master.elements("one.system.config", &[], |attribute| {
+/// The `FEDERATION/MODE` with which oned runs, in capitals.
+pub async fn mode(client: &Client) -> Result<String, Error> {
+    let mut mode = String::new();
+    let read = client.elements("one.system.config", &[], |attribute| {
         if attribute.name == "FEDERATION" {
             mode = attribute.text_at("MODE").to_uppercase();
         }
     });
     read.await?;
+    Ok(mode)
+}
+
+/// Deletes the zone of `link` on the master, unless the master's entry now stands for a later zone with the same
+/// id and address. The slave `own` has a copy of the entry with which it has joined. Returns the entry that stays.
+pub async fn unregister(master: &Client, own: &Client, link: &Link) -> Result<Option<Zone>, Error> {
+    let entry = zones(master).await?.into_iter().find(|zone| zone.is_of(link));
+    let copies = zones(own).await?;
+    let is_own = |entry: &Zone| {
+        copies
+            .iter()
+            .any(|copy| copy.id == entry.id && copy.joined_by == entry.joined_by)
+    };
+    if entry.as_ref().is_some_and(is_own) {
+        master
+            .execute("one.zone.delete", &[Argument::Int(link.zone_id)])
+            .await?;
+        return Ok(None);
+    }
+    Ok(entry)
+}
+
+/// Fails unless the master is one, and runs the same release line as this slave. oned sends plain SQL between
+/// zones, which only fits the same schema.
+pub async fn check_master(master: &Client, release: &Version) -> Result<(), BoxError> {
+    let (mode, address) = (mode(master).await?, master.endpoint());
     if mode != "MASTER" {
         return fail(format!(
             "OpenNebula at {address} is not the master of a federation: its mode is {mode}. Give it the role master"

@@ -1,9 +1,7 @@
 //! SQL on the database of any zone, through oned's API. Only oneadmin may make these calls.
 
 use one_xmlrpc::{Argument, Client, Error};
-
-/// The value of `logdb.fed_index` for a record that is not replicated to other zones.
-pub(crate) const NOT_SHARED: u64 = u64::MAX;
+use onepod_database::federation::NOT_SHARED;
 
 /// The first column of each row. A value must be neither NULL nor XML, which oned does not return as it is.
 pub(crate) async fn column(client: &Client, query: &str) -> Result<Vec<String>, Error> {

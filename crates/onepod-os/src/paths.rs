@@ -160,6 +160,8 @@ paths! {
     declared_lock = "run/onepod/cloud.lock"
     /// The result of its last pass, for the status.
     declared_report = "run/onepod/cloud.json"
+    /// The id of a zone that onepod has set up, for `image/own-zone.cjs`.
+    zone_id = "run/onepod/zone-id"
     /// The configuration of the SSH server.
     sshd_config = "run/onepod/sshd_config"
     /// The configuration that the SSH client reads after its user's own.

@@ -4,7 +4,7 @@ use std::env;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use one_xmlrpc::{Argument, Client, Endpoint};
+use one_xmlrpc::{Client, Endpoint};
 use onepod_database::federation::Membership;
 use onepod_database::schema::Schema;
 use onepod_federation::copy::Copy;
@@ -199,20 +199,25 @@ async fn leave(force: bool, api: &Api, settings: &Settings, paths: &Paths) -> Re
         let advice = "Nothing was changed. If the master is lost for good, add --force";
         return Err(format!("the master cannot be told: {error}. {advice}").into());
     }
-    quiesce::wait(&own, OPERATIONS_TIMEOUT, false).await?;
+    let is_slave = registry::mode(&own).await? == "SLAVE";
+    if is_slave {
+        quiesce::wait(&own, OPERATIONS_TIMEOUT, false).await?;
+    }
     zone::detach(settings, paths).await?;
-    restart_oned(paths).await?;
+    if is_slave {
+        restart_oned(paths).await?;
+    }
     let id = link.zone_id;
-    match master.map(|master| master.client) {
-        Ok(master)
-            if registry::zones(&master)
-                .await?
-                .iter()
-                .any(|zone| zone.is_of(link)) =>
-        {
-            master.execute("one.zone.delete", &[Argument::Int(id)]).await?;
+    match master {
+        Ok(master) => {
+            if let Some(other) = registry::unregister(&master.client, &own, link).await? {
+                print_error(&format!(
+                    "warning: the master keeps its zone {id} ({}), because this cloud has not joined as that zone. \
+                     If nothing uses that zone, run `onezone delete {id}` on the master",
+                    other.name
+                ));
+            }
         }
-        Ok(_) => {}
         Err(error) => print_error(&format!(
             "warning: {error}. If the master returns, run `onezone delete {id}` there"
         )),

@@ -96,6 +96,14 @@ fn join_and_leave() -> Result<()> {
         edge.onepod(&["zone", "leave"])?.success()?;
         edge.expect_running_vm("alice:alice")?;
         edge.add_user(&admin, "dave")?;
+        // A master that was restored from an older backup gives the same id to a later zone.
+        bed.database
+            .query("UPDATE of_main.pool_control SET last_oid = 99 WHERE tablename = 'zone_pool'")?;
+        ensure!(main.link(&edge)? == secret, "the later zone has another link");
+        let oned = edge.container()?.service("oned")?;
+        edge.onepod(&["zone", "leave"])?.success()?;
+        edge.container()?.expect_not_restarted(&oned)?;
+        main.call(&admin, "one.zone.delete", &[Int(100)])?;
         bed.database.query("DELETE FROM of_edge.zone_pool")?; // as after `onezone delete` on the master
         edge.onepod(&["zone", "leave"])?.success()?;
         edge.remove_role();
@@ -117,7 +125,62 @@ fn join_and_leave() -> Result<()> {
     })
 }
 
-/// The passwords change on the master while the slave is connected, and while it is cut off.
+/// A federation that was set up by the vendor's procedure gets the roles, and its slave cannot become a master.
+#[fault]
+fn set_up_by_hand() -> Result<()> {
+    fault_within(LONG_TIMEOUT, set_up_by_hand, |bed| {
+        zone::prepare(bed)?;
+        let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+        let (admin, endpoint) = (bed.session(), |zone: &Zone| {
+            format!("ENDPOINT = \"{}\"", zone.address())
+        });
+        for zone in [&mut main, &mut edge] {
+            zone.start(bed)?;
+        }
+        main.call(
+            &admin,
+            "one.zone.update",
+            &[Int(0), Text(&endpoint(&main)), Int(0)],
+        )?;
+        main.configure("FEDERATION/MODE: MASTER,")?;
+        main.start(bed)?;
+        main.call(
+            &admin,
+            "one.zone.allocate",
+            &[Text(&format!("NAME = edge\n{}", endpoint(&edge)))],
+        )?;
+        edge.stop()?;
+        for table in zone::SHARED_TABLES.split(", ").chain(["logdb"]) {
+            bed.database.query(&format!(
+                "REPLACE INTO of_edge.{table} SELECT * FROM of_main.{table}"
+            ))?;
+        }
+        edge.configure(&format!(
+            "FEDERATION: {{MODE: SLAVE, ZONE_ID: 100, MASTER_ONED: '{}'}},",
+            main.address()
+        ))?;
+        edge.start(bed)?;
+        edge.add_user(&admin, "alice")?;
+
+        for zone in [&mut main, &mut edge] {
+            zone.configure("")?;
+            zone.make_master();
+        }
+        main.start(bed)?;
+        let secret = main.link(&edge)?;
+        edge.expect_running_vm("alice:alice")?;
+        edge.expect_refusal(bed, "is a slave of the master")?;
+        edge.make_slave(&secret.replace("link: \"100", "link: \"101"))?;
+        edge.expect_refusal(bed, "does not have the zone of the link")?;
+        edge.make_slave(&secret)?;
+        edge.start(bed)?;
+        main.add_user(&admin, "bob")?;
+        edge.expect_web_login("bob", "bob")?;
+        main.expect_state("edge", &["in-sync"]).map(drop)
+    })
+}
+
+/// The passwords change on the master while the slave is connected, and while it is cut off. Then the master is lost.
 #[fault]
 fn passwords() -> Result<()> {
     fault_within(LONG_TIMEOUT, passwords, |bed| {
@@ -154,8 +217,14 @@ fn passwords() -> Result<()> {
         edge.pod.replace_volume()?;
         edge.start(bed)?;
         edge.expect_running_vm("alice:alice")?;
-        edge.expect_web_login("alice", "alice")?;
-        edge.expect_state("edge", &["unknown"]).map(drop)
+        edge.expect_state("edge", &["unknown"])?;
+        expect_failure(&edge, &["zone", "leave"], "add --force")?;
+        edge.onepod(&["zone", "leave", "--force"])?.success()?;
+        edge.add_user(
+            &format!("oneadmin:{}", main.pod.secret()["oneadmin-password"]),
+            "bob",
+        )?;
+        edge.expect_web_login("bob", "bob")
     })
 }
 
@@ -196,7 +265,7 @@ fn standby() -> Result<()> {
     })
 }
 
-/// Backups of a slave and of the master, a clone, and the order of an upgrade.
+/// Backups of a slave and of the master, a second master from a backup, a clone, and the order of an upgrade.
 #[fault]
 fn backups() -> Result<()> {
     fault_within(LONG_TIMEOUT, backups, |bed| {
@@ -226,13 +295,12 @@ fn backups() -> Result<()> {
         edge.expect_running_vm("new:new")?;
         main.expect_state("edge", &["in-sync"])?;
 
-        let mut clone = Zone::new(bed, "clone", 3)?;
-        support::process::run(
-            std::process::Command::new("cp")
-                .arg("-aT")
-                .args([&edge, &clone].map(|zone| zone.pod.path("-backup"))),
-        )?;
-        clone.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        let mut twin = main.with_backups(bed, "twin", 4)?;
+        twin.make_master();
+        twin.expect_refusal(bed, "a copy of the zone main, which still runs")?;
+        twin.expect_refusal(bed, "a copy of the zone main")?;
+
+        let mut clone = edge.with_backups(bed, "clone", 3)?;
         clone.pod.set("ONEPOD_RESTORE_CLONE", "yes");
         clone.start(bed)?;
         clone.add_user(&admin, "cloned")?;

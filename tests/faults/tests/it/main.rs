@@ -62,6 +62,7 @@ mod unsteady;
 mod upgrade;
 mod volume;
 mod writes;
+mod zone_roles;
 
 use std::path::Path;
 use std::time::Duration;

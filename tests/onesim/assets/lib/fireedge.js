@@ -51,8 +51,12 @@ const key = readKey()
 const escape = (text) => text.replace(/&/g, '&amp;').replace(/</g, '&lt;').replace(/>/g, '&gt;')
 const unescape = (text) => text.replace(/&lt;/g, '<').replace(/&gt;/g, '>').replace(/&amp;/g, '&')
 
+// As the real one (7.0.2 and 7.4.0, `getDataZone`): `one_xmlrpc` counts only until the first login has read the zones. From then on,
+// a call goes to the ENDPOINT of the zone that the request names, and otherwise to that of zone 0, which in a slave is the master.
+const endpointOf = (zone) => (global.zones ? global.zones.find(({ id }) => id === zone).rpc : endpoint)
+
 // Makes an XML-RPC call and returns { ok, text }; rejects when oned does not answer.
-const call = (method, ...parameters) =>
+const callZone = (zone, method, ...parameters) =>
   new Promise((resolve, reject) => {
     const values = parameters.map((p) => {
       const typed = Number.isInteger(p) ? `<i4>${p}</i4>` : `<string>${escape(p)}</string>`
@@ -61,7 +65,7 @@ const call = (method, ...parameters) =>
     const body =
       `<?xml version="1.0"?><methodCall><methodName>${method}</methodName>` +
       `<params>${values.join('')}</params></methodCall>`
-    const request = http.request(endpoint, { method: 'POST', headers: { 'Content-Type': 'text/xml' } }, (answer) => {
+    const request = http.request(endpointOf(zone), { method: 'POST', headers: { 'Content-Type': 'text/xml' } }, (answer) => {
       let text = ''
       answer.setEncoding('utf8')
       answer.on('data', (part) => (text += part))
@@ -73,6 +77,7 @@ const call = (method, ...parameters) =>
     request.on('error', reject)
     request.end(body)
   })
+const call = (...parameters) => callZone('0', ...parameters)
 
 // Returns serveradmin's session for a user; throws without sunstone_auth.
 const serverSession = (user) => {
@@ -172,6 +177,10 @@ const login = async (request, response) => {
   // From here on FireEdge calls as serveradmin: a wrong secret is an internal error.
   const server = await call('one.user.info', serverSession(user), -1)
   if (!server.ok) throw new Error(server.text)
+  if (!global.zones) {
+    const pool = toObject((await call('one.zonepool.info', serverSession(user))).text)
+    global.zones = [].concat(pool.ZONE_POOL.ZONE).map((zone) => ({ id: zone.ID, rpc: zone.TEMPLATE.ENDPOINT }))
+  }
   const id = /<ID>(\d+)<\/ID>/.exec(server.text)[1]
   const session = makeToken(id, user)
   if (!inCookie) return send(response, 200, { token: session, id })
@@ -237,7 +246,8 @@ const api = async (request, response, name) => {
   const pool = POOLS[name]
   if (!pool) return send(response, 404)
   const [method, ...parameters] = pool
-  const answer = await call(method, serverSession(user), ...parameters)
+  const zone = new URL(request.url, 'http://localhost').searchParams.get('zone') || '0'
+  const answer = await callZone(zone, method, serverSession(user), ...parameters)
   if (!answer.ok) throw new Error(answer.text)
   return send(response, 200, answer.text.startsWith('<') ? toObject(answer.text) : answer.text)
 }

@@ -18,8 +18,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// `installed` is the directory with the variables of the installed front-end.
 pub(super) async fn check(installed: &Path, settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     let is_installed = |variable| installed.join(variable).exists();
-    // A restore replaces the database, and a restored slave starts without its master.
-    if !is_installed("ONEPOD_ZONE_ROLE") && settings.zone_role().is_none() || settings.restore().is_some() {
+    if !is_installed("ONEPOD_ZONE_ROLE") && settings.zone_role().is_none() {
         return Ok(());
     }
     let deadline = Instant::now() + NETWORK_TIMEOUT;

@@ -17,6 +17,9 @@ use support::{http, mariadb};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 
+pub(super) const SHARED_TABLES: &str =
+    "user_pool, group_pool, acl, zone_pool, vdc_pool, marketplace_pool, marketplaceapp_pool";
+
 const CONFIG: &str = "oned: {'VM_MAD[NAME=dummy]': {EXECUTABLE: one_vmm_dummy, TYPE: xml}}\n\
     monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: -r 3 -t 15 -w 90 dummy, THREADS: 0}}";
 
@@ -70,8 +73,23 @@ impl Zone {
         })
     }
 
+    /// A new zone that will restore the last backup of this one.
+    pub(super) fn with_backups(&self, bed: &TestBed, name: &'static str, number: u8) -> Result<Self> {
+        let mut copy = Self::new(bed, name, number)?;
+        let folders = [self, &copy].map(|zone| zone.pod.path("-backup"));
+        support::process::run(std::process::Command::new("cp").arg("-aT").args(folders))?;
+        copy.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
+        Ok(copy)
+    }
+
     pub(super) fn address(&self) -> String {
         format!("http://{}/RPC2", self.api)
+    }
+
+    /// Gives oned more attributes, as entries of a YAML flow mapping that each end with a comma.
+    pub(super) fn configure(&mut self, attributes: &str) -> Result<()> {
+        self.pod
+            .set_config(&CONFIG.replacen('{', &format!("{{{attributes}"), 1))
     }
 
     pub(super) fn make_master(&mut self) {
@@ -224,11 +242,10 @@ impl Zone {
 
     /// A digest of the shared tables, as the database server computes it.
     pub(super) fn shared_tables(&self, bed: &TestBed) -> Result<String> {
-        let tables = "user_pool, group_pool, acl, zone_pool, vdc_pool, marketplace_pool, marketplaceapp_pool";
         let database = format!("of_{}", self.name);
         Ok(bed
             .database
-            .query(&format!("USE {database}; CHECKSUM TABLE {tables}"))?
+            .query(&format!("USE {database}; CHECKSUM TABLE {SHARED_TABLES}"))?
             .replace(&database, ""))
     }
 

@@ -1,0 +1,100 @@
+//! Compares the role in the settings with the zone that the database is. This module has no side effects.
+
+use onepod_database::federation::Membership;
+use onepod_os::error::{BoxError, fail};
+use onepod_os::format;
+
+/// What a start does about the federation.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Decision {
+    /// oned runs as a cloud of its own: as this zone, or in its mode `STANDALONE`.
+    Alone(Option<i32>),
+    /// oned runs as the master, with this zone id.
+    Lead(i32),
+    Join,
+    Follow,
+}
+
+/// `link` is the zone id in a slave's link. `others` are the names of the other zones in the database.
+pub(super) fn decide(
+    is_master: bool,
+    link: Option<i32>,
+    stored: Option<Membership>,
+    others: &[String],
+) -> Result<Decision, BoxError> {
+    let Some(Membership { zone_id, is_slave }) = stored else {
+        return Ok(match link {
+            Some(_) => Decision::Join,
+            None if is_master => Decision::Lead(0),
+            None => Decision::Alone(None),
+        });
+    };
+    match link {
+        Some(id) if id == zone_id && is_slave => Ok(Decision::Follow),
+        // The zone has left its federation, and its settings have not been changed yet.
+        Some(id) if id == zone_id => Ok(Decision::Alone(Some(id))),
+        Some(_) if zone_id == 0 && others.is_empty() => Ok(Decision::Join),
+        Some(id) => fail(format!(
+            "the link is that of zone {id}, but this database is zone {zone_id} of a federation. Nothing was \
+             changed. Use the role and the Secret of zone {zone_id}"
+        )),
+        None if is_slave => fail(format!(
+            "this database is the slave {zone_id} of a federation, which cannot have a second master. Nothing was \
+             changed. Set ONEPOD_ZONE_ROLE (federation.role of the chart) to slave. To make the zone a cloud of \
+             its own, run `onepod zone leave` in it first"
+        )),
+        None if is_master => Ok(Decision::Lead(zone_id)),
+        None if others.is_empty() => Ok(Decision::Alone(Some(zone_id).filter(|id| *id != 0))),
+        None => fail(format!(
+            "this database is the master of {}, which would miss all changes. Nothing was changed. Set \
+             ONEPOD_ZONE_ROLE (federation.role of the chart) to master, and remove those zones first",
+            format::list(others)
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use Decision::{Alone, Follow, Join, Lead};
+
+    use super::*;
+
+    #[test]
+    fn a_database_changes_its_role_only_where_no_zone_is_left_behind() {
+        let roles = [
+            (false, None),
+            (true, None),
+            (false, Some(100)),
+            (false, Some(101)),
+        ];
+        for (stored, others, expected) in [
+            (
+                None,
+                0,
+                [Some(Alone(None)), Some(Lead(0)), Some(Join), Some(Join)],
+            ),
+            (
+                Some((0, false)),
+                0,
+                [Some(Alone(None)), Some(Lead(0)), Some(Join), Some(Join)],
+            ),
+            (Some((0, false)), 1, [None, Some(Lead(0)), None, None]),
+            (Some((100, true)), 1, [None, None, Some(Follow), None]),
+            (
+                Some((100, false)),
+                0,
+                [
+                    Some(Alone(Some(100))),
+                    Some(Lead(100)),
+                    Some(Alone(Some(100))),
+                    None,
+                ],
+            ),
+        ] {
+            let stored = stored.map(|(zone_id, is_slave)| Membership { zone_id, is_slave });
+            let others = vec!["other".to_owned(); others];
+            let found = roles.map(|(is_master, link)| decide(is_master, link, stored, &others).ok());
+            assert_eq!(found, expected, "{stored:?} with {others:?}");
+        }
+    }
+}
