@@ -7,12 +7,17 @@ use proc_macro2::TokenStream as Tokens;
 use quote::quote;
 use syn::{ItemFn, parse_macro_input};
 
-/// A test of `tests/faults`.
+/// A test of `tests/faults`. `#[fault(NAME)]` runs it in the function `NAME` instead of `fault`.
 #[proc_macro_attribute]
-pub fn fault(_: TokenStream, item: TokenStream) -> TokenStream {
+pub fn fault(runner: TokenStream, item: TokenStream) -> TokenStream {
     let reason = "TEST_IMAGE is not set: `cargo xtask faults` prepares it";
     let function = parse_macro_input!(item as ItemFn);
-    test(function, &quote!(image), reason, &quote!(fault))
+    let runner = if runner.is_empty() {
+        quote!(fault)
+    } else {
+        runner.into()
+    };
+    test(function, &quote!(image), reason, &runner)
 }
 
 /// A test of `tests/image`.
