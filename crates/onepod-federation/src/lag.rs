@@ -103,6 +103,13 @@ pub async fn resume_replication(master: &Client) -> Result<(), Error> {
     sql::replicate(master, "UPDATE zone_pool SET oid = oid WHERE oid < 0").await
 }
 
+/// Whether the master's oned has purged the next record for a slave since its last start. Until its next start, oned
+/// then never calls that slave again, even after a synchronization (7.0.2 to 7.4.0, `get_next_record`).
+pub fn has_given_up(oned_log: &str) -> bool {
+    let since_start = oned_log.rsplit("[ONE][I]: Starting OpenNebula").next();
+    since_start.is_some_and(|lines| lines.contains("[FRM][E]: Missing federation record previous to"))
+}
+
 /// Judges the successive comparisons of one slave.
 #[derive(Debug, Default)]
 pub struct Tracker {

@@ -182,7 +182,8 @@ async fn expect_equal(master: &Client, own: &Client) -> Result<(), BoxError> {
         };
         if Instant::now() >= deadline {
             return fail(format!(
-                "the tables are copied, but {problem}. Check that the master can reach this zone, and see `onepod status`"
+                "the tables are copied, but {problem}. Check that the master can reach this zone, and see `onepod status`. If \
+                 it can, run `onepod restart oned` on the master"
             ));
         }
         sleep(POLL_INTERVAL).await;

@@ -12,6 +12,7 @@ use onepod_federation::lag::{self, Tracker};
 use onepod_federation::logins::{self, Current, Master};
 use onepod_federation::registry::{self, Zone};
 use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::files;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::Settings;
 use onepod_settings::auth::{self, Login};
@@ -103,10 +104,21 @@ impl Comparer {
         let slaves = zones.iter().zip(self.trackers.values_mut());
         let views = join_all(slaves.map(|(zone, tracker)| compare_slave(&own, zone, tracker))).await;
         if self.trackers.values().any(Tracker::wants_resumption) {
-            lag::resume_replication(&own).await?;
+            resume(&own, cx).await?;
         }
         Ok(views)
     }
+}
+
+/// Makes the master's oned send its log to the slaves that have stalled.
+async fn resume(master: &Client, cx: &Context) -> Result<(), BoxError> {
+    let log = files::read(&cx.paths.log().join("oned.log"))?.unwrap_or_default();
+    if lag::has_given_up(&String::from_utf8_lossy(&log)) && operations::all(master).await?.is_empty() {
+        tracing::info!("{SOURCE}: restarting oned, which has purged the next record for a slave");
+        cx.handle.restart("oned").await?;
+        cx.is_ready().await;
+    }
+    Ok(lag::resume_replication(master).await?)
 }
 
 async fn compare_slave(master: &Client, zone: &Zone, tracker: &mut Tracker) -> ZoneView {

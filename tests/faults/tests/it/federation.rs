@@ -497,3 +497,32 @@ fn lost_changes(bed: &mut TestBed) -> Result<()> {
     }
     Ok(())
 }
+
+/// The master's log is purged while the slave is away, and the master is restored from a backup without the link.
+#[fault(with_zones)]
+fn forgetful_master(bed: &mut TestBed) -> Result<()> {
+    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    main.make_master();
+    main.configure("RAFT/LOG_RETENTION: 5, RAFT/LOG_PURGE_TIMEOUT: 1,")?;
+    main.start(bed)?;
+    let (admin, backup) = (bed.session(), backup::back_up(main.container()?)?);
+    edge.make_slave(&main.link(&edge)?)?;
+    edge.start(bed)?;
+    edge.stop()?;
+    (0..5).try_for_each(|_| main.add_user(&admin, &word(8)).map(drop))?;
+    until("the purge", TIMEOUT, || {
+        support::text::expect(&main.container()?.output(), &["Missing federation record"])
+    })?;
+    edge.start(bed)?;
+    for user in ["alice", "bob"] {
+        edge.make_slave(&main.link(&edge)?)?;
+        edge.expect_state("edge", &["diverged"])?;
+        edge.onepod(&["zone", "sync"])?.success()?;
+        main.add_user(&admin, user)?;
+        edge.expect_running_vm(&format!("{user}:{user}"))?;
+        main.pod.set("ONEPOD_RESTORE_SNAPSHOT", &backup);
+        main.pod.set("ONEPOD_RESTORE_OVERWRITE", "of_main");
+        main.start(bed)?;
+    }
+    edge.expect_tables_of(&main, bed)
+}
