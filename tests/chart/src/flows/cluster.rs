@@ -11,7 +11,7 @@ pub enum Error {
     #[error(transparent)]
     Policy(#[from] policy::Error),
     /// The values do not render the object that creates the pod.
-    #[error("no object of the release creates the pod of: {}", .0.title())]
+    #[error("no object of the release creates the pod of: {0:?}")]
     Missing(Place),
 }
 

@@ -2,7 +2,7 @@
 
 /// One end of a flow.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Deserialize)]
-#[expect(missing_docs, reason = "TITLES says what each of them is")]
+#[expect(missing_docs, reason = "the names say what the places are")]
 pub enum Place {
     FrontEnd,
     OwnService,
@@ -10,9 +10,12 @@ pub enum Place {
     OperatorDatabase,
     SecretsJob,
     Drill,
+    /// The pod of `helm test`.
     Verify,
+    /// The Job before upgrades.
     Quiesce,
     Preflight,
+    /// A trial pod of the preflight.
     Trial,
     OwnNode,
     Neighbour,
@@ -29,9 +32,11 @@ pub enum Place {
     Vm,
     ExternalDatabase,
     ExternalDatabase6,
+    /// A marketplace, or S3.
     Website,
     Website6,
     OtherWebsite,
+    /// An LDAP server.
     Directory,
     OtherZone,
     ZoneInCluster,
@@ -42,47 +47,6 @@ pub enum Place {
     MetadataAlibaba,
     LinkLocal6,
 }
-
-/// Names of the places in messages.
-const TITLES: [(Place, &str); 37] = [
-    (Place::FrontEnd, "front-end"),
-    (Place::OwnService, "front-end behind its own Service"),
-    (Place::Database, "database"),
-    (Place::OperatorDatabase, "database of mariadb-operator"),
-    (Place::SecretsJob, "Secrets Job"),
-    (Place::Drill, "drill of a backup"),
-    (Place::Verify, "`helm test`"),
-    (Place::Quiesce, "Job before upgrades"),
-    (Place::Preflight, "preflight"),
-    (Place::Trial, "trial pod of the preflight"),
-    (Place::OwnNode, "the pod's node"),
-    (Place::Neighbour, "other pod in the namespace"),
-    (Place::OtherFrontEnd, "front-end of another release"),
-    (Place::OtherDatabase, "other MariaDB in the namespace"),
-    (Place::IngressController, "ingress controller"),
-    (Place::Prometheus, "Prometheus"),
-    (Place::NameServer, "name server"),
-    (Place::NameCache, "name cache on the node (169.254.20.10)"),
-    (Place::ApiServer, "Kubernetes API"),
-    (Place::Client, "user's machine"),
-    (Place::Hypervisor, "hypervisor"),
-    (Place::Hypervisor6, "hypervisor by IPv6"),
-    (Place::Vm, "VM"),
-    (Place::ExternalDatabase, "external database"),
-    (Place::ExternalDatabase6, "external database by IPv6"),
-    (Place::Website, "marketplace, S3"),
-    (Place::Website6, "marketplace, S3 by IPv6"),
-    (Place::OtherWebsite, "unlisted web address"),
-    (Place::Directory, "LDAP server"),
-    (Place::OtherZone, "front-end of another zone"),
-    (Place::ZoneInCluster, "zone in another namespace"),
-    (Place::Metadata, "cloud metadata (169.254.169.254)"),
-    (Place::Metadata6Aws, "AWS metadata (fd00:ec2::254)"),
-    (Place::Metadata6Google, "Google metadata (fd20:ce::254)"),
-    (Place::AzureHost, "Azure's host agent (168.63.129.16)"),
-    (Place::MetadataAlibaba, "Alibaba metadata (100.100.100.200)"),
-    (Place::LinkLocal6, "link-local IPv6 address"),
-];
 
 /// A pod that the chart does not make.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -100,13 +64,6 @@ const INSTANCE: &str = "app.kubernetes.io/instance";
 const COMPONENT: &str = "app.kubernetes.io/component";
 
 impl Place {
-    /// The name in messages.
-    #[must_use]
-    pub fn title(self) -> &'static str {
-        let row = TITLES.iter().find(|(place, _)| *place == self);
-        row.map_or("", |(_, title)| title)
-    }
-
     /// The pod that the tests put at this place.
     #[must_use]
     pub fn stranger(self) -> Option<Stranger> {

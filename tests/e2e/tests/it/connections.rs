@@ -181,10 +181,8 @@ fn wait_for_flows(ends: &BTreeMap<Place, End>, flows: &[Flow], passes: impl Fn(&
             if passed != passes(flow) {
                 let verdict = if passed { "passes" } else { "is refused" };
                 wrong.push(format!(
-                    "{} → {} TCP {} {verdict}",
-                    flow.from.title(),
-                    flow.to.title(),
-                    flow.port
+                    "{:?} → {:?} TCP {} {verdict}",
+                    flow.from, flow.to, flow.port
                 ));
             }
         }
