@@ -125,34 +125,21 @@ fn parse_login(output: &str) -> Option<(&str, &str)> {
     ))
 }
 
+/// The services of every release.
+const ALWAYS: &str = "ssh-agent sshd oned onehem oneflow onegate guacd fireedge";
+
 /// Services that are not as they must be. `OneKS` is disabled by default, see services.toml.
 fn unready(services: &[Service], line: Line) -> Vec<String> {
     let since = [("oneform", GRPC_AND_ONEFORM), ("oneks", ONEKS)];
-    let always = [
-        "ssh-agent",
-        "sshd",
-        "oned",
-        "onehem",
-        "oneflow",
-        "onegate",
-        "guacd",
-        "fireedge",
-    ];
-    let required = |name: &str| {
-        always.contains(&name)
-            || since
-                .iter()
-                .any(|(service, first)| *service == name && line >= *first)
-    };
-    let names = always
-        .into_iter()
-        .chain(since.map(|(name, _)| name))
-        .filter(|name| required(name));
-    let missing = names.filter(|name| !services.iter().any(|service| service.name == *name));
+    let later = since.into_iter().filter(|(_, first)| line >= *first);
+    let required: Vec<&str> = ALWAYS.split(' ').chain(later.map(|(name, _)| name)).collect();
+    let missing = required
+        .iter()
+        .filter(|name| !services.iter().any(|service| service.name == **name));
     let missing = missing.map(|name| format!("{name} is missing"));
     let wrong = services.iter().filter(|service| match service.state.as_str() {
         "ready" => false,
-        "done" | "absent" => required(&service.name),
+        "done" | "absent" => required.contains(&&*service.name),
         "off" => service.name != "oneks",
         _ => true,
     });
@@ -174,18 +161,8 @@ fn a_login_has_a_user_and_a_password() {
 
 #[test]
 fn each_release_has_its_services() {
-    let ready = [
-        "ssh-agent",
-        "sshd",
-        "oned",
-        "onehem",
-        "oneflow",
-        "onegate",
-        "guacd",
-        "fireedge",
-    ];
     let check = |line, changed: &[(&str, &str)]| {
-        let ready = ready.iter().map(|name| (*name, "ready"));
+        let ready = ALWAYS.split(' ').map(|name| (name, "ready"));
         let ready = ready.filter(|(name, _)| !changed.iter().any(|(other, _)| other == name));
         let all = ready
             .chain(changed.iter().copied())
