@@ -61,13 +61,6 @@ impl Membership {
             }))
     }
 
-    /// For a front-end with the role of a slave: whether `onepod zone leave` has detached its database.
-    pub async fn has_left(settings: &Settings, paths: &Paths) -> Result<bool, QueryError> {
-        Ok(Self::read(settings, paths)
-            .await?
-            .is_some_and(|own| !own.is_slave))
-    }
-
     pub async fn write(self, settings: &Settings, paths: &Paths) -> Result<(), QueryError> {
         query::execute(&[&self.statement()], settings, paths).await
     }

@@ -182,7 +182,7 @@ impl Tracker {
                 ZoneState::Diverged,
                 format!("other content than on the master in {tables}. {ADVICE}"),
             )
-        } else if self.stalls > 1 {
+        } else if self.stalls >= RESUMPTION_PERIOD {
             let reason = "the zone applies no changes. Check that the master can reach the zone's address; if it \
                           can, run `onepod zone sync` in that zone";
             view(ZoneState::Behind, reason.to_owned())

@@ -84,7 +84,7 @@ fn registered(zones: &[Zone], own_id: i32, name: &str, address: &str) -> Result<
             if zone.id == own_id {
                 ""
             } else {
-                ", or remove that zone with `onezone delete`"
+                ". To move that zone, see \"Change an address\" in docs/federation.md"
             }
         )),
     }

@@ -334,6 +334,9 @@ impl<'a> Start<'a> {
             tokio::time::sleep(mysql::retry_delay(attempt)).await;
             attempt = attempt.saturating_add(1);
         };
+        if admitted.has_left {
+            stage.note(zone::HAS_LEFT);
+        }
         admitted
             .give_up_key(&database.settings, self.paths, &stage)
             .map_err(PrepareError::Zone)?;
@@ -354,9 +357,11 @@ impl<'a> Start<'a> {
             entered = zone::enter(admitted, database, installation, self.paths, self.tools) => entered,
         };
         entered.map_err(PrepareError::Zone)?;
-        // The database may have been empty before.
-        let refreshed = database.refresh(self.paths, self.board, &stage).await;
-        refreshed.map_err(PrepareError::Zone)?;
+        // The stage has created the tables of a new zone. Otherwise the status keeps the schema of the start.
+        if database.is_bootstrapping() {
+            let refreshed = database.refresh(self.paths, self.board, &stage).await;
+            refreshed.map_err(PrepareError::Zone)?;
+        }
         stage.done();
         Ok(())
     }

@@ -11,7 +11,7 @@ use onepod_database::state::DatabaseState;
 use onepod_federation::copy::Copy;
 use onepod_federation::logins::{self, Current, Master};
 use onepod_federation::registry::{self, Zone};
-use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
@@ -27,11 +27,17 @@ use crate::{oned, restore};
 mod checks;
 mod decision;
 
+/// What is wrong with a zone that still has the role slave after `onepod zone leave`.
+pub const HAS_LEFT: &str = "this zone has left its federation, runs as a cloud of its own, and cannot join again. \
+                            Remove ONEPOD_ZONE_ROLE (federation.role of the chart)";
+
 /// The result of [`admit`].
 pub(crate) struct Admitted {
     decision: Decision,
     /// The master from which the shared tables are to be copied, and its entry for this zone.
     source: Option<(Master, Zone)>,
+    /// See [`HAS_LEFT`].
+    pub(crate) has_left: bool,
 }
 
 impl Admitted {
@@ -115,7 +121,21 @@ pub(crate) async fn admit(
             *settings = Current::read(settings, paths).await?.applied_to(settings.clone());
         }
     }
-    Ok(Admitted { decision, source })
+    let has_left = link.is_some() && matches!(decision, Decision::Alone(_));
+    Ok(Admitted {
+        decision,
+        source,
+        has_left,
+    })
+}
+
+/// For a running slave: fails if the zone has left, or if its link has been replaced by that of another zone.
+pub async fn expect_following(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+    let link = settings.zone_link().map(|link| link.zone_id);
+    match decide(false, link, Membership::read(settings, paths).await?, &[])? {
+        Decision::Follow => Ok(()),
+        _ => fail(HAS_LEFT),
+    }
 }
 
 /// Logs in to the master, and checks that the zone of the link can copy its tables.
@@ -127,8 +147,8 @@ pub async fn ask_master(link: &Link, settings: &Settings, paths: &Paths) -> Resu
 }
 
 /// For the preflight: fails if a start would refuse the role. Before the first installation there is no database
-/// to read, and it only asks the master of a new slave.
-pub async fn check(has_database: bool, settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+/// to read, and it only asks the master of a new slave. Returns whether [`HAS_LEFT`] applies.
+pub async fn check(has_database: bool, settings: &Settings, paths: &Paths) -> Result<bool, BoxError> {
     let (state, stored) = if has_database {
         (
             database::current_state(settings, paths).await?,
@@ -141,17 +161,17 @@ pub async fn check(has_database: bool, settings: &Settings, paths: &Paths) -> Re
     if settings.restore().is_some_and(|request| !request.is_volume_only)
         && (state.schema().is_none() || restore::is_pending(settings, paths).await)
     {
-        return Ok(());
+        return Ok(false);
     }
     let installation = stored.map(|own| own.id);
     admit(&mut settings.clone(), &state, installation.as_deref(), paths)
         .await
-        .map(drop)
+        .map(|admitted| admitted.has_left)
 }
 
 /// Gives the database its role, and writes the files of that role. The credentials must exist.
 pub(crate) async fn enter(
-    Admitted { decision, source }: Admitted,
+    Admitted { decision, source, .. }: Admitted,
     database: &OpenDatabase,
     installation: &str,
     paths: &Paths,

@@ -32,7 +32,7 @@ pub(super) fn decide(
     match link {
         Some(id) if id == zone_id && is_slave => Ok(Decision::Follow),
         // The zone has left its federation, and its settings have not been changed yet.
-        Some(id) if id == zone_id => Ok(Decision::Alone(Some(id))),
+        Some(_) if zone_id != 0 && !is_slave && others.is_empty() => Ok(Decision::Alone(Some(zone_id))),
         Some(_) if zone_id == 0 && others.is_empty() => Ok(Decision::Join),
         Some(id) => fail(format!(
             "the link is that of zone {id}, but this database is zone {zone_id} of a federation. Nothing was \
@@ -87,7 +87,7 @@ mod tests {
                     Some(Alone(Some(100))),
                     Some(Lead(100)),
                     Some(Alone(Some(100))),
-                    None,
+                    Some(Alone(Some(100))),
                 ],
             ),
         ] {

@@ -5,7 +5,6 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use one_xmlrpc::{Client, Endpoint};
-use onepod_database::federation::Membership;
 use onepod_database::schema::Schema;
 use onepod_federation::copy::Copy;
 use onepod_federation::{lag, logins, registry};
@@ -29,7 +28,8 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_mins(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-const NOT_A_SLAVE: &str = "this front-end is not a slave of a federation: run the command in the slave's pod";
+const NOT_A_SLAVE: &str =
+    "this front-end does not have the role slave, so nothing was changed. Run the command in a slave's pod";
 
 /// Commands of `onepod zone`.
 #[derive(Debug, clap::Subcommand)]
@@ -137,9 +137,7 @@ async fn sync(api: &Api, settings: &Settings, paths: &Paths) -> Result<(), Failu
     let (Some(link), Database::MySql(server)) = (settings.zone_link(), settings.database()) else {
         return Err(usage(NOT_A_SLAVE));
     };
-    if Membership::has_left(settings, paths).await? {
-        return Err(usage("this zone has left its federation"));
-    }
+    zone::expect_following(settings, paths).await.map_err(usage)?;
     let own = api.log_in(paths).await?;
     let (master, _) = zone::ask_master(link, settings, paths).await?;
     let keeps_position = lag::can_continue(&master.client, &own).await?;

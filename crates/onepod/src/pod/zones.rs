@@ -5,15 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use one_xmlrpc::Client;
+use one_xmlrpc::{Client, Endpoint};
 use onepod_cloud::operations;
-use onepod_database::federation::Membership;
 use onepod_federation::lag::{self, Tracker};
 use onepod_federation::logins::{self, Current, Master};
 use onepod_federation::registry::{self, Zone};
 use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 use onepod_os::wakeups::{self, BEAT};
+use onepod_prepare::zone;
 use onepod_settings::Settings;
 use onepod_settings::auth::{self, Login};
 use onepod_settings::federation::{Link, Role};
@@ -80,12 +80,11 @@ impl Comparer {
             cx.reconciler.restart(["fireedge"]);
         }
         if let Some(link) = settings.zone_link() {
-            if Membership::has_left(&settings, &cx.paths).await? {
-                return Ok(Vec::new());
-            }
             let tracker = self.trackers.entry(own_id).or_default();
             let comparison = async {
-                let master = self.session.master(link, &settings, cx).await?;
+                zone::expect_following(&settings, &cx.paths).await?;
+                let master = self.session.master(link, &settings, cx).await;
+                let master = master.explain(|error| explain_master(error, link, &zones))?;
                 registry::linked_zone(&master.client, link).await?;
                 if logins::admit_master(&master, &settings, &cx.paths).await? {
                     tracing::info!("{SOURCE}: oneadmin's password has changed on the master");
@@ -108,6 +107,17 @@ impl Comparer {
         }
         Ok(views)
     }
+}
+
+/// `zones` is the slave's copy of the list, into which the master replicates its new address.
+fn explain_master(error: &BoxError, link: &Link, zones: &[Zone]) -> String {
+    let address = link.master.to_string();
+    if zones.iter().any(|zone| zone.address == address) {
+        return error.to_string();
+    }
+    format!(
+        "the master has changed its address. Run `onepod zone link` on it again, and apply the Secret: {error}"
+    )
 }
 
 /// Makes the master's oned send its log to the slaves that have stalled.
@@ -144,15 +154,17 @@ fn report(cx: &Context, views: &[ZoneView]) {
     }
 }
 
-/// On a slave: adopts the passwords that the master has set, as soon as they are in the slave's database.
+/// On a slave: adopts the passwords that the master has set, as soon as they are in the slave's database, and the
+/// master's address from a changed link.
 pub(super) async fn follow_logins(cx: Arc<Context>) {
-    if cx.settings.zone_link().is_none() {
+    let Some(link) = cx.settings.zone_link() else {
         return;
-    }
+    };
     let of_oned = auth::read(&cx.paths.one_auth()).ok().flatten();
     let mut follower = Follower {
         applied: None,
         of_oned,
+        master: link.master.clone(),
     };
     if !cx.is_ready().await {
         return;
@@ -171,6 +183,8 @@ struct Follower {
     applied: Option<Current>,
     /// The login that oned has read at its start.
     of_oned: Option<Login>,
+    /// The master's address that oned has read at its start.
+    master: Endpoint,
 }
 
 impl Follower {
@@ -183,12 +197,20 @@ impl Follower {
         let valid = &self.applied.insert(current).oneadmin;
         // oned logs in to the master with the password of its own start, for example to create an LDAP user.
         let in_file = auth::read(&cx.paths.one_auth())?;
-        if in_file != self.of_oned && in_file == *valid && operations::all(&log_in(cx)?).await?.is_empty() {
+        let link = settings.zone_link().ok_or("the link is gone")?;
+        if link.master != self.master {
+            // The link of another federation must not redirect oned. The comparison reports this error.
+            logins::connect(link, &logins::one_key(&settings, &cx.paths)?).await?;
+        }
+        let is_outdated = in_file != self.of_oned && in_file == *valid || link.master != self.master;
+        if is_outdated && operations::all(&log_in(cx)?).await?.is_empty() {
+            zone::expect_following(&settings, &cx.paths).await?;
+            onepod_render::render(&settings, &cx.paths)?;
             tracing::info!(
-                "{SOURCE}: restarting oned, which needs oneadmin's new password for its calls to the master"
+                "{SOURCE}: restarting oned, which needs the master's new address or oneadmin's new password"
             );
             cx.handle.restart("oned").await?;
-            self.of_oned = in_file;
+            (self.of_oned, self.master) = (in_file, link.master.clone());
         }
         Ok(())
     }
@@ -201,7 +223,11 @@ struct Session(Option<Master>);
 impl Session {
     async fn master(&mut self, link: &Link, settings: &Settings, cx: &Context) -> Result<Master, BoxError> {
         let master = match self.0.take() {
-            Some(kept) if kept.client.raft_status().await.is_ok() => kept,
+            Some(kept)
+                if *kept.client.endpoint() == link.master && kept.client.raft_status().await.is_ok() =>
+            {
+                kept
+            }
             _ => logins::connect(link, &logins::one_key(settings, &cx.paths)?).await?,
         };
         Ok(self.0.insert(master).clone())

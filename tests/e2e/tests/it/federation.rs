@@ -49,6 +49,15 @@ fn with_slaves(main: &Release, edge: &mut Release, far: &mut Release) -> Result<
             .try_for_each(|zone| switch_zones(zone, [main, edge, far]))
     })?;
     edge.step("synchronize", |edge| play(main, edge, "## Repair a zone"))?;
+    edge.step("change the addresses", |edge| {
+        play(main, edge, "## Change an address")?;
+        until("a change through the master's new address", TIMEOUT, || {
+            // oned writes the configuration that it runs with into this file.
+            edge.exec(&["grep", "MASTER_ONED=[^,]*cluster.local", "/var/lib/one/config"])?;
+            edge.exec(&["oneuser", "create", "carol", "her-password"])
+                .map(drop)
+        })
+    })?;
     far.step("a second master is refused", |far| {
         let master =
             json!({"federation": {"role": "master", "name": "far", "address": "http://far:2633/RPC2"}});
@@ -58,7 +67,8 @@ fn with_slaves(main: &Release, edge: &mut Release, far: &mut Release) -> Result<
     far.step("leave", |far| {
         play(main, far, "## Take a zone out")?;
         far.exec(&["oneuser", "create", "bob", "his-password"])?;
-        start_vm(far)
+        start_vm(far)?;
+        far.refuses(&json!({}), &["cannot join again"])
     })?;
     until("one slave, in sync", TIMEOUT, || {
         let zones = main.status()?["zones"].take();

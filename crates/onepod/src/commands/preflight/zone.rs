@@ -1,9 +1,11 @@
 //! Whether the new front-end could take its role in a federation.
 
+use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
 use onepod_database::QueryError;
+use onepod_federation::is_unreachable;
 use onepod_os::error::{BoxError, explained};
 use onepod_os::paths::Paths;
 use onepod_prepare::zone;
@@ -23,19 +25,31 @@ pub(super) async fn check(installed: &Path, settings: &Settings, paths: &Paths) 
     }
     let deadline = Instant::now() + NETWORK_TIMEOUT;
     loop {
-        let Err(error) = zone::check(is_installed("DB_HOST"), settings, paths).await else {
-            return Ok(());
+        let error = match zone::check(is_installed("DB_HOST"), settings, paths).await {
+            Ok(false) => return Ok(()),
+            // Only the upgrade that gives the role would promise a join.
+            Ok(true) if fs::read(installed.join("ONEPOD_ZONE_ROLE")).is_ok_and(|role| role == b"slave") => {
+                super::warn(zone::HAS_LEFT);
+                return Ok(());
+            }
+            Ok(true) => zone::HAS_LEFT.into(),
+            Err(error) => error,
         };
         let is_of_database = error.is::<QueryError>();
-        if (is_of_database || onepod_federation::is_unreachable(&error)) && Instant::now() < deadline {
+        if (is_of_database || is_unreachable(&error)) && Instant::now() < deadline {
             sleep(RETRY_INTERVAL).await;
         } else if is_of_database {
             // An upgrade must be able to repair the database.
             super::warn(&format!("the zone's role was not checked: {error}"));
             return Ok(());
         } else {
+            let cause = if is_unreachable(&error) {
+                "the master cannot be reached: "
+            } else {
+                ""
+            };
             return Err(explained(
-                format!("The new front-end could not start as a zone: {error}"),
+                format!("The new front-end could not start as a zone: {cause}{error}"),
                 error,
             ));
         }
