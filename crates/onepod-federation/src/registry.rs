@@ -109,16 +109,17 @@ pub async fn linked_zone(master: &Client, link: &Link) -> Result<Zone, BoxError>
     })
 }
 
-/// The `FEDERATION/MODE` with which oned runs, in capitals.
-pub async fn mode(client: &Client) -> Result<String, Error> {
-    let mut mode = String::new();
+/// The `FEDERATION/MODE` with which oned runs, in capitals, and its `FEDERATION/MASTER_ONED`.
+pub async fn running_role(client: &Client) -> Result<(String, String), Error> {
+    let mut role = Default::default();
     let read = client.elements("one.system.config", &[], |attribute| {
         if attribute.name == "FEDERATION" {
-            mode = attribute.text_at("MODE").to_uppercase();
+            let text = |name| attribute.text_at(name).to_owned();
+            role = (text("MODE").to_uppercase(), text("MASTER_ONED"));
         }
     });
     read.await?;
-    Ok(mode)
+    Ok(role)
 }
 
 /// Deletes the zone of `link` on the master, unless the master's entry now stands for a later zone with the same
@@ -143,7 +144,7 @@ pub async fn unregister(master: &Client, own: &Client, link: &Link) -> Result<Op
 /// Fails unless the master is one, and runs the same release line as this slave. oned sends plain SQL between
 /// zones, which only fits the same schema.
 pub async fn check_master(master: &Client, release: &Version) -> Result<(), BoxError> {
-    let (mode, address) = (mode(master).await?, master.endpoint());
+    let (mode, address) = (running_role(master).await?.0, master.endpoint());
     if mode != "MASTER" {
         return fail(format!(
             "OpenNebula at {address} is not the master of a federation: its mode is {mode}. Give it the role master"

@@ -147,7 +147,7 @@ pub async fn ask_master(link: &Link, settings: &Settings, paths: &Paths) -> Resu
 }
 
 /// For the preflight: fails if a start would refuse the role. Before the first installation there is no database
-/// to read, and it only asks the master of a new slave. Returns whether [`HAS_LEFT`] applies.
+/// to read, so the check only asks the master of a new slave. Returns whether [`HAS_LEFT`] applies.
 pub async fn check(has_database: bool, settings: &Settings, paths: &Paths) -> Result<bool, BoxError> {
     let (state, stored) = if has_database {
         (

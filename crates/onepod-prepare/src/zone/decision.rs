@@ -34,7 +34,7 @@ pub(super) fn decide(
         // The zone has left its federation, and its settings have not been changed yet.
         Some(_) if zone_id != 0 && !is_slave && others.is_empty() => Ok(Decision::Alone(Some(zone_id))),
         Some(_) if zone_id == 0 && others.is_empty() => Ok(Decision::Join),
-        Some(id) => fail(format!(
+        Some(id) if id != zone_id => fail(format!(
             "the link is that of zone {id}, but this database is zone {zone_id} of a federation. Nothing was \
              changed. Use the role and the Secret of zone {zone_id}"
         )),
@@ -45,7 +45,7 @@ pub(super) fn decide(
         )),
         None if is_master => Ok(Decision::Lead(zone_id)),
         None if others.is_empty() => Ok(Decision::Alone(Some(zone_id).filter(|id| *id != 0))),
-        None => fail(format!(
+        _ => fail(format!(
             "this database is the master of {}, which would miss all changes. Nothing was changed. Set \
              ONEPOD_ZONE_ROLE (federation.role of the chart) to master, and remove those zones first",
             format::list(others)

@@ -198,7 +198,7 @@ async fn leave(force: bool, api: &Api, settings: &Settings, paths: &Paths) -> Re
         let advice = "Nothing was changed. If the master is lost for good, add --force";
         return Err(format!("the master cannot be told: {error}. {advice}").into());
     }
-    let is_slave = registry::mode(&own).await? == "SLAVE";
+    let is_slave = registry::running_role(&own).await?.0 == "SLAVE";
     if is_slave {
         quiesce::wait(&own, OPERATIONS_TIMEOUT, false).await?;
     }

@@ -10,7 +10,7 @@ use onepod_cloud::operations;
 use onepod_federation::lag::{self, Tracker};
 use onepod_federation::logins::{self, Current, Master};
 use onepod_federation::registry::{self, Zone};
-use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_prepare::zone;
@@ -88,6 +88,11 @@ impl Comparer {
                 registry::linked_zone(&master.client, link).await?;
                 if logins::admit_master(&master, &settings, &cx.paths).await? {
                     tracing::info!("{SOURCE}: oneadmin's password has changed on the master");
+                }
+                if registry::running_role(&own).await?.1 != link.master.to_string() {
+                    return fail(
+                        "oned has the master's old address until no operation keeps it from restarting",
+                    );
                 }
                 lag::compare(&master.client, &own, tracker.wants_checksums()).await
             };

@@ -14,7 +14,7 @@ use onepod_render as render;
 use onepod_settings::auth;
 use onepod_settings::redaction;
 use onepod_settings::trust;
-use onepod_settings::{Database, Secret, Settings};
+use onepod_settings::{Database, Secret, Settings, federation};
 use onepod_status::StatusBoard;
 use tokio::time::sleep_until;
 
@@ -213,6 +213,13 @@ impl Watch {
         }
     }
 
+    /// A zone that has left its federation has the role slave in its settings until its next start, but not in oned.conf.
+    fn render(&self, fresh: &Settings) -> Result<(), BoxError> {
+        let paths = &self.reconciler.shared.paths;
+        let has_role = fresh.zone_link().is_none() || federation::follows_master(paths)?;
+        Ok(render::render(&fresh.clone().with_zone(fresh.zone_id(), has_role), paths).map(drop)?)
+    }
+
     async fn apply_database_password(&self, fresh: &Settings) -> Result<(), BoxError> {
         if let Err(cause) = database::check_login(fresh).await {
             return fail(format!(
@@ -221,7 +228,7 @@ impl Watch {
                 fresh.origin("DB_PASSWORD")
             ));
         }
-        render::render(fresh, &self.reconciler.shared.paths)?;
+        self.render(fresh)?;
         *self.reconciler.settings() = fresh.clone();
         tracing::info!("{SOURCE}: DB_PASSWORD has changed and works: restarting oned");
         self.reconciler.restart(["oned"]);
@@ -230,7 +237,7 @@ impl Watch {
 
     /// The driver reads its file at each login.
     fn apply_external_auth(&self, fresh: &Settings) -> Result<(), BoxError> {
-        render::render(fresh, &self.reconciler.shared.paths)?;
+        self.render(fresh)?;
         tracing::info!("{SOURCE}: a password for LDAP has changed: updated ldap_auth.conf");
         Ok(())
     }

@@ -131,24 +131,16 @@ fn join_and_leave(bed: &mut TestBed) -> Result<()> {
 #[fault(with_zones)]
 fn set_up_by_hand(bed: &mut TestBed) -> Result<()> {
     let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
-    let (admin, endpoint) = (bed.session(), |zone: &Zone| {
-        format!("ENDPOINT = \"{}\"", zone.address())
-    });
+    let admin = bed.session();
+    let endpoint = |zone: &Zone| format!("ENDPOINT = \"{}\"", zone.address());
     for zone in [&mut main, &mut edge] {
         zone.start(bed)?;
     }
-    main.call(
-        &admin,
-        "one.zone.update",
-        &[Int(0), Text(&endpoint(&main)), Int(0)],
-    )?;
+    let (own, other) = (endpoint(&main), format!("NAME = edge\n{}", endpoint(&edge)));
+    main.call(&admin, "one.zone.update", &[Int(0), Text(&own), Int(0)])?;
     main.configure("FEDERATION/MODE: MASTER,")?;
     main.start(bed)?;
-    main.call(
-        &admin,
-        "one.zone.allocate",
-        &[Text(&format!("NAME = edge\n{}", endpoint(&edge)))],
-    )?;
+    main.call(&admin, "one.zone.allocate", &[Text(&other)])?;
     edge.stop()?;
     for table in zone::SHARED_TABLES.split(", ").chain(["logdb"]) {
         bed.database.query(&format!(
@@ -205,10 +197,8 @@ fn passwords(bed: &mut TestBed) -> Result<()> {
         edge.call(&admin, "one.zone.enable", &[Int(100), Bool(true)])?;
     }
     // The slave's Secret has the first password, and its volume is lost too.
-    main.add_user(
-        &format!("oneadmin:{}", main.pod.secret()["oneadmin-password"]),
-        "alice",
-    )?;
+    let admin = format!("oneadmin:{}", main.pod.secret()["oneadmin-password"]);
+    main.add_user(&admin, "alice")?;
     edge.expect_tables_of(&main, bed)?;
     main.stop()?;
     edge.stop()?;
@@ -218,24 +208,29 @@ fn passwords(bed: &mut TestBed) -> Result<()> {
     edge.expect_state("edge", &["unknown"])?;
     expect_failure(&edge, &["zone", "leave"], "add --force")?;
     edge.onepod(&["zone", "leave", "--force"])?.success()?;
-    edge.add_user(
-        &format!("oneadmin:{}", main.pod.secret()["oneadmin-password"]),
-        "bob",
-    )?;
+    // A new password of the database renders oned.conf again, while the settings still have the role slave.
+    let oned = edge.container()?.service("oned")?;
+    edge.pod.set_database_password(&bed.rotate_database_password()?)?;
+    edge.container()?.wait_restarted(&oned)?;
+    edge.add_user(&admin, "bob")?;
     edge.expect_web_login("bob", "bob")
 }
 
-/// A master that cannot list its zones does not keep the result of its last comparison.
+/// Neither a master that cannot list its zones, nor a slave whose oned has a wrong master, says `in-sync`.
 #[fault(with_zones)]
 fn failed_comparison(bed: &mut TestBed) -> Result<()> {
-    let (main, _edge) = master_and_slave(bed)?;
+    let (main, edge) = master_and_slave(bed)?;
     main.expect_state("edge", &["in-sync"])?;
     for (from, to, state) in [("zone_pool", "away", "unknown"), ("away", "zone_pool", "in-sync")] {
         bed.database
             .query(&format!("USE of_main; RENAME TABLE {from} TO {to}"))?;
         main.expect_state("edge", &[state])?;
     }
-    Ok(())
+    let script = "sed -i '/MASTER_ONED/s/2633/9/' /etc/one/oned.conf && onepod restart oned";
+    edge.container()?.run(&["sh", "-c", script])?;
+    until("a report of the old address", TIMEOUT, || {
+        support::text::expect(&edge.container()?.status()?.to_string(), &["old address"])
+    })
 }
 
 /// The standby of a slave takes over with an outdated password in its Secret. Secrets of another federation are refused.

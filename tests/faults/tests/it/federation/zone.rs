@@ -149,7 +149,7 @@ impl Zone {
         self.launch(bed)?.wait_started()
     }
 
-    /// Starts a standby with a volume of its own. It shares the pod's network, where a Service would lead to the active one.
+    /// Starts a standby with a volume of its own. Both pods share one address, as they would share a Service.
     pub(super) fn start_standby(&self, bed: &TestBed) -> Result<Container> {
         let mut second = self.pod.sibling(&format!("{}-2", self.name))?;
         second.network = self.pod.network;
