@@ -121,15 +121,11 @@ pub async fn set_holder(installation: &str, settings: &Settings, paths: &Paths) 
     query::execute(&[&replace], settings, paths).await
 }
 
-/// Whether the last shared record in oned's log has come from a master. A master numbers its own shared records
-/// with their index in its log (7.0.2 to 7.4.0, `LogDB::insert_log_record`).
+/// Whether a shared record in oned's log has come from a master. A master numbers its own shared records with their
+/// index in its log (7.0.2 to 7.4.0, `LogDB::insert_log_record`). In a slave, the two numbers are only equal by chance.
 pub async fn has_applied_log(settings: &Settings, paths: &Paths) -> Result<bool, QueryError> {
-    let query = format!(
-        "SELECT CAST(log_index AS CHAR), CAST(fed_index AS CHAR) FROM logdb WHERE fed_index < {NOT_SHARED} ORDER BY \
-         fed_index DESC LIMIT 1"
-    );
-    let last = query::pairs(&query, settings, paths).await?.pop();
-    Ok(last.is_some_and(|(own, shared)| own != shared))
+    let query = format!("SELECT '', '' FROM logdb WHERE fed_index NOT IN (log_index, {NOT_SHARED}) LIMIT 1");
+    Ok(!query::pairs(&query, settings, paths).await?.is_empty())
 }
 
 /// The condition for the link user's row. A user with the same name outside the group oneadmin is a tenant's.

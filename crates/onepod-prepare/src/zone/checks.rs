@@ -28,7 +28,7 @@ pub(super) async fn check_joinable(
     if !is_slave && !own.is_empty() {
         return fail(format!(
             "this cloud has its own {}, and a join would replace them by the master's. Nothing was changed. Remove \
-             the role, or delete these objects first",
+             the role. If this cloud is in no other federation, you can delete these objects instead",
             format::list(&own)
         ));
     }

@@ -39,7 +39,7 @@ fn an_unfit_cloud_does_not_become_a_master(bed: &mut TestBed) -> Result<()> {
             "whose master has the address http://localhost:2633/RPC2",
         ),
         (
-            "INSERT INTO logdb (log_index, fed_index) VALUES (9, 4)".to_owned(),
+            "INSERT INTO logdb (log_index, fed_index) VALUES (9, 4), (10, 10)".to_owned(),
             "is a slave of the master",
         ),
     ] {
