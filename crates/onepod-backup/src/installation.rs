@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
+use onepod_database::counters::Counters;
 use onepod_os::files::versioned::Versioned;
 use onepod_os::format;
 use onepod_status::InstallationView;
@@ -45,6 +46,9 @@ pub struct Installation {
     /// record a restore as interrupted, although another front-end has repeated it since. A volume's record
     /// with one of these ids is therefore ignored if the database itself shows no unfinished load.
     pub(crate) attempts: BTreeSet<String>,
+    /// See [`Self::replaced_counters`].
+    #[serde(skip_serializing_if = "Counters::is_empty")]
+    pub(crate) replaced_counters: Counters,
 }
 
 impl Versioned for Installation {
@@ -65,6 +69,7 @@ impl Installation {
             name: self.name.clone(),
             requests: self.requests.clone(),
             attempts: self.attempts.clone(),
+            replaced_counters: self.replaced_counters.clone(),
             ..Self::default()
         }
     }
@@ -123,6 +128,17 @@ impl Installation {
     /// A front-end removes only such backups when they expire.
     pub(crate) fn owns(&self, backup: &Entry) -> bool {
         backup.installation == self.id || backup.is_in(&self.adopted)
+    }
+
+    /// The highest ids in the databases of zones that restores and imports have replaced here. The other zones of
+    /// the federation may still know these ids.
+    pub fn replaced_counters(&self) -> &Counters {
+        &self.replaced_counters
+    }
+
+    /// Whether the database has come from a backup, or has replaced the database of a zone.
+    pub fn is_restored(&self) -> bool {
+        self.restored_from.is_some() || !self.replaced_counters.is_empty()
     }
 
     pub fn view(&self) -> InstallationView {

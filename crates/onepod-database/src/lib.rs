@@ -35,6 +35,7 @@ pub mod proxy;
 mod query;
 pub mod raft_log;
 pub mod restored;
+pub mod rollback_guard;
 pub mod schema;
 mod server;
 pub mod sqlite;

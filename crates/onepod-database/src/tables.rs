@@ -21,6 +21,16 @@ pub const MIGRATION: &str = "onepod_migration";
 /// Which restore has made the content. Dumps do not contain it.
 pub(crate) const RESTORED: &str = "onepod_restored";
 
+/// The statement that creates [`HANDOVER`] as `table`. The primary key includes `holds` (whether the row's writer
+/// holds the lease), because a deleted pod may still run and hold the lease while its replacement of the same
+/// name is a standby. The two would otherwise overwrite each other's row.
+pub(crate) fn create_handover(table: &str) -> String {
+    format!(
+        "CREATE TABLE IF NOT EXISTS {table} (pod VARCHAR(64) NOT NULL, holds BOOLEAN NOT NULL, lease VARBINARY(128) NOT NULL, \
+         obstacle VARCHAR(32) NOT NULL, written DATETIME(6) NOT NULL, PRIMARY KEY (pod, holds)) ENGINE=InnoDB"
+    )
+}
+
 /// Whether this release has made the table. It is not part of OpenNebula's schema.
 pub(crate) fn is_own_table(name: &str) -> bool {
     [

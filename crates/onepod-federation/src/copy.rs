@@ -5,7 +5,6 @@
 //! rows. Only an `INSERT` cannot be applied twice: it would fail and stop the replication. The copy therefore
 //! leaves out the rows that such a record will insert.
 
-use std::collections::BTreeMap;
 use std::io::Read as _;
 use std::time::Duration;
 
@@ -22,13 +21,14 @@ use onepod_settings::MySql;
 
 use crate::{lag, sql};
 
+mod owners;
+
+pub use owners::LostOwner;
+
 /// The number of rows that one call reads from the master.
 const PAGE: usize = 200;
 
 const STEP_TIMEOUT: Duration = Duration::from_mins(1);
-
-/// The shared tables whose rows own a zone's virtual machines and other objects, and the word for a row.
-const OWNERS: [(&str, &str); 2] = [("user_pool", "user"), ("group_pool", "group")];
 
 /// A copy into the database of a slave.
 pub struct Copy<'a> {
@@ -53,7 +53,9 @@ impl<'a> Copy<'a> {
 
     /// Turns the database into the database of the slave `zone_id`. oned must not run.
     pub async fn join(mut self, zone_id: i32, progress: &dyn Fn(&str)) -> Result<(), BoxError> {
-        self.replace(false, progress).await?;
+        for lost in self.replace(false, progress).await? {
+            tracing::warn!("zone: {lost}");
+        }
         let membership = Membership {
             zone_id,
             is_slave: true,
@@ -62,59 +64,36 @@ impl<'a> Copy<'a> {
         self.execute("COMMIT".to_owned()).await
     }
 
-    /// Repairs a slave whose oned runs. Returns a sentence for each user or group that the slave has lost.
-    /// Without `keeps_position`, the caller must restart oned, which reads its position only at its start.
-    pub async fn repair(
+    /// Repairs a slave whose oned runs. Without `keeps_position`, the caller must restart oned, which reads its
+    /// position only at its start.
+    pub async fn synchronize(
         mut self,
         keeps_position: bool,
         progress: &dyn Fn(&str),
-    ) -> Result<Vec<String>, BoxError> {
-        self.reserve_ids().await?;
-        let before = self.owners().await?;
-        self.replace(keeps_position, progress).await?;
-        let after = self.owners().await?;
+    ) -> Result<Vec<LostOwner>, BoxError> {
+        let lost = self.replace(keeps_position, progress).await?;
         self.execute("COMMIT".to_owned()).await?;
-        let describe = |(key @ (kind, id), old): (&(&str, i32), &String)| match after.get(key) {
-            None => Some(format!(
-                "{kind} {id} ({old}) does not exist on the master, and was removed"
-            )),
-            Some(new) if new == old => None,
-            Some(new) => Some(format!(
-                "{kind} {id} was {old} and is now {new}, who owns the objects of {old}"
-            )),
-        };
-        Ok(before.iter().filter_map(describe).collect())
+        Ok(lost)
     }
 
-    /// A master that was restored from an older backup would give the ids of its lost users and groups to new
-    /// ones, which would then own the lost ones' objects in this zone.
-    async fn reserve_ids(&mut self) -> Result<(), BoxError> {
-        for (table, _) in OWNERS {
-            let row = format!("WHERE tablename = '{table}'");
-            for last in self
-                .query::<i32>(format!("SELECT last_oid FROM pool_control {row}"))
-                .await?
-            {
-                let raise = format!("UPDATE pool_control SET last_oid = GREATEST(last_oid, {last}) {row}");
-                sql::replicate(&self.master, &raise).await?;
-            }
-        }
-        Ok(())
-    }
-
-    async fn owners(&mut self) -> Result<BTreeMap<(&'static str, i32), String>, BoxError> {
-        let mut owners = BTreeMap::new();
-        for (table, kind) in OWNERS {
-            let rows = self
-                .query::<(i32, String)>(format!("SELECT oid, name FROM {table}"))
-                .await?;
-            owners.extend(rows.into_iter().map(|(id, name)| ((kind, id), name)));
-        }
-        Ok(owners)
+    #[doc(hidden)]
+    pub async fn repair(
+        self,
+        keeps_position: bool,
+        progress: &dyn Fn(&str),
+    ) -> Result<Vec<String>, BoxError> {
+        let lost = self.synchronize(keeps_position, progress).await?;
+        Ok(lost.iter().map(ToString::to_string).collect())
     }
 
     /// Begins the transaction, and leaves its commit to the caller.
-    async fn replace(&mut self, keeps_position: bool, progress: &dyn Fn(&str)) -> Result<(), BoxError> {
+    async fn replace(
+        &mut self,
+        keeps_position: bool,
+        progress: &dyn Fn(&str),
+    ) -> Result<Vec<LostOwner>, BoxError> {
+        let owners = self.owners().await?;
+        self.reserve_ids(&owners).await?;
         // At this level, the deletions lock whole tables: a running oned applies no record until the commit.
         self.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ".to_owned())
             .await?;
@@ -140,7 +119,10 @@ impl<'a> Copy<'a> {
             let set = format!("UPDATE logdb SET fed_index = {position} ORDER BY log_index DESC LIMIT 1");
             self.execute(set).await?;
         }
-        self.leave_out_inserted_rows(position).await
+        // The owners are compared while the tables still have the rows that the replication will insert.
+        let lost = self.retire(owners).await?;
+        self.leave_out_inserted_rows(position).await?;
+        Ok(lost)
     }
 
     async fn copy_table(&mut self, table: &str, progress: &dyn Fn(&str)) -> Result<(), BoxError> {
@@ -178,9 +160,7 @@ impl<'a> Copy<'a> {
     /// A slave creates no shared objects, but needs the counters of their ids if it leaves the federation.
     async fn copy_counters(&mut self) -> Result<(), BoxError> {
         for table in SHARED_TABLES {
-            let query = format!("SELECT last_oid FROM pool_control WHERE tablename = '{table}'");
-            for last in sql::column(&self.master, &query).await? {
-                let last: i32 = last.parse()?;
+            if let Some(last) = sql::counter(&self.master, table).await? {
                 self.execute(format!("REPLACE INTO pool_control VALUES ('{table}', {last})"))
                     .await?;
             }

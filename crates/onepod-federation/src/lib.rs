@@ -7,6 +7,7 @@
 //! * [`registry`] keeps the master's list of zones.
 //! * [`logins`] gives the slaves the passwords that they must share with the master.
 //! * [`copy`] copies the shared tables from the master, for a new slave or for one that has diverged.
+//! * [`ids`] keeps a restored zone from giving out an id that another zone knows.
 //! * [`lag`] compares a slave with the master, because oned can lose a shared change without any report.
 //!
 //! All requests between zones go to oned's own API.
@@ -20,8 +21,10 @@
 use onepod_os::error::BoxError;
 
 pub mod copy;
+pub mod ids;
 pub mod lag;
 pub mod logins;
+mod pools;
 pub mod registry;
 mod sql;
 

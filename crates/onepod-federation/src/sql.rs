@@ -2,6 +2,7 @@
 
 use one_xmlrpc::{Argument, Client, Error};
 use onepod_database::federation::NOT_SHARED;
+use onepod_os::error::BoxError;
 
 /// The first column of each row. A value must be neither NULL nor XML, which oned does not return as it is.
 pub(crate) async fn column(client: &Client, query: &str) -> Result<Vec<String>, Error> {
@@ -23,6 +24,16 @@ pub(crate) async fn words(client: &Client, expressions: &[String]) -> Result<Vec
     let query = format!("SELECT CONCAT_WS(' ', {}) AS words", expressions.join(", "));
     let row = column(client, &query).await?.concat();
     Ok(row.split(' ').map(str::to_owned).collect())
+}
+
+/// The last id that a pool has given out.
+pub(crate) async fn counter(client: &Client, table: &str) -> Result<Option<i32>, BoxError> {
+    let query = format!("SELECT last_oid FROM pool_control WHERE tablename = '{table}'");
+    Ok(column(client, &query)
+        .await?
+        .pop()
+        .map(|last| last.parse())
+        .transpose()?)
 }
 
 /// Executes a statement on the master, which replicates it to all slaves.

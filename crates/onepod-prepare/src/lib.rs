@@ -81,8 +81,8 @@ pub async fn prepare(
     let (mut content, stage) = Box::pin(start.decide_content(volume)).await?;
     let with_lease = async {
         let (interrupted, proxy) = start.validate_database(&mut content, stage).await?;
-        let (database, installation) = (&mut content.database, &content.ready.installation.id);
-        let zone = Box::pin(start.admit_zone(database, installation)).await?;
+        let (database, installation) = (&mut content.database, &content.ready.installation);
+        let zone = Box::pin(start.admit_zone(database, &installation.id)).await?;
         // The configuration comes before the migration, because OpenNebula's migration tool reads oned.conf.
         start.render(database)?;
         start.migrate(database, interrupted).await?;

@@ -5,7 +5,7 @@
 //! 3. [`Start::validate_database`] refuses an unusable database. The other stages follow in a fixed order.
 
 use onepod_backup::BackupError;
-use onepod_backup::installation::store;
+use onepod_backup::installation::{Installation, store};
 use onepod_database::lease::volume::{self, VolumeLock};
 use onepod_database::proxy::{Proxy, Supervision};
 use onepod_database::{counters, mysql};
@@ -348,7 +348,7 @@ impl<'a> Start<'a> {
         &self,
         admitted: zone::Admitted,
         database: &mut OpenDatabase,
-        installation: &str,
+        installation: &Installation,
     ) -> Result<(), PrepareError> {
         let stage = self.board.stage("federation");
         let entered = tokio::select! {

@@ -4,11 +4,13 @@
 //! [`admit`] refuses a role before anything is changed. [`enter`] makes the changes, and can be repeated after a
 //! kill: a slave's database becomes that of a zone in one transaction, and the files follow from the database.
 
-use onepod_backup::installation::store;
+use onepod_backup::installation::{Installation, store};
 use onepod_database::federation::{self as local, KnownZone, Membership};
+use onepod_database::rollback_guard;
 use onepod_database::schema::Schema;
 use onepod_database::state::DatabaseState;
 use onepod_federation::copy::Copy;
+use onepod_federation::ids::{self, Content};
 use onepod_federation::logins::{self, Current, Master};
 use onepod_federation::registry::{self, Zone};
 use onepod_os::error::{BoxError, Explain as _, fail};
@@ -173,7 +175,7 @@ pub async fn check(has_database: bool, settings: &Settings, paths: &Paths) -> Re
 pub(crate) async fn enter(
     Admitted { decision, source, .. }: Admitted,
     database: &OpenDatabase,
-    installation: &str,
+    installation: &Installation,
     paths: &Paths,
     tools: &Tools,
 ) -> Result<(), BoxError> {
@@ -200,7 +202,7 @@ pub(crate) async fn enter(
     }
     if let (Some((master, zone)), Database::MySql(server)) = (source, settings.database()) {
         if decision == Decision::Join {
-            registry::claim(&master.client, &zone, installation).await?;
+            registry::claim(&master.client, &zone, &installation.id).await?;
         }
         let copy = Copy::new(&master.client, server).await?;
         copy.join(zone.id, &|step| tracing::info!("zone: {step}")).await?;
@@ -216,11 +218,33 @@ pub(crate) async fn enter(
         // A slave's oned reads the password for its own calls to the master only at its start.
         auth::settle(&paths.one_auth(), &login)?;
     }
+    rollback_guard::update(settings, paths).await;
+    if matches!(decision, Decision::Lead(_) | Decision::Follow) {
+        ids::reserve(content(installation, settings, paths).await?, settings, paths).await?;
+    }
     if let Some(id) = settings.zone_id() {
-        local::set_holder(installation, settings, paths).await?;
+        local::set_holder(&installation.id, settings, paths).await?;
         files::write(&paths.zone_id(), id.to_string().as_bytes(), 0o644)?;
     }
     Ok(())
+}
+
+/// A database counts as restored until [`enter`] has recorded its new holder.
+async fn content<'a>(
+    installation: &'a Installation,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<Content<'a>, BoxError> {
+    let is_restored = match local::holder(settings, paths).await? {
+        Some(holder) => holder != installation.id,
+        // The backup can be older than the cloud's role.
+        None => installation.is_restored(),
+    };
+    Ok(if is_restored {
+        Content::Restored(installation.replaced_counters())
+    } else {
+        Content::Kept
+    })
 }
 
 /// Makes a running slave a cloud of its own, from the next start of oned on.

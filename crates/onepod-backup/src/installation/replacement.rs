@@ -2,7 +2,8 @@
 //! front-end starts on a half-loaded database.
 
 use jiff::Timestamp;
-use onepod_database::{migration, restored, zone};
+use onepod_database::federation::Membership;
+use onepod_database::{counters, migration, restored, rollback_guard, zone};
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_settings::{Settings, text};
@@ -44,6 +45,12 @@ impl<'a> Replacement<'a> {
         let mut installation = installation.unwrap_or_else(|| store::first(settings, paths));
         installation.attempts.insert(marker.attempt.clone());
         installation.loading = Some(what.to_owned());
+        // A database that cannot be read must not prevent its own restore.
+        if let Ok(Some(_)) = Membership::read(settings, paths).await {
+            for (pool, last) in counters::read(settings, paths).await.unwrap_or_default() {
+                counters::include(&mut installation.replaced_counters, &pool, last);
+            }
+        }
         store::save(&installation, settings, paths).await?;
         marker.save(paths)?;
         Ok(Self {
@@ -82,6 +89,7 @@ impl<'a> Replacement<'a> {
         migration::end(settings).await?;
         files::remove(&paths.migration_marker())?;
         mark_zone(is_clone, settings, paths).await?;
+        rollback_guard::update(settings, paths).await;
         let next = self
             .installation
             .successor(installation::new_id(), backup, is_clone, Timestamp::now());

@@ -22,7 +22,7 @@ use super::row::Row;
 use super::sql::Lease;
 use super::token::Token;
 use crate::mysql::{self, MySqlError, code};
-use crate::tables::HANDOVER;
+use crate::tables::{HANDOVER, create_handover};
 use crate::wire::activity::Workload;
 
 /// The time limits for a test connection to the database. The standby's limit is shorter than the holder's:
@@ -300,16 +300,8 @@ impl<'a> Mailbox<'a> {
         }
     }
 
-    /// Creates the table `onepod_handover`. The primary key includes `holds` (whether the row's writer holds
-    /// the lease), because a deleted pod may still run and hold the lease while its replacement of the same
-    /// name is a standby. The two would otherwise overwrite each other's row.
     async fn create(&self, connection: &mut Conn) -> Result<(), MySqlError> {
-        let create = format!(
-            "CREATE TABLE IF NOT EXISTS {} (pod VARCHAR(64) NOT NULL, holds BOOLEAN NOT NULL, lease VARBINARY(128) NOT NULL, \
-             obstacle VARCHAR(32) NOT NULL, written DATETIME(6) NOT NULL, PRIMARY KEY (pod, holds)) ENGINE=InnoDB",
-            self.table
-        );
-        unless_refused(connection.query_drop(create).await)
+        unless_refused(connection.query_drop(create_handover(&self.table)).await)
     }
 }
 

@@ -5,8 +5,9 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use one_xmlrpc::{Client, Endpoint};
+use onepod_database::rollback_guard;
 use onepod_database::schema::Schema;
-use onepod_federation::copy::Copy;
+use onepod_federation::copy::{Copy, LostOwner};
 use onepod_federation::{lag, logins, registry};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
@@ -99,6 +100,7 @@ async fn link(
     let own_id = client.own_zone().await?.id;
     registry::describe_master(&client, own_id, own_name, own_address).await?;
     let zone_id = registry::register(&client, own_id, &name, &address).await?;
+    rollback_guard::update(settings, paths).await;
     for local in [own_address, &address]
         .into_iter()
         .filter(|one| registry::is_cluster_local(one))
@@ -147,13 +149,22 @@ async fn sync(api: &Api, settings: &Settings, paths: &Paths) -> Result<(), Failu
     }
     auth::remember(&paths.one_auth(), std::slice::from_ref(&master.login))?;
     let copy = Copy::new(&master.client, server).await?;
-    for loss in copy
-        .repair(keeps_position, &|step| print(&format!("{step}\n")))
-        .await?
-    {
-        print_error(&format!("warning: {loss}"));
+    let lost = copy
+        .synchronize(keeps_position, &|step| print(&format!("{step}\n")))
+        .await?;
+    for owner in &lost {
+        print_error(&format!("warning: {owner}"));
     }
     if !keeps_position {
+        restart_oned(paths).await?;
+    } else if lost.iter().any(LostOwner::has_successor) {
+        print("oned remembers logins by the user's id, so oned will be restarted\n");
+        quiesce::wait(
+            &master.client.at(own.endpoint().clone()),
+            OPERATIONS_TIMEOUT,
+            false,
+        )
+        .await?;
         restart_oned(paths).await?;
     }
     lag::resume_replication(&master.client).await?;

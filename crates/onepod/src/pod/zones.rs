@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use one_xmlrpc::{Client, Endpoint};
 use onepod_cloud::operations;
+use onepod_database::rollback_guard;
 use onepod_federation::lag::{self, Tracker};
 use onepod_federation::logins::{self, Current, Master};
 use onepod_federation::registry::{self, Zone};
@@ -78,6 +79,7 @@ impl Comparer {
                 "{SOURCE}: the zones have changed: restarting fireedge, which reads them only once"
             );
             cx.reconciler.restart(["fireedge"]);
+            rollback_guard::update(&settings, &cx.paths).await;
         }
         if let Some(link) = settings.zone_link() {
             let tracker = self.trackers.entry(own_id).or_default();

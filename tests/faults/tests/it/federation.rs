@@ -14,6 +14,7 @@ use support::wait::{pause, until, until_every};
 use self::zone::{TIMEOUT, Zone};
 use crate::{backup, fault, fault_within};
 
+mod ids;
 mod zone;
 
 /// Runs a test in a bed that is prepared for several zones.

@@ -1,7 +1,7 @@
 //! The roles of a single zone. These tests need no replication, so the simulator carries them too.
 
 use anyhow::{Result, ensure};
-use support::opennebula::{login, session_status};
+use support::opennebula::{login, new_user, session_status};
 use support::testbed::TestBed;
 
 use crate::{backup, fault};
@@ -78,5 +78,66 @@ fn sunstone_works_in_a_former_slave(bed: &mut TestBed) -> Result<()> {
     let _front_end = bed.start_services()?;
     let session = login("oneadmin", &bed.pod.secret()["oneadmin-password"])?;
     ensure!(session_status(&session)? == 200, "Sunstone cannot list the VMs");
+    Ok(())
+}
+
+/// The master of the backup knows no slave, but one may have been linked later.
+#[fault]
+fn a_restored_master_gives_no_id_twice(bed: &mut TestBed) -> Result<()> {
+    const AHEAD_OF_THE_CLOCK: i64 = 1_900_000_000;
+    let add_user = |bed: &TestBed| -> Result<i64> {
+        Ok(bed.call("one.user.allocate", &new_user("zoe", "zoe"))?.parse()?)
+    };
+    backup::configure(bed)?;
+    let mut front_end = bed.start_with_data()?;
+    let snapshot = backup::back_up(&front_end)?;
+    let lost = add_user(bed)?;
+    front_end.stop()?;
+    for (name, value) in MASTER {
+        bed.pod.set(name, value);
+    }
+    backup::lose_everything(bed)?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &snapshot);
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    let new = add_user(bed)?;
+    // The master's own user takes one id.
+    ensure!(new > lost + 1, "user {new} follows the lost user {lost}");
+
+    bed.query(&format!(
+        "UPDATE opennebula.pool_control SET last_oid = {AHEAD_OF_THE_CLOCK} WHERE tablename = 'user_pool'"
+    ))?;
+    front_end.stop()?;
+    bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
+    bed.pod.set("ONEPOD_RESTORE_TOKEN", "again");
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    ensure!(
+        add_user(bed)? > AHEAD_OF_THE_CLOCK,
+        "the ids of the replaced database are given out again"
+    );
+    Ok(())
+}
+
+/// Development builds 1 to 3 refuse tables with different character sets, and build 4 ignores `onepod_handover`.
+#[fault]
+fn only_a_zone_is_guarded_against_earlier_images(bed: &mut TestBed) -> Result<()> {
+    const OTHER_CHARSET: &str = "SELECT table_name FROM information_schema.tables WHERE table_schema = 'opennebula' AND \
+        table_collation NOT LIKE 'utf8mb4%'";
+    bed.create_stopped()?;
+    for (name, value) in MASTER {
+        bed.pod.set(name, value);
+    }
+    for (change, expected) in [
+        (SECOND_ZONE, "onepod_handover"),
+        ("DELETE FROM zone_pool WHERE oid = 100", ""),
+    ] {
+        bed.query(&format!("USE opennebula; {change}"))?;
+        let mut front_end = bed.start()?;
+        front_end.wait_ready()?;
+        let found = bed.query(OTHER_CHARSET)?;
+        ensure!(found == expected, "after {change}: {found}");
+        front_end.stop()?;
+    }
     Ok(())
 }

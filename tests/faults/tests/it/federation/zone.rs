@@ -11,6 +11,7 @@ use support::opennebula::Value::{self, Empty, Int, Text};
 use support::opennebula::call_at;
 use support::pod::Pod;
 use support::process::Output;
+use support::random::word;
 use support::testbed::TestBed;
 use support::wait::until;
 use support::{http, mariadb};
@@ -147,6 +148,29 @@ impl Zone {
 
     pub(super) fn start(&mut self, bed: &TestBed) -> Result<()> {
         self.launch(bed)?.wait_started()
+    }
+
+    pub(super) fn back_up(&self) -> Result<String> {
+        crate::backup::back_up(self.container()?)
+    }
+
+    /// Restores a backup over the zone's database, also if the same backup was restored before.
+    pub(super) fn restore(&mut self, bed: &TestBed, backup: &str) -> Result<()> {
+        self.pod.set("ONEPOD_RESTORE_SNAPSHOT", backup);
+        self.pod
+            .set("ONEPOD_RESTORE_OVERWRITE", &format!("of_{}", self.name));
+        self.pod.set("ONEPOD_RESTORE_TOKEN", &word(8));
+        self.start(bed)
+    }
+
+    /// Loses the database and the volume. The backups remain.
+    pub(super) fn lose_everything(&mut self, bed: &TestBed) -> Result<()> {
+        self.stop()?;
+        bed.database.query(&format!(
+            "CREATE OR REPLACE DATABASE of_{} CHARACTER SET utf8mb4",
+            self.name
+        ))?;
+        self.pod.replace_volume()
     }
 
     /// Starts a standby with a volume of its own. Both pods share one address, as they would share a Service.

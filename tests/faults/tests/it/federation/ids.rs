@@ -1,0 +1,192 @@
+//! An id that one zone knows never stands for somebody or something else in another zone.
+
+use anyhow::{Result, ensure};
+use support::opennebula::Value::{Bool, Int, Text};
+use support::opennebula::call_at;
+use support::testbed::TestBed;
+use support::text::expect;
+use support::wait::until;
+
+use super::zone::{SHARED_TABLES, TIMEOUT, Zone};
+use super::{master_and_slave, with_zones};
+use crate::fault;
+
+/// Creates a VM on hold as the user whose password is the name.
+fn add_vm(zone: &Zone, user: &str) -> Result<i64> {
+    let template = [Text("CPU = 0.1\nMEMORY = 64"), Bool(true)];
+    Ok(zone
+        .call(&format!("{user}:{user}"), "one.vm.allocate", &template)?
+        .parse()?)
+}
+
+fn expect_no_vms(zone: &Zone, user: &str, of_other: i64) -> Result<()> {
+    let session = format!("{user}:{user}");
+    let listed = zone.call(&session, "one.vmpool.info", &[-2, -1, -1, -2].map(Int))?;
+    ensure!(!listed.contains("<VM>"), "{user} lists {listed}");
+    let shown = zone.call(&session, "one.vm.info", &[Int(of_other)]);
+    expect(&format!("{shown:?}"), &["Not authorized"])
+}
+
+/// The master loses everything twice, while the slave is cut off. Each time it creates a declared user at its start.
+#[fault(with_zones)]
+fn a_restored_master_skips_the_ids_of_lost_users(bed: &mut TestBed) -> Result<()> {
+    let (mut main, edge) = master_and_slave(bed)?;
+    let backup = main.back_up()?;
+    let zoe = main.add_user(&bed.session(), "zoe")?;
+    main.start(bed)?;
+    ensure!(
+        main.add_user(&bed.session(), "next")? == zoe + 1,
+        "an ordinary restart has skipped ids"
+    );
+    main.pod.set("ONEPOD_CLOUD", "/etc/users.yaml");
+    main.pod.set("ONEPOD_CLOUD_SECRETS", "/run/secrets");
+    for (lost, new) in [("zoe", "adam"), ("adam", "eve")] {
+        let vm = add_vm(&edge, lost)?;
+        edge.set_connected(false)?;
+        main.lose_everything(bed)?;
+        main.pod.set_secret(new, Some(new))?;
+        let cloud = format!(
+            "cloud: {{users: {{{new}: {{password: {{secretKeyRef: {{name: opennebula, key: {new}}}}}}}}}}}"
+        );
+        bed.image.write("etc/users.yaml", &cloud, 0o644)?;
+        main.restore(bed, &backup)?;
+        main.call(&format!("{new}:{new}"), "one.user.info", &[Int(-1)])?;
+        edge.set_connected(true)?;
+        let synced = edge.onepod(&["zone", "sync"])?;
+        expect_no_vms(&edge, new, vm)?;
+        synced.expect_error(
+            0,
+            &[
+                &format!("({lost}) does not exist on the master"),
+                &format!("VM {vm}"),
+            ],
+        )?;
+    }
+    Ok(())
+}
+
+/// The administrator of the database server returns to a snapshot, of which onepod knows nothing.
+#[fault(with_zones)]
+fn a_master_notices_an_older_database(bed: &mut TestBed) -> Result<()> {
+    let (mut main, edge) = master_and_slave(bed)?;
+    let copy = |from: &str, to: &str| {
+        let mut tables = SHARED_TABLES
+            .split(", ")
+            .chain(["pool_control", "logdb", "user_quotas"]);
+        tables.try_for_each(|table| {
+            let statements = format!(
+                "CREATE OR REPLACE TABLE {to}.{table} LIKE {from}.{table}; INSERT INTO {to}.{table} SELECT * FROM {from}.{table}"
+            );
+            bed.database.query(&statements).map(drop)
+        })
+    };
+    copy("of_main", "opennebula")?;
+    let mut known = main.add_user(&bed.session(), "zoe")?;
+    for is_connected in [true, false] {
+        edge.onepod(&["zone", "sync"])?.success()?;
+        main.stop()?;
+        copy("opennebula", "of_main")?;
+        edge.set_connected(is_connected)?;
+        main.start(bed)?;
+        let new = main.add_user(&bed.session(), "adam")?;
+        ensure!(new > known, "user {new} follows user {known}");
+        known = new;
+    }
+    Ok(())
+}
+
+/// The master's rules still give a tenant the template that the slave has lost.
+#[fault(with_zones)]
+fn a_restored_slave_skips_the_ids_in_rights(bed: &mut TestBed) -> Result<()> {
+    let (main, mut edge) = master_and_slave(bed)?;
+    let (admin, backup) = (bed.session(), edge.back_up()?);
+    let alice = main.add_user(&admin, "alice")?;
+    let add_template = |edge: &Zone| -> Result<i64> {
+        Ok(edge
+            .call(&admin, "one.template.allocate", &[Text("NAME = private")])?
+            .parse()?)
+    };
+    let mut granted = add_template(&edge)?;
+    for is_connected in [true, false] {
+        main.container()?.run(&[
+            "oneacl",
+            "create",
+            &format!("#{alice} TEMPLATE/#{granted} USE #100"),
+        ])?;
+        edge.set_connected(is_connected)?;
+        edge.lose_everything(bed)?;
+        edge.restore(bed, &backup)?;
+        let new = add_template(&edge)?;
+        ensure!(new > granted, "alice may use the new template {new}");
+        ensure!(!is_connected || new == granted + 1, "{new} is higher than needed");
+        granted = new;
+    }
+    edge.expect_running_vm(&admin)
+}
+
+/// Both zones have given one id to different users, as when an image without federations has run the slave.
+#[fault(with_zones)]
+fn a_sync_gives_no_object_to_another_owner(bed: &mut TestBed) -> Result<()> {
+    let (main, mut edge) = master_and_slave(bed)?;
+    let admin = bed.session();
+    let rename_record = |from, to| {
+        bed.database.query(&format!(
+            "UPDATE of_edge.system_attributes SET name = '{to}' WHERE name = '{from}'"
+        ))
+    };
+    edge.stop()?;
+    rename_record("ONEPOD_ZONE", "HIDDEN")?;
+    edge.remove_role();
+    edge.start(bed)?;
+    let id = edge.add_user(&admin, "zoe")?;
+    let vm = add_vm(&edge, "zoe")?;
+    edge.stop()?;
+    rename_record("HIDDEN", "ONEPOD_ZONE")?;
+    ensure!(
+        main.add_user(&admin, "adam")? == id,
+        "the users have different ids"
+    );
+    edge.make_slave(&main.link(&edge)?)?;
+    edge.start(bed)?;
+    edge.call("zoe:zoe", "one.vm.info", &[Int(vm)])?;
+
+    let synced = edge.onepod(&["zone", "sync"])?;
+    let with_her_password = call_at(edge.api, "adam:zoe", "one.user.info", &[Int(-1)]);
+    ensure!(with_her_password.is_err(), "zoe can log in as adam");
+    expect_no_vms(&edge, "adam", vm)?;
+    synced.expect_error(
+        0,
+        &[&format!("user {id} was zoe and is now adam"), &format!("VM {vm}")],
+    )?;
+    let again = main.add_user(&admin, "zoe")?;
+    until("zoe in the slave", TIMEOUT, || {
+        edge.call(&admin, "one.user.info", &[Int(again)])
+    })?;
+    edge.container()?
+        .run(&["onevm", "chown", &vm.to_string(), "zoe"])?;
+    edge.call("zoe:zoe", "one.vm.action", &[Text("terminate-hard"), Int(vm)])
+        .map(drop)
+}
+
+/// A cloud must delete its users before it can join, but their objects stay.
+#[fault(with_zones)]
+fn a_join_gives_no_object_to_another_owner(bed: &mut TestBed) -> Result<()> {
+    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let admin = bed.session();
+    main.make_master();
+    main.start(bed)?;
+    edge.start(bed)?;
+    let mut vm = 0;
+    for user in ["first", "second", "third"] {
+        let id = edge.add_user(&admin, user)?;
+        vm = add_vm(&edge, user)?;
+        edge.call(&admin, "one.user.delete", &[Int(id)])?;
+    }
+    main.add_user(&admin, "before")?;
+    edge.make_slave(&main.link(&edge)?)?;
+    edge.start(bed)?;
+    main.add_user(&admin, "after")?;
+    ["before", "after"]
+        .iter()
+        .try_for_each(|user| expect_no_vms(&edge, user, vm))
+}
