@@ -145,6 +145,18 @@ chmod g+w /run
 chown -R 9869:0 /etc/one /var/log/one
 chmod -R g=u /etc/one /var/log/one
 
+# oned calls other zones with libcurl, which trusts only the system's file of authorities. Two links let onepod replace that file on a
+# read-only root, by a volume on /etc/ssl/onepod. The hook makes the links again when a derived image runs update-ca-certificates.
+install -d -o 9869 -g 0 -m 0775 /etc/ssl/onepod
+install -D -m 0755 /dev/stdin /etc/ca-certificates/update.d/onepod <<'HOOK'
+#!/bin/sh
+set -e
+[ -L /etc/ssl/certs/ca-certificates.crt ] || mv /etc/ssl/certs/ca-certificates.crt /usr/share/onepod/
+ln -sfr /usr/share/onepod/ca-certificates.crt /etc/ssl/onepod/
+ln -sf ../onepod/ca-certificates.crt /etc/ssl/certs/
+HOOK
+/etc/ca-certificates/update.d/onepod
+
 # onepod writes the address of the front-end's own SSH server at each start.
 echo 'Include /run/onepod/ssh_config' >/etc/ssh/ssh_config.d/onepod.conf
 while read -r path _; do

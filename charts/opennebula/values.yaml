@@ -739,9 +739,9 @@ federation:
   # compares this value with that name.
   # @schema {"pattern": "^[A-Za-z0-9._-]{0,63}$"}
   name: ""
-  # URL at which the other zones reach this zone's API (service.api): http://HOST:PORT/RPC2. A master requires it. A slave takes its
-  # address from the link, and only compares this value with that address.
-  # @schema {"pattern": "^(http://[^/@ ]+:[0-9]{1,5}/RPC2)?$"}
+  # URL at which the other zones reach this zone's API: http://HOST:PORT/RPC2 (service.api), or https://HOST/RPC2 (ingress.api or
+  # route.api). A master requires it. A slave takes its address from the link, and only compares this value with that address.
+  # @schema {"pattern": "^(http://[^/@ ]+:[0-9]{1,5}/RPC2|https://[^/@ ]+/RPC2)?$"}
   address: ""
   # Secret that `onepod zone link` printed, with the keys link, one-key and oneadmin-password. The last two take precedence over
   # opennebula.existingSecret and opennebula.adminPassword. Empty: opennebula-federation for a slave, and no Secret otherwise. A zone
@@ -754,7 +754,7 @@ federation:
   peers: []
   #  - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: zone-b}}
   #  - ipBlock: {cidr: 198.51.100.0/24}
-  # Ports in the addresses of the other zones, such as node ports, for the NetworkPolicies. 2633 and the port of federation.address are
+  # Ports in the addresses of the other zones, such as 443 or node ports, for the NetworkPolicies. 2633 and the port of federation.address are
   # always allowed.
   # @schema {"items": {"type": "integer", "minimum": 1, "maximum": 65535}}
   ports: []

@@ -43,3 +43,11 @@
       {{- end }}
 {{- end }}
 {{- end -}}
+
+{{/*
+Not empty if the front-end needs a volume on /etc/ssl/onepod, where onepod adds extraCAs to the authorities with which oned verifies other zones.
+In maintenance mode, onepod does not run, and the empty volume would hide the image's authorities.
+*/}}
+{{- define "opennebula.site.hasZoneCAs" -}}
+{{- if and .Values.federation.role .Values.extraCAs (not .Values.maintenance.enabled) }}yes{{ end -}}
+{{- end -}}

@@ -167,7 +167,7 @@ spec:
 {{- $volumes := dict }}
 {{- $mounts := list }}
 {{- range $volume := $pod.volumes }}
-{{- if and (kindIs "map" $volume) (pick $volume "secret" "configMap" "projected") }}
+{{- if and (kindIs "map" $volume) (or (pick $volume "secret" "configMap" "projected") (eq (toString $volume.name) "zone-authorities")) }}
 {{- range $container.volumeMounts }}
 {{- if and (kindIs "map" .) (eq (toString .name) (toString $volume.name)) }}
 {{- $mounts = append $mounts . }}

@@ -340,6 +340,10 @@ spec:
             {{- with include "opennebula.site.mounts" . }}
             {{- . | trim | nindent 12 }}
             {{- end }}
+            {{- if include "opennebula.site.hasZoneCAs" . }}
+            - name: zone-authorities
+              mountPath: /etc/ssl/onepod
+            {{- end }}
             {{- with $ownFiles.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -437,6 +441,10 @@ spec:
         {{- end }}
         {{- with include "opennebula.site.volumes" . }}
         {{- . | trim | nindent 8 }}
+        {{- end }}
+        {{- if include "opennebula.site.hasZoneCAs" . }}
+        - name: zone-authorities
+          emptyDir: {}
         {{- end }}
         {{- with $ownFiles.volumes }}
         {{- toYaml . | nindent 8 }}

@@ -1,16 +1,19 @@
-//! The address of oned's XML-RPC server: `http://host:port/RPC2`.
+//! The address of oned's XML-RPC server: `http://host:port/RPC2`, or `https://host/RPC2` behind a proxy.
 
 use std::fmt;
 use std::str::FromStr;
 
 use hyper::Uri;
 
+const HTTPS_PORT: u16 = 443;
+
 /// The address of oned's XML-RPC server.
 ///
-/// The path defaults to `/RPC2`, the only one that oned serves; the port defaults to 80, as in any `http` URL. An IPv6
+/// The path defaults to `/RPC2`, the only one that oned serves; the port defaults to 80 or 443, as in any URL. An IPv6
 /// address is written in brackets: `http://[fd00::1]:2633/RPC2`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
+    has_tls: bool,
     host: String,
     port: u16,
     path: String,
@@ -23,8 +26,8 @@ pub enum EndpointError {
     /// Not a URL, or one without a host.
     #[error("it must be a URL of the form http://host:port/RPC2")]
     NotAUrl,
-    /// Another scheme than `http`, usually `https`.
-    #[error("the scheme must be http and not {0}: oned does not speak TLS")]
+    /// Another scheme than `http` and `https`.
+    #[error("the scheme must be http or https, and not {0}")]
     Scheme(String),
     /// `user:password@host`
     #[error("the URL must not contain credentials")]
@@ -35,6 +38,12 @@ pub enum EndpointError {
 }
 
 impl Endpoint {
+    /// Whether the scheme is `https`.
+    #[must_use]
+    pub fn has_tls(&self) -> bool {
+        self.has_tls
+    }
+
     /// Without the brackets of an IPv6 address.
     #[must_use]
     pub fn host(&self) -> &str {
@@ -53,20 +62,26 @@ impl Endpoint {
         &self.path
     }
 
-    /// `host:port` as in a URL and in HTTP's `Host` header, with brackets around an IPv6 address.
+    /// `host:port` as in a URL and in HTTP's `Host` header, with brackets around an IPv6 address. The default port of
+    /// `https` is left out, because some proxies compare the whole header with their host names.
     #[must_use]
     pub fn authority(&self) -> String {
-        if self.host.contains(':') {
-            format!("[{}]:{}", self.host, self.port)
+        let host = if self.host.contains(':') {
+            format!("[{}]", self.host)
         } else {
-            format!("{}:{}", self.host, self.port)
+            self.host.clone()
+        };
+        if self.has_tls && self.port == HTTPS_PORT {
+            return host;
         }
+        format!("{host}:{}", self.port)
     }
 }
 
 impl fmt::Display for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "http://{}{}", self.authority(), self.path)
+        let scheme = if self.has_tls { "https" } else { "http" };
+        write!(f, "{scheme}://{}{}", self.authority(), self.path)
     }
 }
 
@@ -75,11 +90,12 @@ impl FromStr for Endpoint {
 
     fn from_str(text: &str) -> Result<Self, EndpointError> {
         let uri: Uri = text.trim().parse().map_err(|_| EndpointError::NotAUrl)?;
-        match uri.scheme_str() {
-            Some("http") => {}
+        let has_tls = match uri.scheme_str() {
+            Some("http") => false,
+            Some("https") => true,
             Some(other) => return Err(EndpointError::Scheme(other.to_owned())),
             None => return Err(EndpointError::NotAUrl),
-        }
+        };
         let authority = uri.authority().ok_or(EndpointError::NotAUrl)?;
         if authority.as_str().contains('@') {
             return Err(EndpointError::UserInfo);
@@ -99,6 +115,7 @@ impl FromStr for Endpoint {
             Some(port) => port.as_u16(),
             // `host:` and `host:99999` have no readable port, but do have a colon after the host.
             None if authority.as_str().len() > authority.host().len() => return Err(EndpointError::NotAUrl),
+            None if has_tls => HTTPS_PORT,
             None => 80,
         };
         let path = match uri.path() {
@@ -106,6 +123,7 @@ impl FromStr for Endpoint {
             path => path.to_owned(),
         };
         Ok(Self {
+            has_tls,
             host: host.to_owned(),
             port,
             path,
@@ -137,9 +155,25 @@ mod tests {
     }
 
     #[test]
+    fn https_has_its_own_default_port() {
+        for (text, port, printed) in [
+            ("https://one.example", 443, "https://one.example/RPC2"),
+            ("https://[fd00::1]:443/RPC2", 443, "https://[fd00::1]/RPC2"),
+            ("https://one:8443/RPC2", 8443, "https://one:8443/RPC2"),
+        ] {
+            let endpoint = parse(text).unwrap();
+            assert_eq!(
+                (endpoint.port(), &*endpoint.to_string()),
+                (port, printed),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
     fn refuses_urls_that_cannot_work() {
         for (text, error) in [
-            ("https://one:2633/RPC2", EndpointError::Scheme("https".to_owned())),
+            ("ftp://one:2633/RPC2", EndpointError::Scheme("ftp".to_owned())),
             ("http://oneadmin:secret@one:2633/RPC2", EndpointError::UserInfo),
             ("http://one:2633/RPC2?x=1", EndpointError::Query),
             ("", EndpointError::NotAUrl),

@@ -47,7 +47,7 @@ pub enum Error {
     #[error("{0} (error code {1})")]
     Other(Refusal, i64),
     /// No HTTP answer with a body: the network, HTTP, or the time limit.
-    #[error("{method}: no answer from http://{authority}: {source}")]
+    #[error("{method}: no answer from {authority}: {source}")]
     Transport {
         /// The method that was called.
         method: &'static str,

@@ -3,8 +3,7 @@
 //! A [`Client`] holds an [`Endpoint`] and [`Credentials`] and turns each call into a value or into an [`Error`] that
 //! says which step failed: the network, HTTP, XML, XML-RPC, or oned itself with its own error code.
 //!
-//! Out of scope: TLS (oned does not speak it), kept connections (oned closes after each answer), and retries (the caller
-//! knows for how long to try).
+//! Out of scope: kept connections (oned closes after each answer), and retries (the caller knows for how long to try).
 
 mod client;
 mod credentials;
@@ -13,6 +12,7 @@ mod endpoint;
 mod error;
 mod objects;
 mod stream;
+mod tls;
 mod transport;
 mod wire;
 mod xml;
@@ -23,6 +23,7 @@ pub use document::{Host, HostState, RaftState, RaftStatus, StoredPassword, User,
 pub use endpoint::{Endpoint, EndpointError};
 pub use error::{Error, Refusal};
 pub use objects::{Object, Pool};
+pub use tls::TlsError;
 pub use transport::TransportError;
 pub use wire::Argument;
 pub use xml::Element;

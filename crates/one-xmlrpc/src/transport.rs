@@ -12,10 +12,12 @@ use hyper::client::conn::http1;
 use hyper::header::{CONNECTION, CONTENT_TYPE, HOST, USER_AGENT};
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::{self, Instant};
 
 use crate::endpoint::Endpoint;
+use crate::tls::{self, TlsError};
 
 const CONNECT_RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -44,7 +46,15 @@ pub enum TransportError {
     /// The answer is longer than allowed.
     #[error("the answer is longer than {0} bytes")]
     TooLarge(usize),
+    /// The server of an `https` endpoint has not proved its identity, so nothing was sent.
+    #[error(transparent)]
+    Tls(#[from] TlsError),
 }
+
+/// A connection with or without TLS.
+trait Connection: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Connection for T {}
 
 /// hyper's own text says only which step failed; the reason is what it wraps.
 fn root_cause(error: &hyper::Error) -> String {
@@ -117,6 +127,12 @@ async fn exchange<T>(
         .header(USER_AGENT, concat!("one-xmlrpc/", env!("CARGO_PKG_VERSION")))
         .body(Full::new(Bytes::from(body)))
         .map_err(TransportError::Request)?;
+    let stream: Box<dyn Connection> = if endpoint.has_tls() {
+        // The state of a handshake is large, and most calls have none.
+        Box::new(Box::pin(tls::connect(stream, endpoint.host())).await?)
+    } else {
+        Box::new(stream)
+    };
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream))
         .await
         .map_err(TransportError::Http)?;

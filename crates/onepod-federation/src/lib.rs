@@ -4,7 +4,7 @@
 //! oned does the replication: the master writes each shared change into its log, the table `logdb`, and sends
 //! the records to the other zones, its slaves. This crate adds what the vendor leaves to the administrator:
 //!
-//! * [`registry`] keeps the master's list of zones.
+//! * [`registry`] keeps the master's list of zones, and [`addresses`] checks a new entry.
 //! * [`logins`] gives the slaves the passwords that they must share with the master.
 //! * [`copy`] copies the shared tables from the master, for a new slave or for one that has diverged.
 //! * [`ids`] keeps a restored zone from giving out an id that another zone knows.
@@ -20,6 +20,7 @@
 
 use onepod_os::error::BoxError;
 
+pub mod addresses;
 pub mod copy;
 pub mod ids;
 pub mod lag;

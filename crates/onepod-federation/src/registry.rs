@@ -22,7 +22,16 @@ pub struct Zone {
 impl Zone {
     /// A master that was restored from an older backup can have given the id of a link to another zone.
     fn is_of(&self, link: &Link) -> bool {
-        self.id == link.zone_id && self.address == link.zone_address.to_string()
+        self.id == link.zone_id && self.has_address(&link.zone_address.to_string())
+    }
+
+    /// An administrator may have written the same URL with or without its default port.
+    fn has_address(&self, address: &str) -> bool {
+        self.address == address
+            || self
+                .address
+                .parse()
+                .is_ok_and(|own: Endpoint| own.to_string() == address)
     }
 }
 
@@ -71,10 +80,12 @@ pub async fn register(master: &Client, own_id: i32, name: &str, address: &Endpoi
 
 /// The id of the slave with this name and this address. Fails if a zone has only one of the two.
 fn registered(zones: &[Zone], own_id: i32, name: &str, address: &str) -> Result<Option<i32>, BoxError> {
-    let is_related = |zone: &&Zone| zone.name.eq_ignore_ascii_case(name) || zone.address == address;
+    let is_related = |zone: &&Zone| zone.name.eq_ignore_ascii_case(name) || zone.has_address(address);
     match zones.iter().find(is_related) {
         None => Ok(None),
-        Some(zone) if zone.id != own_id && zone.name == name && zone.address == address => Ok(Some(zone.id)),
+        Some(zone) if zone.id != own_id && zone.name == name && zone.has_address(address) => {
+            Ok(Some(zone.id))
+        }
         Some(zone) => fail(format!(
             "zone {} is named {} and has the address {}, and no two zones can share a name or an address. Nothing \
              was changed. Choose another name and address{}",

@@ -51,7 +51,11 @@ paths! {
 
     /// The certificate authorities that the image trusts.
     ca_certificates = "etc/ssl/certs/ca-certificates.crt"
-    /// The same with the user's own.
+    /// The image's link `ca_certificates` leads here. A volume on this file's directory lets onepod replace the file.
+    replaceable_certificates = "etc/ssl/onepod/ca-certificates.crt"
+    /// Where `replaceable_certificates` leads until onepod replaces it.
+    packaged_certificates = "usr/share/onepod/ca-certificates.crt"
+    /// The image's authorities with the user's own.
     trusted_certificates = "run/onepod/ca-certificates.crt"
 
     /// OpenNebula's configuration; every start fills it from the image.

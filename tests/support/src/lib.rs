@@ -24,5 +24,6 @@ pub mod random;
 pub mod relay;
 pub mod testbed;
 pub mod text;
+pub mod tls_proxy;
 pub mod traffic;
 pub mod wait;

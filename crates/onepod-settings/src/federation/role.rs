@@ -122,7 +122,8 @@ pub fn zone_name(text: &str) -> Result<String, InvalidValue> {
 }
 
 pub fn zone_address(text: &str) -> Result<Endpoint, InvalidValue> {
-    let advice = "Give the URL at which the other zones reach the zone's API, such as http://one.example.org:2633/RPC2.";
+    let advice = "Give the URL at which the other zones reach the zone's API, such as https://one.example.org/RPC2 \
+                  or http://one.example.org:2633/RPC2.";
     let address: Endpoint = text
         .parse()
         .or_else(|error: EndpointError| invalid(error.to_string(), advice))?;

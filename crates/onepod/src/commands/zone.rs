@@ -8,7 +8,7 @@ use one_xmlrpc::{Client, Endpoint};
 use onepod_database::rollback_guard;
 use onepod_database::schema::Schema;
 use onepod_federation::copy::{Copy, LostOwner};
-use onepod_federation::{lag, logins, registry};
+use onepod_federation::{addresses, lag, logins, registry};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 use onepod_os::paths::Paths;
@@ -40,7 +40,7 @@ pub(crate) enum Command {
         /// Name of the new zone
         #[arg(value_parser = zone_name)]
         name: String,
-        /// URL at which the master and the other zones reach the new zone's API
+        /// URL at which the master and the other zones reach the new zone's API; `https://HOST/RPC2` behind an Ingress
         #[arg(long, value_name = "http://HOST:2633/RPC2", value_parser = zone_address)]
         address: Endpoint,
         /// Name of the Secret
@@ -97,19 +97,13 @@ async fn link(
     };
     let client = api.log_in(paths).await?;
     registry::check_master(&client, &Schema::installed(paths)?.local).await?;
+    for warning in addresses::check(own_address, &address).await? {
+        print_error(&format!("warning: {warning}"));
+    }
     let own_id = client.own_zone().await?.id;
     registry::describe_master(&client, own_id, own_name, own_address).await?;
     let zone_id = registry::register(&client, own_id, &name, &address).await?;
     rollback_guard::update(settings, paths).await;
-    for local in [own_address, &address]
-        .into_iter()
-        .filter(|one| registry::is_cluster_local(one))
-    {
-        print_error(&format!(
-            "warning: only pods of one cluster can resolve {}, so all zones must be in that cluster",
-            local.host()
-        ));
-    }
     Ok(Link {
         token: logins::publish(&client, settings, paths).await?,
         zone_id,

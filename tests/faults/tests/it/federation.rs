@@ -15,6 +15,7 @@ use self::zone::{TIMEOUT, Zone};
 use crate::{backup, fault, fault_within};
 
 mod ids;
+mod tls;
 mod zone;
 
 /// Runs a test in a bed that is prepared for several zones.

@@ -1,8 +1,12 @@
 //! The roles of a single zone. These tests need no replication, so the simulator carries them too.
 
+use std::fs;
+
 use anyhow::{Result, ensure};
+use support::certificates::Authority;
 use support::opennebula::{login, new_user, session_status};
 use support::testbed::TestBed;
+use support::tls_proxy;
 
 use crate::{backup, fault};
 
@@ -137,6 +141,39 @@ fn only_a_zone_is_guarded_against_earlier_images(bed: &mut TestBed) -> Result<()
         front_end.wait_ready()?;
         let found = bed.query(OTHER_CHARSET)?;
         ensure!(found == expected, "after {change}: {found}");
+        front_end.stop()?;
+    }
+    Ok(())
+}
+
+/// The proxy has no master behind it, so a slave that accepts the certificate gets no answer.
+#[fault]
+fn a_slave_verifies_the_certificate_of_its_master(bed: &mut TestBed) -> Result<()> {
+    let (authority, api) = (Authority::new()?, ([127, 0, 0, 1], 2633).into());
+    tls_proxy::trust(&mut bed.pod, &authority.certificate)?;
+    bed.pod.set("ONEPOD_ZONE_ROLE", "slave");
+    bed.pod.set(
+        "ONEPOD_ZONE_LINK",
+        "100 edge https://edge/RPC2 https://main/RPC2 token-of-the-link",
+    );
+    let hosts = bed.pod.path("hosts");
+    fs::write(&hosts, fs::read_to_string(&hosts)? + "127.0.0.1 main\n")?;
+    for (issued, words, code_of_curl) in [
+        (Authority::new()?.issue("main")?, "is not trusted", &[35, 60][..]),
+        (authority.issue_expired("main")?, "has expired", &[60]),
+        (authority.issue("other")?, "another host name", &[60]),
+        (
+            authority.issue("main")?,
+            "the HTTP exchange failed",
+            &[52, 55, 56],
+        ),
+    ] {
+        let _proxy = tls_proxy::start(&bed.pod, api, &issued)?;
+        let mut front_end = bed.start()?;
+        front_end.wait_unready(&["nothing is changed", words])?;
+        // Without variables, curl trusts what the libcurl in oned trusts. Its exit code names the step that has failed.
+        let curl = front_end.exec(&[], &["env", "-i", "curl", "-sS", "https://main/RPC2"])?;
+        ensure!(code_of_curl.contains(&curl.code), "{words}: {}", curl.text());
         front_end.stop()?;
     }
     Ok(())

@@ -9,7 +9,7 @@ use onepod_federation::is_unreachable;
 use onepod_os::error::{BoxError, explained};
 use onepod_os::paths::Paths;
 use onepod_prepare::zone;
-use onepod_settings::Settings;
+use onepod_settings::{Settings, trust};
 use tokio::time::{Instant, sleep};
 
 /// Network policies can refuse all connections of a new pod at first.
@@ -23,6 +23,7 @@ pub(super) async fn check(installed: &Path, settings: &Settings, paths: &Paths) 
     if !is_installed("ONEPOD_ZONE_ROLE") && settings.zone_role().is_none() {
         return Ok(());
     }
+    trust::write_for_zones(settings, paths);
     let deadline = Instant::now() + NETWORK_TIMEOUT;
     loop {
         let error = match zone::check(is_installed("DB_HOST"), settings, paths).await {

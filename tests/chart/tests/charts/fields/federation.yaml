@@ -63,3 +63,15 @@ The link may come later if the release brings it:
       federation: {role: slave}
       extraObjects: [{apiVersion: bitnami.com/v1alpha1, kind: SealedSecret, metadata: {name: opennebula-federation}, spec: {}}]
     Job/opennebula-preflight: {/spec/template/spec/containers/0/env/PREFLIGHT_LINK_LATER/value: "yes"}
+
+A zone with a private authority lets onepod give it to oned, also in the preflight:
+  - values:
+      federation: {role: master, name: main, address: "https://api.example.org/RPC2"}
+      extraCAs: [{configMapKeyRef: {name: site, key: ca.crt}}]
+    ConfigMap/opennebula: {/data/ONEPOD_ZONE_ADDRESS: "https://api.example.org/RPC2"}
+    StatefulSet/opennebula: &writable
+      /spec/template/spec/containers/0/volumeMounts/zone-authorities/mountPath: /etc/ssl/onepod
+      /spec/template/spec/volumes/zone-authorities/emptyDir: {}
+    Job/opennebula-preflight: *writable
+  - values: {federation: {role: slave}, maintenance: {enabled: true}, extraCAs: [{configMapKeyRef: {name: site, key: ca.crt}}]}
+    StatefulSet/opennebula: {/spec/template/spec/volumes/zone-authorities: null}

@@ -6,15 +6,16 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value as Json, json};
+use support::certificates::{Authority, Issued};
 use support::container::{Container, Stdout};
 use support::opennebula::Value::{self, Empty, Int, Text};
 use support::opennebula::call_at;
 use support::pod::Pod;
-use support::process::Output;
+use support::process::{Output, Running};
 use support::random::word;
 use support::testbed::TestBed;
 use support::wait::until;
-use support::{http, mariadb};
+use support::{http, mariadb, tls_proxy};
 
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -32,6 +33,7 @@ pub(super) struct Zone {
     pub(super) pod: Pod,
     pub(super) api: SocketAddr,
     container: Option<Container>,
+    tls_proxy: Option<Running>,
 }
 
 /// Makes the test's network a router between the zones, and its database server theirs.
@@ -71,6 +73,7 @@ impl Zone {
             pod,
             api,
             container: None,
+            tls_proxy: None,
         })
     }
 
@@ -84,7 +87,28 @@ impl Zone {
     }
 
     pub(super) fn address(&self) -> String {
-        format!("http://{}/RPC2", self.api)
+        match self.tls_proxy {
+            Some(_) => format!("https://{}/RPC2", self.api.ip()),
+            None => format!("http://{}/RPC2", self.api),
+        }
+    }
+
+    /// Puts the zone behind a proxy with a certificate of this authority, which the zone trusts. The zone can
+    /// then reach no plain API of another zone.
+    pub(super) fn use_tls(&mut self, authority: &Authority) -> Result<()> {
+        tls_proxy::trust(&mut self.pod, &authority.certificate)?;
+        let rule = format!(
+            "ip -n {} rule add ipproto tcp dport 2633-2634 prohibit",
+            self.name
+        );
+        support::process::run_line(&rule, &[])?;
+        self.set_certificate(&authority.issue(&self.api.ip().to_string())?)
+    }
+
+    pub(super) fn set_certificate(&mut self, issued: &Issued) -> Result<()> {
+        self.tls_proxy = None;
+        self.tls_proxy = Some(tls_proxy::start(&self.pod, self.api, issued)?);
+        Ok(())
     }
 
     /// Gives oned more attributes, as entries of a YAML flow mapping that each end with a comma.
