@@ -112,8 +112,7 @@ impl Client {
 
     /// `one.system.version`: oned's release, such as `7.0.2`. Like every call, it needs valid credentials and the database.
     pub async fn system_version(&self) -> Result<String, Error> {
-        self.call_for("one.system.version", &[], |text| Ok(text.to_owned()))
-            .await
+        self.call_for_text("one.system.version", &[]).await
     }
 
     /// `one.user.info`: a user's identity.
@@ -192,21 +191,13 @@ impl Client {
         vm_mad: &str,
         cluster: i32,
     ) -> Result<i32, Error> {
-        let method = "one.host.allocate";
         let arguments = [
             Argument::Text(name),
             Argument::Text(im_mad),
             Argument::Text(vm_mad),
             Argument::Int(cluster),
         ];
-        let id = match self.call(method, &arguments).await? {
-            Value::Int(id) => i32::try_from(id).ok(),
-            _ => None,
-        };
-        id.ok_or_else(|| Error::Malformed {
-            method,
-            reason: "the value is not the host's number".to_owned(),
-        })
+        self.call_for_id("one.host.allocate", &arguments).await
     }
 
     /// `one.host.status`.
@@ -275,6 +266,24 @@ impl Client {
     /// Makes any call, and ignores the value of its answer.
     pub async fn execute(&self, method: &'static str, arguments: &[Argument<'_>]) -> Result<(), Error> {
         self.call(method, arguments).await.map(drop)
+    }
+
+    /// Makes any call that answers with the number of an object.
+    pub async fn call_for_id(&self, method: &'static str, arguments: &[Argument<'_>]) -> Result<i32, Error> {
+        let id = match self.call(method, arguments).await? {
+            Value::Int(id) => i32::try_from(id).ok(),
+            _ => None,
+        };
+        id.ok_or_else(|| Error::malformed(method, "the value is not the object's number"))
+    }
+
+    /// Makes any call that answers with a text.
+    pub async fn call_for_text(
+        &self,
+        method: &'static str,
+        arguments: &[Argument<'_>],
+    ) -> Result<String, Error> {
+        self.call_for(method, arguments, |text| Ok(text.to_owned())).await
     }
 
     /// Makes a call that answers with a document, and reads that while it arrives.

@@ -10,7 +10,7 @@
 //! * [`ids`] keeps a restored zone from giving out an id that another zone knows.
 //! * [`lag`] compares a slave with the master, because oned can lose a shared change without any report.
 //!
-//! All requests between zones go to oned's own API.
+//! All requests between zones go to oned's own XML-RPC API; [`grpc`] translates those of gRPC clients.
 
 #![expect(
     missing_docs,
@@ -22,6 +22,7 @@ use onepod_os::error::BoxError;
 
 pub mod addresses;
 pub mod copy;
+pub mod grpc;
 pub mod ids;
 pub mod lag;
 pub mod logins;

@@ -16,10 +16,18 @@ pub struct Zone {
     pub name: String,
     /// The URL of the zone's API.
     pub address: String,
+    grpc_address: String,
     joined_by: String,
 }
 
 impl Zone {
+    /// Whether a slave has joined by a link, and still has the `ENDPOINT_GRPC` of a federation that was set up by
+    /// hand. The master's oned prefers that address (7.4.0, `FedReplicaManager::update_zones`), which has no TLS,
+    /// and which neither the link nor the network policies know.
+    pub fn has_leftover_grpc_address(&self) -> bool {
+        !self.joined_by.is_empty() && !self.grpc_address.is_empty()
+    }
+
     /// A master that was restored from an older backup can have given the id of a link to another zone.
     fn is_of(&self, link: &Link) -> bool {
         self.id == link.zone_id && self.has_address(&link.zone_address.to_string())
@@ -42,6 +50,7 @@ pub async fn zones(client: &Client) -> Result<Vec<Zone>, Error> {
             id,
             name: zone.text_at("NAME").to_owned(),
             address: zone.text_at("TEMPLATE/ENDPOINT").to_owned(),
+            grpc_address: zone.text_at("TEMPLATE/ENDPOINT_GRPC").to_owned(),
             joined_by: zone.text_at(&format!("TEMPLATE/{JOINED_BY}")).to_owned(),
         }));
     });
@@ -62,6 +71,10 @@ pub async fn describe_master(master: &Client, id: i32, name: &str, address: &End
         master.zone_update(id, &attributes).await?;
     }
     Ok(())
+}
+
+pub async fn remove_grpc_address(master: &Client, zone: &Zone) -> Result<(), Error> {
+    master.zone_update(zone.id, "ENDPOINT_GRPC = \"\"").await
 }
 
 /// Adds a zone, unless the master has the same one already. Returns the zone's id.
@@ -204,6 +217,7 @@ mod tests {
             id,
             name: name.to_owned(),
             address: format!("to-{name}"),
+            grpc_address: String::new(),
             joined_by: "one".to_owned(),
         });
         let id = |name, address| registered(&zones, 0, name, address).ok();

@@ -4,6 +4,7 @@
 use std::env;
 
 use oned_conf::Document;
+use onepod_settings::federation::GRPC_BRIDGE;
 use onepod_settings::overrides::Override;
 use onepod_settings::vendor::File;
 use onepod_settings::vendor::keys::{self, Key};
@@ -44,6 +45,7 @@ pub(super) fn edits(
         "oned" => Ok(oned(settings, release)
             .into_iter()
             .chain(federation(settings))
+            .chain(grpc_bridge(settings, text).filter(|_| !is_mounted))
             .chain(listening(&keys::API_ADDRESS))
             .chain(onegate_endpoint(settings).filter(|_| !is_mounted))
             .chain(scheduler(settings, text).into_iter().filter(|_| !is_mounted))
@@ -135,6 +137,14 @@ fn federation(settings: &Settings) -> Vec<Edit> {
     ];
     edits.extend(master.map(|master| edit(ROLE, &keys::FEDERATION_MASTER, &master)));
     edits
+}
+
+/// Without an address, a slave refuses every change of a shared object by gRPC. A release without gRPC lacks the key.
+fn grpc_bridge(settings: &Settings, text: &str) -> Option<Edit> {
+    settings.zone_link().and(settings.zone_id())?;
+    let file = Document::parse(text).ok()?;
+    let is_unset = keys::FEDERATION_MASTER_GRPC.read(&file)?.is_empty();
+    is_unset.then(|| edit(ROLE, &keys::FEDERATION_MASTER_GRPC, GRPC_BRIDGE))
 }
 
 /// With the packages' values, a new virtual machine waits up to 15 s for six others, and a machine that fits on no host waits a minute for

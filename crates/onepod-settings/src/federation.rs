@@ -1,6 +1,8 @@
 //! This front-end's place in a zone of several servers, or in a federation of zones, as the rendered oned.conf has it.
 
+use one_xmlrpc::Endpoint;
 use oned_conf::Document;
+use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 
@@ -15,6 +17,17 @@ pub const LINK_USER: &str = "onepod-zones";
 
 /// The attribute of [`LINK_USER`] in which the master publishes the passwords.
 pub const LOGINS_ATTRIBUTE: &str = "ONEPOD_LOGINS";
+
+/// Where onepod takes the gRPC calls that a slave's oned sends to its master.
+pub const GRPC_BRIDGE: &str = "127.0.0.1:26340";
+
+/// The value of `FEDERATION/MASTER_ONED`.
+pub fn master_address(paths: &Paths) -> Result<Endpoint, BoxError> {
+    let address = attribute(&keys::FEDERATION_MASTER, paths)?.unwrap_or_default();
+    address
+        .parse()
+        .explain(|error| format!("MASTER_ONED in oned.conf is not valid: {error}"))
+}
 
 /// Whether there is no `FEDERATION/SERVER_ID`, or one below 0.
 pub fn is_single(paths: &Paths) -> bool {

@@ -38,6 +38,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(maintain_indexes);
     tasks.background(zones::compare);
     tasks.background(zones::follow_logins);
+    tasks.background(zones::bridge_grpc);
     tasks.builtin("backup", back_up);
     tasks.builtin("backup-check", async |cx, _| cx.backups().prune_and_check().await);
     tasks.builtin("bootstrap", async |cx, _| cx.confirm_bootstrap().await);

@@ -17,7 +17,7 @@ use onepod_os::wakeups::{self, BEAT};
 use onepod_prepare::zone;
 use onepod_settings::Settings;
 use onepod_settings::auth::{self, Login};
-use onepod_settings::federation::{Link, Role};
+use onepod_settings::federation::{GRPC_BRIDGE, Link, Role};
 use onepod_status::zones::ZoneView;
 use tokio::time::sleep_until;
 
@@ -102,6 +102,7 @@ impl Comparer {
             return Ok(vec![tracker.update(&link.zone_name, &comparison)]);
         }
         zones.retain(|zone| zone.id != own_id);
+        replicate_by_xmlrpc(&own, &zones, cx).await?;
         self.trackers = zones
             .iter()
             .map(|zone| (zone.id, self.trackers.remove(&zone.id).unwrap_or_default()))
@@ -125,6 +126,28 @@ fn explain_master(error: &BoxError, link: &Link, zones: &[Zone]) -> String {
     format!(
         "the master has changed its address. Run `onepod zone link` on it again, and apply the Secret: {error}"
     )
+}
+
+/// Makes the master's oned use the linked address of each slave. oned reads the addresses only at its start.
+async fn replicate_by_xmlrpc(master: &Client, slaves: &[Zone], cx: &Context) -> Result<(), BoxError> {
+    let adopted: Vec<&Zone> = slaves
+        .iter()
+        .filter(|zone| zone.has_leftover_grpc_address())
+        .collect();
+    if adopted.is_empty() || !operations::all(master).await?.is_empty() {
+        return Ok(());
+    }
+    for zone in adopted {
+        registry::remove_grpc_address(master, zone).await?;
+        tracing::info!(
+            "{SOURCE}: restarting oned, which has called {} by gRPC instead of at {}",
+            zone.name,
+            zone.address
+        );
+    }
+    cx.handle.restart("oned").await?;
+    cx.is_ready().await;
+    Ok(())
 }
 
 /// Makes the master's oned send its log to the slaves that have stalled.
@@ -158,6 +181,18 @@ fn report(cx: &Context, views: &[ZoneView]) {
             "" => tracing::info!("{SOURCE}: {} follows its master", view.name),
             reason => tracing::warn!("{SOURCE}: {}: {reason}", view.name),
         }
+    }
+}
+
+/// On a slave: passes oned's gRPC calls on to the master.
+pub(super) async fn bridge_grpc(cx: Arc<Context>) {
+    while cx.settings.zone_link().is_some() {
+        let Err(error) = onepod_federation::grpc::serve(&cx.paths).await;
+        let problem =
+            format!("cannot listen on {GRPC_BRIDGE}, so oned cannot call the master by gRPC: {error}");
+        tracing::error!("{SOURCE}: {problem}");
+        cx.board.error(SOURCE, &problem);
+        sleep_until(wakeups::next(COMPARISON_INTERVAL)).await;
     }
 }
 

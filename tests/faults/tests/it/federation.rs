@@ -14,6 +14,7 @@ use support::wait::{pause, until, until_every};
 use self::zone::{TIMEOUT, Zone};
 use crate::{backup, fault, fault_within};
 
+mod grpc;
 mod ids;
 mod tls;
 mod zone;

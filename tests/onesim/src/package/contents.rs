@@ -224,6 +224,10 @@ fn of_release(path: &str, content: &str, line: &str) -> String {
         "/etc/one/oned.conf" if line > "7.0" => {
             let grpc = "\nPORT = 2633\nGRPC_PORT = 2634\nGRPC_LISTEN_ADDRESS = \"0.0.0.0\"\n";
             let content = content.replace(",server_x509\"", ",server_x509,saml\"");
+            let content = content.replace(
+                "MASTER_ONED = \"\"",
+                "MASTER_ONED = \"\",\n  MASTER_ONED_GRPC = \"\"",
+            );
             content.replace("\nPORT = 2633\n", grpc)
         }
         "/etc/one/onegate-server.conf" if line == "7.4" => content.replace(
