@@ -65,12 +65,26 @@ impl Manifest {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::repository::restic::Snapshot;
 
     fn objects(numbers: &[(&str, i64)]) -> Objects {
         numbers
             .iter()
             .map(|(pool, number)| ((*pool).to_owned(), *number))
             .collect()
+    }
+
+    #[test]
+    fn reads_the_backup_of_6114b33() {
+        let manifest = include_bytes!("../../onepod/tests/data/stored/6114b33/backup/manifest.json");
+        let manifest: Manifest = onepod_os::files::versioned::parse(manifest).unwrap();
+        let snapshots = include_str!("../../onepod/tests/data/stored/6114b33/backup/snapshots.json");
+        let snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();
+        let entry = snapshots.iter().find_map(Snapshot::entry).unwrap();
+        assert_eq!(manifest.objects["user_pool"], (2, 2));
+        assert!(entry.is_manual && manifest.dump.starts_with(&entry.dump));
+        assert_eq!(entry.name.as_deref(), Some("opennebula/opennebula"));
+        assert_eq!((entry.cloud, entry.release), (manifest.cloud, manifest.release));
     }
 
     #[test]

@@ -124,6 +124,7 @@ mod tests {
         for dump in [
             include_str!("../../../onepod/tests/data/stored/53ab896/database.sql"),
             include_str!("../../../onepod/tests/data/stored/99c1c87/database.sql"),
+            include_str!("../../../onepod/tests/data/stored/6114b33/database.sql"),
         ] {
             let row = &dump[dump.find("INSERT INTO `onepod_settings`").unwrap()..];
             let text = row[row.find('{').unwrap()..=row.find('}').unwrap()].replace('\\', "");

@@ -224,7 +224,8 @@ fn the_commands_and_the_status_of_the_releases_are_whole() {
     };
     let list = concat!(
         include_str!("../../../../tests/chart/interface-53ab896.txt"),
-        include_str!("../../../../tests/chart/interface-99c1c87.txt")
+        include_str!("../../../../tests/chart/interface-99c1c87.txt"),
+        include_str!("../../../../tests/chart/interface-6114b33.txt")
     );
     assert_eq!(list.lines().filter(is_gone).collect::<Vec<_>>(), [""; 0]);
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::defaults::everything;
-use crate::{names, render, text, yaml};
+use crate::{RELEASE, manifests, names, render, text, yaml};
 
 #[test]
 fn the_interfaces_of_the_releases_are_whole() {
@@ -21,6 +21,7 @@ fn the_interfaces_of_the_releases_are_whole() {
         .iter()
         .flat_map(|values| names(&render(values)))
         .collect();
+    let rendered: String = variants.iter().map(|values| manifests(RELEASE, values)).collect();
     let has_value = |schema: usize, path: &str| {
         let found = schemas[schema].pointer(&format!("/properties/{}", path.replace('.', "/properties/")));
         found.is_some_and(|value| value["deprecated"] != true)
@@ -33,7 +34,8 @@ fn the_interfaces_of_the_releases_are_whole() {
             cells.find(|cell| cell.contains(&format!("`{name}`")) || cell.contains(&format!("`{name}{{")));
         found.map(str::to_owned)
     };
-    let list = ["53ab896", "99c1c87"].map(|release| text(format!("tests/chart/interface-{release}.txt")));
+    let list =
+        ["53ab896", "99c1c87", "6114b33"].map(|release| text(format!("tests/chart/interface-{release}.txt")));
     let list = list.concat();
     let is_gone = |line: &&str| match line.split(' ').collect::<Vec<_>>()[..] {
         ["value", path] => {
@@ -49,6 +51,7 @@ fn the_interfaces_of_the_releases_are_whole() {
         }),
         ["alert", name] => !alerts.contains(&format!("alert: {name}\n")),
         ["object", name] => !objects.iter().any(|object| object == name),
+        ["secret", key] => !rendered.contains(&format!("--key={key}=")),
         ["#" | "command" | "status", ..] => false,
         _ => true,
     };

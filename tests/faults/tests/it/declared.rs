@@ -17,6 +17,7 @@ mod deletion;
 mod downloads;
 mod hosts;
 mod meaning;
+mod stored;
 mod tenants;
 
 const CLOUD: &str = include_str!("declared/cloud.yaml");
