@@ -8,6 +8,7 @@ use crate::secrets::Secrets;
 use crate::state::{REFERENCES, is_literal};
 use crate::{Kind, access, ids};
 
+mod numbers;
 mod read;
 mod validate;
 
@@ -97,6 +98,13 @@ impl Declaration {
             [] => Ok(()),
             problems => Err(Invalid(problems.to_vec())),
         }
+    }
+
+    /// What is accepted although it may not be meant, as far as the file alone shows: a line each.
+    pub fn warnings(&self) -> Vec<String> {
+        let misread = self.misread_by_helm.iter();
+        let misread = misread.map(|problem| format!("{}: {}", problem.path, problem.message));
+        misread.chain(self.warnings.iter().cloned()).collect()
     }
 
     /// The number of objects.

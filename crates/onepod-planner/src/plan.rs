@@ -141,10 +141,7 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
     // The objects whose changes can proceed.
     let mut changing = BTreeMap::new();
     let mut known = BTreeMap::new();
-    plan.warnings.clone_from(&declaration.warnings);
-    let misread = declaration.misread_by_helm.iter();
-    plan.warnings
-        .extend(misread.map(|problem| format!("{}: {}", problem.path, problem.message)));
+    plan.warnings = declaration.warnings();
     for (problem, is_new) in crate::overlaps::find(declaration, state) {
         if is_new {
             problems.push(problem);
@@ -187,7 +184,7 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             Some(object) => update::plan(&mut draft, object),
             None => create::plan(&mut draft),
         }
-        draft.refuse_unknown_ids();
+        draft.check_ids(&mut plan.warnings);
         draft.refuse_unknown_limits();
         problems.append(&mut draft.problems);
         plan.deleted.append(&mut draft.deleted);

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::*;
 
+mod earlier_values;
 mod edits;
 mod random_edits;
 
@@ -45,6 +46,13 @@ fn planned(cloud: &str, state: &State) -> Vec<Change> {
     plan(&parse(&format!("cloud: {cloud}")).unwrap(), state, options)
         .unwrap()
         .changes
+}
+
+/// Fails unless the plan has exactly one warning with these words.
+#[track_caller]
+fn expect_warning(plan: &Plan, words: &str) {
+    let count = plan.warnings.iter().filter(|line| line.contains(words)).count();
+    assert_eq!(count, 1, "{words}: {:?}", plan.warnings);
 }
 
 fn methods(changes: &[Change]) -> Vec<&str> {

@@ -1,11 +1,13 @@
 //! From YAML to a declaration. Keys in upper case are OpenNebula's attributes, the others are options.
 
+use std::collections::BTreeSet;
+
 use onepod_os::error::{BoxError, fail};
 use onepod_settings::overrides::document::yaml_error;
 use onepod_settings::table::nearest_of;
 use serde_json::{Map, Value};
 
-use super::{Declaration, Declared, Problem, Range, Wanted, parent};
+use super::{Declaration, Declared, Problem, Range, Wanted, numbers, parent};
 use crate::Kind;
 use crate::attributes::{self, Item, Vector, yes_or_no};
 
@@ -21,8 +23,7 @@ type SecretSource<'a> = &'a dyn Fn(&str, &str) -> Result<String, String>;
 pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Vec<Problem>) {
     let mut reader = Reader {
         secret,
-        // The chart's file is JSON, in which Helm has already read the numbers.
-        typed: Some(yaml).filter(|yaml| !yaml.starts_with("{\"")),
+        numbers: numbers::in_document(yaml),
         declaration: Declaration::default(),
         problems: Vec::new(),
     };
@@ -39,7 +40,10 @@ pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Ve
     match parse(true) {
         Ok(values) => match values.get("cloud") {
             Some(cloud) => {
-                if reader.typed.is_some()
+                if reader
+                    .numbers
+                    .iter()
+                    .any(|digits| digits.len() > 1 && digits.starts_with('0'))
                     && let Ok(of_helm) = parse(false)
                 {
                     reader.compare("cloud", cloud, &of_helm["cloud"]);
@@ -58,8 +62,7 @@ pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Ve
 
 struct Reader<'a> {
     secret: SecretSource<'a>,
-    /// The document, if it is as the user has typed it.
-    typed: Option<&'a str>,
+    numbers: BTreeSet<&'a str>,
     declaration: Declaration,
     problems: Vec<Problem>,
 }
@@ -69,6 +72,27 @@ impl Reader<'_> {
         if self.problems.iter().all(|problem| problem.path != path) {
             self.problems.push(Problem::new(path, message));
         }
+    }
+
+    fn warn(&mut self, path: &str, message: &str) {
+        self.declaration.warnings.push(format!("{path} {message}"));
+    }
+
+    /// Whether a key is null to take it back. `{VLAN_TAGGED_ID: 100,200}` has the key 200 without a value.
+    fn is_unset(&mut self, path: &str, key: &str, value: &Value) -> bool {
+        let is_word = key
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+        let is_number_or_address =
+            key.parse::<u64>().is_ok() || !is_word && key.starts_with(|first: char| first.is_ascii_digit());
+        let is_unset = value.is_null() && !is_number_or_address;
+        if is_unset && !is_word {
+            self.warn(
+                path,
+                "has no value, and is ignored. Inside { }, put a text with commas in quotes",
+            );
+        }
+        is_unset
     }
 
     /// Notes each value that Helm would read as another one than is typed.
@@ -106,6 +130,7 @@ impl Reader<'_> {
     }
 
     fn sections(&mut self, cloud: &Value) {
+        let mut nulls = Vec::new();
         for (path, section, objects) in self.entries("cloud", cloud) {
             let Some(kind) = Kind::IN_ORDER.into_iter().find(|kind| kind.section() == section) else {
                 self.refuse(
@@ -116,13 +141,34 @@ impl Reader<'_> {
             };
             for (path, name, object) in self.entries(&path, objects) {
                 if object.is_null() {
-                    self.declaration.warnings.push(format!(
-                        "{path} is null, and so not declared. To declare it, write {{}}"
-                    ));
+                    nulls.push((kind, name.to_owned()));
                     continue;
                 }
                 let declared = self.object(kind, &path, object);
                 self.declaration.objects.insert((kind, name.to_owned()), declared);
+            }
+        }
+        self.null_objects(nulls);
+    }
+
+    /// A later file of values takes an object back with null. But `developers:` is null too, and is meant if another object needs it.
+    fn null_objects(&mut self, nulls: Vec<(Kind, String)>) {
+        let objects = self.declaration.objects.iter();
+        let needed: BTreeSet<_> = objects
+            .flat_map(|((kind, _), declared)| declared.references(*kind))
+            .filter(|to| to.owner.is_none() && !to.kind.built_in().contains(&to.name))
+            .map(|to| (to.kind, to.name.to_owned()))
+            .collect();
+        for key in nulls {
+            let path = key.0.path(&key.1);
+            if needed.contains(&key) {
+                self.warn(
+                    &path,
+                    "is null, and declared only because another object names it: write {}",
+                );
+                self.declaration.objects.insert(key, Declared::default());
+            } else {
+                self.warn(&path, "is null, and so not declared. To declare it, write {}");
             }
         }
     }
@@ -135,7 +181,7 @@ impl Reader<'_> {
         };
         for (path, key, value) in self.entries(path, object) {
             // Of an absent object only the owner counts, so its Secrets may be gone.
-            if is_unset(key, value) || key == "ensure" || is_absent && key != "owner" {
+            if key == "ensure" || is_absent && key != "owner" || self.is_unset(&path, key, value) {
                 continue;
             }
             if kind.has_option(key) {
@@ -210,7 +256,13 @@ impl Reader<'_> {
             .as_array()
             .is_some_and(|list| list.len() > 1 && !list.iter().any(is_vector))
         {
-            return Some(Wanted::Exactly(vec![Item::Text(self.text(path, value)?)]));
+            if attributes::separator(name).is_some() {
+                return Some(Wanted::Exactly(vec![Item::Text(self.text(path, value)?)]));
+            }
+            self.warn(
+                path,
+                "has several values. OpenNebula stores all of them, but uses only the first one itself",
+            );
         }
         let mut all = Vec::new();
         for (path, item) in items(path, value) {
@@ -240,7 +292,7 @@ impl Reader<'_> {
     fn vector(&mut self, path: &str, value: &Value, options: &[&str]) -> Vector {
         let mut vector = Vector::new();
         for (path, key, value) in self.entries(path, value) {
-            if is_unset(key, value) || options.contains(&key) {
+            if self.is_unset(&path, key, value) || options.contains(&key) {
                 continue;
             }
             if attributes::is_name(key) {
@@ -261,15 +313,19 @@ impl Reader<'_> {
                 .collect();
             return Some(texts?.join(separator));
         }
-        if value.is_number() && attributes::must_be_text(key) {
-            let message = "must be in quotes: YAML reads 0300 and 0x10de as other numbers";
-            if self
-                .typed
-                .is_some_and(|yaml| yaml.contains(&format!(": {value}")))
-            {
-                self.declaration.misread_by_helm.push(Problem::new(path, message));
+        if let Some(notation) = numbers::Notation::of(path).filter(|_| value.is_number()) {
+            let digits = value.to_string();
+            let advice = "YAML reads 0300 and 0x10de as other numbers";
+            if self.numbers.contains(digits.as_str()) && notation.allows(&digits) {
+                self.warn(
+                    path,
+                    &format!("is the number {digits}. Check it, and put it in quotes: {advice}"),
+                );
             } else {
-                self.refuse(path, message);
+                self.refuse(
+                    path,
+                    format!("must be in quotes: {advice}, and this value as {digits}"),
+                );
             }
         }
         let Some(reference) = secret_reference(value) else {
@@ -313,15 +369,6 @@ fn items<'v>(path: &str, value: &'v Value) -> impl Iterator<Item = (String, &'v 
         None => vec![(path.to_owned(), value)],
     };
     all.into_iter()
-}
-
-/// Whether a key is null to take it back. `{VLAN_TAGGED_ID: 100,200}` has the key 200 without a value.
-fn is_unset(key: &str, value: &Value) -> bool {
-    value.is_null()
-        && key
-            .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
-        && key.parse::<u64>().is_err()
 }
 
 fn secret_reference(value: &Value) -> Option<&Map<String, Value>> {

@@ -195,8 +195,9 @@ impl<'a> Draft<'a> {
         is_complete
     }
 
-    /// Refuses a change to an id that no object has, unless an object of that kind is still to be created. oned would accept that id.
-    pub(super) fn refuse_unknown_ids(&mut self) {
+    /// Refuses a change to ids that no object has, unless an object of that kind is still to be created. oned would accept them. A
+    /// list works with its other ids, and so gets only a warning.
+    pub(super) fn check_ids(&mut self, warnings: &mut Vec<String>) {
         let is_coming = |kind: Kind| {
             let mut objects = self.declaration.all(kind);
             objects.any(|(name, declared)| {
@@ -207,11 +208,17 @@ impl<'a> Draft<'a> {
             let Some((kind, text)) = ids::kind_of(key).zip(to.as_deref()) else {
                 continue;
             };
-            let mut numbers = ids::parts(text).filter_map(|part| part.parse().ok());
-            if let Some(id) = numbers.find(|id| self.state.get(kind, *id).is_none() && !is_coming(kind)) {
-                let message = format!("there is no {} with the id {id}: write its name", kind.noun());
-                self.problems
-                    .push(Problem::new(format!("{}.{key}", self.change.path), message));
+            let numbers = ids::parts(text).filter_map(|part| part.parse().ok());
+            let unknown: Vec<i32> = numbers
+                .filter(|id| self.state.get(kind, *id).is_none() && !is_coming(kind))
+                .collect();
+            let Some(id) = unknown.first() else { continue };
+            let path = format!("{}.{key}", self.change.path);
+            let message = format!("there is no {} with the id {id}: write its name", kind.noun());
+            if unknown.len() < ids::parts(text).count() {
+                warnings.push(format!("{path}: {message}"));
+            } else {
+                self.problems.push(Problem::new(path, message));
             }
         }
     }

@@ -9,6 +9,7 @@ use std::process::ExitCode;
 use onepod_cloud::declared::Source;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::paths::Paths;
+use onepod_planner::Declaration;
 use onepod_render as render;
 use onepod_settings::{self as settings, Settings, reference};
 use onepod_supervisor::services::Config;
@@ -46,7 +47,7 @@ pub(crate) fn run(args: &Args, paths: &Paths) -> CommandResult {
 }
 
 /// Makes the output from valid settings and services.
-type Show = fn(&Settings, &Config, &Paths) -> Result<String, BoxError>;
+type Show = fn(&Settings, &Config, &Declaration, &Paths) -> Result<String, BoxError>;
 
 fn check(
     environment: impl IntoIterator<Item = (OsString, OsString)>,
@@ -56,9 +57,9 @@ fn check(
     match services(paths) {
         Ok(config) => {
             let settings = settings::load_with_services(environment, &config.names())?;
-            Source::from(settings.cloud_files()).load()?;
+            let cloud = Source::from(settings.cloud_files()).load()?;
             let config = config.with_settings(&settings);
-            show(&settings, &config, paths)
+            show(&settings, &config, &cloud, paths)
         }
         Err(error) => match settings::load(environment) {
             Ok(_) => Err(error),
@@ -83,7 +84,7 @@ fn image(paths: &Paths) -> Result<String, BoxError> {
 }
 
 /// The changes in OpenNebula's configuration files as a unified diff, without secrets.
-fn diff(settings: &Settings, _: &Config, paths: &Paths) -> Result<String, BoxError> {
+fn diff(settings: &Settings, _: &Config, _: &Declaration, paths: &Paths) -> Result<String, BoxError> {
     let (release, etc) = (render::release(paths), paths.pristine_etc());
     let real = render::preview(settings, paths)?
         .ok_or_else(|| format!("{} is missing: this works only in the image", etc.display()))?;

@@ -120,10 +120,6 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
 impl Target {
     async fn plan(&self, options: Options, paths: &Paths) -> Result<Plan, DeclaredError> {
         let declaration = self.source.load()?;
-        // In a pod, the preview of another file is one of Helm's values.
-        if env::var_os("KUBERNETES_SERVICE_HOST").is_some() && !self.is_of_front_end() {
-            declaration.check_as_helm_values()?;
-        }
         let client = self.api.log_in(paths).await.map_err(other)?;
         declared::plan(&client, &declaration, options, paths).await
     }

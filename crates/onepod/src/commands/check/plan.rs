@@ -5,13 +5,19 @@ use std::path::PathBuf;
 
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
+use onepod_planner::Declaration;
 use onepod_render as render;
 use onepod_settings::ssh_key::KEY_FILES;
 use onepod_settings::{self as settings, redaction};
 use onepod_settings::{Database, Origin, Settings};
 use onepod_supervisor::services::Config;
 
-pub(super) fn plan(settings: &Settings, config: &Config, paths: &Paths) -> Result<String, BoxError> {
+pub(super) fn plan(
+    settings: &Settings,
+    config: &Config,
+    cloud: &Declaration,
+    paths: &Paths,
+) -> Result<String, BoxError> {
     let rendered = render::preview(settings, paths)?;
     let mut rows = vec![["SETTING".to_owned(), "VALUE".to_owned(), "FROM".to_owned()]];
     rows.extend(
@@ -39,6 +45,7 @@ pub(super) fn plan(settings: &Settings, config: &Config, paths: &Paths) -> Resul
     let mut warnings = redaction::warnings(settings);
     warnings.extend(settings.warnings().map(str::to_owned));
     warnings.extend(rendered.into_iter().flat_map(|plan| plan.warnings));
+    warnings.extend(cloud.warnings());
     if !warnings.is_empty() {
         text.push_str("\nWarnings:\n\n");
     }
