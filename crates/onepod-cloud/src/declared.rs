@@ -10,6 +10,7 @@ use onepod_planner::{Declaration, Invalid, Problem};
 use onepod_settings::{table, text};
 
 mod apply;
+mod other_zones;
 mod probe;
 mod read;
 pub mod report;
@@ -17,7 +18,7 @@ mod watch;
 
 pub use apply::Apply;
 pub use read::{export, plan};
-pub use watch::{Pass, Watch};
+pub use watch::{Pass, Watch, request_apply};
 
 /// Several times what the vendor's largest installation needs.
 const MAX_FILE_BYTES: u64 = 8 << 20;

@@ -162,6 +162,8 @@ paths! {
     control = "run/onepod/control"
     /// Held while a declared cloud is applied.
     declared_lock = "run/onepod/cloud.lock"
+    /// Each change of this file makes the front-end apply the declared cloud again.
+    declared_request = "run/onepod/cloud.request"
     /// The result of its last pass, for the status.
     declared_report = "run/onepod/cloud.json"
     /// The id of a zone that onepod has set up, for `image/own-zone.cjs`.

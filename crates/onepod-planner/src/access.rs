@@ -37,6 +37,8 @@ const ONE_OBJECT: i64 = 1 << 32;
 const GROUP: i64 = 1 << 33;
 const EVERY_OBJECT: i64 = 1 << 34;
 const CLUSTER: i64 = 1 << 35;
+/// The bits of a resource that say which objects it means.
+const SCOPE: i64 = (1 << 36) - 1;
 const CREATE: i64 = 8;
 
 /// Each resource with its bit.
@@ -46,25 +48,66 @@ pub(crate) fn resources() -> impl Iterator<Item = (&'static str, i64)> {
         .map(|(name, bit)| (name, 1 << bit))
 }
 
+/// The user, the resource, the rights and the zone of an ACL, in the bits of `acl.rb`.
+pub(crate) type Rule = [i64; 4];
+
+pub(crate) const EVERY_ZONE: i64 = EVERY_OBJECT;
+
+pub(crate) fn one_zone(id: i32) -> i64 {
+    ONE_OBJECT | i64::from(id)
+}
+
 /// The ACL that lets the members of a group create these resources.
-pub(crate) fn rule(group: i32, names: &[&str]) -> [i64; 3] {
-    let bits = resources().filter(|(name, _)| names.contains(name));
-    [
-        GROUP | i64::from(group),
-        bits.fold(EVERY_OBJECT, |all, (_, bit)| all | bit),
-        CREATE,
-    ]
+pub(crate) fn rule(group: i32, names: &[&str], zone: i64) -> Rule {
+    [GROUP | i64::from(group), EVERY_OBJECT | bits(names), CREATE, zone]
+}
+
+fn bits(names: &[&str]) -> i64 {
+    let named = resources().filter(|(name, _)| names.contains(name));
+    named.fold(0, |all, (_, bit)| all | bit)
+}
+
+/// Whether the resource of an ACL is this one object.
+fn is_about(resource: i64, name: &str, id: i32) -> bool {
+    resource & bits(&[name]) != 0 && resource & SCOPE == ONE_OBJECT | i64::from(id)
 }
 
 impl State {
-    /// The ACLs that let the members of a group create something, with their ids.
-    pub(crate) fn create_rules(&self, group: i32) -> impl Iterator<Item = (&[i64; 3], &i32)> {
+    /// The ACLs of a group in all zones, with their ids.
+    fn rules_of(&self, group: i32) -> impl Iterator<Item = (&Rule, &i32)> {
         let user = GROUP | i64::from(group);
-        let rules = self.acls.range([user, 0, 0]..[user + 1, 0, 0]);
-        rules.filter(|([_, resources, rights], _)| resources & EVERY_OBJECT != 0 && rights & CREATE != 0)
+        self.acls.range([user, 0, 0, 0]..[user + 1, 0, 0, 0])
     }
 
-    /// A VDC of a group that lists something for which the group has no ACL. Only ACLs give rights.
+    pub(crate) fn applies_here(&self, [.., zone]: &Rule) -> bool {
+        [EVERY_ZONE, one_zone(self.zone)].contains(zone)
+    }
+
+    /// The ACLs that let the members of a group create something in any zone, with their ids.
+    pub(crate) fn create_rules(&self, group: i32) -> impl Iterator<Item = (&Rule, &i32)> {
+        self.rules_of(group)
+            .filter(|([_, resources, rights, _], _)| resources & EVERY_OBJECT != 0 && rights & CREATE != 0)
+    }
+
+    /// The ACLs about the objects that have this id in other zones.
+    pub(crate) fn rules_of_other_zones(&self, kind: Kind, id: i32) -> impl Iterator<Item = &Rule> {
+        let name = match kind {
+            Vdc | Group | User => "",
+            Cluster => "CLUSTER",
+            Host => "HOST",
+            Datastore => "DATASTORE",
+            Network => "NET",
+            Kind::SecurityGroup => "SECGROUP",
+            Kind::Image => "IMAGE",
+            Kind::Template => "TEMPLATE",
+        };
+        let others = self.acls.keys().filter(|rule| !self.applies_here(rule));
+        others.filter(move |[_, resource, ..]| {
+            is_about(*resource, name, id) || kind == Cluster && resource & SCOPE == CLUSTER | i64::from(id)
+        })
+    }
+
+    /// A VDC of a group that lists something for which the group has no ACL in this zone. Only ACLs give rights.
     pub(crate) fn vdc_without_acl(&self, group: &Object) -> Option<&Object> {
         let user = GROUP | i64::from(group.id);
         let is_granted = |(kind, id): &(Kind, i32)| {
@@ -82,9 +125,8 @@ impl State {
             };
             let has = |wanted| {
                 self.acls
-                    .range([user, wanted, 0]..[user, wanted + 1, 0])
-                    .next()
-                    .is_some()
+                    .range([user, wanted, 0, 0]..[user, wanted + 1, 0, 0])
+                    .any(|(rule, _)| self.applies_here(rule))
             };
             let mut all = resources().filter(|(name, _)| names.split(' ').any(|own| own == *name));
             all.all(|(_, bit)| has(bit | objects))
@@ -97,7 +139,7 @@ impl State {
     pub(crate) fn creatable(&self, group: i32) -> Vec<&'static str> {
         let all = self
             .create_rules(group)
-            .fold(0, |all, ([_, bits, _], _)| all | bits);
+            .fold(0, |all, ([_, bits, ..], _)| all | bits);
         resources()
             .filter(|(_, bit)| all & bit != 0)
             .map(|(name, _)| name)

@@ -57,7 +57,7 @@ fn write(state: &State, secrets: &BTreeSet<String>, refused: &[Problem]) -> Expo
         refused,
         export: Export::default(),
     };
-    if state.has_default_quotas {
+    if state.default_quotas.values().any(|quotas| !quotas.0.is_empty()) {
         writer.omit(
             "the default quotas",
             "set them with `oneuser defaultquota` and `onegroup defaultquota`",
@@ -186,9 +186,15 @@ impl Writer<'_> {
         let path = kind.path(&object.name);
         let lacks_acl = kind == Kind::Group && self.state.vdc_without_acl(object).is_some();
         let has_quotas = !object.attributes.items(quotas::OF_CLUSTERS).is_empty();
+        let has_zones = kind == Kind::Group
+            && self
+                .state
+                .create_rules(object.id)
+                .any(|([.., zone], _)| *zone != access::EVERY_ZONE);
         for fact in restriction(kind, object)
             .into_iter()
             .chain(has_quotas.then_some("its quotas for clusters"))
+            .chain(has_zones.then_some("that its members may create objects only in some zones"))
             .chain(lacks_acl.then_some("that it lacks an ACL of its VDC"))
         {
             self.omit(&format!("of {path}"), fact);

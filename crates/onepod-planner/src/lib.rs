@@ -30,4 +30,5 @@ pub use kind::Kind;
 pub use plan::{
     Action, Argument, Call, Change, Difference, Hold, Needs, Options, Plan, deletions, needs, plan,
 };
+pub use quotas::unlimited_in_slave;
 pub use state::State;

@@ -7,6 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::declaration::{Invalid, Problem};
 use crate::secrets::looks_encrypted;
+use crate::state::Object;
 use crate::{Declaration, Kind, State};
 
 mod access;
@@ -15,6 +16,7 @@ mod delete;
 mod draft;
 mod leftovers;
 mod ranges;
+mod slave;
 mod states;
 mod update;
 pub(crate) mod warnings;
@@ -157,37 +159,18 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
         let mut draft = Draft::new(*kind, name, declared, declaration, state, options);
         known.extend(existing.map(|object| ((*kind, object.id), declared)));
         update::check_rename(&mut draft, existing);
-        match existing {
-            Some(object) if declared.renamed_from.as_ref() == Some(&object.name) => {
-                draft.differs("name", &object.name, name);
-                draft.call(
-                    kind.methods().rename,
-                    [Argument::Int(object.id), Argument::Text(name.clone())],
-                );
-            }
-            Some(object) if object.name != *name => {
-                let message = format!(
-                    "differs only in case from the existing {:?}: use that name",
-                    object.name
-                );
-                draft.problems.push(Problem::new(kind.path(name), message));
-            }
-            Some(object)
-                if *kind == Kind::User
-                    && object.is_system_user()
-                    && (name != "oneadmin" || declared.is_absent) =>
-            {
-                let message = "the front-end manages this user itself: remove it";
-                draft.problems.push(Problem::new(kind.path(name), message));
-            }
-            _ if declared.is_absent => delete::plan(&mut draft, existing, &changing),
-            Some(object) => update::plan(&mut draft, object),
-            None => create::plan(&mut draft),
+        check_name(&mut draft, existing);
+        let plan_whole = |draft: &mut Draft<'_>| plan_object(draft, existing, &changing);
+        if state.follows_master && *kind <= Kind::User {
+            slave::plan(&mut draft, existing, plan_whole);
+        } else {
+            plan_whole(&mut draft);
         }
         draft.check_ids(&mut plan.warnings);
         draft.refuse_unknown_limits();
         problems.append(&mut draft.problems);
         plan.deleted.append(&mut draft.deleted);
+        plan.declared.append(&mut draft.recorded);
         if !declared.is_absent {
             let ranges = declared.ranges.iter().filter(|range| !range.is_absent);
             for what in ranges.map(|range| crate::ranges::label(&range.keys)).chain([""]) {
@@ -202,6 +185,11 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             plan.changes.push(change);
         }
     }
+    let checked = state
+        .all(Kind::Group)
+        .map(|group| access::checked_entry(group.id));
+    plan.declared
+        .extend(checked.filter(|entry| state.recorded.contains(entry)));
     for kind in Kind::IN_ORDER {
         for object in state.all(kind) {
             let declared = known.get(&(kind, object.id)).copied();
@@ -218,6 +206,39 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
         Ok(plan)
     } else {
         Err(Invalid(problems))
+    }
+}
+
+/// Refuses a name that finds an object which it must not mean.
+fn check_name(draft: &mut Draft<'_>, existing: Option<&Object>) {
+    let Some(object) = existing else { return };
+    let (name, declared) = (draft.name, draft.declared);
+    let message = if object.name != name && declared.renamed_from.as_ref() != Some(&object.name) {
+        format!(
+            "differs only in case from the existing {:?}: use that name",
+            object.name
+        )
+    } else if draft.kind == Kind::User
+        && object.is_system_user()
+        && (name != "oneadmin" || declared.is_absent)
+    {
+        "the front-end manages this user itself: remove it".to_owned()
+    } else {
+        return;
+    };
+    draft.problems.push(Problem::new(draft.kind.path(name), message));
+}
+
+fn plan_object(draft: &mut Draft<'_>, existing: Option<&Object>, changing: &BTreeMap<(Kind, i32), String>) {
+    match existing {
+        Some(object) if object.name != draft.name => {
+            draft.differs("name", &object.name, draft.name);
+            let arguments = [Argument::Int(object.id), Argument::Text(draft.name.to_owned())];
+            draft.call(draft.kind.methods().rename, arguments);
+        }
+        _ if draft.declared.is_absent => delete::plan(draft, existing, changing),
+        Some(object) => update::plan(draft, object),
+        None => create::plan(draft),
     }
 }
 

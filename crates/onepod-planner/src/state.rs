@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use one_xmlrpc::Element;
 use onepod_settings::federation::{LINK_USER, LOGINS_ATTRIBUTE};
 
+use crate::access::Rule;
 use crate::attributes::{self, Attributes, Item, Vector, get, yes_or_no};
 use crate::declaration::Declared;
 use crate::secrets::Secrets;
@@ -40,12 +41,12 @@ pub struct State {
     /// The lowest id of a virtual machine that uses an object.
     pub(crate) vms: BTreeMap<(Kind, i32), i32>,
     pub(crate) apps: Vec<App>,
-    /// The id of each ACL by its user, resource and rights.
-    pub(crate) acls: BTreeMap<[i64; 3], i32>,
+    /// The id of each ACL.
+    pub(crate) acls: BTreeMap<Rule, i32>,
     /// The object that was added last. In a pool, the quotas of a user or a group follow it.
     last: Option<(Kind, i32)>,
-    /// Whether users or groups without a quota of their own have limits.
-    pub(crate) has_default_quotas: bool,
+    /// The limits of the users and of the groups that have none of their own.
+    pub(crate) default_quotas: BTreeMap<Kind, Attributes>,
     /// The values of `QUOTA_VM_ATTRIBUTE` in oned's configuration.
     pub(crate) quota_attributes: Vec<String>,
     /// The id of this zone, which must be set before a VDC is added.
@@ -57,6 +58,8 @@ pub struct State {
     pub started_at: Option<i64>,
     /// Whether users and groups belong to the master of a federation.
     pub follows_master: bool,
+    /// Whether this zone is the master of a federation.
+    pub is_master: bool,
     /// See [`crate::Plan::deleted`].
     pub deleted: BTreeSet<String>,
 }
@@ -91,11 +94,22 @@ pub(crate) struct App {
 impl State {
     /// Adds a child of a pool's document or of oned's configuration, and ignores those that are not needed. VDCs must come before groups.
     pub fn add(&mut self, element: &Element) {
-        let has_limits = element.children.iter().any(|quota| !quota.children.is_empty());
-        self.has_default_quotas |= element.name.starts_with("DEFAULT_") && has_limits;
-        if element.name == "QUOTA_VM_ATTRIBUTE" {
-            self.quota_attributes
-                .push(element.text.trim().to_ascii_uppercase());
+        match element.name.as_str() {
+            "DEFAULT_USER_QUOTAS" => {
+                quotas::read(element, self.default_quotas.entry(Kind::User).or_default())
+            }
+            "DEFAULT_GROUP_QUOTAS" => {
+                quotas::read(element, self.default_quotas.entry(Kind::Group).or_default())
+            }
+            "QUOTA_VM_ATTRIBUTE" => self
+                .quota_attributes
+                .push(element.text.trim().to_ascii_uppercase()),
+            "FEDERATION" => {
+                let mode = element.text_at("MODE").to_ascii_uppercase();
+                self.is_master = mode == "MASTER";
+                self.follows_master = matches!(mode.as_str(), "SLAVE" | "CACHE");
+            }
+            _ => {}
         }
         let Some(id) = number(element, "ID") else {
             return;
@@ -126,7 +140,8 @@ impl State {
             (_, "VM") => self.add_vm(id, element),
             (_, "ACL") => {
                 let bits = |path| i64::from_str_radix(element.text_at(path), 16).unwrap_or(0);
-                self.acls.insert(["USER", "RESOURCE", "RIGHTS"].map(bits), id);
+                self.acls
+                    .insert(["USER", "RESOURCE", "RIGHTS", "ZONE"].map(bits), id);
             }
             // 1 is an image (`include/MarketPlaceApp.h`).
             (_, "MARKETPLACEAPP") if element.text_at("TYPE") == "1" => self.apps.push(App {

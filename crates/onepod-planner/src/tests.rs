@@ -9,6 +9,7 @@ use super::*;
 mod earlier_values;
 mod edits;
 mod random_edits;
+mod zones;
 
 const BUILT_IN: &str = "
     <GROUP><ID>0</ID><NAME>oneadmin</NAME></GROUP><GROUP><ID>1</ID><NAME>users</NAME></GROUP>

@@ -13,7 +13,7 @@ use onepod_planner::{Action, Argument, Call, Change, Declaration, Hold, Kind, Op
 use tokio::time::{Instant, sleep};
 
 use super::read::{self, API_TIMEOUT};
-use super::{DeclaredError, probe};
+use super::{DeclaredError, other_zones, probe};
 
 /// New images whose servers are asked at the same time.
 const CONCURRENT_IMAGES: usize = 4;
@@ -53,12 +53,15 @@ impl Apply<'_> {
                 let records = format!("{DELETED} = \"{deleted}\"\n{DECLARED} = \"{declared}\"");
                 client.zone_update(zone.id, &records).await?;
             }
-            drop(state);
             self.options.retries_downloads = false;
             for change in &mut plan.changes {
                 hold_repetition(change, &attempts);
             }
             if self.execute(client, &plan, &mut attempts).await? {
+                if state.follows_master && has_changed_vdc(&plan, &attempts) {
+                    (self.progress)("waiting for the master's VDCs and ACLs");
+                    other_zones::wait_for_grants(client).await?;
+                }
                 continue;
             }
             drop(lock);
@@ -73,6 +76,8 @@ impl Apply<'_> {
                 next_report = elapsed + PROGRESS_INTERVAL;
             }
             if !is_busy || elapsed >= self.timeout {
+                plan.warnings
+                    .extend(other_zones::quota_warnings(client, &state).await?);
                 return Ok(plan);
             }
             sleep((elapsed / 5).clamp(POLL_INTERVALS.0, POLL_INTERVALS.1)).await;
@@ -135,6 +140,14 @@ async fn writable_zone(client: &Client) -> Result<Zone, DeclaredError> {
         return Err(DeclaredError::Paused("the zone is quiesced or disabled"));
     }
     Ok(zone)
+}
+
+fn has_changed_vdc(plan: &Plan, attempts: &Attempts) -> bool {
+    plan.changes.iter().any(|change| {
+        change.kind == Kind::Vdc
+            && change.hold.is_none()
+            && matches!(attempts.get(&change.path), Some((_, None)))
+    })
 }
 
 /// Calls that have failed, or that had no effect, are not made again in this run.

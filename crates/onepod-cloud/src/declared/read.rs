@@ -11,7 +11,7 @@ use onepod_os::paths::Paths;
 use onepod_planner::{Declaration, Export, Kind, Needs, Options, Plan, State};
 use onepod_settings::federation;
 
-use super::{DeclaredError, Source};
+use super::{DeclaredError, Source, other_zones};
 
 /// For a call. The pool of 20,000 virtual machines takes the longest.
 pub(super) const API_TIMEOUT: Duration = Duration::from_mins(2);
@@ -28,7 +28,10 @@ pub async fn plan(
 ) -> Result<Plan, DeclaredError> {
     let client = client.clone().with_timeout(API_TIMEOUT);
     let state = state(&client, &client.own_zone().await?, declaration, paths).await?;
-    Ok(onepod_planner::plan(declaration, &state, options)?)
+    let mut plan = onepod_planner::plan(declaration, &state, options)?;
+    plan.warnings
+        .extend(other_zones::quota_warnings(&client, &state).await?);
+    Ok(plan)
 }
 
 pub async fn export(client: &Client, source: &Source) -> Result<Export, Error> {
@@ -50,7 +53,6 @@ pub(super) async fn state(
         let digests = zone.attribute(name).unwrap_or_default().split_whitespace();
         digests.map(str::to_owned).collect()
     });
-    state.follows_master = federation::follows_master(paths).unwrap_or(false);
     // oned creates this file at its start. With several servers, another one may be downloading.
     let lock = fs::metadata(paths.lock_file())
         .ok()

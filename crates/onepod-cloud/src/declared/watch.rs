@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use one_xmlrpc::Endpoint;
+use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
 use onepod_os::wakeups;
@@ -141,13 +142,23 @@ impl Watch {
 
     fn fingerprint(&self) -> Fingerprint {
         let mut files = self.source.secret_files();
-        files.push(self.source.file.clone());
+        files.extend([self.source.file.clone(), self.paths.declared_request()]);
         let facts = |file: fs::Metadata| (file.ino(), file.size(), file.ctime(), file.ctime_nsec());
         files
             .iter()
             .map(|path| fs::metadata(path).ok().map(facts))
             .collect()
     }
+}
+
+/// Makes the running front-end apply its file again. After a slave has copied the master's tables, a group can have another id, and
+/// so no quota.
+pub fn request_apply(paths: &Paths) -> Result<(), FileError> {
+    files::write(
+        &paths.declared_request(),
+        jiff::Timestamp::now().to_string().as_bytes(),
+        0o600,
+    )
 }
 
 /// Logs what is new.

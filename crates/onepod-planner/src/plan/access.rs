@@ -3,7 +3,7 @@
 use super::Argument::{Int, Text};
 use super::Draft;
 use crate::Kind;
-use crate::access::{self, ALL, MEMBERS};
+use crate::access::{self, ALL, DEFAULT_RESOURCES, EVERY_ZONE, MEMBERS, Rule};
 use crate::state::Object;
 
 pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
@@ -43,24 +43,67 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
         .change
         .calls
         .sort_by_key(|call| !call.method.starts_with("one.vdc.del"));
-    if let Some(names) = draft.declared.lists.get("create") {
-        creatable(
-            draft,
-            object.id,
-            &names.iter().map(String::as_str).collect::<Vec<_>>(),
-        );
+    if kind == Kind::Group {
+        if let Some(names) = draft.declared.lists.get("create") {
+            let names: Vec<_> = names.iter().map(String::as_str).collect();
+            creatable(draft, object.id, &names);
+        }
+        extend_to_all_zones(draft, object.id);
     }
 }
 
-/// Replaces the group's ACLs for creating resources by one. The new one comes first, so that the members lose no right in between.
+pub(super) fn add_rule(draft: &mut Draft<'_>, rule: &Rule) {
+    draft.call("one.acl.addrule", rule.map(|bits| Text(format!("{bits:x}"))));
+}
+
+/// The entry of the zone's record which says that no ACL of this group is left over from an earlier release.
+pub(super) fn checked_entry(group: i32) -> String {
+    super::short_digest(&format!("groups/{group}/zones of its ACL"))
+}
+
+/// Earlier releases gave a group's ACL no zone, for which oned takes its own. Only that very ACL is extended. Without `create` this
+/// happens once, so that an administrator can confine the group to a zone afterwards.
+fn extend_to_all_zones(draft: &mut Draft<'_>, group: i32) {
+    let state = draft.state;
+    let names: Vec<_> = match draft.declared.lists.get("create") {
+        _ if state.follows_master => return,
+        Some(names) => names.iter().map(String::as_str).collect(),
+        None if state.recorded.contains(&checked_entry(group)) => return,
+        None => DEFAULT_RESOURCES.split(' ').collect(),
+    };
+    let narrow = access::rule(group, &names, access::one_zone(state.zone));
+    // Whoever has written an ACL for another zone has decided what the group may do where.
+    let is_untouched = state
+        .create_rules(group)
+        .all(|(rule, _)| state.applies_here(rule));
+    let Some(id) = state.acls.get(&narrow).filter(|_| is_untouched) else {
+        draft.recorded.insert(checked_entry(group));
+        return;
+    };
+    // A change of the list replaces that ACL anyway.
+    if draft.change.keys().contains(&"create") {
+        return;
+    }
+    draft.differs("create", "in this zone", "in all zones");
+    let wide = access::rule(group, &names, EVERY_ZONE);
+    if !state.acls.contains_key(&wide) {
+        add_rule(draft, &wide);
+    }
+    draft.call("one.acl.delrule", [Int(*id)]);
+}
+
+/// Replaces the group's ACLs for creating resources by one for all zones. The new one comes first, so that the members lose no right in between.
 pub(super) fn creatable(draft: &mut Draft<'_>, group: i32, names: &[&str]) {
-    let (rule, existing) = (access::rule(group, names), draft.state.creatable(group));
-    if access::rule(group, &existing) == rule {
+    let (rule, existing) = (
+        access::rule(group, names, EVERY_ZONE),
+        draft.state.creatable(group),
+    );
+    if access::rule(group, &existing, EVERY_ZONE) == rule {
         return;
     }
     draft.differs("create", &existing.join(", "), &names.join(", "));
     if !names.is_empty() && !draft.state.acls.contains_key(&rule) {
-        draft.call("one.acl.addrule", rule.map(|bits| Text(format!("{bits:x}"))));
+        add_rule(draft, &rule);
     }
     for (other, id) in draft
         .state

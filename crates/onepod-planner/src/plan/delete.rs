@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Argument::Int;
-use super::{Action, Draft, Hold, states};
+use super::{Action, Draft, Hold, access, states};
 use crate::attributes::{Item, get};
 use crate::declaration::{Declared, parent};
 use crate::state::{Object, REFERENCES};
@@ -55,6 +55,13 @@ pub(super) fn plan(
         }
     }
     draft.call(draft.kind.methods().delete, [Int(object.id)]);
+    // oned deletes the ACLs about this id in all zones, where it means other objects (7.4.0, `AclManager::del_resource_rules`).
+    let state = draft.state;
+    if state.is_master {
+        for rule in state.rules_of_other_zones(draft.kind, object.id) {
+            access::add_rule(draft, rule);
+        }
+    }
 }
 
 /// What uses an object, in words, and with its id if it can be declared.

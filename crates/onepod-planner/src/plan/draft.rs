@@ -19,6 +19,8 @@ pub(super) struct Draft<'a> {
     pub(super) change: Change,
     pub(super) problems: Vec<Problem>,
     pub(super) deleted: BTreeSet<String>,
+    /// Entries for [`super::Plan::declared`].
+    pub(super) recorded: BTreeSet<String>,
     /// An object that only some attributes need. Two objects can name each other, so it holds up no other call.
     awaited: Option<String>,
 }
@@ -53,6 +55,7 @@ impl<'a> Draft<'a> {
             change,
             problems: Vec::new(),
             deleted: BTreeSet::new(),
+            recorded: BTreeSet::new(),
             awaited: None,
         }
     }
@@ -67,22 +70,18 @@ impl<'a> Draft<'a> {
         {
             self.hold(Hold::Dependency(format!("needs {path}")));
         }
-        let Change {
-            calls,
-            differences,
-            hold,
-            ..
-        } = &self.change;
-        if calls.is_empty() && differences.is_empty() && hold.is_none() {
+        if self.is_empty() {
             return None;
-        }
-        if self.state.follows_master && self.kind <= Kind::User {
-            self.fail("users, groups and VDCs belong to the master of the federation: declare it there");
         }
         if self.change.hold.is_some() {
             self.change.calls.clear();
         }
         Some(self.change)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        let change = &self.change;
+        change.calls.is_empty() && change.differences.is_empty() && change.hold.is_none()
     }
 
     pub(super) fn call(&mut self, method: &'static str, arguments: impl Into<Vec<Argument>>) {

@@ -33,7 +33,8 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
     if states::is_busy(draft.kind, object) {
         draft.hold(Hold::Busy("its driver is running".to_owned()));
     }
-    attributes(draft, object);
+    let wanted = draft.wanted(&object.attributes);
+    attributes(draft, object, wanted);
     if draft.kind == Kind::Network && object.state == states::ERROR {
         return failed_network(draft, object);
     }
@@ -91,7 +92,9 @@ pub(super) fn check_rename(draft: &mut Draft<'_>, existing: Option<&Object>) {
 
 /// Whether a group is as `allocate` leaves it: without the ACL and the views that the vendor's clients add, and without users.
 pub(super) fn is_new_group(group: &Object, state: &State) -> bool {
-    group.id >= 100
+    // A slave could not finish it.
+    !state.follows_master
+        && group.id >= 100
         && group
             .attributes
             .0
@@ -137,10 +140,9 @@ fn is_unfinished_image(draft: &mut Draft<'_>, image: &Object) -> bool {
     true
 }
 
-fn attributes(draft: &mut Draft<'_>, object: &Object) {
+pub(super) fn attributes(draft: &mut Draft<'_>, object: &Object, mut wanted: Attributes) {
     let (kind, id) = (draft.kind, Int(object.id));
     let mut changed = Attributes::default();
-    let mut wanted = draft.wanted(&object.attributes);
     if kind == Kind::Group && is_new_group(object, draft.state) {
         group_defaults(draft, object, &mut wanted);
     }

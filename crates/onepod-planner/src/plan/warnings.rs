@@ -25,6 +25,9 @@ pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
         Kind::Datastore if object.attributes.text("TYPE") == "IMAGE_DS" && lacks_system_datastore(object, state) => {
             "has no system datastore in its clusters that fits its TM_MAD and COMPATIBLE_SYS_DS, so guests with its images stay pending".to_owned()
         }
+        Kind::Group if creates_only_elsewhere(object, state) => {
+            "may create objects only in other zones. Unless that is intended, give its ACL the zone * with `oneacl`".to_owned()
+        }
         Kind::Group => format!(
             "lacks an ACL of its VDC {}. Unless that is intended, run `onevdc delgroup` and `onevdc addgroup`",
             state.vdc_without_acl(object)?.name
@@ -38,6 +41,11 @@ pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
         _ => return None,
     };
     Some(format!("{} {warning}", kind.path(&object.name)))
+}
+
+fn creates_only_elsewhere(group: &Object, state: &State) -> bool {
+    let mut rules = state.create_rules(group.id).peekable();
+    rules.peek().is_some() && !rules.any(|(rule, _)| state.applies_here(rule))
 }
 
 pub(super) fn is_unmonitored(host: &Object) -> bool {

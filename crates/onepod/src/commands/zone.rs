@@ -163,6 +163,7 @@ async fn sync(api: &Api, settings: &Settings, paths: &Paths) -> Result<(), Failu
     }
     lag::resume_replication(&master.client).await?;
     expect_equal(&master.client, &master.client.at(own.endpoint().clone())).await?;
+    onepod_cloud::declared::request_apply(paths)?;
     print(&format!(
         "The shared tables of {} are equal to the master's\n",
         link.zone_name

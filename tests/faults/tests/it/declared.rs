@@ -18,7 +18,7 @@ mod downloads;
 mod hosts;
 mod meaning;
 mod stored;
-mod tenants;
+pub(crate) mod tenants;
 
 const CLOUD: &str = include_str!("declared/cloud.yaml");
 const APPLY_TIMEOUT: Duration = Duration::from_mins(2);

@@ -3,16 +3,21 @@
 use super::meaning::{apply, wait_for_vm, with_dummy_driver};
 use super::*;
 
-#[fault]
-fn two_tenants(bed: &mut TestBed) -> Result<()> {
-    let example = include_str!("../../../../../examples/production.yaml")
+/// The passwords of alice and bob are keys of the Secret `logins`.
+pub(crate) fn example() -> String {
+    include_str!("../../../../../examples/production.yaml")
         .replace("opennebula-cloud", "logins")
         .replace(": kvm,", ": dummy,")
         .replace("[default, production]", "[production]\n      TM_MAD: dummy")
         .replace("802.1Q", "dummy\n      BRIDGE: br0")
         .replace("app: Ubuntu 24.04", "TYPE: DATABLOCK")
         .replace("marketplace: OpenNebula Public", "SIZE: 1")
-        .replace("SIZE: 10240", "SIZE: 1");
+        .replace("SIZE: 10240", "SIZE: 1")
+}
+
+#[fault]
+fn two_tenants(bed: &mut TestBed) -> Result<()> {
+    let example = example();
     with_dummy_driver(bed)?;
     let bob = format!("bob:{}", rotate(bed, "bob")?);
     let (front_end, password) = start(bed)?;

@@ -7,6 +7,9 @@ use crate::objects::{self, GROUP, Kind, USER, VDC};
 use crate::store::Store;
 use crate::xml::Element;
 
+/// The zone `#0` in an ACL.
+pub(super) const OWN_ZONE: i64 = 1 << 32;
+
 pub(super) fn find(name: &str) -> Option<Method> {
     let (object, verb) = name.split_once('.')?;
     let member = if verb.starts_with("add") {
@@ -67,7 +70,7 @@ pub(in crate::oned) fn update_rules(store: &Store, before: &Element, after: &Ele
         let oid = store.last_id("acl") + 1;
         // The table refuses a rule that exists.
         let sql = format!(
-            "INSERT INTO acl (oid, userset, resource, rights, zone) VALUES ({oid}, {user}, {resource}, 1, 0)"
+            "INSERT INTO acl (oid, userset, resource, rights, zone) VALUES ({oid}, {user}, {resource}, 1, {OWN_ZONE})"
         );
         if store.db.run(&sql, &[]).is_ok() {
             store.set_last_id("acl", oid)?;

@@ -240,9 +240,11 @@ fn rules(context: &Context<'_>) -> Outcome {
     for row in context
         .store()
         .db
-        .query("SELECT oid, userset, resource, rights FROM acl", &[])?
+        .query("SELECT oid, userset, resource, rights, zone FROM acl", &[])?
     {
-        let bits = ["USER", "RESOURCE", "RIGHTS"].into_iter().zip(row.iter().skip(1));
+        let bits = ["USER", "RESOURCE", "RIGHTS", "ZONE"]
+            .into_iter()
+            .zip(row.iter().skip(1));
         let bits =
             bits.map(|(name, bits)| Element::leaf(name, format!("{:x}", bits.parse::<i64>().unwrap_or(0))));
         let id = row.iter().take(1).map(|oid| Element::leaf("ID", oid));
@@ -254,10 +256,22 @@ fn rules(context: &Context<'_>) -> Outcome {
 /// The table refuses a rule that exists.
 fn add_rule(context: &Context<'_>) -> Outcome {
     let oid = context.store().last_id("acl") + 1;
-    let mut row = vec![("oid", oid.to_string()), ("zone", "0".to_owned())];
-    for (at, column) in [(1, "userset"), (2, "resource"), (3, "rights")] {
-        let bits =
-            i64::from_str_radix(context.text(at)?, 16).map_err(|_| Failure::internal("Rule is malformed"))?;
+    let mut row = vec![("oid", oid.to_string())];
+    let own_zone = format!("{:x}", super::access::OWN_ZONE);
+    for (column, text) in [
+        ("userset", context.text(1)?),
+        ("resource", context.text(2)?),
+        ("rights", context.text(3)?),
+        (
+            "zone",
+            context
+                .text(4)
+                .ok()
+                .filter(|zone| !zone.is_empty())
+                .unwrap_or(&own_zone),
+        ),
+    ] {
+        let bits = i64::from_str_radix(text, 16).map_err(|_| Failure::internal("Rule is malformed"))?;
         row.push((column, bits.to_string()));
     }
     context.store().insert_rows("acl", &[row])?;

@@ -1,0 +1,98 @@
+//! Tenants in the zones of a federation.
+
+use super::*;
+use crate::access::{DEFAULT_RESOURCES, EVERY_ZONE, one_zone};
+
+const TEAM: &str = "<GROUP><ID>100</ID><NAME>team</NAME><TEMPLATE><A>a</A></TEMPLATE></GROUP>";
+const REPLACE: [&str; 2] = ["one.acl.addrule", "one.acl.delrule"];
+
+/// The group may create these resources in these zones.
+fn with_rules(rules: &[(&str, i64)]) -> State {
+    let mut state = state(TEAM);
+    for ((names, zone), id) in rules.iter().zip(0..) {
+        let names: Vec<_> = names.split(' ').collect();
+        state.acls.insert(access::rule(100, &names, *zone), id);
+    }
+    state
+}
+
+fn slave(objects: &str) -> State {
+    state(&format!("<FEDERATION><MODE>SLAVE</MODE></FEDERATION>{objects}"))
+}
+
+#[test]
+fn only_the_acl_of_an_earlier_release_is_extended_to_all_zones() {
+    let earlier = (DEFAULT_RESOURCES, one_zone(0));
+    for (rules, team, calls) in [
+        (&[earlier][..], "{}", &REPLACE[..]),
+        (&[("VM", one_zone(0))], "{create: [VM]}", &REPLACE),
+        (&[earlier], "{create: [VM]}", &REPLACE),
+        (&[earlier, ("NET", one_zone(0))], "{}", &REPLACE),
+        (&[earlier, (DEFAULT_RESOURCES, EVERY_ZONE)], "{}", &REPLACE[1..]),
+        (&[], "{}", &[]),
+        (&[("VM", one_zone(0))], "{}", &[]),
+        (&[earlier, ("VM", one_zone(100))], "{}", &[]),
+    ] {
+        let changes = planned(&format!("{{groups: {{team: {team}}}}}"), &with_rules(rules));
+        assert_eq!(methods(&changes), calls, "{team} with {rules:?}");
+        assert!(calls != REPLACE || text(&changes[0], 3) == "400000000");
+    }
+}
+
+#[test]
+fn a_group_that_is_confined_after_the_repair_stays_confined() {
+    let cloud = "{groups: {team: {}}}";
+    let repaired = with_rules(&[(DEFAULT_RESOURCES, EVERY_ZONE)]);
+    let mut confined = with_rules(&[(DEFAULT_RESOURCES, one_zone(0))]);
+    confined.recorded = try_plan(cloud, &repaired).unwrap().declared;
+    confined.recorded = try_plan("{}", &confined).unwrap().declared;
+    assert!(planned(cloud, &confined).is_empty());
+    (confined.zone, confined.follows_master) = (100, true);
+    expect_warning(&try_plan(cloud, &confined).unwrap(), "only in other zones");
+}
+
+#[test]
+fn a_slave_sets_what_is_local_even_if_the_rest_differs() {
+    let vdc = "<VDC><ID>100</ID><NAME>v</NAME><HOSTS><HOST><ZONE_ID>7</ZONE_ID><HOST_ID>3</HOST_ID></HOST></HOSTS></VDC>";
+    let cloud = "{vdcs: {v: {hosts: ['*'], A: b}}, groups: {team: {A: b, VM_QUOTA: {VMS: 1}}, new: {}},
+        users: {tenant: {groups: [new], VM_QUOTA: {VMS: 1}}}}";
+    let changes = planned(cloud, &slave(&format!("{vdc}{TEAM}")));
+    assert_eq!(
+        methods(&changes),
+        ["one.vdc.addhost", "one.group.quota", "one.user.quota"]
+    );
+}
+
+#[test]
+fn a_slave_refuses_the_quota_of_an_unknown_group() {
+    let error = try_plan("{groups: {taem: {VM_QUOTA: {VMS: 1}}}}", &slave(TEAM))
+        .err()
+        .unwrap();
+    assert_eq!(error.0[0].path, "cloud.groups.taem.VM_QUOTA");
+}
+
+#[test]
+fn a_limit_that_a_slave_lacks_is_a_warning() {
+    let zone = |[own, default]: [i32; 2]| {
+        let [own, default] = [own, default]
+            .map(|limit| format!("<VM_QUOTA><VM><VMS>{limit}</VMS><VMS_USED>1</VMS_USED></VM></VM_QUOTA>"));
+        state(&format!(
+            "{TEAM}<QUOTAS><ID>100</ID>{own}</QUOTAS><DEFAULT_GROUP_QUOTAS>{default}</DEFAULT_GROUP_QUOTAS>"
+        ))
+    };
+    for (master, slave, is_named) in [
+        ([1, -2], [-1, -2], true),
+        ([-1, 1], [-1, -2], true),
+        ([1, -2], [-2, 5], true),
+        ([1, -2], [0, -2], false),
+        ([1, -2], [-1, 5], false),
+        ([-2, 1], [-1, -2], false),
+    ] {
+        let warnings = unlimited_in_slave(&zone(master), &zone(slave), "edge").concat();
+        assert_eq!(
+            warnings.contains("groups.team"),
+            is_named,
+            "{master:?}, {slave:?}"
+        );
+    }
+}
