@@ -12,5 +12,5 @@ service:
   api:
     # The address in the link must lead to this load balancer.
     type: LoadBalancer
-    # The API has no TLS, so keep it in a private network. These are the networks of all zones.
+    # Without an Ingress the API has no TLS, so keep it in a private network. These are the networks of all zones.
     loadBalancerSourceRanges: [192.0.2.0/24, 198.51.100.0/24]

@@ -159,11 +159,9 @@ impl<'a> Copy<'a> {
 
     /// A slave creates no shared objects, but needs the counters of their ids if it leaves the federation.
     async fn copy_counters(&mut self) -> Result<(), BoxError> {
-        for table in SHARED_TABLES {
-            if let Some(last) = sql::counter(&self.master, table).await? {
-                self.execute(format!("REPLACE INTO pool_control VALUES ('{table}', {last})"))
-                    .await?;
-            }
+        for (table, last) in sql::shared_counters(&self.master).await? {
+            self.execute(format!("REPLACE INTO pool_control VALUES ('{table}', {last})"))
+                .await?;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 //!
 //! A restore rewinds the counters of one zone, while the other zones keep the ids. A master's new user would own
 //! the virtual machines of a lost user in the slaves. A slave's new network would be open to the group to which
-//! the master's VDCs have given a lost network.
+//! the master's VDCs have given a lost network. And a slave that changes a lost VDC would change another tenant's.
 //!
 //! Before oned starts, a zone therefore raises its counters above the ids that the other zones know. A zone that
 //! cannot learn all of those ids takes its counters from the clock. A fixed gap would not do, because a second
@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime};
 use futures_util::future::join_all;
 use one_xmlrpc::Client;
 use onepod_database::counters::{self, Counters};
-use onepod_database::federation::{self as local, KnownZone};
+use onepod_database::federation::{self as local, KnownZone, SHARED_TABLES};
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
@@ -21,7 +21,7 @@ use onepod_settings::federation::Link;
 use tokio::time::timeout;
 
 use crate::logins::{self, Current};
-use crate::pools::{LOCAL_POOLS, OWNER_POOLS, VMS};
+use crate::pools::{LOCAL_POOLS, VMS};
 use crate::sql;
 
 mod grants;
@@ -88,7 +88,7 @@ pub async fn reserve(content: Content<'_>, settings: &Settings, paths: &Paths) -
             ask_master(link, content, settings, paths).await,
         ),
         None => (
-            OWNER_POOLS.iter().map(|pool| pool.table).collect(),
+            SHARED_TABLES.to_vec(),
             ask_slaves(&own, content, settings, paths).await?,
         ),
     };
@@ -153,15 +153,7 @@ async fn counters_of(slave: &KnownZone, settings: &Settings, paths: &Paths) -> R
     let login = Current::read(settings, paths).await?.oneadmin;
     let login = login.ok_or("the master has not published oneadmin's password yet")?;
     let client = Client::new(slave.address.parse()?, login.credentials()?);
-    let mut found = Counters::new();
-    for pool in &OWNER_POOLS {
-        found.extend(
-            sql::counter(&client, pool.table)
-                .await?
-                .map(|last| (pool.table.to_owned(), last)),
-        );
-    }
-    Ok(found)
+    sql::shared_counters(&client).await
 }
 
 /// The master has all rights that name a slave's objects. A slave often starts without its master, and would get

@@ -7,6 +7,8 @@ use onepod_database::schema::Version;
 use onepod_os::error::{BoxError, fail};
 use onepod_settings::federation::Link;
 
+use crate::sql;
+
 /// The attribute of a zone with the id of the installation that has joined as this zone.
 const JOINED_BY: &str = "ONEPOD_JOINED_BY";
 
@@ -89,6 +91,52 @@ pub async fn register(master: &Client, own_id: i32, name: &str, address: &Endpoi
         .await?;
     let id = registered(&zones(master).await?, own_id, name, &address)?;
     Ok(id.ok_or("the new zone has been deleted again")?)
+}
+
+/// The id of the slave that runs at `address`, if one does and accepts the master's login.
+pub async fn running_slave(master: &Client, address: &Endpoint) -> Option<i32> {
+    let slave = master.at(address.clone());
+    let (mode, _) = running_role(&slave).await.ok()?;
+    let own = slave.own_zone().await.ok()?;
+    (mode == "SLAVE").then_some(own.id)
+}
+
+/// Like [`register`] for a slave that has an id already, which a restored master may have forgotten.
+pub async fn register_as(
+    id: i32,
+    master: &Client,
+    own_id: i32,
+    name: &str,
+    address: &Endpoint,
+) -> Result<i32, BoxError> {
+    let zones = zones(master).await?;
+    match registered(&zones, own_id, name, &address.to_string())? {
+        Some(found) if found == id => return Ok(id),
+        Some(found) => {
+            return fail(format!(
+                "the master has {name} as zone {found}, but that slave is zone {id}. Nothing was changed. Run `onezone \
+                 delete {found}` first"
+            ));
+        }
+        None => {}
+    }
+    if let Some(other) = zones.iter().find(|zone| zone.id == id) {
+        return fail(format!(
+            "zone {id} is named {} and has the address {}, and no two zones can share an id. Nothing was changed",
+            other.name, other.address
+        ));
+    }
+    // oned has no call that takes an id, so its counter goes back for one allocation.
+    let last = sql::shared_counters(master)
+        .await?
+        .remove("zone_pool")
+        .unwrap_or_default();
+    let set_counter =
+        |last: i32| format!("UPDATE pool_control SET last_oid = {last} WHERE tablename = 'zone_pool'");
+    sql::replicate(master, &set_counter(id - 1)).await?;
+    let registered = register(master, own_id, name, address).await;
+    sql::replicate(master, &set_counter(last.max(id))).await?;
+    registered
 }
 
 /// The id of the slave with this name and this address. Fails if a zone has only one of the two.

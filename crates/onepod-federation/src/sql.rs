@@ -1,7 +1,8 @@
 //! SQL on the database of any zone, through oned's API. Only oneadmin may make these calls.
 
 use one_xmlrpc::{Argument, Client, Error};
-use onepod_database::federation::NOT_SHARED;
+use onepod_database::counters::Counters;
+use onepod_database::federation::{NOT_SHARED, SHARED_TABLES};
 use onepod_os::error::BoxError;
 
 /// The first column of each row. A value must be neither NULL nor XML, which oned does not return as it is.
@@ -26,14 +27,19 @@ pub(crate) async fn words(client: &Client, expressions: &[String]) -> Result<Vec
     Ok(row.split(' ').map(str::to_owned).collect())
 }
 
-/// The last id that a pool has given out.
-pub(crate) async fn counter(client: &Client, table: &str) -> Result<Option<i32>, BoxError> {
-    let query = format!("SELECT last_oid FROM pool_control WHERE tablename = '{table}'");
-    Ok(column(client, &query)
-        .await?
-        .pop()
-        .map(|last| last.parse())
-        .transpose()?)
+/// The counters of the shared pools.
+pub(crate) async fn shared_counters(client: &Client) -> Result<Counters, BoxError> {
+    let query = "SELECT CONCAT(tablename, ' ', last_oid) AS counter FROM pool_control";
+    let mut counters = Counters::new();
+    for row in column(client, query).await? {
+        if let Some((table, last)) = row
+            .split_once(' ')
+            .filter(|(table, _)| SHARED_TABLES.contains(table))
+        {
+            counters.insert(table.to_owned(), last.parse()?);
+        }
+    }
+    Ok(counters)
 }
 
 /// Executes a statement on the master, which replicates it to all slaves.

@@ -36,7 +36,8 @@ pub(super) fn decide(
         Some(_) if zone_id == 0 && others.is_empty() => Ok(Decision::Join),
         Some(id) if id != zone_id => fail(format!(
             "the link is that of zone {id}, but this database is zone {zone_id} of a federation. Nothing was \
-             changed. Use the role and the Secret of zone {zone_id}"
+             changed. Use the role and the Secret of zone {zone_id}. If a restored master has forgotten this zone, \
+             link it again with `--id {zone_id}`"
         )),
         None if is_slave => fail(format!(
             "this database is the slave {zone_id} of a federation, which cannot have a second master. Nothing was \

@@ -43,6 +43,9 @@ pub(crate) enum Command {
         /// URL at which the master and the other zones reach the new zone's API; `https://HOST/RPC2` behind an Ingress
         #[arg(long, value_name = "http://HOST:2633/RPC2", value_parser = zone_address)]
         address: Endpoint,
+        /// Former id of a slave that a restored master has forgotten [default: ask the slave at the address]
+        #[arg(long, value_parser = clap::value_parser!(i32).range(1..i64::from(i32::MAX)))]
+        id: Option<i32>,
         /// Name of the Secret
         #[arg(long, value_name = "NAME", default_value = "opennebula-federation")]
         secret: String,
@@ -67,10 +70,11 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         Command::Link {
             name,
             address,
+            id,
             secret,
             api,
         } => {
-            let link = link(name, address, &api, &settings, paths).await?;
+            let link = link(name, address, id, &api, &settings, paths).await?;
             print(&manifest(&secret, &link, &settings, paths)?);
         }
         Command::Sync(api) => sync(&api, &settings, paths).await?,
@@ -82,6 +86,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
 async fn link(
     name: String,
     address: Endpoint,
+    id: Option<i32>,
     api: &Api,
     settings: &Settings,
     paths: &Paths,
@@ -102,7 +107,10 @@ async fn link(
     }
     let own_id = client.own_zone().await?.id;
     registry::describe_master(&client, own_id, own_name, own_address).await?;
-    let zone_id = registry::register(&client, own_id, &name, &address).await?;
+    let zone_id = match id.or(registry::running_slave(&client, &address).await) {
+        Some(id) => registry::register_as(id, &client, own_id, &name, &address).await?,
+        None => registry::register(&client, own_id, &name, &address).await?,
+    };
     rollback_guard::update(settings, paths).await;
     Ok(Link {
         token: logins::publish(&client, settings, paths).await?,

@@ -1,9 +1,12 @@
-//! docs/federation.md as it stands, with three zones in namespaces of their own. The simulator has no replication.
+//! docs/federation.md as it stands, with zones in namespaces of their own. The simulator has no replication.
 
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use k8s_openapi::api::core::v1::{Secret, Service};
 use serde_json::{Value, json};
+use support::certificates::Authority;
+use support::text::expect;
 
 use crate::browser::{Browser, SUNSTONE_PORT};
 use crate::cluster::until;
@@ -17,6 +20,7 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 /// These functions name the namespaces of the slaves.
 fn edge() {}
 fn far() {}
+fn remote() {}
 
 #[test]
 #[cfg_attr(
@@ -70,11 +74,59 @@ fn with_slaves(main: &Release, edge: &mut Release, far: &mut Release) -> Result<
         start_vm(far)?;
         far.refuses(&json!({}), &["cannot join again"])
     })?;
+    expect_one_slave(main)
+}
+
+fn expect_one_slave(main: &Release) -> Result<()> {
     until("one slave, in sync", TIMEOUT, || {
         let zones = main.status()?["zones"].take();
         ensure!(zones[0]["state"] == "in-sync" && zones[1].is_null(), "{zones}");
         Ok(())
     })
+}
+
+#[test]
+#[cfg_attr(
+    not(all(cluster, real_packages)),
+    ignore = "needs TEST_CLUSTER and TEST_REAL_PACKAGES: `cargo xtask e2e` prepares them with ONE_REPOSITORY"
+)]
+fn zones_over_tls() -> Result<()> {
+    scenario(zones_over_tls, |main| scenario(remote, |slave| link_over_tls(main, slave)))
+}
+
+fn link_over_tls(main: &mut Release, slave: &mut Release) -> Result<()> {
+    const HEADING: &str = "## Link zones over TLS";
+    let (authority, stranger) = (Authority::new()?, Authority::new()?);
+    let hosts = ["main", &slave.cluster.namespace].map(|zone| format!("{zone}.e2e.test"));
+    for (zone, host, trusted) in [(&*main, &hosts[0], &authority), (&*slave, &hosts[1], &stranger)] {
+        let issued = authority.issue(host)?;
+        zone.cluster.create::<Secret>(json!({
+            "metadata": {"name": "opennebula-tls"},
+            "stringData": {"tls.crt": issued.certificate, "tls.key": issued.key, "ca.crt": trusted.certificate},
+        }))?;
+    }
+    // No name server knows the hosts.
+    let controller: Service = main.cluster.with_namespace("kube-system").get("traefik")?;
+    let aliases = json!([{"ip": controller.spec.and_then(|spec| spec.cluster_ip), "hostnames": hosts}]);
+    let values = cloud("");
+    let file = format!("# tls.yaml\nhostAliases: {aliases}\nconfig: {}\ncloud: {}", values["config"], values["cloud"]);
+    let page = PAGE.replace(".example.org", ".e2e.test").replace("# tls.yaml", &file);
+
+    main.step("install", |main| main.install(&values))?;
+    slave.step("a slave that does not trust its master is refused", |slave| {
+        expect(&format!("{:?}", play_page(&page, main, slave, HEADING)), &["certificate is not trusted"])
+    })?;
+    slave.step("join", |slave| {
+        let trusted = json!({"stringData": {"ca.crt": authority.certificate}});
+        slave.cluster.patch::<Secret>("opennebula-tls", &trusted)?;
+        play_page(&page, main, slave, HEADING)
+    })?;
+    slave.step("a user who is created by gRPC starts a VM in each zone", |slave| {
+        slave.exec(&["env", "ONEAPI_PROTOCOL=grpc", "oneuser", "create", "alice", "her-password"])?;
+        [&*main, slave].into_iter().try_for_each(start_vm)?;
+        slave.helm.test()
+    })?;
+    expect_one_slave(main)
 }
 
 /// The values of a zone with this role, which can run a VM without a hypervisor.
@@ -90,9 +142,13 @@ fn cloud(role: &str) -> Value {
 }
 
 fn play(main: &Release, slave: &Release, heading: &str) -> Result<()> {
+    play_page(PAGE, main, slave, heading)
+}
+
+fn play_page(page: &str, main: &Release, slave: &Release, heading: &str) -> Result<()> {
     let mut shell = Shell::new(main)?;
     shell.variables.push(("ZONE", slave.cluster.namespace.clone()));
-    let page = PAGE.replace(".opennebula.svc", &format!(".{}.svc", main.cluster.namespace));
+    let page = page.replace(".opennebula.svc", &format!(".{}.svc", main.cluster.namespace));
     shell.play(&page, heading).map(drop)
 }
 

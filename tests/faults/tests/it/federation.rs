@@ -16,6 +16,7 @@ use crate::{backup, fault, fault_within};
 
 mod grpc;
 mod ids;
+mod series;
 mod tenants;
 mod tls;
 mod zone;

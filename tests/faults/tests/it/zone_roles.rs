@@ -133,6 +133,7 @@ fn only_a_zone_is_guarded_against_earlier_images(bed: &mut TestBed) -> Result<()
         bed.pod.set(name, value);
     }
     for (change, expected) in [
+        ("DO 0", ""),
         (SECOND_ZONE, "onepod_handover"),
         ("DELETE FROM zone_pool WHERE oid = 100", ""),
     ] {

@@ -43,7 +43,10 @@ fn a_slave_answers_as_its_master_does(bed: &mut TestBed) -> Result<()> {
     edge.start(bed)?;
     by_grpc(&edge, "oneuser create alice alice --group users")?;
     edge.expect_running_vm("alice:alice")?;
-    let token = by_grpc(&edge, "oneuser token-create alice --time -1")?;
+    let token = by_grpc(
+        &edge,
+        "oneuser token-create --user alice --password alice --time -1 | tail -1",
+    )?;
     main.call(&format!("alice:{}", token.trim()), "one.user.info", &[Int(-1)])?;
 
     // oned itself sends a new marketplace to the master.

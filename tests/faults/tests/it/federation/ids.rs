@@ -65,6 +65,28 @@ fn a_restored_master_skips_the_ids_of_lost_users(bed: &mut TestBed) -> Result<()
     Ok(())
 }
 
+/// The backup is older than the link of the slave.
+#[fault(with_zones)]
+fn a_forgotten_zone_keeps_its_id(bed: &mut TestBed) -> Result<()> {
+    let mut main = Zone::new(bed, "main", 1)?;
+    let (edge, far) = (Zone::new(bed, "edge", 2)?, Zone::new(bed, "far", 3)?);
+    main.make_master();
+    main.start(bed)?;
+    let backup = main.back_up()?;
+    let secret = main.link(&edge)?;
+    main.lose_everything(bed)?;
+    main.restore(bed, &backup)?;
+    ensure!(!main.link(&far)?.contains("\"100 far"), "far has the id of edge");
+    let link_as_100 =
+        |name, address: &str| main.onepod(&["zone", "link", name, "--address", address, "--id", "100"]);
+    ensure!(
+        link_as_100("edge", &edge.address())?.success()? == secret,
+        "edge has another link"
+    );
+    link_as_100("far", &far.address())?.expect_error(1, &["onezone delete"])?;
+    link_as_100("new", "http://10.9.3.2:9")?.expect_error(1, &["can share an id"])
+}
+
 /// The administrator of the database server returns to a snapshot, of which onepod knows nothing.
 #[fault(with_zones)]
 fn a_master_notices_an_older_database(bed: &mut TestBed) -> Result<()> {
@@ -99,7 +121,9 @@ fn a_master_notices_an_older_database(bed: &mut TestBed) -> Result<()> {
 #[fault(with_zones)]
 fn a_restored_slave_skips_the_ids_in_rights(bed: &mut TestBed) -> Result<()> {
     let (main, mut edge) = master_and_slave(bed)?;
-    let (admin, backup) = (bed.session(), edge.back_up()?);
+    let admin = bed.session();
+    edge.expect_running_vm(&admin)?;
+    let backup = edge.back_up()?;
     let alice = main.add_user(&admin, "alice")?;
     let add_template = |edge: &Zone| -> Result<i64> {
         Ok(edge

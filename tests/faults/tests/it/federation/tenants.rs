@@ -15,7 +15,7 @@ const ALICE: &str = "alice:password-of-alice";
 const BOB: &str = "bob:password-of-bob";
 
 /// Replaces the file that the front-end applies. The first call must come before the zone's start.
-fn declare(zone: &mut Zone, yaml: &str) -> Result<()> {
+pub(super) fn declare(zone: &mut Zone, yaml: &str) -> Result<()> {
     if !zone.pod.volumes.contains(&"/cloud") {
         zone.pod.add_volume("/cloud")?;
         zone.pod.set("ONEPOD_CLOUD", "/cloud/cloud.yaml");
