@@ -4,6 +4,19 @@
 
 use std::path::{Path, PathBuf};
 
+/// Directories outside of the volume in which onepod, the chart or Compose put secrets. OpenNebula copies no file from them.
+pub const SECRET_DIRECTORIES: [&str; 7] = [
+    "/etc/one",
+    "/etc/onepod",
+    // The environment of each process.
+    "/proc",
+    "/run/config",
+    "/run/onepod",
+    "/run/secrets",
+    // The log files are not redacted.
+    "/var/log/one",
+];
+
 /// The paths below one root.
 #[derive(Debug, Clone)]
 pub struct Paths {
@@ -168,6 +181,10 @@ paths! {
     declared_report = "run/onepod/cloud.json"
     /// The id of a zone that onepod has set up, for `image/own-zone.cjs`.
     zone_id = "run/onepod/zone-id"
+    /// The places with secrets, for `image/protected_paths.rb`.
+    protected_paths = "run/onepod/protected-paths"
+    /// The files that `onepod dump` has written, for the same reader.
+    protected_dumps = "run/onepod/protected-dumps"
     /// The configuration of the SSH server.
     sshd_config = "run/onepod/sshd_config"
     /// The configuration that the SSH client reads after its user's own.

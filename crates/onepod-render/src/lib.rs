@@ -2,7 +2,7 @@
 //!
 //! [`plan`] reads the files of a directory and returns the changes, for `onepod check`; [`render`] writes them. `own` has the
 //! values of onepod's settings for each file, `known` checks those of `ONEPOD_CONFIG` against the file of the release, and
-//! `extra_files` places whole files of the user's.
+//! `extra_files` places whole files of the user's. `protected` keeps OpenNebula from copying the front-end's secrets.
 //! `attributes` edits OpenNebula's own grammar and `yaml` the files of the servers: pure functions from text to text, which read
 //! their result again before anything is written. All other values, the comments and the layout stay as the packages ship them.
 
@@ -34,11 +34,13 @@ mod hypervisors;
 mod known;
 mod lists;
 mod own;
+mod protected;
 mod yaml;
 
 pub use conflicts::check_bootstrap;
 pub use error::{Problem, RenderError};
 pub use expected::check_keys;
+pub use protected::protect_dump;
 pub use yaml::YamlError;
 pub use yaml::read_any as read_yaml;
 
@@ -94,6 +96,7 @@ pub fn render_with_notes(
     for warning in &plan.warnings {
         note(warning);
     }
+    protected::write_list(settings, paths)?;
     let mut written = Vec::new();
     for change in plan.changes {
         let path = paths.etc_one().join(change.file.path);
@@ -184,7 +187,14 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
             Grammar::Attributes => attributes::edit(&old, &edits),
             Grammar::Symbols | Grammar::Yaml => yaml::edit(&old, file.grammar, &edits),
         };
-        let Edited { text: new, keys } = edited.map_err(failed)?;
+        let Edited { text: mut new, keys } = edited.map_err(failed)?;
+        match file.section {
+            "oned" if is_fixed => plan
+                .warnings
+                .extend(protected::context_warning(&new, settings).map_err(failed)?),
+            "oned" => new = protected::restrict_context(new, settings).map_err(failed)?,
+            _ => {}
+        }
         if new == old {
             continue;
         }

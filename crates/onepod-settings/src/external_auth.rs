@@ -138,9 +138,13 @@ impl ExternalAuth {
     }
 
     pub fn has_password_files(&self) -> bool {
+        self.password_files().next().is_some()
+    }
+
+    pub(crate) fn password_files(&self) -> impl Iterator<Item = &PathBuf> {
         self.drivers
             .iter()
-            .any(|config| !config.password_files.is_empty())
+            .flat_map(|config| config.password_files.values())
     }
 
     /// The passwords.

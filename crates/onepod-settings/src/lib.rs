@@ -39,6 +39,7 @@ pub mod reference;
 mod resolve;
 pub mod schema;
 mod secret;
+mod secret_paths;
 mod service_environment;
 mod source;
 pub mod ssh_key;

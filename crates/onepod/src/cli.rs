@@ -223,7 +223,7 @@ Exit codes:
   64  an argument or a setting is not valid
 
 Examples:
-  onepod dump /tmp/opennebula.sql")]
+  onepod dump /var/lib/one/backups/opennebula.sql")]
     Dump(dump::Args),
     /// Import an OpenNebula that ran without this image (for maintenance)
     #[command(after_help = "\

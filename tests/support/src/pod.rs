@@ -97,6 +97,8 @@ pub struct Pod {
     database_password: String,
     /// The Secret in `/run/secrets/database-tls`.
     certificates: BTreeMap<String, String>,
+    /// Where the user has mounted further Secrets.
+    own_secrets: Vec<&'static str>,
 }
 
 /// A place of the machine in the container.
@@ -170,6 +172,7 @@ impl Pod {
             secret: BTreeMap::new(),
             database_password: String::new(),
             certificates: BTreeMap::new(),
+            own_secrets: Vec::new(),
         }
     }
 
@@ -262,6 +265,19 @@ impl Pod {
     pub fn add_volume(&mut self, target: &'static str) -> Result<()> {
         self.volumes.push(target);
         replace_dir(&self.path(&target.replace('/', "-")), self.identity.group, 0o2777)
+    }
+
+    /// Mounts a further Secret with one key, on a tmpfs of its own as the kubelet does.
+    pub fn add_own_secret(&mut self, target: &'static str, key: &str, value: &str) -> Result<()> {
+        let name = target.replace('/', "-");
+        fs::create_dir(self.path(&name))?;
+        process::run(
+            std::process::Command::new("mount")
+                .args(["-t", "tmpfs", "tmpfs"])
+                .arg(self.path(&name)),
+        )?;
+        self.own_secrets.push(target);
+        self.mount_secret(&name, &[(key.to_owned(), value.to_owned())].into())
     }
 
     /// Replaces the volume by an empty one.
@@ -377,6 +393,8 @@ impl Pod {
         }
         let volumes = self.volumes.iter();
         mounts.extend(volumes.map(|target| mount(&target.replace('/', "-"), target, true)));
+        let secrets = self.own_secrets.iter();
+        mounts.extend(secrets.map(|target| mount(&target.replace('/', "-"), target, false)));
         mounts.push(mount("termination-log", "/dev/termination-log", true));
         mounts.retain(|mount| !self.without.contains(&mount.target));
         mounts

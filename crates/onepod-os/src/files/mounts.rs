@@ -29,6 +29,28 @@ pub fn below(directory: &Path) -> Vec<PathBuf> {
     found
 }
 
+/// The mount points of Secrets and projected volumes of Kubernetes, and of single keys of them.
+pub fn of_secrets() -> Vec<PathBuf> {
+    let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
+    table
+        .split(|byte| *byte == b'\n')
+        .filter_map(secret_mount)
+        .collect()
+}
+
+/// The kubelet gives each such volume a tmpfs of its own, and mounts it read-only. A `subPath` is below the folder `..TIME` of that
+/// tmpfs. A ConfigMap is a folder on the node's file system, and runtimes hide parts of `/sys` below an empty tmpfs.
+fn secret_mount(line: &[u8]) -> Option<PathBuf> {
+    let fields: Vec<&[u8]> = line.split(|byte| *byte == b' ').collect();
+    let [_, _, _, root, target, options, rest @ ..] = fields.as_slice() else {
+        return None;
+    };
+    let kind = rest.iter().skip_while(|field| **field != b"-").nth(1)?;
+    let is_volume = *root == b"/" || root.starts_with(b"/..");
+    let is_secret = *kind == b"tmpfs" && is_volume && options.starts_with(b"ro");
+    Some(unescaped(target)).filter(|target| is_secret && !target.starts_with("/sys"))
+}
+
 /// The path of a mount point. The table has spaces, tabs, newlines and backslashes as a backslash and three octal digits.
 fn unescaped(field: &[u8]) -> PathBuf {
     let mut bytes = Vec::with_capacity(field.len());
@@ -115,6 +137,31 @@ mod tests {
         assert!(!is_mount_point(dir.path()));
         assert!(below(Path::new("/")).contains(&PathBuf::from("/proc")));
         assert_eq!(below(dir.path()), Vec::<PathBuf>::new());
+    }
+
+    #[test]
+    fn tells_secrets_from_other_mounts() {
+        for (mount, expected) in [
+            ("/ /srv/token ro,relatime - tmpfs", Some("/srv/token")),
+            (
+                "/..2026_12_30.1/key /srv/key ro master:7 - tmpfs",
+                Some("/srv/key"),
+            ),
+            (
+                "/..2026_12_30.1/key//deleted /srv/key ro - tmpfs",
+                Some("/srv/key"),
+            ),
+            (
+                "/pods/1/volumes/kubernetes.io~configmap/a /srv/a ro - tmpfs",
+                None,
+            ),
+            ("/ /srv/images ro - nfs4", None),
+            ("/ /var/tmp rw,nosuid - tmpfs", None),
+            ("/ /sys/firmware ro - tmpfs", None),
+        ] {
+            let found = secret_mount(format!("9 8 0:7 {mount} source rw").as_bytes());
+            assert_eq!(found, expected.map(PathBuf::from), "{mount}");
+        }
     }
 
     #[test]

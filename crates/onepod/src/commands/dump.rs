@@ -20,6 +20,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let command = CommandTools::new(paths)?;
+    onepod_render::protect_dump(&args.file, paths)?;
     match command.settings.database() {
         Database::Sqlite => sqlite::copy(&paths.sqlite(), &args.file)?,
         Database::MySql(server) => {

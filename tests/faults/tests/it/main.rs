@@ -47,6 +47,7 @@ mod operations;
 mod outcomes;
 mod pods;
 mod prelude;
+mod protected_paths;
 mod purge;
 mod quiesce;
 mod recover;

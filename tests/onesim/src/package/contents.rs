@@ -64,7 +64,7 @@ macro_rules! files {
 }
 
 /// Package, mode, path, content. The vendor's other files are in `places`.
-const FILES: [(&str, u32, &str, &str); 42] = files! {
+const FILES: [(&str, u32, &str, &str); 43] = files! {
     "opennebula-common" 0o644 "/usr/lib/onesim/cloud.rb" = "lib/cloud.rb"
     "opennebula-common" 0o644 "/usr/lib/tmpfiles.d/opennebula-common.conf" = "deb/tmpfiles.conf"
     "opennebula-common" 0o644 "/usr/share/one/ssh/config" = "sh/ssh-config"
@@ -76,6 +76,7 @@ const FILES: [(&str, u32, &str, &str); 42] = files! {
     "opennebula" 0o644 "/etc/one/oned.conf" = "etc/oned.conf"
     "opennebula" 0o644 "/etc/one/monitord.conf" = "etc/monitord.conf"
     "opennebula" 0o644 "/etc/one/onehem-server.conf" = "etc/onehem-server.conf"
+    "opennebula" 0o644 "/usr/lib/one/mads/one_datastore.rb" = "lib/placeholder"
     "opennebula" 0o644 "/etc/one/defaultrc" = "etc/defaultrc"
     "opennebula" 0o644 "/etc/one/hm/hmrc" = "etc/hm/hmrc"
     "opennebula" 0o644 "/etc/one/auth/ldap_auth.conf" = "etc/auth/ldap_auth.conf"
