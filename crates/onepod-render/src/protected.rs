@@ -47,6 +47,8 @@ pub(super) fn write_list(settings: &Settings, paths: &Paths) -> Result<(), FileE
         return Ok(());
     }
     let mut places = places(settings);
+    // An administrator may have mounted a Secret for the contexts of guests, so only images are kept from these.
+    places.extend(mounts::of_secrets());
     places.extend(database_and_copies(paths));
     places.extend(ON_THE_VOLUME.map(|name| paths.data().join(name)));
     let list: Vec<u8> = places.iter().flat_map(|place| entry(place)).collect();
@@ -92,9 +94,7 @@ fn places(settings: &Settings) -> BTreeSet<PathBuf> {
     let named = named
         .flat_map(|path| [lasting_target(&path), Some(path)])
         .flatten();
-    let all = named
-        .chain(SECRET_DIRECTORIES.map(PathBuf::from))
-        .chain(mounts::of_secrets());
+    let all = named.chain(SECRET_DIRECTORIES.map(PathBuf::from));
     all.filter(|place| place.parent().is_some()).collect()
 }
 

@@ -91,7 +91,9 @@ fn expect_one_slave(main: &Release) -> Result<()> {
     ignore = "needs TEST_CLUSTER and TEST_REAL_PACKAGES: `cargo xtask e2e` prepares them with ONE_REPOSITORY"
 )]
 fn zones_over_tls() -> Result<()> {
-    scenario(zones_over_tls, |main| scenario(remote, |slave| link_over_tls(main, slave)))
+    scenario(zones_over_tls, |main| {
+        scenario(remote, |slave| link_over_tls(main, slave))
+    })
 }
 
 fn link_over_tls(main: &mut Release, slave: &mut Release) -> Result<()> {
@@ -109,23 +111,41 @@ fn link_over_tls(main: &mut Release, slave: &mut Release) -> Result<()> {
     let controller: Service = main.cluster.with_namespace("kube-system").get("traefik")?;
     let aliases = json!([{"ip": controller.spec.and_then(|spec| spec.cluster_ip), "hostnames": hosts}]);
     let values = cloud("");
-    let file = format!("# tls.yaml\nhostAliases: {aliases}\nconfig: {}\ncloud: {}", values["config"], values["cloud"]);
-    let page = PAGE.replace(".example.org", ".e2e.test").replace("# tls.yaml", &file);
+    let file = format!(
+        "# tls.yaml\nhostAliases: {aliases}\nconfig: {}\ncloud: {}",
+        values["config"], values["cloud"]
+    );
+    let page = PAGE
+        .replace(".example.org", ".e2e.test")
+        .replace("# tls.yaml", &file);
 
     main.step("install", |main| main.install(&values))?;
     slave.step("a slave that does not trust its master is refused", |slave| {
-        expect(&format!("{:?}", play_page(&page, main, slave, HEADING)), &["certificate is not trusted"])
+        expect(
+            &format!("{:?}", play_page(&page, main, slave, HEADING)),
+            &["certificate is not trusted"],
+        )
     })?;
     slave.step("join", |slave| {
         let trusted = json!({"stringData": {"ca.crt": authority.certificate}});
         slave.cluster.patch::<Secret>("opennebula-tls", &trusted)?;
         play_page(&page, main, slave, HEADING)
     })?;
-    slave.step("a user who is created by gRPC starts a VM in each zone", |slave| {
-        slave.exec(&["env", "ONEAPI_PROTOCOL=grpc", "oneuser", "create", "alice", "her-password"])?;
-        [&*main, slave].into_iter().try_for_each(start_vm)?;
-        slave.helm.test()
-    })?;
+    slave.step(
+        "a user who is created by gRPC starts a VM in each zone",
+        |slave| {
+            slave.exec(&[
+                "env",
+                "ONEAPI_PROTOCOL=grpc",
+                "oneuser",
+                "create",
+                "alice",
+                "her-password",
+            ])?;
+            [&*main, slave].into_iter().try_for_each(start_vm)?;
+            slave.helm.test()
+        },
+    )?;
     expect_one_slave(main)
 }
 

@@ -9,7 +9,7 @@ const DRIVER_TIMEOUT: Duration = Duration::from_mins(1);
 const REFUSAL: &str = "where the front-end keeps secrets";
 
 /// A file in each place with secrets, and other ways to such files.
-const CANARIES: [&str; 19] = [
+const CANARIES: [&str; 18] = [
     "/run/secrets/opennebula/canary",
     "/run/secrets/cloud/opennebula-cloud/canary",
     "/var/run/secrets/kubernetes.io/serviceaccount/token",
@@ -25,8 +25,6 @@ const CANARIES: [&str; 19] = [
     "/cloud/cloud.yaml",
     "/cloud/secrets/logins/canary",
     "/backup/canary",
-    // A user's own Secret, which no setting names.
-    "/srv/own/canary",
     "/var/tmp/boot/link",
     "/var/tmp/boot/../../../run/onepod/canary",
     "/proc/self/root/run/onepod/canary",
@@ -34,7 +32,9 @@ const CANARIES: [&str; 19] = [
 ];
 
 /// The context of a guest may have these.
-const CANARIES_FOR_IMAGES: [&str; 4] = [
+const CANARIES_FOR_IMAGES: [&str; 5] = [
+    // A user's own Secret, which no setting names.
+    "/srv/own/canary",
     "/var/lib/one/.one/one_auth",
     "/var/lib/one/backups/db/canary",
     "../../../run/onepod/canary",
@@ -183,7 +183,12 @@ fn no_context_has_a_secret(bed: &mut TestBed) -> Result<()> {
         .into_iter()
         .chain(["/usr/bin/env"])
         .map(|path| (path, true));
-    let allowed = ["/site/script", "/var/lib/one/.ssh/id_ed25519.pub"].map(|path| (path, false));
+    let allowed = [
+        "/site/script",
+        "/srv/own/canary",
+        "/var/lib/one/.ssh/id_ed25519.pub",
+    ]
+    .map(|path| (path, false));
     for (path, is_refused) in refused.chain(allowed) {
         let id = allocate_vm(&bed.session(), &format!("CONTEXT = [FILES = \"{path}\"]"))?;
         bed.call("one.vm.deploy", &[Int(id), Int(0), Bool(false), Int(system)])?;

@@ -2,9 +2,10 @@
 
 use std::fs;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use support::certificates::Authority;
 use support::opennebula::{login, new_user, session_status};
+use support::pod::Pod;
 use support::testbed::TestBed;
 use support::tls_proxy;
 
@@ -24,6 +25,20 @@ fn membership(role: &str) -> String {
     format!(
         "REPLACE INTO system_attributes VALUES ('ONEPOD_ZONE', '<ZONE><ID>100</ID><ROLE>{role}</ROLE></ZONE>')"
     )
+}
+
+/// Mounts the Secret of a link, as the chart does for a slave.
+pub(crate) fn mount_link(pod: &mut Pod, secret: &str) -> Result<()> {
+    let (_, values) = secret
+        .split_once("stringData:\n")
+        .context("the Secret has no values")?;
+    for (key, value) in values.lines().filter_map(|line| line.trim().split_once(": ")) {
+        pod.set_secret(key, Some(&serde_json::from_str::<String>(value)?))?;
+    }
+
+    pod.set("ONEPOD_ZONE_ROLE", "slave");
+    pod.set("ONEPOD_ZONE_LINK_FILE", "/run/secrets/opennebula/link");
+    Ok(())
 }
 
 /// The database has a tenant's user with the link user's name, or looks like a slave that was set up by hand.
@@ -177,5 +192,33 @@ fn a_slave_verifies_the_certificate_of_its_master(bed: &mut TestBed) -> Result<(
         ensure!(code_of_curl.contains(&curl.code), "{words}: {}", curl.text());
         front_end.stop()?;
     }
+    Ok(())
+}
+
+/// The master is away, and the Secret's password is outdated, so only the records can give the slave its logins.
+#[fault]
+fn a_slave_of_6114b33_starts(bed: &mut TestBed) -> Result<()> {
+    const ROWS: &str =
+        include_str!("../../../../crates/onepod/tests/data/stored/6114b33/federation/slave.sql");
+    const SECRET: &str =
+        include_str!("../../../../crates/onepod/tests/data/stored/6114b33/federation/secret.yaml");
+    bed.start_services()?.stop()?;
+    bed.query(&format!("USE opennebula; {ROWS}"))?;
+    bed.pod.replace_volume()?;
+    mount_link(&mut bed.pod, SECRET)?;
+    let password = bed.pod.secret()["oneadmin-password"].clone();
+    bed.pod
+        .set_secret("oneadmin-password", Some("a-former-password"))?;
+    let mut front_end = bed.start()?;
+    front_end.wait_ready()?;
+    ensure!(
+        front_end.run(&["cat", "/run/onepod/zone-id"])? == "100",
+        "the zone has another id"
+    );
+    let login = fs::read_to_string(bed.pod.volume().join(".one/one_auth"))?;
+    ensure!(
+        login.trim() == format!("oneadmin:{password}"),
+        "the slave has another password"
+    );
     Ok(())
 }

@@ -47,7 +47,7 @@ fn a_slave_answers_as_its_master_does(bed: &mut TestBed) -> Result<()> {
         &edge,
         "oneuser token-create --user alice --password alice --time -1 | tail -1",
     )?;
-    main.call(&format!("alice:{}", token.trim()), "one.user.info", &[Int(-1)])?;
+    main.call(token.trim(), "one.user.info", &[Int(-1)])?;
 
     // oned itself sends a new marketplace to the master.
     by_grpc(

@@ -102,8 +102,9 @@ fn tenants_stay_apart(bed: &mut TestBed) -> Result<()> {
 
 impl Site {
     fn new(mut zone: Zone) -> Result<Self> {
-        // A slave reads changed ACL rules at this interval.
-        zone.configure("MANAGER_TIMER: 1,")?;
+        // A slave reads changed ACL rules at the first interval. The scheduler ignores the system datastore from the
+        // change of its driver until the second one is over.
+        zone.configure("MANAGER_TIMER: 1, MONITORING_INTERVAL_DATASTORE: 30,")?;
         let quotas = ["developers", "analysts"]
             .map(|group| (group.to_owned(), *QUOTAS.start()))
             .into();

@@ -145,20 +145,9 @@ impl Zone {
         Ok(secret)
     }
 
-    /// Mounts the Secret of a link, as the chart does for a slave.
     pub(super) fn make_slave(&mut self, secret: &str) -> Result<()> {
-        let (_, values) = secret
-            .split_once("stringData:\n")
-            .context("the Secret has no values")?;
-        for (key, value) in values.lines().filter_map(|line| line.trim().split_once(": ")) {
-            self.pod
-                .set_secret(key, Some(&serde_json::from_str::<String>(value)?))?;
-        }
         self.remove_role();
-        self.pod.set("ONEPOD_ZONE_ROLE", "slave");
-        self.pod
-            .set("ONEPOD_ZONE_LINK_FILE", "/run/secrets/opennebula/link");
-        Ok(())
+        crate::zone_roles::mount_link(&mut self.pod, secret)
     }
 
     /// Replaces the pod, and waits for nothing.
