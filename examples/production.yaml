@@ -78,11 +78,21 @@ cloud:
       GATEWAY: 203.0.113.1
       AR:
         - {TYPE: IP4, IP: 203.0.113.10, SIZE: 200}
+      SECURITY_GROUPS: [ssh]
       clusters: [production]
       group: analysts
       permissions: "640"
 
   securityGroups:
+    # This group allows everything, and otherwise every user could add it to a NIC. Each network then needs SECURITY_GROUPS.
+    default:
+      permissions: "600"
+    ssh:
+      RULE:
+        - {RULE_TYPE: inbound, PROTOCOL: TCP, RANGE: 22}
+        - {RULE_TYPE: outbound, PROTOCOL: ALL}
+      group: analysts
+      permissions: "640"
     web:
       RULE:
         - {RULE_TYPE: inbound, PROTOCOL: TCP, RANGE: "22,443"}

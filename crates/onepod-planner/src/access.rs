@@ -39,6 +39,7 @@ const EVERY_OBJECT: i64 = 1 << 34;
 const CLUSTER: i64 = 1 << 35;
 /// The bits of a resource that say which objects it means.
 const SCOPE: i64 = (1 << 36) - 1;
+const USE: i64 = 1;
 const CREATE: i64 = 8;
 
 /// Each resource with its bit.
@@ -87,6 +88,24 @@ impl State {
     pub(crate) fn create_rules(&self, group: i32) -> impl Iterator<Item = (&Rule, &i32)> {
         self.rules_of(group)
             .filter(|([_, resources, rights, _], _)| resources & EVERY_OBJECT != 0 && rights & CREATE != 0)
+    }
+
+    /// Whether an ACL lets a group use a security group.
+    pub(crate) fn has_acl_for(&self, group: i32, filter: &Object) -> bool {
+        let of_everybody = self.acls.range([EVERY_OBJECT, 0, 0, 0]..);
+        let scopes = [
+            EVERY_OBJECT,
+            ONE_OBJECT | i64::from(filter.id),
+            GROUP | i64::from(filter.group.unwrap_or(0)),
+        ];
+        self.rules_of(group)
+            .chain(of_everybody)
+            .any(|(rule @ [_, resource, rights, _], _)| {
+                rights & USE != 0
+                    && self.applies_here(rule)
+                    && scopes.contains(&(resource & SCOPE))
+                    && resource & bits(&["SECGROUP"]) != 0
+            })
     }
 
     /// The ACLs about the objects that have this id in other zones.

@@ -8,8 +8,10 @@ use crate::secrets::Secrets;
 use crate::state::{REFERENCES, is_literal};
 use crate::{Kind, access, ids};
 
+mod ignored;
 mod numbers;
 mod read;
+mod units;
 mod validate;
 
 #[derive(Default)]
@@ -79,7 +81,9 @@ impl Declaration {
     /// Reads the key `cloud` of a YAML document. `secret` gets the name and the key of a `secretKeyRef`, and its error is a clause.
     pub fn parse(yaml: &str, secret: &dyn Fn(&str, &str) -> Result<String, String>) -> Result<Self, Invalid> {
         let (declaration, mut problems) = read::document(yaml, secret);
-        problems.extend(validate::all(&declaration));
+        let mut further = validate::all(&declaration);
+        further.retain(|new| problems.iter().all(|known| known.path != new.path));
+        problems.append(&mut further);
         if problems.is_empty() {
             Ok(declaration)
         } else {
@@ -141,6 +145,11 @@ impl Declared {
             },
             _ => "",
         }
+    }
+
+    /// Whether an attribute is declared as `""`.
+    fn is_removed(&self, attribute: &str) -> bool {
+        matches!(self.attributes.get(attribute), Some(Wanted::Exactly(items)) if items.is_empty())
     }
 
     /// The declared attributes as they should be on an object that has `existing`.

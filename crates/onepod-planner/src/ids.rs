@@ -1,7 +1,10 @@
 //! Attributes in which OpenNebula wants ids, and a declaration can have names.
 
+use std::collections::BTreeSet;
+
 use crate::Kind;
-use crate::attributes::Item;
+use crate::attributes::{Item, get};
+use crate::state::Object;
 
 /// The kind whose ids an attribute lists, by its path such as `NIC[0].SECURITY_GROUPS`.
 pub(crate) fn kind_of(path: &str) -> Option<Kind> {
@@ -48,4 +51,15 @@ pub(crate) fn rewrite(
             }
         }
     }
+}
+
+/// The security groups that a network with its ranges, or a VM template, names.
+pub(crate) fn security_groups(object: &Object) -> BTreeSet<i32> {
+    let own = object
+        .attributes
+        .flat()
+        .filter(|(path, _)| kind_of(path) == Some(Kind::SecurityGroup));
+    let of_ranges = object.ranges.iter().map(|range| get(range, "SECURITY_GROUPS"));
+    let parts = own.map(|(_, text)| text).chain(of_ranges).flat_map(parts);
+    parts.filter_map(|part| part.parse().ok()).collect()
 }

@@ -63,7 +63,7 @@ struct Range {
     is_changed: bool,
 }
 
-/// Each overlap that involves a declared network, and whether the declaration causes it.
+/// Each overlap that involves a declared network, and whether it is refused because the declaration causes it.
 pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bool)> {
     let clusters = |network: &Object| state.names(Kind::Cluster, &network.parents);
     let segment = |network: &Object| Segment::of(&network.name, &network.attributes, clusters(network));
@@ -136,8 +136,8 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
             let others = others.filter(|other| ranges::overlap(&range.keys, &other.keys));
             found.extend(
                 others
-                    .max_by_key(|other| other.is_changed)
-                    .map(|other| conflict(range, other)),
+                    .map(|other| conflict(range, other))
+                    .max_by_key(|(_, is_refused)| *is_refused),
             );
         }
     }
@@ -154,8 +154,11 @@ fn conflict(range: &Range, other: &Range) -> (Problem, bool) {
              rename a network, use renamedFrom"
         )
     };
+    // A range without `SIZE` reaches to the end of its prefix, but hardly gives out addresses that far.
+    let [own, others] =
+        [range, other].map(|range| merged(&[("SIZE".to_owned(), "1".to_owned())].into(), &range.keys));
     (
         Problem::new(&range.path, message),
-        range.is_changed || other.is_changed,
+        (range.is_changed || other.is_changed) && ranges::overlap(&own, &others),
     )
 }

@@ -14,6 +14,7 @@ mod access;
 mod create;
 mod delete;
 mod draft;
+mod guests;
 mod leftovers;
 mod ranges;
 mod slave;
@@ -185,6 +186,7 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             plan.changes.push(change);
         }
     }
+    guests::plan(declaration, state, &mut plan);
     let checked = state
         .all(Kind::Group)
         .map(|group| access::checked_entry(group.id));
@@ -250,7 +252,7 @@ fn short_digest(text: &str) -> String {
 pub fn needs(declaration: &Declaration, state: &State) -> Needs {
     let mut needs = Needs::default();
     for ((kind, name), declared) in &declaration.objects {
-        let Some(object) = state.find(*kind, name, declared.owner.as_deref()) else {
+        let Some(object) = state.declared(*kind, name, declared) else {
             needs.apps |= declared.app.is_some();
             continue;
         };
@@ -260,6 +262,7 @@ pub fn needs(declaration: &Declaration, state: &State) -> Needs {
             .iter()
             .filter(|(name, items)| *items != object.attributes.items(name))
             .collect();
+        needs.vms |= *kind == Kind::Network && object.usage.is_some() && guests::are_declared(declared);
         needs.vms |= declared.is_absent
             || *kind == Kind::Datastore
                 && differing

@@ -14,6 +14,9 @@ pub(crate) const IMMUTABLE: [&str; 6] = ["TYPE", "IP", "IP6", "MAC", "SHARED", "
 /// What oned adds to a range.
 pub(crate) const DERIVED: [&str; 4] = ["AR_ID", "ALLOCATED", "NEXT_INDEX", "PARENT_NETWORK_AR_ID"];
 
+/// A range of IPv6 can have more addresses than there are MAC addresses. oned gives them out from the first, so only so many count.
+const MAX_COMPARED_MACS: u128 = 1 << 16;
+
 /// Whether two spellings of a key's value mean the same.
 pub(crate) fn is_same(key: &str, one: &str, other: &str) -> bool {
     match (one.parse::<IpAddr>(), other.parse::<IpAddr>()) {
@@ -59,6 +62,16 @@ pub(crate) fn matches(declared: &[Range], existing: &[Vector]) -> Vec<Option<usi
 
 pub(crate) fn size(range: &Vector) -> Option<u64> {
     get(range, "SIZE").parse().ok()
+}
+
+/// Without `SIZE`, oned lets a static range of IPv6 reach to the end of its prefix (7.4.0, `AddressRange::init_ipv6_static`).
+fn size_of_prefix(range: &Vector) -> Option<u64> {
+    let first = get(range, "IP6").parse::<Ipv6Addr>().ok()?.to_bits();
+    let length: u32 = get(range, "PREFIX_LENGTH").parse().ok()?;
+    let following = !first & u128::MAX.checked_shr(length.max(64))?;
+    u64::try_from(following + u128::from(length > 64))
+        .ok()
+        .filter(|size| *size > 0)
 }
 
 /// The size that the last lease needs. `ALLOCATED` has the index and the holder of each lease.
@@ -125,7 +138,18 @@ pub(crate) fn index_of(range: &Vector, address: &str) -> Option<u128> {
 /// Whether two ranges can give out the same address, and are not meant to.
 pub(crate) fn overlap(one: &Vector, other: &Vector) -> bool {
     let is_shared = |range| get(range, "SHARED").eq_ignore_ascii_case("YES");
-    let meet = |key| match (span(one, key), span(other, key)) {
+    let compared = |range, key| {
+        let (first, last) = span(range, key)?.into_inner();
+        let is_cut = key == "MAC" && get(range, "TYPE").to_ascii_uppercase().starts_with("IP6");
+        Some(
+            first..=if is_cut {
+                last.min(first + MAX_COMPARED_MACS - 1)
+            } else {
+                last
+            },
+        )
+    };
+    let meet = |key| match (compared(one, key), compared(other, key)) {
         (Some(one), Some(other)) => one.start() <= other.end() && other.start() <= one.end(),
         _ => false,
     };
@@ -143,5 +167,6 @@ pub(crate) fn span(range: &Vector, key: &str) -> Option<RangeInclusive<u128>> {
         }
         _ => return None,
     };
-    Some(first..=first.saturating_add(size(range).unwrap_or(1).checked_sub(1)?.into()))
+    let size = size(range).or_else(|| size_of_prefix(range)).unwrap_or(1);
+    Some(first..=first.saturating_add(size.checked_sub(1)?.into()))
 }

@@ -40,6 +40,10 @@ pub struct State {
     ids: BTreeMap<(Kind, String), Vec<i32>>,
     /// The lowest id of a virtual machine that uses an object.
     pub(crate) vms: BTreeMap<(Kind, i32), i32>,
+    /// The NICs of virtual machines by the id of their network.
+    pub(crate) nics: BTreeMap<i32, Vec<Nic>>,
+    /// The virtual machines whose hosts are applying a security group.
+    pub(crate) updating_vms: BTreeSet<i32>,
     pub(crate) apps: Vec<App>,
     /// The id of each ACL.
     pub(crate) acls: BTreeMap<Rule, i32>,
@@ -83,6 +87,14 @@ pub(crate) struct Object {
     fields: Vector,
 }
 
+pub(crate) struct Nic {
+    pub(crate) vm: i32,
+    pub(crate) id: i32,
+    /// It shows the range, whose id is not in the pool of virtual machines.
+    pub(crate) address: String,
+    pub(crate) security_groups: String,
+}
+
 pub(crate) struct App {
     pub(crate) id: i32,
     pub(crate) name: String,
@@ -96,10 +108,10 @@ impl State {
     pub fn add(&mut self, element: &Element) {
         match element.name.as_str() {
             "DEFAULT_USER_QUOTAS" => {
-                quotas::read(element, self.default_quotas.entry(Kind::User).or_default())
+                quotas::read(element, self.default_quotas.entry(Kind::User).or_default());
             }
             "DEFAULT_GROUP_QUOTAS" => {
-                quotas::read(element, self.default_quotas.entry(Kind::Group).or_default())
+                quotas::read(element, self.default_quotas.entry(Kind::Group).or_default());
             }
             "QUOTA_VM_ATTRIBUTE" => self
                 .quota_attributes
@@ -128,6 +140,11 @@ impl State {
                         .all(Kind::Vdc)
                         .filter(|vdc| vdc.members.contains(&(kind, id)));
                     object.parents = vdcs.map(|vdc| vdc.id).collect();
+                }
+                if kind == Kind::SecurityGroup {
+                    let vms = element.children_at("UPDATING_VMS").iter();
+                    self.updating_vms
+                        .extend(vms.filter_map(|vm| vm.text.trim().parse::<i32>().ok()));
                 }
                 self.objects.insert((kind, id), object);
                 self.last = Some((kind, id));
@@ -167,6 +184,25 @@ impl State {
     }
 
     fn add_vm(&mut self, id: i32, vm: &Element) {
+        for nic in vm
+            .children_at("TEMPLATE")
+            .iter()
+            .filter(|device| device.name == "NIC")
+        {
+            let Some((network, nic_id)) = number(nic, "NETWORK_ID").zip(number(nic, "NIC_ID")) else {
+                continue;
+            };
+            let mut addresses = ["IP", "IP6", "MAC"].into_iter().map(|key| nic.text_at(key));
+            self.nics.entry(network).or_default().push(Nic {
+                vm: id,
+                id: nic_id,
+                address: addresses
+                    .find(|text| !text.is_empty())
+                    .unwrap_or_default()
+                    .to_owned(),
+                security_groups: nic.text_at("SECURITY_GROUPS").to_owned(),
+            });
+        }
         let mut used = vec![(Kind::User, number(vm, "UID")), (Kind::Group, number(vm, "GID"))];
         // A virtual machine that is stopped or undeployed still has files in its system datastore.
         let last = vm.children_at("HISTORY_RECORDS").last();

@@ -8,7 +8,9 @@ use super::*;
 
 mod earlier_values;
 mod edits;
+mod meaning;
 mod random_edits;
+mod security_groups;
 mod zones;
 
 const BUILT_IN: &str = "

@@ -7,7 +7,8 @@ use onepod_settings::overrides::document::yaml_error;
 use onepod_settings::table::nearest_of;
 use serde_json::{Map, Value};
 
-use super::{Declaration, Declared, Problem, Range, Wanted, numbers, parent};
+use super::ignored::{self, Ignored};
+use super::{Declaration, Declared, Problem, Range, Wanted, numbers, parent, units};
 use crate::Kind;
 use crate::attributes::{self, Item, Vector, yes_or_no};
 
@@ -196,6 +197,16 @@ impl Reader<'_> {
                     .collect();
             } else if let Some(wanted) = self.attribute(&path, key, value) {
                 declared.attributes.insert(key.to_owned(), wanted);
+            }
+        }
+        for (key, message) in units::convert(kind, &mut declared, &self.declaration.secrets) {
+            self.refuse(&format!("{path}.{key}"), message);
+        }
+        for name in declared.attributes.keys() {
+            match ignored::check(kind, name, &declared) {
+                Some(Ignored::Refused(message)) => self.refuse(&format!("{path}.{name}"), message),
+                Some(Ignored::Doubtful(message)) => self.warn(&format!("{path}.{name}"), &message),
+                None => {}
             }
         }
         declared

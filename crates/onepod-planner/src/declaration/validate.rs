@@ -66,7 +66,7 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
     problems.extend(
         overlaps::find(declaration, &State::default())
             .into_iter()
-            .map(|(problem, _)| problem),
+            .filter_map(|(problem, is_refused)| is_refused.then_some(problem)),
     );
     problems
 }

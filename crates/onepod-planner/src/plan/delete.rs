@@ -84,7 +84,7 @@ pub(super) fn users(kind: Kind, object: &Object, state: &State) -> Vec<(String, 
                 || kind == Kind::User && other.owner == id
                 || kind == Kind::Group && other.group == id
                 || other_kind == Kind::Template && names(other, kind, object, state)
-                || kind == Kind::SecurityGroup && filters(other, object.id)
+                || kind == Kind::SecurityGroup && ids::security_groups(other).contains(&object.id)
         };
         let found = state.all(other_kind).filter(uses);
         users.extend(found.map(|other| {
@@ -106,15 +106,4 @@ fn names(template: &Object, kind: Kind, object: &Object, state: &State) -> bool 
             matches!(item, Item::Vector(device) if get(device, key) == object.name && get(device, &format!("{key}_UNAME")) == owner)
         })
     })
-}
-
-/// Whether a network or a VM template has a security group.
-fn filters(object: &Object, id: i32) -> bool {
-    let own = object
-        .attributes
-        .flat()
-        .filter(|(path, _)| ids::kind_of(path) == Some(Kind::SecurityGroup));
-    let of_ranges = object.ranges.iter().map(|range| get(range, "SECURITY_GROUPS"));
-    let mut parts = own.map(|(_, text)| text).chain(of_ranges).flat_map(ids::parts);
-    parts.any(|part| part.parse() == Ok(id))
 }

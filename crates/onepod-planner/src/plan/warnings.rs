@@ -5,10 +5,19 @@ use crate::attributes::{Item, get};
 use crate::state::{ONEADMIN, Object};
 use crate::{Kind, State, ids};
 
+mod security_groups;
+
 /// `enum HostState` of 7.4.0.
 pub(crate) const HOST_OFF: [i32; 3] = [4, 7, 8];
 
-pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
+pub(super) fn of(kind: Kind, object: &Object, state: &State) -> impl Iterator<Item = String> {
+    let all = of_kind(kind, object, state)
+        .into_iter()
+        .chain(security_groups::of(kind, object, state));
+    all.map(move |warning| format!("{} {warning}", kind.path(&object.name)))
+}
+
+fn of_kind(kind: Kind, object: &Object, state: &State) -> Option<String> {
     let warning = match kind {
         Kind::Host if is_unmonitored(object) => {
             let help = match object.attributes.text("VM_MAD") {
@@ -40,7 +49,7 @@ pub(super) fn of(kind: Kind, object: &Object, state: &State) -> Option<String> {
         }
         _ => return None,
     };
-    Some(format!("{} {warning}", kind.path(&object.name)))
+    Some(warning)
 }
 
 fn creates_only_elsewhere(group: &Object, state: &State) -> bool {
@@ -98,21 +107,33 @@ fn private_image<'a>(template: &Object, state: &'a State) -> Option<&'a Object> 
 }
 
 /// A VDC that opens the network of one group to another group with users, and that group.
-fn outsider<'a>(network: &Object, state: &'a State) -> Option<(&'a str, &'a str)> {
+fn outsider<'a>(network: &'a Object, state: &'a State) -> Option<(&'a str, &'a str)> {
     let own = network
         .group
         .filter(|group| *group != ONEADMIN && !may_use(network)[1])?;
+    let (vdc, group) =
+        groups_by_vdc(network, state).find(|(_, group)| *group != own && has_tenants(*group, state))?;
+    Some((vdc.name.as_str(), state.name(Kind::Group, Some(group))))
+}
+
+fn has_tenants(group: i32, state: &State) -> bool {
+    group != ONEADMIN
+        && state
+            .all(Kind::User)
+            .any(|user| user.parents.contains(&group) && !user.is_system_user())
+}
+
+/// The ids of the groups to which a VDC opens a network, each after that VDC.
+fn groups_by_vdc<'a>(network: &'a Object, state: &'a State) -> impl Iterator<Item = (&'a Object, i32)> {
     let grants = |(kind, id): &(Kind, i32)| match kind {
         Kind::Cluster => *id == ALL.1 || network.parents.contains(id),
         _ => *kind == Kind::Network && [ALL.1, network.id].contains(id),
     };
-    let has_users = |id: i32| state.all(Kind::User).any(|user| user.parents.contains(&id));
-    state
+    let vdcs = state
         .all(Kind::Vdc)
-        .filter(|vdc| vdc.members.iter().any(grants))
-        .find_map(|vdc| {
-            let mut groups = state.members((Kind::Vdc, vdc), Kind::Group).into_iter();
-            let (_, group) = groups.find(|(id, _)| ![own, ONEADMIN].contains(id) && has_users(*id))?;
-            Some((vdc.name.as_str(), group))
-        })
+        .filter(move |vdc| vdc.members.iter().any(grants));
+    vdcs.flat_map(|vdc| {
+        let groups = vdc.members.iter().filter(|(kind, _)| *kind == Kind::Group);
+        groups.map(move |(_, id)| (vdc, *id))
+    })
 }

@@ -15,6 +15,7 @@ use crate::prelude::*;
 
 mod deletion;
 mod downloads;
+mod guests;
 mod hosts;
 mod meaning;
 mod stored;

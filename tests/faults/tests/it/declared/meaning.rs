@@ -12,7 +12,7 @@ use super::*;
 mod edits;
 
 /// The texts between `<name>` and `</name>`, without CDATA.
-fn texts<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
+pub(super) fn texts<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
     let (start, end) = (format!("<{name}>"), format!("</{name}>"));
     let inner = xml
         .split(&start)

@@ -30,6 +30,10 @@ fn two_tenants(bed: &mut TestBed) -> Result<()> {
     // Both VDCs grant all hosts, and oned has one ACL for that.
     let warnings = second.output + &apply(bed, &front_end, &example)?;
     ensure!(!warnings.contains("open to") && !warnings.contains("ACL"));
+    ensure!(!warnings.contains("security group"), "{warnings}");
+    let export = front_end.run(&["onepod", "cloud", "export"])?;
+    let again = by_hand(bed, &front_end, "plan", &export, 0)?.output;
+    ensure!(!again.contains("no effect"), "{again}");
     if !bed.has_real_packages_for("the rights of tenants") {
         return Ok(());
     }
@@ -55,6 +59,10 @@ fn two_tenants(bed: &mut TestBed) -> Result<()> {
         allocate_vm(&bob, &template).map(|vm| vm.to_string())
     };
     with("NIC", "NETWORK", "reports")?;
+    refusal(
+        with("NIC", "NETWORK", "reports, SECURITY_GROUPS = 0"),
+        "USE SECGROUP",
+    )?;
     refusal(with("NIC", "NETWORK", "services"), "Not authorized")?;
     refusal(with("DISK", "IMAGE", "web-data"), "Not authorized")
 }
