@@ -291,7 +291,6 @@ impl<'a> Series<'a> {
                     "an id was given out twice: {}",
                     synced.stderr
                 );
-                print!("{}", synced.stderr);
                 synced.success()?;
                 self.slave.timeline = self.master.timeline;
             }

@@ -22,8 +22,10 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 pub(super) const SHARED_TABLES: &str =
     "user_pool, group_pool, acl, zone_pool, vdc_pool, marketplace_pool, marketplaceapp_pool";
 
+/// The probes of dummy hosts run in the front-end, and would keep the processors busy at their usual periods.
 const CONFIG: &str = "oned: {'VM_MAD[NAME=dummy]': {EXECUTABLE: one_vmm_dummy, TYPE: xml}}\n\
-    monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: -r 3 -t 15 -w 90 dummy, THREADS: 0}}";
+    monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: -r 3 -t 15 -w 90 dummy, THREADS: 0}, \
+    PROBES_PERIOD: {STATE_VM: 600, EXEC_VM: 600, MONITOR_VM: 600}}";
 
 const CLOUD: &str =
     "cloud: {hosts: {kvm: {IM_MAD: dummy}}, datastores: {d: {TYPE: SYSTEM_DS, TM_MAD: dummy}}}";
@@ -44,6 +46,7 @@ pub(super) fn prepare(bed: &mut TestBed) -> Result<()> {
     bed.image.write("etc/zone.yaml", CONFIG, 0o644)?;
     bed.image.write("etc/cloud.yaml", CLOUD, 0o644)?;
     bed.pod.set("ONEPOD_CONFIG", "/etc/zone.yaml");
+    bed.pod.set("OPENNEBULA_HYPERVISOR_DRIVERS", "kvm");
     bed.pod.set("ONEPOD_CLOUD", "/etc/cloud.yaml");
     bed.pod
         .set("ONEPOD_DISABLE", "oneflow,onegate,oneform,onehem,guacd,sshd");
