@@ -143,7 +143,11 @@ async fn forward(request: Request<RecvStream>, paths: &Paths) -> Result<Vec<u8>,
     // oned.conf gets the address of a new link only after the link has proved to be of this federation.
     let master = federation::master_address(paths).map_err(|error| Code::Internal.because(error))?;
     let client = Client::new(master, credentials).with_timeout(CALL_TIMEOUT);
-    let arguments: Vec<Argument<'_>> = fields.iter().map(Field::argument).collect();
+    let mut arguments: Vec<Argument<'_>> = fields.iter().map(Field::argument).collect();
+    if method.ends_with(".allocatedb") {
+        // 7.2.0 and 7.4.0 read the document one position later than the method's signature says (`MarketPlaceXRPC.cc`).
+        arguments.extend_from_within(..);
+    }
     Ok(if method == methods::LOGIN {
         message::with_text(&client.call_for_text(method, &arguments).await?)
     } else {

@@ -16,8 +16,8 @@ use onepod_database::counters::{self, Counters};
 use onepod_database::federation::{self as local, KnownZone, SHARED_TABLES};
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
-use onepod_settings::Settings;
 use onepod_settings::federation::Link;
+use onepod_settings::{Settings, auth};
 use tokio::time::timeout;
 
 use crate::logins::{self, Current};
@@ -150,8 +150,11 @@ async fn ask_slaves(
 }
 
 async fn counters_of(slave: &KnownZone, settings: &Settings, paths: &Paths) -> Result<Counters, BoxError> {
-    let login = Current::read(settings, paths).await?.oneadmin;
-    let login = login.ok_or("the master has not published oneadmin's password yet")?;
+    // The password on a standby's volume can be outdated, and a master that was set up by hand has published none.
+    let published = Current::read(settings, paths).await?.oneadmin;
+    let login = published
+        .or(auth::read(&paths.one_auth())?)
+        .ok_or("oneadmin's password is unknown")?;
     let client = Client::new(slave.address.parse()?, login.credentials()?);
     sql::shared_counters(&client).await
 }

@@ -17,6 +17,9 @@ use crate::tools::MYSQL;
 /// Only an image with the simulated packages has this folder.
 const SIMULATOR: &str = "usr/lib/onesim";
 
+/// The releases with gRPC have this folder.
+const GRPC_LIBRARY: &str = "usr/lib/one/ruby/opennebula/grpc";
+
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Part {
     All,
@@ -49,7 +52,11 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         what: "real packages: set ONE_REPOSITORY".to_owned(),
         tests: "test(/^federation::/)",
     });
-    let missing: Vec<Missing> = missing.into_iter().chain(federation).collect();
+    let grpc = (!rootfs.join(GRPC_LIBRARY).is_dir()).then(|| Missing {
+        what: "gRPC: OpenNebula 7.2 or later".to_owned(),
+        tests: "test(/^federation::grpc::/)",
+    });
+    let missing: Vec<Missing> = missing.into_iter().chain(federation.or(grpc)).collect();
     let mysql = MYSQL.path(repo);
     let (log, only) = match part {
         Part::All => ("faults", None),

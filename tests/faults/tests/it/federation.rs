@@ -171,7 +171,7 @@ fn set_up_by_hand(bed: &mut TestBed) -> Result<()> {
     edge.expect_refusal(bed, "does not have the zone of the link")?;
     edge.make_slave(&secret)?;
     edge.start(bed)?;
-    main.add_user(&admin, "bob")?;
+    ensure!(main.add_user(&admin, "bob")? == 4, "the adoption has skipped ids");
     edge.expect_web_login("bob", "bob")?;
     main.expect_state("edge", &["in-sync"]).map(drop)
 }

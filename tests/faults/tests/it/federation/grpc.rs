@@ -43,9 +43,10 @@ fn a_slave_answers_as_its_master_does(bed: &mut TestBed) -> Result<()> {
     edge.start(bed)?;
     by_grpc(&edge, "oneuser create alice alice --group users")?;
     edge.expect_running_vm("alice:alice")?;
+    // The command asks whether it may overwrite oneadmin's login.
     let token = by_grpc(
         &edge,
-        "oneuser token-create --user alice --password alice --time -1 | tail -1",
+        "echo no | oneuser token-create --user alice --password alice --time -1 | tail -1",
     )?;
     main.call(token.trim(), "one.user.info", &[Int(-1)])?;
 
@@ -70,7 +71,7 @@ fn a_slave_answers_as_its_master_does(bed: &mut TestBed) -> Result<()> {
 
     let of_master = main.container()?.run(&["ruby", "-e", CALL_EVERYTHING])?;
     let of_slave = edge.container()?.run(&["ruby", "-e", CALL_EVERYTHING])?;
-    expect(&of_slave, &["Vdc AddHost 7"])?;
+    expect(&of_slave, &["Acl AddRule 7", "Vdc AddHost 5"])?;
     let differing: Vec<_> = of_master
         .lines()
         .zip(of_slave.lines())
