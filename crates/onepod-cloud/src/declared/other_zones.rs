@@ -10,8 +10,6 @@ use tokio::time::{Instant, sleep};
 
 use super::DeclaredError;
 
-const MASTER_ZONE: i32 = 0;
-
 /// Short, because each plan waits this long for a zone that is cut off.
 const CALL_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -42,6 +40,11 @@ async fn members(client: &Client) -> Result<Vec<Member>, Error> {
     Ok(all)
 }
 
+/// The master is older than its slaves. It is zone 0, unless it has once been the slave of another federation.
+fn master(members: &[Member]) -> Option<&Member> {
+    members.iter().min_by_key(|zone| zone.id)
+}
+
 /// Compares the quotas of a master with those of each slave, or those of a slave with the master's.
 pub(super) async fn quota_warnings(client: &Client, own: &State) -> Result<Vec<String>, Error> {
     if !own.is_master && !own.follows_master {
@@ -52,9 +55,10 @@ pub(super) async fn quota_warnings(client: &Client, own: &State) -> Result<Vec<S
         .iter()
         .find(|zone| zone.id == own.zone)
         .map_or("", |zone| &zone.name);
+    let master_id = master(&members).map(|master| master.id);
     let others = members
         .iter()
-        .filter(|zone| zone.id != own.zone && (own.is_master || zone.id == MASTER_ZONE));
+        .filter(|zone| zone.id != own.zone && (own.is_master || Some(zone.id) == master_id));
     let comparisons = others.map(|zone| async move {
         match quotas(&zone.client).await {
             Ok(slave) if own.is_master => unlimited_in_slave(own, &slave, &zone.name),
@@ -83,7 +87,7 @@ async fn quotas(client: &Client) -> Result<State, Error> {
 /// repeat the call, and tenants would still have their earlier rights.
 pub(super) async fn wait_for_grants(slave: &Client) -> Result<(), DeclaredError> {
     let members = members(slave).await?;
-    let Some(master) = members.iter().find(|zone| zone.id == MASTER_ZONE) else {
+    let Some(master) = master(&members) else {
         return Ok(());
     };
     let deadline = Instant::now() + REPLICATION_TIMEOUT;
