@@ -352,9 +352,10 @@ impl Client {
         all.extend_from_slice(arguments);
         let request = wire::request(method, &all);
         let answer = transport::post(&self.endpoint, request, self.timeout, self.connect_retry, read).await;
+        let scheme = if self.endpoint.has_tls() { "https://" } else { "" };
         answer.map_err(|source| Error::Transport {
             method,
-            authority: self.endpoint.authority(),
+            authority: format!("{scheme}{}", self.endpoint.authority()),
             source,
         })
     }

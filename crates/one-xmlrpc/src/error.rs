@@ -47,11 +47,11 @@ pub enum Error {
     #[error("{0} (error code {1})")]
     Other(Refusal, i64),
     /// No HTTP answer with a body: the network, HTTP, or the time limit.
-    #[error("{method}: no answer from {authority}: {source}")]
+    #[error("{method}: no answer from {}: {source}", origin(authority))]
     Transport {
         /// The method that was called.
         method: &'static str,
-        /// `host:port` of the endpoint.
+        /// `host:port` of the endpoint, after `https://` if the endpoint has TLS.
         authority: String,
         /// The step that failed.
         source: TransportError,
@@ -77,6 +77,15 @@ pub enum Error {
         "the master has accepted the change, but has not replicated it to this zone: see `onepod status`"
     )]
     NotReplicated,
+}
+
+fn origin(authority: &str) -> String {
+    let scheme = if authority.starts_with("https://") {
+        ""
+    } else {
+        "http://"
+    };
+    format!("{scheme}{authority}")
 }
 
 /// A method that was refused, and the server's text without the method's name.

@@ -177,12 +177,16 @@ pub(super) fn pod_uid(text: &str) -> Result<String, InvalidValue> {
 }
 
 pub(super) fn service_url(text: &str) -> Result<one_xmlrpc::Endpoint, InvalidValue> {
-    text.parse().or_else(|error: one_xmlrpc::EndpointError| {
-        invalid(
-            error.to_string(),
-            "Give a URL such as http://opennebula-api:2633/RPC2.",
-        )
-    })
+    let advice = "Give a URL such as http://opennebula-api:2633/RPC2.";
+    match text.parse::<one_xmlrpc::Endpoint>() {
+        // A proxy accepts connections whether or not the Service leads to this pod.
+        Ok(url) if url.has_tls() => invalid(
+            "the scheme must be http and not https: oned does not speak TLS",
+            advice,
+        ),
+        Ok(url) => Ok(url),
+        Err(error) => invalid(error.to_string(), advice),
+    }
 }
 
 /// The words that people write for a switch, in any case.

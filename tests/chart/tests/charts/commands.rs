@@ -224,7 +224,11 @@ fn render_command(helm: &Helm, words: &[String]) -> String {
                 fs::write(&path, "kvm-1 ssh-ed25519 AAAA\n").unwrap();
                 arguments.extend([word.to_owned(), format!("{name}={}", path.display())]);
             }
-            other => arguments.push(other.replace("$REGISTRY", "registry.example.org")),
+            other => arguments.push(
+                other
+                    .replace("$REGISTRY", "registry.example.org")
+                    .replace("$ZONE", "edge"),
+            ),
         }
     }
     let mut arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();

@@ -74,4 +74,4 @@ A zone with a private authority lets onepod give it to oned, also in the preflig
       /spec/template/spec/volumes/zone-authorities/emptyDir: {}
     Job/opennebula-preflight: *writable
   - values: {federation: {role: slave}, maintenance: {enabled: true}, extraCAs: [{configMapKeyRef: {name: site, key: ca.crt}}]}
-    StatefulSet/opennebula: {/spec/template/spec/volumes/zone-authorities: null}
+    StatefulSet/opennebula: {/spec/template/spec lacks: [zone-authorities]}
