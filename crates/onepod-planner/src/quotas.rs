@@ -14,6 +14,14 @@ pub(crate) fn is_quota(kind: Kind, attribute: &str) -> bool {
     matches!(kind, Kind::User | Kind::Group) && ATTRIBUTES.contains(&attribute)
 }
 
+/// The attributes of a template, without those that only have the name of a quota and limit nobody. Development build 3 has
+/// stored declared quotas there, and every user can add such an attribute to their own template.
+pub(crate) fn without_imitations(kind: Kind, template: &[one_xmlrpc::Element]) -> Attributes {
+    let mut attributes = Attributes::of(template);
+    attributes.0.retain(|name, _| !is_quota(kind, name));
+    attributes
+}
+
 /// The limits of a quota. `None` for `VM_QUOTA`, which gets further ones from `QUOTA_VM_ATTRIBUTE` in `oned.conf`.
 pub(crate) fn keys(attribute: &str) -> Option<&'static [&'static str]> {
     match attribute {

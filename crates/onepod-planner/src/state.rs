@@ -176,7 +176,7 @@ impl State {
         let Some(object) = self.objects.get_mut(&(kind, id)) else {
             return;
         };
-        let clear = Attributes::of(&template.children);
+        let clear = quotas::without_imitations(kind, &template.children);
         let stored: BTreeMap<_, _> = object.attributes.flat().collect();
         let changed = clear.flat().filter(|(path, text)| stored.get(path) != Some(text));
         self.decrypted.0.extend(changed.map(|(_, text)| text.to_owned()));
@@ -392,7 +392,7 @@ fn members(kind: Kind, element: &Element, zone: i32) -> Vec<(Kind, i32)> {
 }
 
 fn attributes_of(kind: Kind, element: &Element) -> Attributes {
-    let mut attributes = Attributes::of(element.children_at("TEMPLATE"));
+    let mut attributes = quotas::without_imitations(kind, element.children_at("TEMPLATE"));
     let switch = |path| yes_or_no(element.text_at(path) == "1");
     match kind {
         Kind::Network => {

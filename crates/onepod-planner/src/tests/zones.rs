@@ -96,3 +96,19 @@ fn a_limit_that_a_slave_lacks_is_a_warning() {
         );
     }
 }
+
+#[test]
+fn an_attribute_of_the_template_is_not_taken_for_the_quota() {
+    let template = "<TEMPLATE><A>a</A><VM_QUOTA><VMS>2</VMS></VM_QUOTA></TEMPLATE>";
+    let objects = format!(
+        "<GROUP><ID>100</ID><NAME>team</NAME>{template}</GROUP><USER><ID>77</ID><NAME>eve</NAME>{template}</USER>"
+    );
+    let cloud = "{groups: {team: {VM_QUOTA: {VMS: 2}}}, users: {eve: {VM_QUOTA: {VMS: 2}}}}";
+    for mut zone in [state(&objects), slave(&objects)] {
+        zone.decrypt(Kind::User, 77, &template.parse().unwrap());
+        assert_eq!(
+            methods(&planned(cloud, &zone)),
+            ["one.group.quota", "one.user.quota"]
+        );
+    }
+}

@@ -140,7 +140,7 @@ fn a_restored_master_gives_no_id_twice(bed: &mut TestBed) -> Result<()> {
 
 /// Development builds 1 to 3 refuse tables with different character sets, and build 4 ignores `onepod_handover`.
 #[fault]
-fn only_a_zone_is_guarded_against_earlier_images(bed: &mut TestBed) -> Result<()> {
+fn only_a_zone_locks_out_earlier_images(bed: &mut TestBed) -> Result<()> {
     const OTHER_CHARSET: &str = "SELECT table_name FROM information_schema.tables WHERE table_schema = 'opennebula' AND \
         table_collation NOT LIKE 'utf8mb4%'";
     bed.create_stopped()?;
@@ -164,7 +164,7 @@ fn only_a_zone_is_guarded_against_earlier_images(bed: &mut TestBed) -> Result<()
 
 /// The proxy has no master behind it, so a slave that accepts the certificate gets no answer.
 #[fault]
-fn a_slave_verifies_the_certificate_of_its_master(bed: &mut TestBed) -> Result<()> {
+fn a_slave_verifies_its_masters_certificate(bed: &mut TestBed) -> Result<()> {
     let (authority, api) = (Authority::new()?, ([127, 0, 0, 1], 2633).into());
     tls_proxy::trust(&mut bed.pod, &authority.certificate)?;
     bed.pod.set("ONEPOD_ZONE_ROLE", "slave");

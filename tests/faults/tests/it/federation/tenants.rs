@@ -112,6 +112,9 @@ fn earlier_group(bed: &mut TestBed) -> Result<()> {
         "one.user.chgrp",
         &[Int(carol), Int(group.parse()?)],
     )?;
+    // Development build 3 has stored a declared quota like this.
+    let imitation = [Int(carol), Text("VM_QUOTA = [VMS = 1]"), Int(1)];
+    main.call("carol:carol", "one.user.update", &imitation)?;
     edge.expect_tables_of(&main, bed)?;
     expect_refusal(&edge.expect_running_vm("carol:carol"), "CREATE VM")?;
     apply(&main, "{groups: {team: {}}}")?.success()?;
