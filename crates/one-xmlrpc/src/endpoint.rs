@@ -141,16 +141,54 @@ mod tests {
 
     #[test]
     fn valid_urls_get_their_port_and_path() {
-        for (text, host, port, authority) in [
-            ("http://127.0.0.1:2633/RPC2", "127.0.0.1", 2633, "127.0.0.1:2633"),
-            ("http://one-api:2633", "one-api", 2633, "one-api:2633"),
-            ("http://one-api:2633/", "one-api", 2633, "one-api:2633"),
-            (" http://one.example/RPC2\n", "one.example", 80, "one.example:80"),
-            ("http://[fd00::1]:2633/RPC2", "fd00::1", 2633, "[fd00::1]:2633"),
-        ] {
+        struct Case<'a> {
+            text: &'a str,
+            host: &'a str,
+            port: u16,
+            authority: &'a str,
+        }
+        let cases = [
+            Case {
+                text: "http://127.0.0.1:2633/RPC2",
+                host: "127.0.0.1",
+                port: 2633,
+                authority: "127.0.0.1:2633",
+            },
+            Case {
+                text: "http://one-api:2633",
+                host: "one-api",
+                port: 2633,
+                authority: "one-api:2633",
+            },
+            Case {
+                text: "http://one-api:2633/",
+                host: "one-api",
+                port: 2633,
+                authority: "one-api:2633",
+            },
+            Case {
+                text: " http://one.example/RPC2\n",
+                host: "one.example",
+                port: 80,
+                authority: "one.example:80",
+            },
+            Case {
+                text: "http://[fd00::1]:2633/RPC2",
+                host: "fd00::1",
+                port: 2633,
+                authority: "[fd00::1]:2633",
+            },
+        ];
+        for Case {
+            text,
+            host,
+            port,
+            authority,
+        } in cases
+        {
             let endpoint = parse(text).unwrap();
             assert_eq!((endpoint.host(), endpoint.port()), (host, port), "{text}");
-            assert_eq!(endpoint.to_string(), format!("http://{authority}/RPC2"));
+            assert_eq!(endpoint.to_string(), format!("http://{authority}/RPC2"), "{text}");
         }
     }
 

@@ -156,14 +156,52 @@ mod tests {
 
     #[test]
     fn a_self_signed_certificate_needs_the_name_valid_dates_and_trust() {
+        struct Case<'a> {
+            host: &'a str,
+            last_year: i32,
+            is_trusted: bool,
+            expected: &'a str,
+        }
         for is_ca in [IsCa::NoCa, IsCa::Ca(BasicConstraints::Unconstrained)] {
-            for (host, last_year, is_trusted, expected) in [
-                ("zone", 4000, true, "accepted"),
-                ("zone", 4000, false, "is not trusted"),
-                ("zone", 2001, true, "has expired"),
-                ("other", 4000, true, "another host name"),
-                ("other", 2001, false, "another host name"),
-            ] {
+            let cases = [
+                Case {
+                    host: "zone",
+                    last_year: 4000,
+                    is_trusted: true,
+                    expected: "accepted",
+                },
+                Case {
+                    host: "zone",
+                    last_year: 4000,
+                    is_trusted: false,
+                    expected: "is not trusted",
+                },
+                Case {
+                    host: "zone",
+                    last_year: 2001,
+                    is_trusted: true,
+                    expected: "has expired",
+                },
+                Case {
+                    host: "other",
+                    last_year: 4000,
+                    is_trusted: true,
+                    expected: "another host name",
+                },
+                Case {
+                    host: "other",
+                    last_year: 2001,
+                    is_trusted: false,
+                    expected: "another host name",
+                },
+            ];
+            for Case {
+                host,
+                last_year,
+                is_trusted,
+                expected,
+            } in cases
+            {
                 let mut params = CertificateParams::new([host.to_owned()]).unwrap();
                 params.is_ca = is_ca;
                 params.not_after = date_time_ymd(last_year, 1, 1);

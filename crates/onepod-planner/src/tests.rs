@@ -85,17 +85,18 @@ fn template(owner: i32, name: &str, attributes: &str) -> String {
 
 #[test]
 fn bad_input_is_named_by_its_path() {
-    for line in include_str!("bad_input.txt").lines().skip(1) {
-        let (cloud, expected) = line.split_once(" => ").unwrap();
-        let error = parse(&format!("cloud: {cloud}"))
-            .and_then(|declaration| declaration.check_as_helm_values())
-            .err()
-            .unwrap_or_else(|| panic!("{cloud} is accepted"));
-        assert!(
-            error.0.len() == 1 && error.to_string().contains(expected),
-            "{cloud}: {error}"
-        );
+    #[derive(serde::Deserialize)]
+    struct Case {
+        cloud: String,
+        error: String,
     }
+    cases::check(include_str!("tests/bad_input.yaml"), |case: Case| {
+        let error = parse(&format!("cloud: {}", case.cloud))
+            .and_then(|declaration| declaration.check_as_helm_values())
+            .expect_err("must be refused");
+        assert_eq!(error.0.len(), 1, "{error}");
+        assert!(error.to_string().contains(&case.error), "{error}");
+    });
     assert!(parse("hosts: {}").is_err_and(|error| error.to_string().contains("must have this key")));
 }
 
@@ -122,18 +123,16 @@ fn the_examples_are_valid_and_can_begin() {
 
 #[test]
 fn objects_and_values_lead_to_their_calls() {
-    for case in include_str!("tests/calls.txt").split("\n\n").skip(1) {
-        let mut lines = case.lines().filter(|line| !line.starts_with('#'));
-        let state = state(lines.next().unwrap());
-        for line in lines {
-            let (cloud, expected) = line.split_once(" =>").unwrap();
-            assert_eq!(
-                methods(&planned(cloud, &state)).join(" "),
-                expected.trim(),
-                "{line}"
-            );
-        }
+    #[derive(serde::Deserialize)]
+    struct Case {
+        existing: String,
+        cloud: String,
+        calls: Vec<String>,
     }
+    cases::check(include_str!("tests/calls.yaml"), |case: Case| {
+        let changes = planned(&case.cloud, &state(&case.existing));
+        assert_eq!(methods(&changes), case.calls);
+    });
 }
 
 #[test]
@@ -198,13 +197,29 @@ fn aliases_and_lists_keep_their_meaning() {
 fn what_contradicts_the_cloud_is_refused() {
     let state =
         state("<CLUSTER><ID>1</ID><NAME>old</NAME></CLUSTER><QUOTA_VM_ATTRIBUTE>VCPU</QUOTA_VM_ATTRIBUTE>");
-    for line in include_str!("tests/refused_by_the_state.txt").lines().skip(1) {
-        let (cloud, path) = line.split_once(" => ").unwrap();
-        let result = try_plan(cloud, &state);
-        assert!(
-            result.is_err_and(|error| error.0.len() == 1 && error.0[0].path == path),
-            "{cloud}"
-        );
+    for (cloud, path) in [
+        (
+            "{groups: {g: {VM_QUOTA: {MEMROY: 1, VCPU: 1}}}}",
+            "cloud.groups.g.VM_QUOTA.MEMROY",
+        ),
+        (
+            "{clusters: {default: {renamedFrom: old}}}",
+            "cloud.clusters.default.renamedFrom",
+        ),
+        (
+            "{networks: {n: {held: [192.0.2.9], AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 8}}}}",
+            "cloud.networks.n.held[0]",
+        ),
+        (
+            "{networks: {n: {SECURITY_GROUPS: [999]}}}",
+            "cloud.networks.n.SECURITY_GROUPS",
+        ),
+    ] {
+        let Err(Invalid(problems)) = try_plan(cloud, &state) else {
+            panic!("{cloud} is accepted");
+        };
+        let paths: Vec<_> = problems.iter().map(|problem| problem.path.as_str()).collect();
+        assert_eq!(paths, [path], "{cloud}");
     }
 }
 

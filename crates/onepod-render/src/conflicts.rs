@@ -230,12 +230,33 @@ mod tests {
 
     #[test]
     fn finds_values_that_cannot_work() {
-        let cases: Vec<[String; 2]> =
-            serde_saphyr::from_str(include_str!("conflicts/oned_values.yaml")).unwrap();
-        for [text, part] in cases {
-            let found = found(&text);
+        // The part of the error is empty if the file is valid.
+        for (text, part) in [
+            (
+                "AUTH_MAD = [ AUTHN = \"ssh,ldap\" ]\n",
+                "AUTH_MAD/AUTHN must contain server_cipher",
+            ),
+            (
+                "AUTH_MAD = [ AUTHN = \"ssh, server_cipher\" ]\nDEFAULT_AUTH = \"ldap\"\n",
+                "DEFAULT_AUTH must be one of AUTH_MAD/AUTHN (ssh, server_cipher)",
+            ),
+            (
+                "FEDERATION = [ MODE = \"SLAVE\", MASTER_ONED = \"\" ]\n",
+                "FEDERATION/MASTER_ONED must be the URL",
+            ),
+            (
+                "FEDERATION = [ MODE = \"SLAVE\", MASTER_ONED = \"http://m:2633/RPC2\" ]\n",
+                "",
+            ),
+            (
+                "AUTH_MAD = [ AUTHN = \"ssh, server_cipher\" ]\nDEFAULT_AUTH = \"default\"\n",
+                "",
+            ),
+            ("PORT = 2633\n", ""),
+        ] {
+            let found = found(text);
             assert!(
-                found.contains(&part) && found.is_empty() == part.is_empty(),
+                found.contains(part) && found.is_empty() == part.is_empty(),
                 "{text}: {found}"
             );
         }

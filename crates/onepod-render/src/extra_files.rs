@@ -151,21 +151,44 @@ mod tests {
 
     #[test]
     fn writes_valid_files() {
-        let cases: Vec<[String; 2]> = serde_saphyr::from_str(include_str!("extra_files/valid.yaml")).unwrap();
-        for [path, content] in &cases {
-            let root = start(path, content).unwrap();
+        for (path, content) in [
+            (
+                "etc/one/auth/ldap_auth.conf",
+                "server 1:\n  :host: ldap.example.org\n",
+            ),
+            ("etc/one/vmm_exec/vmm_execrc", "LIVE_RESCHEDS=1 # a: b: c\n"),
+            ("etc/one/new/file", "anything"),
+            (
+                "etc/one/fireedge/sunstone/tab-manifest.yaml",
+                "- title: Dashboard\n- title: Instances\n",
+            ),
+            ("etc/one/auth/ldap_auth.conf", "a:\n  :port: 1\n  :port: 2\n"),
+        ] {
+            let root = start(path, content).expect(path);
             assert_eq!(
                 fs::read_to_string(root.paths.root().join(path)).unwrap(),
-                *content
+                content,
+                "{path}"
             );
         }
     }
 
     #[test]
     fn refuses_files_that_cannot_be_used() {
-        let cases: Vec<[String; 3]> =
-            serde_saphyr::from_str(include_str!("extra_files/refused.yaml")).unwrap();
-        for [path, content, part] in &cases {
+        for (path, content, part) in [
+            (
+                "etc/one/auth/ldap_auth.conf",
+                "server 1: [",
+                "is not the expected YAML",
+            ),
+            ("etc/one/auth", "", "is a directory in this release"),
+            ("etc/one/vmm_exec/vmm_execrc/x", "", "is a file in this release"),
+            (
+                "etc/one/sunstone/admin.yaml",
+                "- a\n b: c",
+                "is not the expected YAML",
+            ),
+        ] {
             let error = start(path, content).err().unwrap_or_default();
             assert!(error.contains(part) && error.contains(path), "{path}: {error}");
         }

@@ -94,10 +94,23 @@ mod tests {
 
     #[test]
     fn selected_and_configured_drivers_stay() {
-        let cases: Vec<[String; 3]> =
-            serde_saphyr::from_str(include_str!("hypervisors/selections.yaml")).unwrap();
-        for [selected, overrides, expected] in cases {
-            assert_eq!(drivers(&selected, &overrides), Ok(expected), "{selected}");
+        for (selected, overrides, expected) in [
+            ("", "", "kvm qemu lxc"),
+            ("kvm", "", "kvm"),
+            (" lxc, kvm ", "", "kvm lxc"),
+            ("kvm", r#"oned: {"VM_MAD[NAME=lxc]/ARGUMENTS": z}"#, "kvm lxc"),
+            ("kvm,qemu", "oned: {VM_MAD-: [qemu]}", "kvm"),
+            (
+                "own",
+                r#"oned: {"VM_MAD[NAME=own]": {EXECUTABLE: a, TYPE: xml}}"#,
+                "own",
+            ),
+        ] {
+            assert_eq!(
+                drivers(selected, overrides).as_deref(),
+                Ok(expected),
+                "{selected:?} with {overrides:?}"
+            );
         }
     }
 

@@ -402,10 +402,15 @@ mod tests {
         }
     }
 
-    fn assert_outcomes(section: &str, text: &str, cases: &str) {
-        for [entry, expected] in serde_saphyr::from_str::<Vec<[String; 2]>>(cases).unwrap() {
-            assert_eq!(outcome(section, text, &entry), expected, "{entry}");
+    fn assert_outcomes(section: &str, text: &str, table: &str) {
+        #[derive(serde::Deserialize)]
+        struct Case {
+            entry: String,
+            outcome: String,
         }
+        cases::check(table, |case: Case| {
+            assert_eq!(outcome(section, text, &case.entry), case.outcome);
+        });
     }
 
     #[test]
@@ -454,15 +459,49 @@ mod tests {
     #[ignore = "needs the vendor's files: see OPENNEBULA_FIXTURES in CONTRIBUTING.md"]
     fn keys_in_comments_of_the_vendors_files_are_known() {
         for (release, folder) in fixtures::require_releases() {
-            let cases: Vec<[String; 2]> =
-                serde_saphyr::from_str(include_str!("known/commented_keys.yaml")).unwrap();
-            for [section, names] in cases {
-                let file = File::of_section(&section).unwrap();
+            for (section, names) in [
+                (
+                    "oned",
+                    vec![
+                        "MANAGER_TIMER",
+                        "MAX_CONN",
+                        "RPC_LOG",
+                        "DB/CONNECTIONS",
+                        "DB/ENCODING",
+                        "DB/ERRORS_LIMIT",
+                        "RAFT_LEADER_HOOK/COMMAND",
+                        "IMAGE_ENCRYPTED_ATTR",
+                        "QUOTA_VM_ATTRIBUTE",
+                        "DEFAULT_AUTH",
+                        "ONEGATE_ENDPOINT",
+                    ],
+                ),
+                ("monitord", vec!["MONITORING_INTERVAL_HOST"]),
+                ("rank", vec!["DEFAULT_SCHED/RANK"]),
+                ("oneflow", vec!["vn_name_template", "vr_name_template"]),
+                ("onegate", vec!["ssl_server", "permissions/vm/mine"]),
+                ("fireedge", vec!["auth_redirect", "oneks_server"]),
+                (
+                    "sunstone",
+                    vec![
+                        "proxy",
+                        "token_remote_support",
+                        "use_extended_vmpool",
+                        "currentTimeZone",
+                        "langs/ja",
+                    ],
+                ),
+            ] {
+                let file = File::of_section(section).unwrap();
                 let text = std::fs::read_to_string(folder.join(file.name())).unwrap();
                 let keys = KnownKeys::read(file, &text).unwrap();
-                for name in names.split(' ') {
+                for name in names {
                     let path: Vec<&str> = name.split('/').collect();
-                    assert_eq!(keys.warning(&Override::new(&path, "x"), &release), None);
+                    assert_eq!(
+                        keys.warning(&Override::new(&path, "x"), &release),
+                        None,
+                        "{section}: {name}"
+                    );
                 }
             }
         }

@@ -209,18 +209,64 @@ mod tests {
 
     #[test]
     fn changes_keep_the_other_entries() {
-        let cases: Vec<[String; 3]> = serde_saphyr::from_str(include_str!("lists/changes.yaml")).unwrap();
-        for [section, entries, expected] in cases {
-            assert_eq!(outcome(&section, &entries), expected);
+        for (section, entries, expected) in [
+            (
+                "oned",
+                "VM_RESTRICTED_ATTR+: [C, A]",
+                r#"VM_RESTRICTED_ATTR=["A","B","C"]"#,
+            ),
+            (
+                "oned",
+                "VM_RESTRICTED_ATTR+: C, vm_restricted_attr-: [A]",
+                r#"VM_RESTRICTED_ATTR=["B","C"]"#,
+            ),
+            (
+                "oned",
+                "AUTH_MAD: {AUTHN+: [own], AUTHN-: x509}",
+                r#"AUTH_MAD/AUTHN="ssh,server_cipher,own""#,
+            ),
+            (
+                "oned",
+                "TM_MAD/ARGUMENTS+: '-d linstor -s linstor -x a', TM_MAD/ARGUMENTS-: -d rbd",
+                r#"TM_MAD/ARGUMENTS="-t 15 -d fs,linstor -s ssh,linstor -x a""#,
+            ),
+            (
+                "oned",
+                "TM_MAD/ARGUMENTS-: -s ssh",
+                r#"TM_MAD/ARGUMENTS="-t 15 -d fs,rbd""#,
+            ),
+            ("oned", "VM_MAD-: [lxc]", r#"VM_MAD-=["lxc"]"#),
+            (
+                "onegate",
+                "attrs+: [B], none+: C",
+                r#"attrs=["A","B"]; none=["C"]"#,
+            ),
+        ] {
+            assert_eq!(outcome(section, entries), expected, "{entries}");
         }
     }
 
     #[test]
     fn says_what_cannot_be_changed() {
-        let cases: Vec<[String; 3]> = serde_saphyr::from_str(include_str!("lists/problems.yaml")).unwrap();
-        for [section, entries, part] in cases {
-            let found = outcome(&section, &entries);
-            assert!(found.contains(&part), "{entries}: {found}");
+        for (section, entries, part) in [
+            (
+                "oned",
+                "TM_MAD/ARGUMENTS+: linstor",
+                "TM_MAD/ARGUMENTS+ must name the option",
+            ),
+            ("oned", "TM_MAD/ARGUMENTS+: -t 30", "has -t, which takes no list"),
+            ("oned", "VM_MAD+: [xen]", "write VM_MAD[NAME=…]"),
+            ("oned", "MISSING+: a", "MISSING+ has no list in this release"),
+            ("oned", "VM_MAD-: [xen]", "VM_MAD of oned.conf does not have xen"),
+            (
+                "oned",
+                "VM_RESTRICTED_ATTR-: [a]",
+                "does not have a, which VM_RESTRICTED_ATTR- removes",
+            ),
+            ("onegate", "log+: a", "log+ has no list"),
+        ] {
+            let found = outcome(section, entries);
+            assert!(found.contains(part), "{entries}: {found}");
         }
     }
 }

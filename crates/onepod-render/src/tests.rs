@@ -236,18 +236,49 @@ fn a_mounted_file_keeps_an_address_that_services_reach() {
 
 #[test]
 fn the_address_is_found_in_every_simple_form() {
-    let cases: Vec<[String; 2]> = serde_saphyr::from_str(include_str!("tests/addresses.yaml")).unwrap();
-    for [old, new] in &cases {
-        assert_eq!(listen_on_all(old).as_ref(), Ok(new), "{old:?}");
+    for (old, new) in [
+        ("---\n:host: a\n", "---\n:host: '::'\n"),
+        (":host:   \"a b\"   # c\n", ":host:   \"::\"   # c\n"),
+        (":host: ::1", ":host: '::'"),
+        (":hostname: x\n:host: a#b\n", ":hostname: x\n:host: '::'\n"),
+        (
+            ":log:\n  :host: x\n:host: a\n",
+            ":log:\n  :host: x\n:host: '::'\n",
+        ),
+        (
+            ":x:\n  :bind: x\n:server:\n\n# y\n    :bind: a\n",
+            ":x:\n  :bind: x\n:server:\n\n# y\n    :bind: '::'\n",
+        ),
+    ] {
+        assert_eq!(listen_on_all(old).as_deref(), Ok(new), "{old:?}");
     }
 }
 
 #[test]
 fn an_address_that_is_not_simple_is_refused() {
-    let cases: Vec<[String; 2]> =
-        serde_saphyr::from_str(include_str!("tests/refused_addresses.yaml")).unwrap();
-    for [text, message] in &cases {
-        let error = listen_on_all(text).unwrap_err();
+    for (text, message) in [
+        (
+            ":port: 1\n",
+            "the file must have one of the keys server/bind, host",
+        ),
+        (
+            ":server:\n  :port: 1\n",
+            "the file must have one of the keys server/bind, host",
+        ),
+        (
+            ":host: &a 127.0.0.1\n:other: *a\n",
+            "line 1: the value of `:host`",
+        ),
+        (
+            ":port: 1\n:host: >\n  127.0.0.1\n",
+            "line 2: the value of `:host`",
+        ),
+        (":host:\n  127.0.0.1\n", "line 1: the value of `:host`"),
+        (":host: 127.0.0.1\n  and more\n", "line 1: the value of `:host`"),
+        (":host: [\n", "the file is not the expected YAML"),
+        (":host: a\n:host: b\n", "the file is not the expected YAML"),
+    ] {
+        let error = listen_on_all(text).expect_err(text);
         assert!(error.contains(message), "{text:?}: {error}");
     }
     assert_eq!(

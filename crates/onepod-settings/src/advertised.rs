@@ -68,37 +68,60 @@ pub(super) fn address(text: &str) -> Result<String, InvalidValue> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+    use std::ffi::OsString;
+
     use crate::{ConfigErrors, Settings};
 
-    /// Settings as `NAME=VALUE`, without the prefix of their names.
-    fn load(given: &str) -> Result<Settings, ConfigErrors> {
-        let pairs = given.split(' ').filter_map(|pair| pair.split_once('='));
-        crate::load(pairs.map(|(name, value)| (format!("OPENNEBULA_{name}").into(), value.into())))
+    fn load<Text: Into<OsString>>(
+        environment: impl IntoIterator<Item = (Text, Text)>,
+    ) -> Result<Settings, ConfigErrors> {
+        crate::load(
+            environment
+                .into_iter()
+                .map(|(name, value)| (name.into(), value.into())),
+        )
     }
 
     #[test]
     fn name_and_addresses_follow_unless_they_are_set() {
-        let cases: Vec<[String; 2]> =
-            serde_saphyr::from_str(include_str!("advertised/addresses.yaml")).unwrap();
-        for [given, expected] in cases {
-            let settings = load(&given).unwrap();
-            let endpoint = settings.advertised().onegate_endpoint().unwrap_or_default();
-            let found = [settings.hostname(), settings.monitor_address(), &endpoint];
-            assert_eq!(found.join(" "), expected, "{given}");
+        #[derive(serde::Deserialize)]
+        struct Case {
+            environment: BTreeMap<String, String>,
+            hostname: String,
+            monitor_address: String,
+            onegate_endpoint: Option<String>,
         }
+        cases::check(include_str!("advertised/addresses.yaml"), |case: Case| {
+            let settings = load(case.environment).unwrap();
+            assert_eq!(settings.hostname(), case.hostname);
+            assert_eq!(settings.monitor_address(), case.monitor_address);
+            assert_eq!(settings.advertised().onegate_endpoint(), case.onegate_endpoint);
+        });
     }
 
     #[test]
     fn refuses_addresses_that_hypervisors_cannot_use() {
-        for (given, part) in [
-            ("ADVERTISED_ADDRESS=127.0.0.1", "connect to themselves"),
-            ("ADVERTISED_ADDRESS=::", "connect to themselves"),
-            ("ADVERTISED_ADDRESS=one;id", "OPENNEBULA_ADVERTISED_ADDRESS"),
-            ("ADVERTISED_ADDRESS=one:22", "OPENNEBULA_ADVERTISED_SSH_PORT"),
-            ("ADVERTISED_ADDRESS=2001:db8::1 ONEGATE_PROXY=yes", "IPv4"),
+        for (address, part) in [
+            ("127.0.0.1", "connect to themselves"),
+            ("::", "connect to themselves"),
+            ("one;id", "OPENNEBULA_ADVERTISED_ADDRESS"),
+            ("one:22", "OPENNEBULA_ADVERTISED_SSH_PORT"),
         ] {
-            let error = load(given).unwrap_err().to_string();
-            assert!(error.contains(part), "{given}: {error}");
+            let error = load([("OPENNEBULA_ADVERTISED_ADDRESS", address)])
+                .expect_err(address)
+                .to_string();
+            assert!(error.contains(part), "{address}: {error}");
         }
+    }
+
+    #[test]
+    fn the_proxy_of_onegate_needs_ipv4() {
+        let environment = [
+            ("OPENNEBULA_ADVERTISED_ADDRESS", "2001:db8::1"),
+            ("OPENNEBULA_ONEGATE_PROXY", "yes"),
+        ];
+        let error = load(environment).unwrap_err().to_string();
+        assert!(error.contains("IPv4"), "{error}");
     }
 }

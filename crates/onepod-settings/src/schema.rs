@@ -118,18 +118,22 @@ mod tests {
 
     #[test]
     fn accepts_and_refuses_what_onepod_does() {
+        #[derive(serde::Deserialize)]
+        struct Case {
+            config: String,
+            is_valid: bool,
+        }
         let (mut schemas, mut compiler) = (Schemas::new(), Compiler::new());
         compiler.set_default_draft(Draft::V2020_12);
         compiler.add_resource("file:///config.json", schema()).unwrap();
         // Compiling validates the schema itself.
         let index = compiler.compile("file:///config.json", &mut schemas).unwrap();
-        for case in include_str!("schema/configurations.txt").lines().skip(1) {
-            let (config, is_valid) = case.split_once(" => ").unwrap();
-            let (config, is_valid): (Value, bool) = (config.parse().unwrap(), is_valid.parse().unwrap());
+        cases::check(include_str!("schema/configurations.yaml"), |case: Case| {
+            let config: Value = case.config.parse().unwrap();
             let validated = schemas.validate(&config, index).is_ok();
-            assert_eq!(validated, is_valid, "schema: {config}");
+            assert_eq!(validated, case.is_valid, "schema: {config}");
             let parsed = Overrides::parse(&config.to_string()).is_ok();
-            assert_eq!(parsed, is_valid, "onepod: {config}");
-        }
+            assert_eq!(parsed, case.is_valid, "onepod: {config}");
+        });
     }
 }

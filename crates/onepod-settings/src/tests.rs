@@ -212,8 +212,25 @@ fn refuses_settings_of_a_server_with_sqlite() {
 
 #[test]
 fn all_errors_are_in_one_message() {
-    let lines = include_str!("tests/invalid_environment.txt").lines().skip(1);
-    let pairs: Vec<_> = lines.map(|line| line.split_once('=').unwrap()).collect();
+    let pairs = [
+        ("ONEADMIN_PASSWORD", ""),
+        ("ONE_KEY", PASSWORD),
+        ("FIREEDGE_KEY", PASSWORD),
+        ("SSH_PRIVATE_KEY", PASSWORD),
+        ("DB_BACKEND", "postgres"),
+        ("DB_HOST", "mysql://db"),
+        ("DB_PORT", "tcp://10.96.0.17:3306"),
+        ("DB_NAME", "open-nebula"),
+        ("DB_HOST_FILE", "/run/host"),
+        ("OPENNEBULA_HOSTNAME", "one example"),
+        ("OPENNEBULA_MONITOR_ADDRESS", "192.0.2.7:4124"),
+        ("ONEPOD_LISTEN", ":8080"),
+        ("ONEPOD_LOG_FORMAT", "xml"),
+        ("ONEPOD_DISABLE", "oneflow,sunstone"),
+        ("ONEPOD_CONFIG", "/nonexistent/config.yaml"),
+        ("ONEPOD_LISTN", "0.0.0.0:80"),
+        ("ONEPOD_SERVICE_HOST", "10.96.0.18"),
+    ];
     insta::assert_snapshot!(errors(&pairs));
 }
 

@@ -461,83 +461,138 @@ mod tests {
     use super::*;
     use crate::auth::Login;
 
-    type Rule = fn(&str) -> bool;
-
-    /// The texts of a column are separated by bars.
-    #[test]
-    fn rules_accept_and_refuse_values() {
-        let (most, more) = ("x".repeat(256), "x".repeat(257));
-        let (hex, letters) = ("0f".repeat(32), "aB".repeat(16));
-        let hosts = "db|one.svc.cluster.local|my_db|10.1.2.3|fd00::1|a.example.";
-        let not_hosts = "|-db|db-|a..b|10.1.2.300|db host|db/x|mysql://db|db:3306|[::1]|.|localhost";
-        let database_passwords = "s3cret|with \"quotes\"|a,b=[c]#d|back\\slash|with blank";
-        let addresses = "auto|192.0.2.1|2001:db8::1|one.example.org";
-        let rows: [(Rule, &str, &str); 16] = [
-            (
-                |text| oneadmin_password(text).is_ok(),
-                &format!("a:b:c|ä|{most}"),
-                &format!("a b|a\nb|a\tb| a|a\0b|a\u{7f}|a\u{a0}b|a\u{feff}|{more}"),
-            ),
-            (
-                |text| one_key(text).is_ok(),
-                &hex,
-                &format!("0f|{}", "0g".repeat(32)),
-            ),
-            (
-                |text| fireedge_key(text).is_ok(),
-                &letters,
-                &format!("short|{}", "ä".repeat(16)),
-            ),
-            (
-                |text| serveradmin_secret(text).is_ok(),
-                &hex,
-                &format!("|a b|a:b|ä|a\nb|{more}"),
-            ),
-            (|text| database_host(text).is_ok(), hosts, not_hosts),
-            (|text| port(text).is_ok(), "1|65535", "0|65536|-1||3306 |mysql"),
-            (
-                |text| database_password(text).is_ok(),
-                database_passwords,
-                &format!("ends, in\\|x]]>y|two\nlines|nul\0|{}", "x".repeat(1025)),
-            ),
-            (
-                |text| database_name(text).is_ok(),
-                "opennebula|one_7|1one",
-                "open-nebula|a b|a;DROP|123|`x`",
-            ),
-            (
-                |text| hostname(text).is_ok(),
-                "one.example.org",
-                "fd00::1|one example",
-            ),
-            (
-                |text| monitor_address(text).is_ok(),
-                addresses,
-                "0.0.0.0|::|192.0.2.1:4124",
-            ),
-            (
-                |text| listen(text).is_ok(),
-                "0.0.0.0:8080|[::]:8080",
-                "8080|:8080|0.0.0.0|0.0.0.0:0|localhost:8080",
-            ),
-            (|text| lease_duration(text).is_ok(), "5|30s|1m|300", "4|301|6m||s"),
-            (|text| keep_dumps(text).is_ok(), "1|1000", "0|-1|1001||all|3 "),
-            (|text| yes_or_no(text).is_ok(), "yes|NO|True|on|0", "|maybe|2"),
-            (
-                |text| stop_timeout(text).is_ok(),
-                "5|3595|90s|1m30s",
-                "|4|86401|-1|1.5|5500ms|-9s",
-            ),
-            (|text| metrics_interval(text).is_ok(), "10|86400|1m", "|9|25h"),
-        ];
-        for (accepts, valid, not_valid) in rows {
-            for text in valid.split('|') {
-                assert!(accepts(text), "must accept {text:?}");
-            }
-            for text in not_valid.split('|') {
-                assert!(!accepts(text), "must refuse {text:?}");
-            }
+    #[track_caller]
+    fn assert_accepts<T>(rule: fn(&str) -> Result<T, InvalidValue>, texts: &[&str]) {
+        for text in texts {
+            assert!(rule(text).is_ok(), "must accept {text:?}");
         }
+    }
+
+    #[track_caller]
+    fn assert_refuses<T>(rule: fn(&str) -> Result<T, InvalidValue>, texts: &[&str]) {
+        for text in texts {
+            assert!(rule(text).is_err(), "must refuse {text:?}");
+        }
+    }
+
+    #[test]
+    fn checks_passwords_and_keys() {
+        assert_accepts(oneadmin_password, &["a:b:c", "ä", &"x".repeat(256)]);
+        assert_refuses(
+            oneadmin_password,
+            &[
+                "a b",
+                "a\nb",
+                "a\tb",
+                " a",
+                "a\0b",
+                "a\u{7f}",
+                "a\u{a0}b",
+                "a\u{feff}",
+                &"x".repeat(257),
+            ],
+        );
+
+        assert_accepts(one_key, &[&"0f".repeat(32)]);
+        assert_refuses(one_key, &["0f", &"0g".repeat(32)]);
+
+        assert_accepts(fireedge_key, &[&"aB".repeat(16)]);
+        assert_refuses(fireedge_key, &["short", &"ä".repeat(16)]);
+
+        assert_accepts(serveradmin_secret, &[&"0f".repeat(32)]);
+        assert_refuses(
+            serveradmin_secret,
+            &["", "a b", "a:b", "ä", "a\nb", &"x".repeat(257)],
+        );
+    }
+
+    #[test]
+    fn checks_the_settings_of_the_database() {
+        assert_accepts(
+            database_host,
+            &[
+                "db",
+                "one.svc.cluster.local",
+                "my_db",
+                "10.1.2.3",
+                "fd00::1",
+                "a.example.",
+            ],
+        );
+        assert_refuses(
+            database_host,
+            &[
+                "",
+                "-db",
+                "db-",
+                "a..b",
+                "10.1.2.300",
+                "db host",
+                "db/x",
+                "mysql://db",
+                "db:3306",
+                "[::1]",
+                ".",
+                "localhost",
+            ],
+        );
+
+        assert_accepts(port, &["1", "65535"]);
+        assert_refuses(port, &["0", "65536", "-1", "", "3306 ", "mysql"]);
+
+        assert_accepts(
+            database_password,
+            &[
+                "s3cret",
+                "with \"quotes\"",
+                "a,b=[c]#d",
+                "back\\slash",
+                "with blank",
+            ],
+        );
+        assert_refuses(
+            database_password,
+            &["ends, in\\", "x]]>y", "two\nlines", "nul\0", &"x".repeat(1025)],
+        );
+
+        assert_accepts(database_name, &["opennebula", "one_7", "1one"]);
+        assert_refuses(database_name, &["open-nebula", "a b", "a;DROP", "123", "`x`"]);
+    }
+
+    #[test]
+    fn checks_addresses() {
+        assert_accepts(hostname, &["one.example.org"]);
+        assert_refuses(hostname, &["fd00::1", "one example"]);
+
+        assert_accepts(
+            monitor_address,
+            &["auto", "192.0.2.1", "2001:db8::1", "one.example.org"],
+        );
+        assert_refuses(monitor_address, &["0.0.0.0", "::", "192.0.2.1:4124"]);
+
+        assert_accepts(listen, &["0.0.0.0:8080", "[::]:8080"]);
+        assert_refuses(
+            listen,
+            &["8080", ":8080", "0.0.0.0", "0.0.0.0:0", "localhost:8080"],
+        );
+    }
+
+    #[test]
+    fn checks_durations_counts_and_switches() {
+        assert_accepts(lease_duration, &["5", "30s", "1m", "300"]);
+        assert_refuses(lease_duration, &["4", "301", "6m", "", "s"]);
+
+        assert_accepts(keep_dumps, &["1", "1000"]);
+        assert_refuses(keep_dumps, &["0", "-1", "1001", "", "all", "3 "]);
+
+        assert_accepts(yes_or_no, &["yes", "NO", "True", "on", "0"]);
+        assert_refuses(yes_or_no, &["", "maybe", "2"]);
+
+        assert_accepts(stop_timeout, &["5", "3595", "90s", "1m30s"]);
+        assert_refuses(stop_timeout, &["", "4", "86401", "-1", "1.5", "5500ms", "-9s"]);
+
+        assert_accepts(metrics_interval, &["10", "86400", "1m"]);
+        assert_refuses(metrics_interval, &["", "9", "25h"]);
     }
 
     #[test]

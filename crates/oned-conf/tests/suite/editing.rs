@@ -1,37 +1,87 @@
 //! What an edit changes, what it keeps, and what it refuses.
 
-use std::collections::BTreeMap;
-
 use oned_conf::{Document, EditError, Inexpressible, check_value};
 use serde::Deserialize;
 
 use crate::FRONT_END;
 
-/// A case of `fixtures/edits.toml`, which describes the fields.
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct Case {
+    /// The file before the edit; front-end.conf by default.
     text: Option<String>,
-    edit: Vec<String>,
+    edit: Edit,
+    /// The lines that the edit removes and adds.
     change: Option<String>,
+    /// The whole file after the edit, in place of `change`.
     result: Option<String>,
+    /// Why the edit is refused and changes nothing.
     error: Option<String>,
 }
 
-fn keys<'a>(words: &[&'a str]) -> Vec<(&'a str, &'a str)> {
-    words.iter().map(|word| word.split_once('=').unwrap()).collect()
+/// A method of [`Document`] with its arguments. The key `by` with the value `chosen` selects a vector.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Edit {
+    Set {
+        name: String,
+        value: String,
+    },
+    SetAll {
+        name: String,
+        values: Vec<String>,
+    },
+    SetIn {
+        name: String,
+        key: String,
+        value: String,
+    },
+    SetInWhere {
+        name: String,
+        by: String,
+        chosen: String,
+        key: String,
+        value: String,
+    },
+    AddVector {
+        name: String,
+        keys: Vec<(String, String)>,
+    },
+    PutVector {
+        name: String,
+        by: String,
+        chosen: String,
+        keys: Vec<(String, String)>,
+    },
 }
 
-fn apply(document: &mut Document, edit: &[String]) -> Result<(), EditError> {
-    let words: Vec<&str> = edit.iter().map(String::as_str).collect();
-    match words.as_slice() {
-        ["set", name, value] => document.set(name, value),
-        ["set_all", name, values @ ..] => document.set_all(name, values),
-        ["set_in", name, key, value] => document.set_in(name, key, value),
-        ["set_in_where", name, by, chosen, key, value] => document.set_in_where(name, by, chosen, key, value),
-        ["add_vector", name, rest @ ..] => document.add_vector(name, &keys(rest)),
-        ["put_vector", name, by, chosen, rest @ ..] => document.put_vector(name, by, chosen, &keys(rest)),
-        _ => panic!("{edit:?} is not an edit"),
+fn borrowed(keys: &[(String, String)]) -> Vec<(&str, &str)> {
+    keys.iter()
+        .map(|(key, value)| (key.as_str(), value.as_str()))
+        .collect()
+}
+
+fn apply(document: &mut Document, edit: &Edit) -> Result<(), EditError> {
+    match edit {
+        Edit::Set { name, value } => document.set(name, value),
+        Edit::SetAll { name, values } => {
+            let values: Vec<_> = values.iter().map(String::as_str).collect();
+            document.set_all(name, &values)
+        }
+        Edit::SetIn { name, key, value } => document.set_in(name, key, value),
+        Edit::SetInWhere {
+            name,
+            by,
+            chosen,
+            key,
+            value,
+        } => document.set_in_where(name, by, chosen, key, value),
+        Edit::AddVector { name, keys } => document.add_vector(name, &borrowed(keys)),
+        Edit::PutVector {
+            name,
+            by,
+            chosen,
+            keys,
+        } => document.put_vector(name, by, chosen, &borrowed(keys)),
     }
 }
 
@@ -53,21 +103,17 @@ fn change(old: &str, new: &str) -> String {
 
 #[test]
 fn edits_change_only_their_place_or_are_refused() {
-    let rules: BTreeMap<String, Vec<Case>> = toml::from_str(include_str!("../fixtures/edits.toml")).unwrap();
-    for (rule, cases) in rules {
-        for case in cases {
-            let what = format!("{rule}: {:?}", case.edit);
-            let before = case.text.as_deref().unwrap_or(FRONT_END);
-            let mut document = Document::parse(before).unwrap();
-            let error = apply(&mut document, &case.edit).err();
-            assert_eq!(error.map(|error| error.to_string()), case.error, "{what}");
-            let after = document.as_str();
-            match case.change {
-                Some(lines) => assert_eq!(change(before, after), lines, "{what}"),
-                None => assert_eq!(after, case.result.as_deref().unwrap_or(before), "{what}"),
-            }
+    cases::check(include_str!("../fixtures/edits.yaml"), |case: Case| {
+        let before = case.text.as_deref().unwrap_or(FRONT_END);
+        let mut document = Document::parse(before).unwrap();
+        let error = apply(&mut document, &case.edit).err();
+        assert_eq!(error.map(|error| error.to_string()), case.error);
+        let after = document.as_str();
+        match case.change {
+            Some(lines) => assert_eq!(change(before, after), lines),
+            None => assert_eq!(after, case.result.as_deref().unwrap_or(before)),
         }
-    }
+    });
 }
 
 #[test]

@@ -18,12 +18,6 @@ mod vendor_files;
 /// The file with every form of the grammar that the scenarios start from.
 const FRONT_END: &str = include_str!("../fixtures/front-end.conf");
 
-/// A text from a file of test cases, which has escapes for control characters.
-fn unescape(text: &str) -> String {
-    let text = text.replace("\\n", "\n").replace("\\r", "\r");
-    text.replace("\\t", "\t").replace("\\0", "\0")
-}
-
 /// What OpenNebula reads from a text; `None` when it refuses, cuts or silently misreads it.
 fn reference(text: &str) -> Option<Template> {
     one_template::read(text)

@@ -4,13 +4,42 @@ use one_template::{Content, Text};
 use oned_conf::{Document, EditError, check_value};
 use proptest::prelude::*;
 
-use crate::{assert_agrees, reference, unescape};
+use crate::{assert_agrees, reference};
 
 /// Pieces of the grammar in any order: mostly invalid, often nearly valid.
 fn fragments() -> impl Strategy<Value = String> {
-    let lines = include_str!("../fixtures/pieces.txt").lines().skip(1);
-    let pieces: Vec<_> = lines.map(|line| unescape(line.trim_matches('`'))).collect();
-    let piece = prop::sample::select(pieces);
+    let piece = prop::sample::select(vec![
+        "A",
+        "B",
+        "a_1",
+        " = ",
+        "=",
+        " ",
+        "\t",
+        "\n",
+        "\"",
+        r#""x""#,
+        r#""x y""#,
+        "\\",
+        "\\\"",
+        "#",
+        "# A = 1\n",
+        "[",
+        " [ ",
+        "]",
+        ", ",
+        ",",
+        "]]>",
+        "1",
+        "x",
+        "é",
+        "-",
+        "\r",
+        "\0",
+        "A = 1\n",
+        "A = [ K = 1 ]\n",
+        r#"K = "v""#,
+    ]);
     prop::collection::vec(piece, 0..24).prop_map(|pieces| pieces.concat())
 }
 

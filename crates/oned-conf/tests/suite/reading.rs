@@ -2,7 +2,7 @@
 
 use oned_conf::{Content, Document};
 
-use crate::{FRONT_END, unescape};
+use crate::FRONT_END;
 
 fn refused(text: &str) -> String {
     Document::parse(text).expect_err("must be refused").to_string()
@@ -68,11 +68,15 @@ fn names_the_line_that_would_silently_cut_the_file() {
 
 #[test]
 fn refuses_what_opennebula_refuses_or_silently_misreads() {
-    for row in include_str!("../fixtures/refused.txt").lines().skip(1) {
-        let (text, message) = row.split_once(" => ").unwrap();
-        let found = refused(&unescape(text));
-        assert!(found.starts_with(message), "{text:?}: {found}");
+    #[derive(serde::Deserialize)]
+    struct Case {
+        text: String,
+        error_begins: String,
     }
+    cases::check(include_str!("../fixtures/refused.yaml"), |case: Case| {
+        let error = refused(&case.text);
+        assert!(error.starts_with(&case.error_begins), "{error}");
+    });
     let error = Document::parse(b"A = 1\n# caf\xe9\n").unwrap_err();
     assert_eq!(error.to_string(), "line 2: the text is not UTF-8");
 }

@@ -161,33 +161,83 @@ fn parse_plain(line: &[u8]) -> Line<'_> {
 mod tests {
     use proptest::prelude::*;
 
+    use super::Severity::{Debug, Error, Info, Warning};
     use super::*;
-    use crate::log::tests::cases;
 
     #[test]
     fn parses_the_format_of_every_logger() {
-        for case in cases(include_str!("formats/loggers.txt")) {
-            let (line, severity) = case.split_once(" => ").unwrap();
-            let (prefix, message) = line.split_once('|').unwrap();
+        for (prefix, message, severity) in [
+            (
+                "Mon Nov 23 10:14:29 2026 ",
+                "[Z0][ONE][E]: Could not connect",
+                Some(Error),
+            ),
+            ("Mon Nov  2 10:14:29 2026 ", "[Z0][MON][W]: x", Some(Warning)),
+            ("", "[Z0][ReM][D]: Req:1", Some(Debug)),
+            ("Mon Nov  2 10:14:29 2026 ", "[Z0][SCHED][DDD]: x", Some(Debug)),
+            ("Mon Nov  2 10:14:29 2026 ", "Starting", None),
+            // OneFlow, OneGate and the hook manager; OneForm; OneKS.
+            ("Mon Nov 02 10:14:29 2026 ", "[E]: [LCM] x", Some(Error)),
+            ("Mon Nov 02 10:14:29 2026 ", "[W] [LOG]: x", Some(Warning)),
+            // Ruby's level FATAL.
+            ("Mon Nov 02 10:14:29 2026 ", "[F]: x", Some(Error)),
+            // FireEdge, with its misspelt level and the level of HTTP requests.
+            ("[2026-11-23T10:14:29.123Z] - [error] ", "it failed", Some(Error)),
+            ("[2026-11-23T10:14:29.123Z] - [warm] ", "x", Some(Warning)),
+            ("[2026-11-23T10:14:29.123Z] - [http] ", "x", Some(Debug)),
+            ("[2026-11-23T10:14:29.123Z] - [info] ", "", Some(Info)),
+            // Ruby's own logger.
+            (
+                "E, [2026-11-23T10:14:29.123456 #77] ERROR -- : ",
+                "it failed",
+                Some(Error),
+            ),
+            (
+                "W, [2026-11-23T10:14:29.123456 #77]  WARN -- ",
+                "puma: slow",
+                Some(Warning),
+            ),
+        ] {
             let line = format!("{prefix}{message}");
             let found = parse(line.as_bytes());
-            assert!(found.is_logged && found.message == message.as_bytes(), "{case}");
-            assert_eq!(format!("{:?}", found.severity), severity, "{case}");
+            assert!(found.is_logged, "{line}");
+            assert_eq!(found.message, message.as_bytes(), "{line}");
+            assert_eq!(found.severity, severity, "{line}");
         }
     }
 
     #[test]
     fn finds_the_severity_of_lines_without_a_logger() {
-        let check = |line: &[u8], severity: &str| {
+        let check = |line: &[u8], severity: Option<Severity>| {
             let found = parse(line);
-            assert!(!found.is_logged && found.message == line, "{line:?}");
-            assert_eq!(format!("{:?}", found.severity), severity, "{line:?}");
+            let shown = line.escape_ascii();
+            assert!(!found.is_logged, "`{shown}`");
+            assert_eq!(found.message, line, "`{shown}`");
+            assert_eq!(found.severity, severity, "`{shown}`");
         };
-        for case in cases(include_str!("formats/without_logger.txt")) {
-            let (line, severity) = case.split_once(" => ").unwrap();
-            check(line.trim_matches('`').as_bytes(), severity);
+        for (line, severity) in [
+            ("Error: Cannot start oned, opening lock file", Some(Error)),
+            ("ERROR: x", Some(Error)),
+            ("fatal: Cannot bind any address.", Some(Error)),
+            ("guacd[12]: WARNING:\tx", Some(Warning)),
+            ("guacd[12]: INFO:\tListening on host 127.0.0.1", None),
+            ("Error bootstrapping database.", Some(Error)),
+            ("Could not load an OpenNebula driver", Some(Error)),
+            ("Database has to be bootstraped to start oned in HA", Some(Error)),
+            ("error handling is fine", None),
+            ("error", None),
+            ("----------", None),
+            ("", None),
+            ("[", None),
+            ("[E", None),
+            ("[not a tag that ends", None),
+            ("x [E]: later", None),
+            ("[2026-11-23T10:14:29.123Z] - [unknown] x", None),
+            ("E, [2026-11-23T10:14:29.123456 #77] ERROR", None),
+        ] {
+            check(line.as_bytes(), severity);
         }
-        check(b"\xff\xfe", "None");
+        check(b"\xff\xfe", None);
     }
 
     proptest! {

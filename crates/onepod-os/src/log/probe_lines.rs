@@ -83,22 +83,24 @@ fn is_http_request(line: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::log::tests::cases;
 
     #[test]
     fn matches_only_successful_calls_and_requests_of_the_probe() {
-        let calls = include_str!("probe_lines/calls.txt").split("\n\n");
-        for log in calls.chain(cases(include_str!("probe_lines/requests.txt"))) {
-            let mut probe_lines = ProbeLines::default();
-            for case in cases(log) {
-                let (line, expected) = case.split_once(" => ").unwrap();
-                assert_eq!(
-                    probe_lines.matches(line.as_bytes()).to_string(),
-                    expected,
-                    "{line}"
-                );
-            }
+        #[derive(serde::Deserialize)]
+        struct Line {
+            text: String,
+            is_probe: bool,
         }
+        #[derive(serde::Deserialize)]
+        struct Case {
+            lines: Vec<Line>,
+        }
+        cases::check(include_str!("probe_lines/logs.yaml"), |case: Case| {
+            let mut probe_lines = ProbeLines::default();
+            for Line { text, is_probe } in case.lines {
+                assert_eq!(probe_lines.matches(text.as_bytes()), is_probe, "{text}");
+            }
+        });
     }
 
     #[test]

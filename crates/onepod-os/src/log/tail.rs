@@ -176,41 +176,54 @@ mod tests {
 
     #[test]
     fn long_records_are_shortened() {
+        struct Case<'a> {
+            severity: Severity,
+            record: &'a str,
+            headline: usize,
+            lines: &'a [&'a str],
+        }
         let configuration = format!("[Z0][ONE][I]: Configuration{}", "\nKEY=1".repeat(200));
         let trace = format!(
             "undefined method 'x' for nil{}",
             "\n    from a.rb:7:in 'b'".repeat(60)
         );
-        for (severity, record, headline, lines) in [
-            (
-                Severity::Info,
-                configuration.as_str(),
-                0,
-                &["[Z0][ONE][I]: Configuration", "[200 more lines]"][..],
-            ),
-            (
-                Severity::Error,
-                &trace,
-                0,
-                &[
+        let cases = [
+            Case {
+                severity: Severity::Info,
+                record: configuration.as_str(),
+                headline: 0,
+                lines: &["[Z0][ONE][I]: Configuration", "[200 more lines]"],
+            },
+            Case {
+                severity: Severity::Error,
+                record: &trace,
+                headline: 0,
+                lines: &[
                     "undefined method 'x' for nil",
                     "    from a.rb:7:in 'b'",
                     "    from a.rb:7:in 'b'",
                     "[58 more lines]",
                 ],
-            ),
-            (
-                Severity::Error,
-                "node:internal/x:1\n  throw err;\n  ^\n\nError: no module\n    at f (x:1:2)\n    at g (x:3:4)",
-                4,
-                &[
+            },
+            Case {
+                severity: Severity::Error,
+                record: "node:internal/x:1\n  throw err;\n  ^\n\nError: no module\n    at f (x:1:2)\n    at g (x:3:4)",
+                headline: 4,
+                lines: &[
                     "Error: no module",
                     "    at f (x:1:2)",
                     "    at g (x:3:4)",
                     "[4 more lines]",
                 ],
-            ),
-        ] {
+            },
+        ];
+        for Case {
+            severity,
+            record,
+            headline,
+            lines,
+        } in cases
+        {
             let tail = Tail::default();
             tail.lock().push_record(severity, record.as_bytes(), headline);
             assert_eq!(tail.lines(), lines);

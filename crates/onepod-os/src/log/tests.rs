@@ -8,11 +8,6 @@ use tempfile::TempDir;
 
 use super::*;
 
-/// The lines of a file of test cases, without its comments.
-pub(super) fn cases(file: &str) -> impl Iterator<Item = &str> {
-    file.lines().filter(|line| !line.starts_with('#'))
-}
-
 /// A directory of logs.
 pub(super) struct Logs(pub(super) TempDir);
 

@@ -24,19 +24,66 @@ fn with_groups(of_network: &str, of_guest: &str) -> State {
 
 #[test]
 fn guests_follow_their_network_once_and_keep_their_own_groups() {
+    struct Step<'a> {
+        cloud: &'a str,
+        of_network: &'a str,
+        of_guest: &'a str,
+        calls: &'a str,
+    }
     let mut recorded = [].into();
-    for (cloud, of_network, of_guest, calls) in [
-        (TIGHT, "0", "0,101", "one.vn.update"),
-        ("{}", "100", "0,101", ""),
-        (TIGHT, "100", "0,101", "one.vm.attachsg"),
-        (TIGHT, "100", "0,100,101", "one.vm.detachsg"),
-        (TIGHT, "100", "100,101", ""),
-        (TIGHT, "100", "0", ""),
-    ] {
+    let steps = [
+        Step {
+            cloud: TIGHT,
+            of_network: "0",
+            of_guest: "0,101",
+            calls: "one.vn.update",
+        },
+        Step {
+            cloud: "{}",
+            of_network: "100",
+            of_guest: "0,101",
+            calls: "",
+        },
+        Step {
+            cloud: TIGHT,
+            of_network: "100",
+            of_guest: "0,101",
+            calls: "one.vm.attachsg",
+        },
+        Step {
+            cloud: TIGHT,
+            of_network: "100",
+            of_guest: "0,100,101",
+            calls: "one.vm.detachsg",
+        },
+        Step {
+            cloud: TIGHT,
+            of_network: "100",
+            of_guest: "100,101",
+            calls: "",
+        },
+        Step {
+            cloud: TIGHT,
+            of_network: "100",
+            of_guest: "0",
+            calls: "",
+        },
+    ];
+    for Step {
+        cloud,
+        of_network,
+        of_guest,
+        calls,
+    } in steps
+    {
         let mut state = with_groups(of_network, of_guest);
         state.recorded = recorded;
         let plan = try_plan(cloud, &state).unwrap();
-        assert_eq!(methods(&plan.changes).concat(), calls, "{of_guest}");
+        assert_eq!(
+            methods(&plan.changes).concat(),
+            calls,
+            "{cloud}: network {of_network}, guest {of_guest}"
+        );
         recorded = plan.declared;
     }
 }

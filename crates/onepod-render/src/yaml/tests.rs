@@ -51,17 +51,78 @@ fn change(name: &str, value: &Value) -> String {
 
 #[test]
 fn a_new_value_keeps_the_quotes() {
-    let cases: Vec<(String, Value, String)> =
-        serde_saphyr::from_str(include_str!("tests/new_values.yaml")).unwrap();
-    for (name, value, expected) in cases {
-        assert_eq!(change(&name, &value), expected, "{name}");
+    for (name, value, expected) in [
+        (
+            "host",
+            json!("0.0.0.0"),
+            "-:host: 127.0.0.1   # here\n+:host: 0.0.0.0   # here\n",
+        ),
+        ("port", json!(5031), "-:port: 5030\n+:port: 5031\n"),
+        (
+            "quoted",
+            json!("it's"),
+            "-:quoted: 'a ''b'' c'\n+:quoted: 'it''s'\n",
+        ),
+        ("double", json!("y z"), "-:double: \"x\"\n+:double: \"y z\"\n"),
+        (
+            "double",
+            json!(r#"y\"z"#),
+            "-:double: \"x\"\n+:double: 'y\\\"z'\n",
+        ),
+        ("log/level", json!(3), "-  :level: 2\n+  :level: 3\n"),
+        (
+            "permissions/vm/show",
+            json!(false),
+            "-    :show: true\n+    :show: false\n",
+        ),
+        (
+            "flow",
+            json!(["a", "c,d"]),
+            "-:flow: [a, b]\n+:flow: [a, 'c,d']\n",
+        ),
+        ("size", json!(5), "-:size: 120_000\n+:size: 5\n"),
+    ] {
+        assert_eq!(change(name, &value), expected, "{name}");
     }
 }
 
 #[test]
 fn quotes_text_that_yaml_reads_as_something_else() {
-    let texts: Vec<String> = serde_saphyr::from_str(include_str!("tests/quoted.yaml")).unwrap();
-    for text in texts {
+    for text in [
+        "",
+        "yes",
+        "No",
+        "null",
+        "~",
+        "12",
+        "1.5",
+        "0x1f",
+        "12:30:00",
+        "2020-01-01",
+        ":symbol",
+        "- x",
+        "a: b",
+        "a #b",
+        "[x",
+        "{x",
+        "*x",
+        "&x",
+        "!x",
+        "%x",
+        "@x",
+        "`x",
+        "a:",
+        " a",
+        "a ",
+        "é",
+        "'",
+        "120_000",
+        ".5",
+        "1e3",
+        "=",
+        "<<",
+        "y",
+    ] {
         let new = set_in(":a: b\n", Grammar::Symbols, "a", &json!(text)).unwrap();
         assert!(new.starts_with(":a: '"), "{text:?}: {new}");
     }
@@ -81,13 +142,28 @@ fn quotes_text_that_yaml_reads_as_something_else() {
 
 #[test]
 fn a_new_key_is_below_its_sample_or_after_the_others() {
-    let cases: Vec<(String, Value, String)> =
-        serde_saphyr::from_str(include_str!("tests/new_keys.yaml")).unwrap();
-    for (name, value, expected) in cases {
-        let new = set_in(SERVER, Grammar::Symbols, &name, &value).unwrap();
+    for (name, value, expected) in [
+        ("name_template", json!("x"), "+:name_template: x\n"),
+        ("proxy", json!("http://p:1"), "+:proxy: http://p:1\n"),
+        ("log/file", json!("x"), "+  :file: x\n"),
+        ("permissions/service/scale", json!(true), "+    :scale: true\n"),
+        ("permissions/vm/update", json!(true), "+    :update: true\n"),
+        (
+            "permissions/vnet/show",
+            json!(true),
+            "+  :vnet:\n+    :show: true\n",
+        ),
+        (
+            "new/key/list",
+            json!(["a", 1]),
+            "+:new:\n+  :key:\n+    :list:\n+      - a\n+      - 1\n",
+        ),
+        ("none", json!([]), "+:none: []\n"),
+    ] {
+        let new = set_in(SERVER, Grammar::Symbols, name, &value).unwrap();
         assert_eq!(difference(SERVER, &new), expected, "{name}");
         let at = |line: &str| new.lines().position(|other| other == line).unwrap();
-        match name.as_str() {
+        match name {
             "name_template" => assert_eq!(at(":name_template: x"), at("#:name_template: '$ROLE'") + 1),
             "proxy" => assert_eq!(at(":proxy: http://p:1"), at("#:proxy: http://proxy") + 1),
             "permissions/service/scale" => assert_eq!(at("    :scale: true"), at("    #:scale: true") + 1),
@@ -149,13 +225,50 @@ fn an_equal_value_changes_nothing() {
 
 #[test]
 fn edits_files_without_a_last_newline_or_without_keys() {
-    for (text, name, value, expected) in [
-        ("a: 1", "b", json!(2), "a: 1\nb: 2\n"),
-        ("a: 1", "a", json!(2), "a: 2"),
-        ("a:\n  - 1", "a", json!([1, 2]), "a:\n  - 1\n  - 2\n"),
-        ("# b: 1\n# c\n", "b", json!(2), "# b: 1\nb: 2\n# c\n"),
-    ] {
-        assert_eq!(set_in(text, Grammar::Yaml, name, &value).unwrap(), expected);
+    struct Case<'a> {
+        text: &'a str,
+        name: &'a str,
+        value: Value,
+        expected: &'a str,
+    }
+    let cases = [
+        Case {
+            text: "a: 1",
+            name: "b",
+            value: json!(2),
+            expected: "a: 1\nb: 2\n",
+        },
+        Case {
+            text: "a: 1",
+            name: "a",
+            value: json!(2),
+            expected: "a: 2",
+        },
+        Case {
+            text: "a:\n  - 1",
+            name: "a",
+            value: json!([1, 2]),
+            expected: "a:\n  - 1\n  - 2\n",
+        },
+        Case {
+            text: "# b: 1\n# c\n",
+            name: "b",
+            value: json!(2),
+            expected: "# b: 1\nb: 2\n# c\n",
+        },
+    ];
+    for Case {
+        text,
+        name,
+        value,
+        expected,
+    } in cases
+    {
+        assert_eq!(
+            set_in(text, Grammar::Yaml, name, &value).unwrap(),
+            expected,
+            "{name} in {text:?}"
+        );
     }
     let new = set_in("", Grammar::Symbols, "a/b", &json!(2)).unwrap();
     assert_eq!(new, ":a:\n  :b: 2\n");
@@ -163,10 +276,20 @@ fn edits_files_without_a_last_newline_or_without_keys() {
 
 #[test]
 fn refuses_other_forms_with_their_line() {
-    let cases: Vec<[String; 2]> = serde_saphyr::from_str(include_str!("tests/refused.yaml")).unwrap();
-    for [text, message] in &cases {
+    for (text, message) in [
+        ("a: &x 1\nb: *x\n", "line 1: the value of `a`"),
+        ("b: 1\na: >\n  text\n", "line 2: the value of `a`"),
+        ("a: one\n  and more\n", "line 1: the value of `a`"),
+        ("a: \"x\\ty\"\n", "line 1: the value of `a`"),
+        ("a: {b: 1}\n", "line 1: the value of `a`"),
+        ("a:\n  b: 1\n", "line 1: the value of `a`"),
+        ("\"a\": 1\n", "`a` has a form"),
+        ("{a: 1}\n", "`a` has a form"),
+        ("- a\n", "the file is not the expected YAML: it must be a map"),
+        ("a: [\n", "the file is not the expected YAML"),
+    ] {
         let error = set_in(text, Grammar::Yaml, "a", &json!("x"))
-            .unwrap_err()
+            .expect_err(text)
             .to_string();
         assert!(error.starts_with(message), "{text:?}: {error}");
     }

@@ -64,19 +64,27 @@ fn reads_passwords_again() {
 
 #[test]
 fn explains_errors() {
+    #[derive(serde::Deserialize)]
+    struct Case {
+        config: String,
+        error: String,
+    }
+    cases::check(include_str!("refused.yaml"), |case: Case| {
+        let errors = ExternalAuth::parse(&case.config).err().unwrap_or_default();
+        assert!(
+            errors.iter().any(|error| error.contains(&case.error)),
+            "{errors:?}"
+        );
+    });
+}
+
+#[test]
+fn reads_a_certificate_in_pem_form() {
     let saml = |keys: &str| {
         format!(
             "auth: {{saml: {{sp_entity_id: one, acs_url: https://one.example.org/fireedge/api/auth/acs, providers: {{a: {{{keys}}}}}}}}}"
         )
     };
-    for case in include_str!("refused.txt").lines().skip(1) {
-        let (yaml, part) = case.split_once(" => ").unwrap();
-        let errors = ExternalAuth::parse(yaml).err().unwrap_or_default();
-        assert!(
-            errors.iter().any(|error| error.contains(part)),
-            "{yaml}: {errors:?}"
-        );
-    }
     let pem = "\"-----BEGIN CERTIFICATE-----\\nMIIB\\nAAAA\\n-----END CERTIFICATE-----\\n\"";
     let auth = ExternalAuth::parse(&saml(&format!("issuer: i, idp_cert: {pem}"))).unwrap();
     assert_eq!(auth.drivers[0].entries["a"]["idp_cert"], CERTIFICATE);

@@ -84,8 +84,33 @@ mod tests {
 
     #[test]
     fn secrets_in_values_are_hidden() {
-        for case in include_str!("masked.txt").lines().skip(1) {
-            let (text, shown) = case.split_once(" => ").unwrap();
+        for (text, shown) in [
+            (
+                "http://user:hunter2@proxy.example:3128",
+                "http://***@proxy.example:3128",
+            ),
+            ("http://hunter2@proxy.example", "http://***@proxy.example"),
+            (
+                "http://user:hun/ter2@proxy.example/x",
+                "http://***@proxy.example/x",
+            ),
+            (
+                "a http://u:hunter2@b/c, https://d/e@f",
+                "a http://***@b/c, https://d/e@f",
+            ),
+            ("-t 15 --password hunter2 -x y", "-t 15 --password *** -x y"),
+            ("-t 15 --password=hunter2 kvm", "-t 15 --password=*** kvm"),
+            ("host=db;password=hunter2;ssl=1", "host=db;password=***;ssl=1"),
+            (
+                "https://x.example/a?token=hunter2&b=c",
+                "https://x.example/a?token=***&b=c",
+            ),
+            ("password: hunter2", "password: ***"),
+            ("-t 15 -d dummy,fs -s shared", "-t 15 -d dummy,fs -s shared"),
+            ("http://localhost:2633/RPC2", "http://localhost:2633/RPC2"),
+            ("tcp://localhost:2101", "tcp://localhost:2101"),
+            ("ssh,x509, ldap", "ssh,x509, ldap"),
+        ] {
             assert_eq!(without_secrets(text), shown, "{text}");
         }
     }

@@ -95,26 +95,16 @@ impl Resolver<'_> {
 
 #[cfg(test)]
 mod tests {
-    const SLAVE: &str = "ROLE=slave;LINK=100 edge http://edge:2633/RPC2 http://main:2633/RPC2 t0ken";
+    use std::collections::BTreeMap;
 
     #[test]
     fn each_role_has_its_own_settings() {
-        let master = "ROLE=master;NAME=main;ADDRESS=http://main:2633";
-        for (settings, expected) in [
-            (master.to_owned(), ""),
-            (format!("{SLAVE};NAME=edge;ADDRESS=http://edge:2633"), ""),
-            (format!("{SLAVE};NAME=other"), "the link of the zone edge"),
-            (format!("{SLAVE};ROLE=master"), "A federation has one master"),
-            (format!("{SLAVE};LINK=100 edge t0ken"), "not a valid link"),
-            (
-                format!("{master};ADDRESS=http://127.0.0.1:2633"),
-                "leads every zone to itself",
-            ),
-            (format!("{master};NAME=a\"b"), "not a valid name"),
-            ("ROLE=slave".to_owned(), "ONEPOD_ZONE_LINK"),
-            ("ROLE=leader".to_owned(), "Give master or slave"),
-            ("NAME=main".to_owned(), "ONEPOD_ZONE_ROLE is not set"),
-        ] {
+        #[derive(serde::Deserialize)]
+        struct Case {
+            environment: BTreeMap<String, String>,
+            error: Option<String>,
+        }
+        cases::check(include_str!("zone/roles.yaml"), |case: Case| {
             let key = "ab".repeat(32);
             let others = [
                 ("DB_BACKEND", "mysql"),
@@ -122,15 +112,17 @@ mod tests {
                 ("DB_PASSWORD", "x"),
                 ("ONE_KEY", &key),
             ];
-            let given = settings.split(';').filter_map(|pair| pair.split_once('='));
-            let given = given.map(|(name, value)| (format!("ONEPOD_ZONE_{name}").into(), value.into()));
+            let given = case
+                .environment
+                .iter()
+                .map(|(name, value)| (name.into(), value.into()));
             let loaded = crate::load(given.chain(others.map(|(name, value)| (name.into(), value.into()))));
             let error = loaded.err().map(|error| error.to_string()).unwrap_or_default();
-            assert!(
-                error.contains(expected) && error.is_empty() == expected.is_empty(),
-                "{settings}: {error}"
-            );
+            match case.error {
+                Some(part) => assert!(error.contains(&part), "{error}"),
+                None => assert_eq!(error, ""),
+            }
             assert!(!error.contains("t0ken"), "{error}");
-        }
+        });
     }
 }

@@ -10,10 +10,9 @@ fn parse(text: &str) -> Result<Config, ConfigError> {
 
 /// Expects that the error has every part.
 fn assert_rejected(text: &str, parts: &[&str]) {
-    let error = parse(text).unwrap_err().to_string();
-    for part in parts {
-        assert!(error.contains(part), "{part:?} is missing in {error}");
-    }
+    let error = parse(text).expect_err(text).to_string();
+    let missing: Vec<_> = parts.iter().filter(|part| !error.contains(**part)).collect();
+    assert!(missing.is_empty(), "{text}\n{missing:?} are missing in {error}");
 }
 
 #[test]
@@ -99,19 +98,55 @@ fn defaults_depend_on_the_kind() {
 
 #[test]
 fn reports_every_error_at_once() {
-    let text = include_str!("tests/invalid.toml");
-    let errors: Vec<_> = text
-        .lines()
-        .filter_map(|line| line.strip_prefix("# error: "))
-        .collect();
-    assert!(!errors.is_empty());
-    assert_rejected(text, &errors);
+    let errors = [
+        r#"services.a.command: "bin/a" must be an absolute path"#,
+        "services.a.readiness: exactly one of http,",
+        r#"services.a.stop.signal: "SEGV" must be one of TERM,"#,
+        "services.a.stop.wait_for_process: must be set together with wait_seconds",
+        "services.a.stop: unknown field `x`",
+        "services.b: unknown field `afterwards`",
+        "services.b: unknown field `builtin`",
+        r#"services.c.command: "" must be an absolute path"#,
+        "services.c.readiness:",
+        r#"services.c.logs: "c.log" must be an absolute path"#,
+        "services.c.start_within_seconds:",
+        "services.c.role: unknown variant `follower`",
+        "services.again.command: is required",
+        "timers.twice: another section has a unit of this name",
+        "tasks.both.command: exactly one of command and builtin",
+        "tasks.neither.command: exactly one of command and builtin",
+        "tasks.neither.timeout_seconds:",
+        "tasks.misspelt: unknown field `readiness`",
+        "timers.never.schedule: exactly one of cron",
+        "timers.always.schedule: exactly one of cron",
+        "timers.late: unknown field `essential`",
+        r#"timers.late.command: "bin/a" must be"#,
+        r#"timers.late.only_if_not_empty: "x" must be"#,
+        r#"timers.late.schedule: cron: "0 24 * * *" is not valid:"#,
+        "timers.Wrong: a name can only have",
+        "timers.Wrong.schedule: at_seconds: must be one or more numbers from 0 to 59",
+    ];
+    assert_rejected(include_str!("tests/invalid.toml"), &errors);
 }
 
 #[test]
 fn readiness_needs_an_address_that_can_answer() {
-    for case in include_str!("tests/invalid_readiness.txt").lines().skip(1) {
-        let (readiness, expected) = case.split_once(" => ").unwrap();
+    for (readiness, expected) in [
+        (
+            r#"{ http = "https://127.0.0.1/" }"#,
+            "must be a URL that begins with http://",
+        ),
+        (
+            r#"{ trace = "http://" }"#,
+            "must be a URL that begins with http://",
+        ),
+        (r#"{ tcp = "127.0.0.1" }"#, "must be HOST:PORT"),
+        (r#"{ file = "x" }"#, "must be an absolute path"),
+        (r#"{ connected = "localhost:1" }"#, "services.a.readiness:"),
+        ("{ listening = 0 }", "services.a.readiness:"),
+        (r#"{ post = "http://127.0.0.1/" }"#, "unknown variant `post`"),
+        ("true", "services.a.readiness:"),
+    ] {
         let text = format!("[services.a]\ncommand = [\"/bin/a\"]\nreadiness = {readiness}\n");
         assert_rejected(&text, &[expected]);
     }

@@ -65,17 +65,20 @@ fn plain_lines_are_separate_records() {
 
 #[test]
 fn a_stack_trace_is_one_record_with_a_headline() {
-    for case in include_str!("traces.txt").split("\n--- headline ").skip(1) {
-        let (title, trace) = case.trim_end().split_once('\n').unwrap();
-        let headline: usize = title.split_once(':').unwrap().0.parse().unwrap();
-        let found = parse(&[format!("before\n{trace}\nafter\n").as_bytes()]);
-        let [before, after] = ["before", "after"].map(|text| (Severity::Info, text.to_owned()));
+    #[derive(serde::Deserialize)]
+    struct Case {
+        headline: usize,
+        trace: String,
+    }
+    cases::check(include_str!("traces.yaml"), |case: Case| {
+        let found = parse(&[format!("before\n{}\nafter\n", case.trace).as_bytes()]);
+        let info = |text: &str| (Severity::Info, text.to_owned());
         assert_eq!(
             found.records,
-            [before, (Severity::Error, trace.to_owned()), after]
+            [info("before"), (Severity::Error, case.trace), info("after")]
         );
-        assert_eq!(found.headlines, [0, headline, 0], "{trace}");
-    }
+        assert_eq!(found.headlines, [0, case.headline, 0]);
+    });
     // Ruby 3.4 has other quotes, and an error at the top level has no frame.
     let error = "/usr/lib/one/onegate/onegate-server.rb:7:in '<main>': it failed (RuntimeError)";
     assert_eq!(records(error), [(Severity::Error, error.to_owned())]);

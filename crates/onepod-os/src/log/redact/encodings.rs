@@ -164,7 +164,6 @@ mod tests {
     use proptest::prelude::*;
 
     use crate::log::redact::Redactor;
-    use crate::log::tests::cases;
 
     fn redact(secret: &str, text: &str) -> String {
         let mut redactor = Redactor::default();
@@ -174,7 +173,32 @@ mod tests {
 
     #[test]
     fn replaces_the_encodings_of_common_programs() {
-        for encoded in cases(include_str!("encoded_secrets.txt")) {
+        for encoded in [
+            // JSON: serde, JavaScript; Go; Python; PHP.
+            r#"a'b\"c<d&e/f $g+h\\i%ä"#,
+            r#"a'b\"c\u003cd\u0026e/f $g+h\\i%ä"#,
+            r#"a'b\"c<d&e/f $g+h\\i%\u00e4"#,
+            r#"a'b\"c<d&e\/f $g+h\\i%ä"#,
+            // XML: text, attribute, Ruby's CGI.escapeHTML, Python's html.escape.
+            r#"a'b"c&lt;d&amp;e/f $g+h\i%ä"#,
+            r"a'b&quot;c&lt;d&amp;e/f $g+h\i%ä",
+            r"a&#39;b&quot;c&lt;d&amp;e/f $g+h\i%ä",
+            r"a&#x27;b&quot;c&lt;d&amp;e/f $g+h\i%ä",
+            // URLs: CGI.escape, ERB's url_encode, encodeURIComponent, curl in lower case.
+            "a%27b%22c%3Cd%26e%2Ff+%24g%2Bh%5Ci%25%C3%A4",
+            "a%27b%22c%3Cd%26e%2Ff%20%24g%2Bh%5Ci%25%C3%A4",
+            "a'b%22c%3Cd%26e%2Ff%20%24g%2Bh%5Ci%25%C3%A4",
+            "a%27b%22c%3cd%26e%2ff%20%24g%2bh%5ci%25%c3%a4",
+            // Shells.
+            r#"a'\''b"c<d&e/f $g+h\i%ä"#,
+            r#"a'"'"'b"c<d&e/f $g+h\i%ä"#,
+            r#"a'b\"c<d&e/f \$g+h\\i%ä"#,
+            r#"a\'b\"c\<d\&e/f\ \$g+h\\i\%ä"#,
+            r#"a\'b\"c\<d\&e/f\ \$g+h\\i%ä"#,
+            // SQL.
+            r#"a''b"c<d&e/f $g+h\i%ä"#,
+            r#"a\'b\"c<d&e/f $g+h\\i%ä"#,
+        ] {
             let redacted = redact("a'b\"c<d&e/f $g+h\\i%ä", &format!("x={encoded};"));
             assert_eq!(redacted, "x=(secret);", "{encoded}");
         }

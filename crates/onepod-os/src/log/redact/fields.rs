@@ -66,15 +66,17 @@ fn xml_end(line: &[u8]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use crate::log::redact::Redactor;
-    use crate::log::tests::cases;
 
     #[test]
     fn replaces_hashes_and_tokens_of_users() {
-        for case in cases(include_str!("redacted_fields.txt")) {
-            let case = case.replace("\\n", "\n");
-            let (text, expected) = case.split_once(" => ").unwrap();
-            let redacted = Redactor::default().redact(text.as_bytes());
-            assert_eq!(String::from_utf8_lossy(&redacted), expected);
+        #[derive(serde::Deserialize)]
+        struct Case {
+            record: String,
+            redacted: String,
         }
+        cases::check(include_str!("fields.yaml"), |case: Case| {
+            let redacted = Redactor::default().redact(case.record.as_bytes());
+            assert_eq!(String::from_utf8_lossy(&redacted), case.redacted);
+        });
     }
 }

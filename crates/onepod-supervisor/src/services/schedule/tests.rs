@@ -36,10 +36,49 @@ fn each_minute(seconds: impl IntoIterator<Item = i8>) -> Schedule {
 
 #[test]
 fn daily_follows_the_local_clock() {
-    let rows = include_str!("daily.txt").lines();
-    for row in rows.filter(|row| !row.starts_with('#')) {
-        let columns: Vec<&str> = row.split(' ').collect();
-        assert_eq!(next(&daily(columns[0]), columns[1]), columns[2], "{row}");
+    for (time, now, expected) in [
+        (
+            "00:00",
+            "2026-11-23T18:00:00+01:00[Europe/Madrid]",
+            "2026-11-24T00:00:00",
+        ),
+        // The moment itself is over.
+        (
+            "00:00",
+            "2026-11-24T00:00:00+01:00[Europe/Madrid]",
+            "2026-11-25T00:00:00",
+        ),
+        ("18:30", "2026-11-23T18:00:00+00:00[UTC]", "2026-11-23T18:30:00"),
+        // In spring 02:00 becomes 03:00.
+        (
+            "02:30",
+            "2026-03-28T12:00:00+01:00[Europe/Madrid]",
+            "2026-03-29T03:00:00",
+        ),
+        (
+            "02:30",
+            "2026-03-29T03:30:00+02:00[Europe/Madrid]",
+            "2026-03-30T02:30:00",
+        ),
+        // In autumn 03:00 becomes 02:00, and the second 02:30 does not count.
+        (
+            "02:30",
+            "2026-10-24T12:00:00+02:00[Europe/Madrid]",
+            "2026-10-25T02:30:00",
+        ),
+        (
+            "02:30",
+            "2026-10-25T02:30:00+02:00[Europe/Madrid]",
+            "2026-10-26T02:30:00",
+        ),
+        // Samoa skipped 30 December 2011.
+        (
+            "02:30",
+            "2011-12-29T12:00:00-10:00[Pacific/Apia]",
+            "2011-12-31T00:00:00",
+        ),
+    ] {
+        assert_eq!(next(&daily(time), now), expected, "{time} at {now}");
     }
     let first = daily("02:30").next(&at("2026-10-24T12:00:00+02:00[Europe/Madrid]"));
     assert_eq!(first, Some(timestamp("2026-10-25T00:30:00Z")));
