@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use crate::attributes::{self, Item, Vector, get};
-use crate::declaration::parent;
 use crate::plan::warnings::HOST_OFF;
 use crate::secrets::looks_secret;
 use crate::state::{ONEADMIN, Object};
-use crate::{Declaration, Kind, Problem, State, access, ids, quotas, ranges};
+use crate::{Declaration, Kind, Problem, State, access, acl, ids, quotas, ranges};
 
 /// What the vendor's probes and monitord write into the template of a host, beside names that begin with `KVM_` or `TOTAL`.
 const OF_PROBES: [&str; 13] = [
@@ -190,7 +189,7 @@ impl Writer<'_> {
             && self
                 .state
                 .create_rules(object.id)
-                .any(|([.., zone], _)| *zone != access::EVERY_ZONE);
+                .any(|(rule, _)| rule.zone != acl::EVERY_ZONE);
         for fact in restriction(kind, object)
             .into_iter()
             .chain(has_quotas.then_some("its quotas for clusters"))
@@ -239,7 +238,8 @@ impl Writer<'_> {
     }
 
     fn options(&self, kind: Kind, object: &Object) -> Vec<(&'static str, String)> {
-        let (key, parent_kind) = parent(kind);
+        let key = kind.parent_key();
+        let parent_kind = kind.parent();
         let name = |kind, id| self.state.name(kind, id);
         let mut parents = self.state.names(parent_kind, &object.parents);
         parents.sort_by_key(|parent| {
@@ -282,15 +282,15 @@ impl Writer<'_> {
                 list(held.iter().map(|(_, address)| address.as_str()).collect()),
             ),
         ];
-        for (_, key, member, _) in access::MEMBERS.into_iter().filter(|(of, ..)| *of == kind) {
+        for option in access::MEMBER_LISTS.iter().filter(|option| option.of == kind) {
             let mut names: Vec<_> = self
                 .state
-                .members((kind, object), member)
+                .members(object, option)
                 .into_iter()
                 .map(|(_, name)| name)
                 .collect();
             names.sort_unstable();
-            all.push((key, list(names)));
+            all.push((option.key, list(names)));
         }
         let is_noise =
             |key: &str, value: &str| value.is_empty() || value == "[]" && matches!(key, "held" | "adminOf");

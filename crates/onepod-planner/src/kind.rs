@@ -47,19 +47,6 @@ macro_rules! methods {
 }
 
 impl Kind {
-    /// The kinds without VDCs and security groups. [`Self::IN_ORDER`] has all.
-    #[doc(hidden)]
-    pub const ALL: [Self; 8] = [
-        Self::Group,
-        Self::User,
-        Self::Cluster,
-        Self::Host,
-        Self::Datastore,
-        Self::Network,
-        Self::Image,
-        Self::Template,
-    ];
-
     pub const IN_ORDER: [Self; 10] = [
         Self::Vdc,
         Self::Group,
@@ -123,30 +110,94 @@ impl Kind {
     }
 
     pub(crate) fn of_element(name: &str) -> Option<Self> {
-        let elements =
-            "VDC GROUP USER CLUSTER HOST DATASTORE SECURITY_GROUP VNET IMAGE VMTEMPLATE".split(' ');
-        let found = elements.zip(Self::IN_ORDER).find(|(element, _)| *element == name);
-        found.map(|(_, kind)| kind)
+        match name {
+            "VDC" => Some(Self::Vdc),
+            "GROUP" => Some(Self::Group),
+            "USER" => Some(Self::User),
+            "CLUSTER" => Some(Self::Cluster),
+            "HOST" => Some(Self::Host),
+            "DATASTORE" => Some(Self::Datastore),
+            "SECURITY_GROUP" => Some(Self::SecurityGroup),
+            "VNET" => Some(Self::Network),
+            "IMAGE" => Some(Self::Image),
+            "VMTEMPLATE" => Some(Self::Template),
+            _ => None,
+        }
     }
 
     /// The keys of an object that are not OpenNebula's attributes.
-    pub(crate) fn options(self) -> impl Iterator<Item = &'static str> + Clone {
-        let own = match self {
-            Self::Vdc => "ensure renamedFrom clusters hosts datastores networks",
-            Self::Group => "ensure vdcs create",
-            Self::User => "ensure groups adminOf password driver",
-            Self::Cluster => "ensure renamedFrom",
-            Self::Host => "ensure renamedFrom cluster",
-            Self::Datastore => "ensure renamedFrom id clusters owner group permissions",
-            Self::Network => "ensure renamedFrom clusters held owner group permissions",
-            Self::Image => "ensure renamedFrom datastore app marketplace owner group permissions",
-            Self::SecurityGroup | Self::Template => "ensure renamedFrom owner group permissions",
-        };
-        own.split(' ')
+    pub(crate) fn options(self) -> &'static [&'static str] {
+        match self {
+            Self::Vdc => &[
+                "ensure",
+                "renamedFrom",
+                "clusters",
+                "hosts",
+                "datastores",
+                "networks",
+            ],
+            Self::Group => &["ensure", "vdcs", "create"],
+            Self::User => &["ensure", "groups", "adminOf", "password", "driver"],
+            Self::Cluster => &["ensure", "renamedFrom"],
+            Self::Host => &["ensure", "renamedFrom", "cluster"],
+            Self::Datastore => &[
+                "ensure",
+                "renamedFrom",
+                "id",
+                "clusters",
+                "owner",
+                "group",
+                "permissions",
+            ],
+            Self::Network => &[
+                "ensure",
+                "renamedFrom",
+                "clusters",
+                "held",
+                "owner",
+                "group",
+                "permissions",
+            ],
+            Self::Image => &[
+                "ensure",
+                "renamedFrom",
+                "datastore",
+                "app",
+                "marketplace",
+                "owner",
+                "group",
+                "permissions",
+            ],
+            Self::SecurityGroup | Self::Template => {
+                &["ensure", "renamedFrom", "owner", "group", "permissions"]
+            }
+        }
     }
 
     pub(crate) fn has_option(self, key: &str) -> bool {
-        self.options().any(|option| option == key)
+        self.options().contains(&key)
+    }
+
+    /// The option that names the parents of an object. A VDC has none.
+    pub(crate) fn parent_key(self) -> &'static str {
+        match self {
+            Self::Vdc => "",
+            Self::Group => "vdcs",
+            Self::User => "groups",
+            Self::Host => "cluster",
+            Self::Image => "datastore",
+            _ => "clusters",
+        }
+    }
+
+    /// The kind of the objects that [`Self::parent_key`] names.
+    pub(crate) fn parent(self) -> Self {
+        match self {
+            Self::Vdc | Self::Group => Self::Vdc,
+            Self::User => Self::Group,
+            Self::Image => Self::Datastore,
+            _ => Self::Cluster,
+        }
     }
 
     /// What oned creates at its first start.

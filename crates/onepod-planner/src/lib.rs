@@ -10,8 +10,11 @@
 )]
 
 mod access;
+mod acl;
 mod attributes;
+mod compat;
 mod declaration;
+mod declared;
 mod export;
 mod ids;
 mod kind;
@@ -23,6 +26,7 @@ mod secrets;
 mod state;
 #[cfg(test)]
 mod tests;
+mod zone_quotas;
 
 pub use declaration::{Declaration, Invalid, Problem};
 pub use export::{Export, export};
@@ -30,5 +34,5 @@ pub use kind::Kind;
 pub use plan::{
     Action, Argument, Call, Change, Difference, Hold, Needs, Options, Plan, deletions, needs, plan,
 };
-pub use quotas::unlimited_in_slave;
 pub use state::State;
+pub use zone_quotas::unlimited_in_slave;

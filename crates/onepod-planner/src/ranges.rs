@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::ops::RangeInclusive;
 
 use crate::attributes::{Vector, get};
-use crate::declaration::Range;
+use crate::declared::Range;
 
 pub(crate) const TYPES: [&str; 6] = ["IP4", "IP6", "IP6_STATIC", "IP4_6", "IP4_6_STATIC", "ETHER"];
 

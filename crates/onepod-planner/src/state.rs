@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use one_xmlrpc::Element;
 use onepod_settings::federation::{LINK_USER, LOGINS_ATTRIBUTE};
 
-use crate::access::Rule;
+use crate::acl::Rule;
 use crate::attributes::{self, Attributes, Item, Vector, get, yes_or_no};
-use crate::declaration::Declared;
+use crate::declared::Declared;
 use crate::secrets::Secrets;
 use crate::{Kind, quotas};
 
@@ -26,11 +26,30 @@ pub(crate) const IMAGE_TYPES: [&str; 8] = [
     "FILESYSTEM",
 ];
 
-/// The vectors of a VM template that name an object, with the key for its name. `_ID`, `_UID` and `_UNAME` follow that key.
-pub(crate) const REFERENCES: [(&str, &str, Kind); 3] = [
-    ("DISK", "IMAGE", Kind::Image),
-    ("NIC", "NETWORK", Kind::Network),
-    ("NIC_ALIAS", "NETWORK", Kind::Network),
+/// A vector of a VM template that names an object of `kind`.
+pub(crate) struct Device {
+    pub(crate) attribute: &'static str,
+    /// The key for the object's name. With `_ID`, `_UID` or `_UNAME`, it is the key for the object's id or owner.
+    pub(crate) key: &'static str,
+    pub(crate) kind: Kind,
+}
+
+pub(crate) const DEVICES: [Device; 3] = [
+    Device {
+        attribute: "DISK",
+        key: "IMAGE",
+        kind: Kind::Image,
+    },
+    Device {
+        attribute: "NIC",
+        key: "NETWORK",
+        kind: Kind::Network,
+    },
+    Device {
+        attribute: "NIC_ALIAS",
+        key: "NETWORK",
+        kind: Kind::Network,
+    },
 ];
 
 #[derive(Default)]
@@ -157,8 +176,13 @@ impl State {
             (_, "VM") => self.add_vm(id, element),
             (_, "ACL") => {
                 let bits = |path| i64::from_str_radix(element.text_at(path), 16).unwrap_or(0);
-                self.acls
-                    .insert(["USER", "RESOURCE", "RIGHTS", "ZONE"].map(bits), id);
+                let rule = Rule {
+                    user: bits("USER"),
+                    resource: bits("RESOURCE"),
+                    rights: bits("RIGHTS"),
+                    zone: bits("ZONE"),
+                };
+                self.acls.insert(rule, id);
             }
             // 1 is an image (`include/MarketPlaceApp.h`).
             (_, "MARKETPLACEAPP") if element.text_at("TYPE") == "1" => self.apps.push(App {
@@ -276,7 +300,8 @@ impl State {
     /// An attribute of a VM template with one spelling for its references: by name and owner. `owner` is for names without one.
     pub(crate) fn by_name(&self, attribute: &str, items: &[Item], owner: Option<i32>) -> Vec<Item> {
         let mut items = items.to_vec();
-        let Some((_, key, kind)) = REFERENCES.into_iter().find(|(name, ..)| *name == attribute) else {
+        let Some(Device { key, kind, .. }) = DEVICES.into_iter().find(|device| device.attribute == attribute)
+        else {
             return items;
         };
         let [id_key, uid_key, uname_key] = ["ID", "UID", "UNAME"].map(|end| format!("{key}_{end}"));

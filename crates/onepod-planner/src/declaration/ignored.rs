@@ -1,6 +1,6 @@
 //! Attributes that look like settings. oned stores each attribute of any name, and these have no effect.
 
-use super::Declared;
+use crate::declared::Declared;
 use crate::{Kind, quotas};
 
 pub(super) enum Ignored {
@@ -74,5 +74,7 @@ fn option_for(kind: Kind, name: &str) -> Option<&'static str> {
         _ => name.trim_end_matches('S').trim_end_matches("_ID"),
     };
     kind.options()
+        .iter()
+        .copied()
         .find(|option| option.trim_end_matches('s').eq_ignore_ascii_case(word))
 }

@@ -8,9 +8,10 @@ use onepod_settings::table::nearest_of;
 use serde_json::{Map, Value};
 
 use super::ignored::{self, Ignored};
-use super::{Declaration, Declared, Problem, Range, Wanted, numbers, parent, units};
+use super::{Declaration, Problem, numbers, units};
 use crate::Kind;
 use crate::attributes::{self, Item, Vector, yes_or_no};
+use crate::declared::{Declared, Range, Wanted};
 
 /// Helm keeps 53 bits of a number.
 const MAX_EXACT_NUMBER: f64 = 9_007_199_254_740_991.0;
@@ -160,8 +161,9 @@ impl Reader<'_> {
             .filter(|to| to.owner.is_none() && !to.kind.built_in().contains(&to.name))
             .map(|to| (to.kind, to.name.to_owned()))
             .collect();
-        for key in nulls {
-            let path = key.0.path(&key.1);
+        for (kind, name) in nulls {
+            let path = kind.path(&name);
+            let key = (kind, name);
             if needed.contains(&key) {
                 self.warn(
                     &path,
@@ -188,7 +190,7 @@ impl Reader<'_> {
             if kind.has_option(key) {
                 self.option(kind, &path, key, value, &mut declared);
             } else if !attributes::is_name(key) {
-                self.refuse(&path, unknown_key(key, &kind.options().collect::<Vec<_>>()));
+                self.refuse(&path, unknown_key(key, kind.options()));
             } else if kind.is_derived(key) {
                 self.refuse(&path, "OpenNebula sets this attribute itself: remove it");
             } else if (kind, key) == (Kind::Network, "AR") {
@@ -225,7 +227,7 @@ impl Reader<'_> {
             "clusters" | "groups" | "vdcs" | "hosts" | "datastores" | "networks" | "adminOf" | "create"
             | "held" => {
                 let names = items(path, value).filter_map(|(path, name)| self.checked(&path, scalar(name)));
-                if key == parent(kind).0 {
+                if key == kind.parent_key() {
                     declared.parents = Some(names.collect());
                 } else {
                     declared.lists.insert(key.to_owned(), names.collect());

@@ -1,7 +1,7 @@
 //! Quantities as Kubernetes writes them, such as `2Gi` and `500m`. oned stores any text, but can use only plain numbers in its own units.
 
-use super::{Declared, Wanted};
 use crate::attributes::Item;
+use crate::declared::{Declared, Wanted};
 use crate::secrets::Secrets;
 use crate::{Kind, quotas};
 

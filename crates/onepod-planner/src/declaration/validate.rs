@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use onepod_settings::table::nearest_of;
 
-use super::{Declaration, Declared, Problem, Range, Reference, Wanted};
+use super::references::Reference;
+use super::{Declaration, Problem};
 use crate::attributes::{Item, Vector, get};
+use crate::declared::{Declared, Range, Wanted};
 use crate::state::IMAGE_TYPES;
-use crate::{Kind, State, access, overlaps, quotas, ranges};
+use crate::{Kind, State, acl, overlaps, quotas, ranges};
 
 /// The key below an object, and what is wrong with it.
 type Finding = (String, String);
@@ -245,7 +247,7 @@ fn of_range(range: &Range) -> Option<Finding> {
 /// The problems of quotas, of rules, and of the options that give rights.
 fn of_access(kind: Kind, declared: &Declared, findings: &mut Findings) {
     let list = |key| declared.lists.get(key).into_iter().flatten();
-    let is_resource = |name: &String| access::resources().any(|(known, _)| known == name);
+    let is_resource = |name: &String| acl::resources().any(|(known, _)| known == name);
     if !list("create").all(is_resource) {
         findings.add(
             "create",
@@ -311,28 +313,33 @@ fn of_access(kind: Kind, declared: &Declared, findings: &mut Findings) {
 
 /// Calls `add` with each wrong key in a rule of a security group, and with its problem.
 fn of_rule(keys: &Vector, mut add: impl FnMut(&str, &str)) {
-    let is = |key, words: &str| {
-        words
-            .split(' ')
-            .any(|word| word.eq_ignore_ascii_case(get(keys, key)))
-    };
+    let is = |key, words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(get(keys, key)));
     for (key, words) in [
-        ("PROTOCOL", "TCP UDP ICMP ICMPV6 IPSEC ALL"),
-        ("RULE_TYPE", "INBOUND OUTBOUND"),
+        (
+            "PROTOCOL",
+            ["TCP", "UDP", "ICMP", "ICMPV6", "IPSEC", "ALL"].as_slice(),
+        ),
+        ("RULE_TYPE", &["INBOUND", "OUTBOUND"]),
     ] {
         if !is(key, words) {
-            add(key, &format!("must be one of {words}"));
+            add(key, &format!("must be one of {}", words.join(" ")));
         }
     }
     // oned ignores other keys, so that a rule with PORT would open all ports.
-    let known = "PROTOCOL RULE_TYPE RANGE IP SIZE NETWORK_ID ICMP_TYPE ICMPV6_TYPE";
-    for key in keys
-        .keys()
-        .filter(|key| !known.split(' ').any(|other| other == *key))
-    {
-        add(key, &format!("must be one of {known}"));
+    let known = [
+        "PROTOCOL",
+        "RULE_TYPE",
+        "RANGE",
+        "IP",
+        "SIZE",
+        "NETWORK_ID",
+        "ICMP_TYPE",
+        "ICMPV6_TYPE",
+    ];
+    for key in keys.keys().filter(|key| !known.contains(&key.as_str())) {
+        add(key, &format!("must be one of {}", known.join(" ")));
     }
-    if keys.contains_key("RANGE") && !(is("PROTOCOL", "TCP UDP") && are_ports(get(keys, "RANGE"))) {
+    if keys.contains_key("RANGE") && !(is("PROTOCOL", &["TCP", "UDP"]) && are_ports(get(keys, "RANGE"))) {
         let message = "must have up to 15 ports of TCP or UDP without blanks, such as \"22,8000:8080\"";
         add("RANGE", message);
     }

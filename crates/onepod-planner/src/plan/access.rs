@@ -3,33 +3,34 @@
 use super::Argument::{Int, Text};
 use super::Draft;
 use crate::Kind;
-use crate::access::{self, ALL, DEFAULT_RESOURCES, EVERY_ZONE, MEMBERS, Rule};
+use crate::access::{MEMBER_LISTS, WILDCARD_ID, WILDCARD_NAME};
+use crate::acl::{self, DEFAULT_RESOURCES, EVERY_ZONE, Rule};
 use crate::state::Object;
 
 pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
     let (kind, state) = (draft.kind, draft.state);
-    for (_, key, member, [add, remove]) in MEMBERS.into_iter().filter(|(of, ..)| *of == kind) {
-        let Some(names) = draft.declared.lists.get(key) else {
+    for list in MEMBER_LISTS.iter().filter(|list| list.of == kind) {
+        let Some(names) = draft.declared.lists.get(list.key) else {
             continue;
         };
-        let is_all = kind == Kind::Vdc && names.iter().any(|name| name == ALL.0);
+        let is_all = kind == Kind::Vdc && names.iter().any(|name| name == WILDCARD_NAME);
         let wanted = if is_all {
-            vec![ALL.1]
+            vec![WILDCARD_ID]
         } else {
-            draft.ids(member, names)
+            draft.ids(list.member, names)
         };
-        let (existing, old): (Vec<_>, Vec<_>) = state.members((kind, object), member).into_iter().unzip();
+        let (existing, old): (Vec<_>, Vec<_>) = state.members(object, list).into_iter().unzip();
         let removed = existing
             .iter()
             .filter(|id| !wanted.contains(id))
-            .map(|id| (remove, *id));
+            .map(|id| (list.remove_method, *id));
         let added = wanted
             .iter()
             .filter(|id| !existing.contains(id))
-            .map(|id| (add, *id));
+            .map(|id| (list.add_method, *id));
         let calls: Vec<_> = removed.chain(added).collect();
         if !calls.is_empty() || !is_all && wanted.len() < names.len() {
-            draft.differs(key, &old.join(", "), &names.join(", "));
+            draft.differs(list.key, &old.join(", "), &names.join(", "));
         }
         for (method, id) in calls {
             match kind {
@@ -53,7 +54,8 @@ pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
 }
 
 pub(super) fn add_rule(draft: &mut Draft<'_>, rule: &Rule) {
-    draft.call("one.acl.addrule", rule.map(|bits| Text(format!("{bits:x}"))));
+    let arguments = [rule.user, rule.resource, rule.rights, rule.zone];
+    draft.call("one.acl.addrule", arguments.map(|bits| Text(format!("{bits:x}"))));
 }
 
 /// The entry of the zone's record which says that no ACL of this group is left over from an earlier release.
@@ -69,9 +71,9 @@ fn extend_to_all_zones(draft: &mut Draft<'_>, group: i32) {
         _ if state.follows_master => return,
         Some(names) => names.iter().map(String::as_str).collect(),
         None if state.recorded.contains(&checked_entry(group)) => return,
-        None => DEFAULT_RESOURCES.split(' ').collect(),
+        None => DEFAULT_RESOURCES.to_vec(),
     };
-    let narrow = access::rule(group, &names, access::one_zone(state.zone));
+    let narrow = acl::rule(group, &names, acl::one_zone(state.zone));
     // An ACL for another zone shows that an administrator has decided what the group may do where.
     let is_untouched = state
         .create_rules(group)
@@ -85,7 +87,7 @@ fn extend_to_all_zones(draft: &mut Draft<'_>, group: i32) {
         return;
     }
     draft.differs("create", "in this zone", "in all zones");
-    let wide = access::rule(group, &names, EVERY_ZONE);
+    let wide = acl::rule(group, &names, EVERY_ZONE);
     if !state.acls.contains_key(&wide) {
         add_rule(draft, &wide);
     }
@@ -94,11 +96,8 @@ fn extend_to_all_zones(draft: &mut Draft<'_>, group: i32) {
 
 /// Replaces the group's ACLs for creating resources by one for all zones. The new one comes first, so that the members lose no right in between.
 pub(super) fn creatable(draft: &mut Draft<'_>, group: i32, names: &[&str]) {
-    let (rule, existing) = (
-        access::rule(group, names, EVERY_ZONE),
-        draft.state.creatable(group),
-    );
-    if access::rule(group, &existing, EVERY_ZONE) == rule {
+    let (rule, existing) = (acl::rule(group, names, EVERY_ZONE), draft.state.creatable(group));
+    if acl::rule(group, &existing, EVERY_ZONE) == rule {
         return;
     }
     draft.differs("create", &existing.join(", "), &names.join(", "));
@@ -110,7 +109,7 @@ pub(super) fn creatable(draft: &mut Draft<'_>, group: i32, names: &[&str]) {
         .create_rules(group)
         .filter(|(other, _)| **other != rule)
     {
-        if other[2] != rule[2] {
+        if other.rights != rule.rights {
             draft.fail(format!(
                 "ACL {id} gives further rights beside CREATE: change it with `oneacl`"
             ));

@@ -7,7 +7,7 @@ use super::Argument::{Bool, Int, Ints, RandomPassword, Text};
 use super::{Action, Draft, Hold, ranges};
 use crate::Kind;
 use crate::attributes::Attributes;
-use crate::declaration::{Declared, parent};
+use crate::declared::Declared;
 use crate::state::App;
 
 /// oned then takes the default cluster.
@@ -19,7 +19,8 @@ const DEFAULT_GROUP: i32 = 1;
 pub(super) fn plan(draft: &mut Draft<'_>) {
     let (kind, declared) = (draft.kind, draft.declared);
     draft.change.action = Action::Create;
-    let (parent_key, parent_kind) = parent(kind);
+    let parent_key = kind.parent_key();
+    let parent_kind = kind.parent();
     let parent_names = declared.parents.as_deref().unwrap_or_default();
     let parents = draft.ids(parent_kind, parent_names);
     draft.ids(Kind::User, declared.owner.as_slice());

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Argument::Int;
 use super::{Action, Draft, Hold, access, states};
 use crate::attributes::{Item, get};
-use crate::declaration::{Declared, parent};
-use crate::state::{Object, REFERENCES};
+use crate::declared::Declared;
+use crate::state::{DEVICES, Device, Object};
 use crate::{Declaration, Kind, State, ids, ranges};
 
 /// Stands for the object at `path`, or for its range from the address `what`, in the record of deletions.
@@ -80,7 +80,7 @@ pub(super) fn users(kind: Kind, object: &Object, state: &State) -> Vec<(String, 
     let id = Some(object.id);
     for other_kind in Kind::IN_ORDER.into_iter().filter(|other| *other > kind) {
         let uses = |other: &&Object| {
-            parent(other_kind).1 == kind && other.parents.contains(&object.id)
+            other_kind.parent() == kind && other.parents.contains(&object.id)
                 || kind == Kind::User && other.owner == id
                 || kind == Kind::Group && other.group == id
                 || other_kind == Kind::Template && names(other, kind, object, state)
@@ -100,7 +100,8 @@ pub(super) fn users(kind: Kind, object: &Object, state: &State) -> Vec<(String, 
 /// Whether a VM template names an image or a network.
 fn names(template: &Object, kind: Kind, object: &Object, state: &State) -> bool {
     let owner = state.name(Kind::User, object.owner);
-    REFERENCES.into_iter().filter(|(.., target)| *target == kind).any(|(attribute, key, _)| {
+    let mut of_kind = DEVICES.into_iter().filter(|device| device.kind == kind);
+    of_kind.any(|Device { attribute, key, .. }| {
         let devices = state.by_name(attribute, template.attributes.items(attribute), template.owner);
         devices.iter().any(|item| {
             matches!(item, Item::Vector(device) if get(device, key) == object.name && get(device, &format!("{key}_UNAME")) == owner)

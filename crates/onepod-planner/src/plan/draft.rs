@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use super::{Action, Argument, Call, Change, Difference, Hold, Options, delete, update};
 use crate::attributes::{self, Attributes, Item};
-use crate::declaration::{Declared, Problem};
+use crate::declaration::Problem;
+use crate::declared::Declared;
 use crate::secrets::{HIDDEN, looks_secret};
-use crate::state::{ONEADMIN, Object, REFERENCES};
+use crate::state::{DEVICES, Device, ONEADMIN, Object};
 use crate::{Declaration, Kind, State, ids, quotas};
 
 pub(super) struct Draft<'a> {
@@ -260,7 +261,7 @@ impl<'a> Draft<'a> {
                 self.resolve(reference.kind, reference.name);
             }
         }
-        for (attribute, key, kind) in REFERENCES {
+        for Device { attribute, key, kind } in DEVICES {
             for item in wanted.0.get_mut(attribute).into_iter().flatten() {
                 let Item::Vector(device) = item else { continue };
                 let owner = self.declaration.owner(kind, attributes::get(device, key));

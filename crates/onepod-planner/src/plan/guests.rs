@@ -10,7 +10,7 @@ use onepod_os::format;
 use super::Argument::Int;
 use super::{Draft, Hold, Options, Plan};
 use crate::attributes::{Vector, get};
-use crate::declaration::Declared;
+use crate::declared::Declared;
 use crate::state::{Nic, Object};
 use crate::{Declaration, Kind, State, ids, ranges};
 

@@ -2,13 +2,30 @@
 
 use super::Plan;
 use crate::attributes::{self, Item};
-use crate::declaration::{Declared, Wanted};
+use crate::declared::{Declared, Wanted};
 use crate::state::Object;
 use crate::{Kind, State, ranges};
 
 /// Attributes that no line can remove.
-const PERMANENT: &str = "AUTOMATIC_OUTER_VLAN_ID AUTOMATIC_VLAN_ID BRIDGE BRIDGE_TYPE DISK_TYPE DS_MAD FORMAT FS IM_MAD PATH PERSISTENT \
-    SIZE SOURCE TM_MAD TYPE VM_MAD VN_MAD";
+const PERMANENT: &[&str] = &[
+    "AUTOMATIC_OUTER_VLAN_ID",
+    "AUTOMATIC_VLAN_ID",
+    "BRIDGE",
+    "BRIDGE_TYPE",
+    "DISK_TYPE",
+    "DS_MAD",
+    "FORMAT",
+    "FS",
+    "IM_MAD",
+    "PATH",
+    "PERSISTENT",
+    "SIZE",
+    "SOURCE",
+    "TM_MAD",
+    "TYPE",
+    "VM_MAD",
+    "VN_MAD",
+];
 
 /// Records which parts of an object are declared, and warns of recorded ones that no longer are.
 pub(super) fn record(
@@ -49,8 +66,7 @@ pub(super) fn record(
         "",
         &format!("write {}: {{ensure: absent{owner}}}", object.name),
     );
-    let is_removable =
-        |name: &String| kind == Kind::Template || !PERMANENT.split(' ').any(|other| other == name);
+    let is_removable = |name: &String| kind == Kind::Template || !PERMANENT.contains(&name.as_str());
     for (name, items) in object.attributes.0.iter().filter(|(name, _)| is_removable(name)) {
         let wanted = declared.and_then(|declared| declared.attributes.get(name));
         match items.as_slice() {

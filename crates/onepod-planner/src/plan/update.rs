@@ -5,9 +5,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::Argument::{Bool, Int, Text};
 use super::{Action, Draft, Hold, access, delete, ranges, states};
-use crate::access::DEFAULT_RESOURCES;
+use crate::acl::DEFAULT_RESOURCES;
 use crate::attributes::{Attributes, Item, Vector, merged};
-use crate::declaration::parent;
 use crate::state::Object;
 use crate::{Kind, State, quotas};
 
@@ -204,7 +203,7 @@ pub(super) fn attributes(draft: &mut Draft<'_>, object: &Object, mut wanted: Att
 /// As `onegroup create` (7.4.0, `group.rb`). The views come last, because they show that the group is finished.
 fn group_defaults(draft: &mut Draft<'_>, group: &Object, wanted: &mut Attributes) {
     if !draft.declared.lists.contains_key("create") && draft.state.creatable(group.id).is_empty() {
-        access::creatable(draft, group.id, &DEFAULT_RESOURCES.split(' ').collect::<Vec<_>>());
+        access::creatable(draft, group.id, DEFAULT_RESOURCES);
     }
     let views = [
         ("VIEWS", "cloud"),
@@ -226,7 +225,8 @@ fn parents(draft: &mut Draft<'_>, object: &Object) {
     let Some(names) = &draft.declared.parents else {
         return;
     };
-    let (key, parent_kind) = parent(kind);
+    let key = kind.parent_key();
+    let parent_kind = kind.parent();
     let wanted = draft.ids(parent_kind, names);
     let mut existing = object.parents.clone();
     existing.sort_by_key(|id| Some(*id) != object.group || kind != Kind::User);

@@ -1,6 +1,6 @@
 //! Objects that are as declared, and still do not do what their declaration suggests.
 
-use crate::access::ALL;
+use crate::access::WILDCARD_ID;
 use crate::attributes::{Item, get};
 use crate::state::{ONEADMIN, Object};
 use crate::{Kind, State, ids};
@@ -126,8 +126,8 @@ fn has_tenants(group: i32, state: &State) -> bool {
 /// The ids of the groups to which a VDC opens a network, each after that VDC.
 fn groups_by_vdc<'a>(network: &'a Object, state: &'a State) -> impl Iterator<Item = (&'a Object, i32)> {
     let grants = |(kind, id): &(Kind, i32)| match kind {
-        Kind::Cluster => *id == ALL.1 || network.parents.contains(id),
-        _ => *kind == Kind::Network && [ALL.1, network.id].contains(id),
+        Kind::Cluster => *id == WILDCARD_ID || network.parents.contains(id),
+        _ => *kind == Kind::Network && [WILDCARD_ID, network.id].contains(id),
     };
     let vdcs = state
         .all(Kind::Vdc)

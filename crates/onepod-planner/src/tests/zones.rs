@@ -1,17 +1,16 @@
 //! Tenants in the zones of a federation.
 
 use super::*;
-use crate::access::{DEFAULT_RESOURCES, EVERY_ZONE, one_zone};
+use crate::acl::{DEFAULT_RESOURCES, EVERY_ZONE, one_zone};
 
 const TEAM: &str = "<GROUP><ID>100</ID><NAME>team</NAME><TEMPLATE><A>a</A></TEMPLATE></GROUP>";
 const REPLACE: [&str; 2] = ["one.acl.addrule", "one.acl.delrule"];
 
 /// The group may create these resources in these zones.
-fn with_rules(rules: &[(&str, i64)]) -> State {
+fn with_rules(rules: &[(&[&str], i64)]) -> State {
     let mut state = state(TEAM);
     for ((names, zone), id) in rules.iter().zip(0..) {
-        let names: Vec<_> = names.split(' ').collect();
-        state.acls.insert(access::rule(100, &names, *zone), id);
+        state.acls.insert(acl::rule(100, names, *zone), id);
     }
     state
 }
@@ -25,13 +24,13 @@ fn only_the_acl_of_an_earlier_release_is_extended_to_all_zones() {
     let earlier = (DEFAULT_RESOURCES, one_zone(0));
     for (rules, team, calls) in [
         (&[earlier][..], "{}", &REPLACE[..]),
-        (&[("VM", one_zone(0))], "{create: [VM]}", &REPLACE),
+        (&[(["VM"].as_slice(), one_zone(0))], "{create: [VM]}", &REPLACE),
         (&[earlier], "{create: [VM]}", &REPLACE),
-        (&[earlier, ("NET", one_zone(0))], "{}", &REPLACE),
+        (&[earlier, (["NET"].as_slice(), one_zone(0))], "{}", &REPLACE),
         (&[earlier, (DEFAULT_RESOURCES, EVERY_ZONE)], "{}", &REPLACE[1..]),
         (&[], "{}", &[]),
-        (&[("VM", one_zone(0))], "{}", &[]),
-        (&[earlier, ("VM", one_zone(100))], "{}", &[]),
+        (&[(["VM"].as_slice(), one_zone(0))], "{}", &[]),
+        (&[earlier, (["VM"].as_slice(), one_zone(100))], "{}", &[]),
     ] {
         let changes = planned(&format!("{{groups: {{team: {team}}}}}"), &with_rules(rules));
         assert_eq!(methods(&changes), calls, "{team} with {rules:?}");
