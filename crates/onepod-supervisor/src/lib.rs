@@ -28,6 +28,7 @@ use crate::services::builtin::Builtins;
 use crate::services::environment::Inherited;
 use crate::services::{Config, Kind};
 
+mod compat;
 pub mod handle;
 pub mod hold;
 pub mod machine;

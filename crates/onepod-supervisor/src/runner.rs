@@ -23,10 +23,12 @@ use crate::services::builtin::Trigger;
 use crate::services::{Kind, Unit};
 
 mod hang;
+mod reporter;
 mod run;
 mod stop;
 
-use run::{Reporter, Run};
+use reporter::Reporter;
+use run::Run;
 
 /// How much of the last output the termination message has, in bytes. Kubernetes keeps 4096 bytes of the whole message, see
 /// `terminationMessagePath` of a container.

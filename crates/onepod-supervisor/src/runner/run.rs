@@ -12,17 +12,16 @@ use onepod_os::process::ENVIRONMENT;
 use onepod_os::process::reaper::{Reaper, Started};
 use rustix::process::{Pid, Signal};
 use tokio::sync::Notify;
-use tokio::sync::mpsc::UnboundedSender;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 use super::hang;
+use super::reporter::Reporter;
 use super::stop::Stop;
-use crate::machine::Index;
 use crate::probe::{Probe, notify_socket};
 use crate::services::builtin::Trigger;
 use crate::services::{Exec, Readiness, Unit};
-use crate::{ExitKind, Report, RunEvent, SupervisorContext, hold};
+use crate::{ExitKind, RunEvent, SupervisorContext, hold};
 
 #[derive(Debug)]
 pub(super) struct Run {
@@ -41,25 +40,6 @@ enum Work {
         drain: Option<AbortHandle>,
     },
     Builtin(AbortHandle),
-}
-
-/// Reports the events of one run to the supervisor.
-#[derive(Debug, Clone)]
-pub(super) struct Reporter {
-    pub(super) unit: Index,
-    pub(super) run: u32,
-    pub(super) reports: UnboundedSender<Report>,
-}
-
-impl Reporter {
-    pub(super) fn report(&self, event: RunEvent) {
-        // Without a receiver the supervisor has finished.
-        let _ = self.reports.send(Report {
-            unit: self.unit,
-            run: self.run,
-            event,
-        });
-    }
 }
 
 impl Run {

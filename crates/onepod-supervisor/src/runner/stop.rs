@@ -8,7 +8,7 @@ use onepod_os::process::idle;
 use rustix::process::{Pid, Signal};
 use tokio::time::{self, Instant};
 
-use super::run::Reporter;
+use super::reporter::Reporter;
 use crate::services::builtin::{EXPECT_NO_STATEMENTS, WAIT_FOR_OPERATIONS};
 use crate::services::{Ending, Unit};
 use crate::{RunEvent, SupervisorContext};

@@ -48,17 +48,6 @@ impl Builtins {
         self.0.insert(name, Arc::new(start));
     }
 
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with(
-        mut self,
-        name: &'static str,
-        function: impl Fn(Trigger) -> Call + Send + Sync + 'static,
-    ) -> Self {
-        self.add(name, function);
-        self
-    }
-
     /// False if there is no such function.
     pub(crate) async fn succeeds(&self, name: &str) -> bool {
         match self.call(name, Trigger::Automatic) {
