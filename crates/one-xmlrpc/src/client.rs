@@ -296,8 +296,9 @@ impl Client {
         let read = async |body| stream::document(body, read).await;
         let answer = self.post(method, arguments, read).await?;
         let malformed = |cause: ReadError| Error::malformed(method, cause);
-        match answer.map_err(malformed)? {
+        match answer {
             Streamed::Document(value) => Ok(value),
+            Streamed::Malformed(cause) => Err(malformed(cause)),
             Streamed::Other(text) => match value_of(method, &text)? {
                 Value::Text(_) => Err(malformed("the document is not in a <string>".into())),
                 _ => Err(malformed("the value is not a string".into())),

@@ -28,20 +28,22 @@ pub(crate) enum Streamed<T> {
     Document(T),
     /// Not a document; this is the beginning of the answer.
     Other(String),
+    /// The answer has arrived, and its document cannot be read.
+    Malformed(ReadError),
 }
 
-/// Reads an answer with a document for `read`. The inner error says what is wrong with the answer.
+/// Reads an answer with a document for `read`.
 pub(crate) async fn document<T>(
     body: Incoming,
     read: impl AsyncFnOnce(Events) -> Result<T, ReadError>,
-) -> Result<Result<Streamed<T>, ReadError>, TransportError> {
+) -> Result<Streamed<T>, TransportError> {
     let (to_document, document) = duplex(BUFFER);
     let (answer, document) = tokio::join!(extract(body, to_document), read(Events::new(document)));
     let Answer { beginning, place } = answer?;
     Ok(match place {
-        Place::Before => Ok(Streamed::Other(beginning)),
-        Place::Inside => Err("it ends inside the document".into()),
-        Place::Behind => document.map(Streamed::Document),
+        Place::Before => Streamed::Other(beginning),
+        Place::Inside => Streamed::Malformed("it ends inside the document".into()),
+        Place::Behind => document.map_or_else(Streamed::Malformed, Streamed::Document),
     })
 }
 

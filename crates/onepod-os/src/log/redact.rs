@@ -14,9 +14,32 @@ use encodings::encodings;
 const REPLACEMENT: &[u8] = b"(secret)";
 
 /// Words that are all over the logs. Replacing them would make the log unreadable, and the gaps would reveal them.
-const COMMON_WORDS: &str = "administrator configuration container credentials database datastore datastores fireedge hypervisor \
-                            information kubernetes localhost marketplace oneadmin opennebula password permission preparing \
-                            scheduler serveradmin starting stopping successful undefined";
+const COMMON_WORDS: &[&str] = &[
+    "administrator",
+    "configuration",
+    "container",
+    "credentials",
+    "database",
+    "datastore",
+    "datastores",
+    "fireedge",
+    "hypervisor",
+    "information",
+    "kubernetes",
+    "localhost",
+    "marketplace",
+    "oneadmin",
+    "opennebula",
+    "password",
+    "permission",
+    "preparing",
+    "scheduler",
+    "serveradmin",
+    "starting",
+    "stopping",
+    "successful",
+    "undefined",
+];
 
 /// Whether a secret differs from normal text. Short texts and common words are in every other line.
 pub fn is_distinctive(secret: &str) -> bool {
@@ -25,9 +48,7 @@ pub fn is_distinctive(secret: &str) -> bool {
     match secret.chars().count() {
         0..6 => false,
         6..8 => letters && others,
-        _ => !COMMON_WORDS
-            .split(' ')
-            .any(|word| secret.eq_ignore_ascii_case(word)),
+        _ => !COMMON_WORDS.iter().any(|word| secret.eq_ignore_ascii_case(word)),
     }
 }
 

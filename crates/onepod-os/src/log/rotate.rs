@@ -8,6 +8,7 @@
 //!
 //! Out of scope: compression, and files in other directories.
 
+use std::cmp::Reverse;
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
@@ -37,6 +38,13 @@ const SHORTENED_SIZE: u64 = 1024 * 1024;
 /// The number of files such as `fireedge1.log` that stay.
 const MAX_CONTINUATIONS: usize = 2;
 
+/// What the rotation did with one file.
+enum Outcome {
+    /// With the sentence for the log.
+    Changed(String),
+    NothingToReport,
+}
+
 /// The changes and the failures, as sentences.
 #[derive(Debug, Default)]
 pub(super) struct Report {
@@ -45,9 +53,10 @@ pub(super) struct Report {
 }
 
 impl Report {
-    fn add(&mut self, path: &Path, outcome: io::Result<Option<String>>) {
+    fn add(&mut self, path: &Path, outcome: io::Result<Outcome>) {
         match outcome {
-            Ok(change) => self.changes.extend(change),
+            Ok(Outcome::Changed(sentence)) => self.changes.push(sentence),
+            Ok(Outcome::NothingToReport) => {}
             // Another process has deleted it.
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => self.failures.push(format!("{}: {error}", path.display())),
@@ -132,7 +141,7 @@ pub(super) fn rotate(directory: &Path, now: SystemTime) -> io::Result<Report> {
             Role::Machine => shorten(&path),
             Role::Daemon => copy_and_truncate(&path, now),
             Role::Copy => remove_if_old(&path, now),
-            Role::Continuation(_) | Role::Other => Ok(None),
+            Role::Continuation(_) | Role::Other => Ok(Outcome::NothingToReport),
         };
         report.add(&path, outcome);
     }
@@ -206,7 +215,7 @@ fn file_name(path: &Path) -> std::ffi::os_str::Display<'_> {
 }
 
 /// Rotates the log of a daemon.
-fn copy_and_truncate(path: &Path, now: SystemTime) -> io::Result<Option<String>> {
+fn copy_and_truncate(path: &Path, now: SystemTime) -> io::Result<Outcome> {
     let mut log = open(path)?;
     let metadata = log.metadata()?;
     let length = metadata.len();
@@ -215,7 +224,7 @@ fn copy_and_truncate(path: &Path, now: SystemTime) -> io::Result<Option<String>>
         .or_else(|_| metadata.created());
     let is_old = last_rotation.is_ok_and(|time| is_old(time, now));
     if length < DAEMON_LOG_SIZE && !(is_old && length > 0) {
-        return Ok(None);
+        return Ok(Outcome::NothingToReport);
     }
     let copied = copy(path, &mut log, &metadata);
     if copied.is_err() {
@@ -227,7 +236,9 @@ fn copy_and_truncate(path: &Path, now: SystemTime) -> io::Result<Option<String>>
     log.set_len(0)?;
     let name = file_name(path);
     match copied {
-        Ok(()) => Ok(Some(format!("{name}: {length} bytes moved to {name}.1"))),
+        Ok(()) => Ok(Outcome::Changed(format!(
+            "{name}: {length} bytes moved to {name}.1"
+        ))),
         Err(error) => Err(io::Error::other(format!(
             "truncated without a copy, older copies removed: {error}"
         ))),
@@ -252,12 +263,12 @@ fn copy(path: &Path, log: &mut File, metadata: &Metadata) -> io::Result<()> {
 }
 
 /// Replaces a log by its own end. Its writer must open it again for every line.
-fn shorten(path: &Path) -> io::Result<Option<String>> {
+fn shorten(path: &Path) -> io::Result<Outcome> {
     let mut log = open(path)?;
     let metadata = log.metadata()?;
     let length = metadata.len();
     if length < MACHINE_LOG_SIZE {
-        return Ok(None);
+        return Ok(Outcome::NothingToReport);
     }
     log.seek(SeekFrom::Start(length - SHORTENED_SIZE))?;
     let mut end = Vec::new();
@@ -274,7 +285,7 @@ fn shorten(path: &Path) -> io::Result<Option<String>> {
     }
     // A line of a writer that had opened the old file before the rename.
     io::copy(&mut log.take(SHORTENED_SIZE), &mut file)?;
-    Ok(Some(format!(
+    Ok(Outcome::Changed(format!(
         "{}: shortened from {length} bytes to its end",
         path.display()
     )))
@@ -284,11 +295,11 @@ fn is_old(time: SystemTime, now: SystemTime) -> bool {
     now.duration_since(time).is_ok_and(|age| age >= MAX_AGE)
 }
 
-fn remove_if_old(path: &Path, now: SystemTime) -> io::Result<Option<String>> {
+fn remove_if_old(path: &Path, now: SystemTime) -> io::Result<Outcome> {
     if is_old(fs::symlink_metadata(path)?.modified()?, now) {
         fs::remove_file(path)?;
     }
-    Ok(None)
+    Ok(Outcome::NothingToReport)
 }
 
 /// Removes all but the latest continuations of each log. FireEdge writes to the latest.
@@ -303,10 +314,10 @@ fn remove_continuations(directory: &Path, names: &[String], report: &mut Report)
             _ => None,
         })
         .collect();
-    found.sort_by(|a, b| a.0.cmp(b.0).then(b.1.cmp(&a.1)));
+    found.sort_by_key(|&(log, modified, _)| (log, Reverse(modified)));
     for of_one_log in found.chunk_by(|a, b| a.0 == b.0) {
         for (_, _, path) in of_one_log.iter().skip(MAX_CONTINUATIONS) {
-            report.add(path, fs::remove_file(path).map(|()| None));
+            report.add(path, fs::remove_file(path).map(|()| Outcome::NothingToReport));
         }
     }
 }

@@ -103,11 +103,17 @@ pub(crate) fn link(text: &str) -> Result<Link, InvalidValue> {
     parse().map_or_else(|| invalid("the value is not a valid link", advice), Ok)
 }
 
-/// Whether the role is that of the master.
-pub(crate) fn is_master(text: &str) -> Result<bool, InvalidValue> {
+/// A [`Role`] without the settings that belong to it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RoleKind {
+    Master,
+    Slave,
+}
+
+pub(crate) fn kind(text: &str) -> Result<RoleKind, InvalidValue> {
     match text.to_ascii_lowercase().as_str() {
-        "master" => Ok(true),
-        "slave" => Ok(false),
+        "master" => Ok(RoleKind::Master),
+        "slave" => Ok(RoleKind::Slave),
         _ => invalid(format!("\"{text}\" is not a valid role"), "Give master or slave."),
     }
 }

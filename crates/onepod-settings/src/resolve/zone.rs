@@ -2,7 +2,7 @@
 
 use super::Resolver;
 use crate::federation::Role;
-use crate::federation::role::{self, zone_address, zone_name};
+use crate::federation::role::{self, RoleKind, zone_address, zone_name};
 use crate::vendor::keys;
 use crate::{Database, Overrides, Restore};
 
@@ -18,12 +18,12 @@ impl Resolver<'_> {
         overrides: &Overrides,
         restore: Option<&Restore>,
     ) -> Option<Role> {
-        let is_master = self.value(ROLE, role::is_master);
+        let kind = self.value(ROLE, role::kind);
         let (name, address) = (self.value(NAME, zone_name), self.value(ADDRESS, zone_address));
         let link = self.value(LINK, role::link);
-        let (required, refused): (&[&str], &[&str]) = match is_master {
-            Some(true) => (&[NAME, ADDRESS], &[LINK]),
-            Some(false) => (&[LINK, "ONE_KEY"], &[]),
+        let (required, refused): (&[&str], &[&str]) = match kind {
+            Some(RoleKind::Master) => (&[NAME, ADDRESS], &[LINK]),
+            Some(RoleKind::Slave) => (&[LINK, "ONE_KEY"], &[]),
             None if self.raw.mentions(ROLE) => return None,
             None => (&[], &[NAME, ADDRESS, LINK]),
         };
@@ -44,9 +44,9 @@ impl Resolver<'_> {
                 "Correct the role, or remove the setting. A federation has one master.",
             );
         }
-        let is_master = is_master?;
+        let kind = kind?;
         self.check_zone(database, overrides, restore);
-        if is_master {
+        if kind == RoleKind::Master {
             return Some(Role::Master {
                 name: name?,
                 address: address?,
