@@ -214,7 +214,8 @@ impl Client {
     /// Calls `visit` once for each object of a pool, of all users, while they arrive. Of a pool with pages, the objects change between
     /// two calls; one that exists all the time is not missed, unless more than 50 others are deleted between two pages.
     pub async fn objects(&self, pool: &Pool, mut visit: impl FnMut(&Object)) -> Result<(), Error> {
-        let (mut seen, mut offset) = (BTreeSet::new(), 0);
+        let mut seen = BTreeSet::new();
+        let mut offset = 0;
         loop {
             let mut arguments = Vec::new();
             if pool.has_pages {

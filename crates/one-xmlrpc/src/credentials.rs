@@ -36,7 +36,8 @@ pub enum CredentialsError {
 impl Credentials {
     /// Fails when one is empty, the name has a colon, or either has a character that XML cannot carry.
     pub fn new(user: impl Into<String>, password: impl Into<String>) -> Result<Self, CredentialsError> {
-        let (user, password) = (user.into(), password.into());
+        let user = user.into();
+        let password = password.into();
         if user.is_empty() {
             return Err(CredentialsError::NoUser);
         }

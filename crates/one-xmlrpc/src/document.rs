@@ -252,7 +252,8 @@ mod tests {
             (user.id, &*user.name, &*user.auth_driver, user.enabled),
             (7, "café & co", "core", false)
         );
-        assert!(user.password.is("f4d") && !user.password.is("f4"));
+        assert!(user.password.is("f4d"));
+        assert!(!user.password.is("f4"));
         assert_eq!(format!("{:?}", user.password), "StoredPassword(redacted)");
     }
 

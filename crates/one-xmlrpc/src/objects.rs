@@ -69,7 +69,8 @@ impl Pool {
         mut visit: impl FnMut(&Object),
     ) -> Result<usize, ReadError> {
         let mut object = Object::default();
-        let (mut path, mut count) = (String::new(), 0);
+        let mut path = String::new();
+        let mut count = 0;
         // The value that gets the text, while its element is open.
         let mut current = None;
         loop {

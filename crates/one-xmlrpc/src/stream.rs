@@ -49,7 +49,8 @@ pub(crate) async fn document<T>(
 
 /// Copies the document to `to`.
 async fn extract(mut body: Incoming, mut to: DuplexStream) -> Result<Answer, TransportError> {
-    let (mut answer, mut rest) = (Answer::default(), Vec::new());
+    let mut answer = Answer::default();
+    let mut rest = Vec::new();
     while let Some(frame) = body.frame().await {
         if let Ok(data) = frame.map_err(TransportError::Http)?.into_data() {
             rest.extend_from_slice(&data);

@@ -109,7 +109,8 @@ fn fault(value: Value) -> Result<Answer, ReadError> {
     let Value::Struct(members) = value else {
         return Err("the fault is not a struct".into());
     };
-    let (mut message, mut code) = (None, None);
+    let mut message = None;
+    let mut code = None;
     for member in members {
         match member {
             (name, Value::Text(text)) if name == "faultString" => message = Some(text),
@@ -155,7 +156,8 @@ fn value(element: Element) -> Result<Value, ReadError> {
 }
 
 fn member(member: Element) -> Result<(String, Value), ReadError> {
-    let (mut name, mut content) = (None, None);
+    let mut name = None;
+    let mut content = None;
     for child in member.named("member")?.into_children()? {
         match child.name.as_str() {
             "name" if name.is_none() => name = Some(child.into_text()?),
@@ -188,7 +190,8 @@ mod tests {
 
     #[test]
     fn reads_values_refusals_and_faults() {
-        let (message, code) = ("no".to_owned(), 256);
+        let message = "no".to_owned();
+        let code = 256;
         for (xml, expected) in [
             (
                 params(

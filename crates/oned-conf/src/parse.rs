@@ -52,7 +52,8 @@ impl Parser<'_> {
     }
 
     fn vector(&mut self, open: usize, name: &Range<usize>) -> Result<Vector, ParseError> {
-        let (text, vector) = (self.text, &self.text[name.clone()]);
+        let text = self.text;
+        let vector = &self.text[name.clone()];
         let unclosed = || {
             ParseError::at(
                 text.as_bytes(),
@@ -143,7 +144,8 @@ impl Parser<'_> {
         match self.peek() {
             None => return Err(self.error(start, Kind::MissingValue { name: name.into() })),
             Some(b'\n') => {
-                let (span, form) = (start..start, Form::Empty);
+                let span = start..start;
+                let form = Form::Empty;
                 return Ok(Begun::Scalar(Scalar { span, form }));
             }
             Some(_) => {}

@@ -52,7 +52,8 @@ impl Document {
         if indices.is_empty() {
             return Ok(false);
         }
-        let (mut splices, mut expected) = (Vec::new(), self.readings());
+        let mut splices = Vec::new();
+        let mut expected = self.readings();
         for index in indices.iter().rev() {
             let attribute = &self.attributes[*index];
             splices.push(self.removal(attribute.name.start..attribute.end()));
@@ -83,7 +84,8 @@ impl Document {
             .checked_sub(2)
             .map(|last| &vector.entries[position.min(last)]);
         let comma = before_comma.and_then(|entry| self.comma(entry.value.span.end..vector.close));
-        let (start, end) = (entry.key.start, entry.value.span.end);
+        let start = entry.key.start;
+        let end = entry.value.span.end;
         let splices = match comma {
             None => vec![self.removal(start..end)],
             Some(comma) if comma == end => vec![self.removal(start..end + 1)],

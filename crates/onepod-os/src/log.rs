@@ -251,7 +251,8 @@ fn write_queue(shared: &Shared, output: &File) {
         drop(queue);
         if dropped > 0 {
             let message = format!("{dropped} log lines were dropped because standard output was not read");
-            let (format, severity) = (shared.format, Severity::Warning);
+            let format = shared.format;
+            let severity = Severity::Warning;
             line::append(&mut bytes, format, &now(), severity, OWN_NAME, message.as_bytes());
         }
         // If standard output is closed, the services still keep running.

@@ -60,7 +60,8 @@ mod tests {
                 SLOT,
             ),
         ] {
-            assert!(moment >= before + wait && moment <= Instant::now() + wait + slot);
+            assert!(moment >= before + wait);
+            assert!(moment <= Instant::now() + wait + slot);
             assert_eq!(moment.duration_since(*START).as_millis() % slot.as_millis(), 0);
         }
     }

@@ -67,7 +67,8 @@ impl Declared {
 
     /// All texts of the object's attributes and ranges by their paths.
     pub(crate) fn texts(&self) -> Vec<(String, &str)> {
-        let (mut texts, mut of_vectors) = (Vec::new(), Vec::new());
+        let mut texts = Vec::new();
+        let mut of_vectors = Vec::new();
         for (index, range) in self.ranges.iter().enumerate() {
             of_vectors.extend(attributes::flat_keys(&format!("AR[{index}]"), &range.keys));
         }

@@ -299,7 +299,8 @@ impl Writer<'_> {
     }
 
     fn attribute(&mut self, path: &str, name: &str, items: &[Item]) -> Vec<String> {
-        let (mut items, mut lines) = (items.to_vec(), Vec::new());
+        let mut items = items.to_vec();
+        let mut lines = Vec::new();
         // An object with the name of another one keeps its id.
         ids::rewrite(name, &mut items, |kind, id| {
             let object = self.state.get(kind, id.parse().ok()?)?;

@@ -27,10 +27,8 @@ impl<'a> Segment<'a> {
                 text(key)
             }
         };
-        let (inner, outer) = (
-            vlan("VLAN_ID", "AUTOMATIC_VLAN_ID"),
-            vlan("OUTER_VLAN_ID", "AUTOMATIC_OUTER_VLAN_ID"),
-        );
+        let inner = vlan("VLAN_ID", "AUTOMATIC_VLAN_ID");
+        let outer = vlan("OUTER_VLAN_ID", "AUTOMATIC_OUTER_VLAN_ID");
         Self {
             clusters,
             bridge: match text("BRIDGE") {
@@ -73,7 +71,8 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
         is_listed: false,
         is_changed,
     };
-    let (mut networks, mut seen) = (Vec::new(), Vec::new());
+    let mut networks = Vec::new();
+    let mut seen = Vec::new();
     for (name, declared) in declaration.all(Kind::Network) {
         let existing = state.declared(Kind::Network, name, declared);
         // A network with leases is not deleted.
@@ -145,7 +144,8 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
 }
 
 fn conflict(range: &Range, other: &Range) -> (Problem, bool) {
-    let (path, first) = (&other.path, ranges::label(&other.keys));
+    let path = &other.path;
+    let first = ranges::label(&other.keys);
     let message = if other.is_listed {
         format!("overlaps {path}: change the first address or the SIZE of one")
     } else {

@@ -129,7 +129,8 @@ pub struct Needs {
 
 /// Fails if the declaration contradicts what exists, so that none of it may be applied.
 pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Result<Plan, Invalid> {
-    let (mut plan, mut problems) = (Plan::default(), Vec::new());
+    let mut plan = Plan::default();
+    let mut problems = Vec::new();
     let present = declaration
         .objects
         .iter()
@@ -214,7 +215,8 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
 /// Refuses a name that finds an object which it must not mean.
 fn check_name(draft: &mut Draft<'_>, existing: Option<&Object>) {
     let Some(object) = existing else { return };
-    let (name, declared) = (draft.name, draft.declared);
+    let name = draft.name;
+    let declared = draft.declared;
     let message = if object.name != name && declared.renamed_from.as_ref() != Some(&object.name) {
         format!(
             "differs only in case from the existing {:?}: use that name",

@@ -169,15 +169,17 @@ fn an_export_passes_its_own_check_and_names_what_it_cannot_carry() {
         template(0, "t", attributes)
     );
     let Export { yaml, warnings } = export(&state(&objects), &[].into());
-    assert!(parse(&yaml).is_ok() && yaml.contains("O|text|Key"), "{yaml}");
+    assert!(parse(&yaml).is_ok(), "{yaml}");
+    assert!(yaml.contains("O|text|Key"), "{yaml}");
     let paths = [
         "users.leaver",
         "hosts.kvm",
         "networks.n.AR",
         "templates.t.SCHED_REQUIREMENTS",
     ];
+    assert_eq!(warnings.len(), 4, "{warnings:?}");
     assert!(
-        warnings.len() == 4 && warnings.iter().zip(paths).all(|(line, path)| line.contains(path)),
+        warnings.iter().zip(paths).all(|(line, path)| line.contains(path)),
         "{warnings:?}"
     );
 }
@@ -190,7 +192,8 @@ fn aliases_and_lists_keep_their_meaning() {
         hosts.join(", ")
     );
     let changes = planned(&cloud, &state(""));
-    assert!(changes.len() == 2001 && text(&changes[2000], 0).contains("[a b]"));
+    assert_eq!(changes.len(), 2001);
+    assert!(text(&changes[2000], 0).contains("[a b]"));
 }
 
 #[test]
@@ -243,7 +246,8 @@ fn what_is_declared_and_of_no_use_is_a_warning() {
 fn numbers_of_a_file_keep_their_digits() {
     let plan = try_plan("{networks: {n: {VLAN_ID: 0100, VENDOR: 8086}}}", &state("")).unwrap();
     let sent = text(&plan.changes[0], 0);
-    assert!(sent.contains("[0100]") && sent.contains("[8086]"), "{sent}");
+    assert!(sent.contains("[0100]"), "{sent}");
+    assert!(sent.contains("[8086]"), "{sent}");
     assert!(plan.warnings[0].starts_with("cloud.networks.n.VLAN_ID: Helm reads"));
 }
 
@@ -265,7 +269,8 @@ fn a_slave_changes_no_user() {
     state.follows_master = true;
     let changes = planned("{users: {new: {}, tenant: {}}, clusters: {own: {}}}", &state);
     assert_eq!(methods(&changes), ["one.cluster.allocate"]);
-    assert!(changes.len() == 2 && reason(&changes[0]).contains("master"));
+    assert_eq!(changes.len(), 2);
+    assert!(reason(&changes[0]).contains("master"));
 }
 
 #[test]
@@ -308,10 +313,9 @@ fn secrets_are_in_no_plan_and_no_export() {
         assert!(!shown.contains(secret), "{shown}");
     }
     let Export { yaml, warnings } = export(&state, &["s3cret".to_owned()].into());
-    assert!(
-        !yaml.contains("s3cret") && !yaml.contains("DB_PASS") && yaml.contains("TOKEN"),
-        "{yaml}"
-    );
+    assert!(!yaml.contains("s3cret"), "{yaml}");
+    assert!(!yaml.contains("DB_PASS"), "{yaml}");
+    assert!(yaml.contains("TOKEN"), "{yaml}");
     assert_eq!(warnings.len(), 2, "{warnings:?}");
 }
 

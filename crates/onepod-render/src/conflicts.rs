@@ -131,7 +131,8 @@ pub(super) fn check_drivers(settings: &Settings, directory: &Path) -> Result<(),
         {
             let program = one.value.as_str().filter(|program| !program.starts_with('/'));
             if let Some(program) = program.filter(|program| !directory.join(program).exists()) {
-                let (section, directory) = (section.file.section, directory.display());
+                let section = section.file.section;
+                let directory = directory.display();
                 let problem = format!(
                     "{section}: {} is {program:?}, which is not in {directory}",
                     one.place
@@ -178,10 +179,8 @@ mod tests {
         ] {
             let overrides = Overrides::parse(&format!("fireedge: {{auth: {auth}}}")).unwrap();
             let found = fireedge_logins(overrides.section("fireedge").unwrap(), release).unwrap_or_default();
-            assert!(
-                found.contains(part) && found.is_empty() == part.is_empty(),
-                "{auth}: {found}"
-            );
+            assert!(found.contains(part), "{auth}: {found}");
+            assert_eq!(found.is_empty(), part.is_empty(), "{auth}: {found}");
         }
     }
 
@@ -255,10 +254,8 @@ mod tests {
             ("PORT = 2633\n", ""),
         ] {
             let found = found(text);
-            assert!(
-                found.contains(part) && found.is_empty() == part.is_empty(),
-                "{text}: {found}"
-            );
+            assert!(found.contains(part), "{text}: {found}");
+            assert_eq!(found.is_empty(), part.is_empty(), "{text}: {found}");
         }
     }
 }

@@ -79,7 +79,8 @@ mod tests {
         assert_eq!(with(":server:\n  :bind: 127.0.0.1\n  :port: 13013"), "");
         let error = with("# host: the address\n:listen:\n  :host: 127.0.0.1\n  :port: 13013");
         let names = "server/bind or host in oneform-server.conf, server/port or port in oneform-server.conf.";
-        assert!(error.contains(names) && error.contains("7.6.0"), "{error}");
+        assert!(error.contains(names), "{error}");
+        assert!(error.contains("7.6.0"), "{error}");
     }
 
     #[test]

@@ -50,7 +50,8 @@ pub(super) fn plan(
             .map(Into::into)
     });
     for config in &auth.drivers {
-        let (driver, file) = (config.driver.name(), file(config.driver));
+        let driver = config.driver.name();
+        let file = file(config.driver);
         let failed = |problem| RenderError::Edit {
             path: from.join(file.path),
             problem: Box::new(problem),
@@ -103,7 +104,8 @@ pub(super) fn plan(
 /// Gives the values the types of the release's: to Ruby, the text "false" is true. Returns warnings about keys that the release does
 /// not have, and errors about values of a wrong type.
 fn check(keys: &KnownKeys, entry: &mut Map<String, Value>, release: &str) -> (Vec<String>, Vec<String>) {
-    let (mut warnings, mut errors) = (Vec::new(), Vec::new());
+    let mut warnings = Vec::new();
+    let mut errors = Vec::new();
     // `onepod-settings/src/external_auth.rs` made this one.
     for (name, value) in entry.iter_mut().filter(|(name, _)| *name != "encryption") {
         let one = Override::new(&[name], value.clone());

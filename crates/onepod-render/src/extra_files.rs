@@ -190,7 +190,8 @@ mod tests {
             ),
         ] {
             let error = start(path, content).err().unwrap_or_default();
-            assert!(error.contains(part) && error.contains(path), "{path}: {error}");
+            assert!(error.contains(part), "{path}: {error}");
+            assert!(error.contains(path), "{path}: {error}");
         }
     }
 }

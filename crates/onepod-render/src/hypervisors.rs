@@ -117,9 +117,7 @@ mod tests {
     #[test]
     fn an_unknown_driver_is_refused() {
         let error = drivers("kvm,KVM", "").unwrap_err();
-        assert!(
-            error.contains("\"KVM\"") && error.contains("kvm, qemu, lxc"),
-            "{error}"
-        );
+        assert!(error.contains("\"KVM\""), "{error}");
+        assert!(error.contains("kvm, qemu, lxc"), "{error}");
     }
 }

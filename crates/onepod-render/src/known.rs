@@ -54,7 +54,8 @@ impl KnownKeys {
 
     /// A warning about a key that is not known.
     pub(super) fn warning(&self, one: &Override, release: &str) -> Option<String> {
-        let (name, file) = (one.place.name(), self.file);
+        let name = one.place.name();
+        let file = self.file;
         let is_known = self.has(&name)
             || self.is_group(&name)
             || file.is_undocumented(&name)
@@ -74,7 +75,8 @@ impl KnownKeys {
 
     /// The override with its value as the file writes it. The error says which type the value must have.
     pub(super) fn typed(&self, one: &Override) -> Result<Override, BoxError> {
-        let (name, grammar) = (one.place.name(), self.file.grammar);
+        let name = one.place.name();
+        let grammar = self.file.grammar;
         let is_repeated = grammar == Grammar::Attributes && vendor::is_repeated(&name);
         let samples = self.samples_of(&name);
         if samples.is_empty() && self.is_group(&name) {

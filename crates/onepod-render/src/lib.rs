@@ -215,7 +215,8 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
 
 /// The values of a section as the file writes them, and an error for each that has a wrong type.
 fn typed(keys: &KnownKeys, file: &File, given: Vec<Override>) -> (Vec<Override>, Vec<String>) {
-    let (mut values, mut errors) = (Vec::new(), Vec::new());
+    let mut values = Vec::new();
+    let mut errors = Vec::new();
     for one in given {
         match keys.typed(&one) {
             _ if one.operation == Operation::Remove => values.push(one),

@@ -70,7 +70,8 @@ struct Change<'a> {
 
 impl Change<'_> {
     fn in_attributes(&mut self, document: &Document, earlier: Option<Value>) -> Result<Override, BoxError> {
-        let (place, entries) = (&self.one.place, self.entries.clone());
+        let place = &self.one.place;
+        let entries = self.entries.clone();
         let name = place.name();
         if is_repeated(&name) {
             let old = match earlier {

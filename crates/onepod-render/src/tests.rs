@@ -45,7 +45,8 @@ pub(crate) fn edited(section: &str, text: &str, settings: &Settings) -> Result<S
 }
 
 fn edited_in(release: &str, section: &str, text: &str, settings: &Settings) -> Result<String, String> {
-    let (root, file) = (TempDir::new().unwrap(), File::of_section(section).unwrap());
+    let root = TempDir::new().unwrap();
+    let file = File::of_section(section).unwrap();
     for (name, text) in [("oned.conf", ONED), ("monitord.conf", MONITORD)] {
         fs::write(root.path().join(name), text).unwrap();
     }
@@ -394,8 +395,10 @@ fn the_vendors_files_of_every_release_are_rendered() {
         assert_eq!(oned.get_in("DB", "BACKEND").as_deref(), Some("mysql"));
         assert_eq!(oned.get("HOSTNAME").as_deref(), Some("one.example"));
         for name in ["oneflow-server.conf", "onegate-server.conf"] {
-            let (old, new) = (release.join(name), paths.etc_one().join(name));
-            let (old, new) = (fs::read_to_string(old).unwrap(), fs::read_to_string(new).unwrap());
+            let old = release.join(name);
+            let new = paths.etc_one().join(name);
+            let old = fs::read_to_string(old).unwrap();
+            let new = fs::read_to_string(new).unwrap();
             let changed: Vec<_> = old
                 .lines()
                 .zip(new.lines())

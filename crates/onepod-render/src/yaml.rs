@@ -47,7 +47,8 @@ pub(super) fn edit(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edite
 
 /// The text with these values: texts, numbers, switches, and lists of them.
 fn set_all(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Problem> {
-    let (mut text, mut keys) = (text.to_owned(), Vec::new());
+    let mut text = text.to_owned();
+    let mut keys = Vec::new();
     let Some(last) = edits.last() else {
         return Ok(Edited { text, keys });
     };
@@ -63,10 +64,8 @@ fn set_all(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Probl
         )
     };
     for edit in edits {
-        let (path, value) = (
-            spelled(&content, grammar, &edit.value.place.path),
-            &edit.value.value,
-        );
+        let path = spelled(&content, grammar, &edit.value.place.path);
+        let value = &edit.value.value;
         if get(&content, &path) == Some(value) {
             continue;
         }

@@ -34,7 +34,8 @@ impl Advertised {
 
     /// `OneGate` as hypervisors reach it.
     pub fn onegate_url(&self) -> Option<String> {
-        let (address, port) = (self.address.as_deref()?, self.onegate_port);
+        let address = self.address.as_deref()?;
+        let port = self.onegate_port;
         Some(if is_ipv6(address) {
             format!("http://[{address}]:{port}")
         } else {

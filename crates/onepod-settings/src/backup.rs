@@ -289,7 +289,9 @@ mod tests {
         let time = "2026-12-24T18:00:00Z".parse().unwrap();
         assert_eq!(selection("2026-12-24T19:00:00+01:00"), Ok(Selection::At(time)));
         assert!(matches!(selection("2026-12-24 18:00"), Ok(Selection::At(_))));
-        assert!(selection("yesterday").is_err() && selection("abc").is_err());
-        assert!(include("datastores,vms").is_ok() && include("one.db").is_err());
+        assert!(selection("yesterday").is_err());
+        assert!(selection("abc").is_err());
+        assert!(include("datastores,vms").is_ok());
+        assert!(include("one.db").is_err());
     }
 }

@@ -380,7 +380,8 @@ fn ldap_server(name: &str, server: &mut Map<String, Value>, errors: &mut Errors)
             None
         }
     };
-    let (verify, ca_file) = (server.remove("verify"), server.remove("ca_file"));
+    let verify = server.remove("verify");
+    let ca_file = server.remove("ca_file");
     if method.is_none() && encryption.is_none() && (verify.is_some() || ca_file.is_some()) {
         errors.add(format!(
             "{place} has verify or ca_file, which have no effect without encryption"

@@ -111,7 +111,8 @@ pub(super) fn read_all(directories: &str) -> Result<Vec<ExtraFile>, Vec<ConfigEr
     if Path::new(directories).is_dir() {
         return read(Path::new(directories));
     }
-    let (mut all, mut errors): (Vec<ExtraFile>, _) = (Vec::new(), Vec::new());
+    let mut all: Vec<ExtraFile> = Vec::new();
+    let mut errors = Vec::new();
     for directory in directories.split(':') {
         let files = read(Path::new(directory)).unwrap_or_else(|found| {
             errors.extend(found);
@@ -130,7 +131,8 @@ pub(super) fn read_all(directories: &str) -> Result<Vec<ExtraFile>, Vec<ConfigEr
 
 /// Reads all files below a directory, sorted by path, or finds all errors.
 fn read(root: &Path) -> Result<Vec<ExtraFile>, Vec<ConfigError>> {
-    let (mut extra, mut errors) = (Vec::new(), Vec::new());
+    let mut extra = Vec::new();
+    let mut errors = Vec::new();
     let refused = |path: &Path, problem: String, advice: &str| {
         ConfigError::new(SETTING, Origin::file(SETTING, path), problem, advice)
     };
@@ -183,7 +185,9 @@ fn read(root: &Path) -> Result<Vec<ExtraFile>, Vec<ConfigError>> {
 /// The relative paths of everything below `root` that is not a directory, and what cannot be read. Links are followed, because the
 /// kubelet mounts a ConfigMap as links to a hidden directory.
 fn files_below(root: &Path) -> (Vec<PathBuf>, Option<(PathBuf, io::Error)>) {
-    let (mut found, mut pending, mut entries) = (Vec::new(), vec![PathBuf::new()], 0);
+    let mut found = Vec::new();
+    let mut pending = vec![PathBuf::new()];
+    let mut entries = 0;
     while let Some(directory) = pending.pop() {
         let path = root.join(&directory);
         let names = fs::read_dir(&path).and_then(|names| {

@@ -14,7 +14,8 @@ const CONFIGURATION: &str = "etc/vnm/OpenNebulaNetwork.conf";
 /// The user's own files, and the configuration of the proxy if the settings ask for it. Proxies that the user's file defines take
 /// precedence.
 pub fn extra_files(settings: &Settings, paths: &Paths) -> Result<Vec<ExtraFile>, FileError> {
-    let (mut extra, advertised) = (settings.extra_files().to_vec(), settings.advertised());
+    let mut extra = settings.extra_files().to_vec();
+    let advertised = settings.advertised();
     let Some(address) = advertised
         .address
         .as_ref()

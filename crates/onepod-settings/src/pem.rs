@@ -40,7 +40,8 @@ impl Block {
 /// The text of a file. That of a certificate in binary form, as Windows exports it by default, is its PEM.
 pub(super) fn decode(bytes: &[u8]) -> Option<String> {
     if is_certificate(bytes) {
-        let (label, content) = (CERTIFICATE.to_owned(), bytes.to_vec());
+        let label = CERTIFICATE.to_owned();
+        let content = bytes.to_vec();
         return Some(Block { label, content }.text());
     }
     text::decode(bytes)

@@ -141,11 +141,8 @@ mod tests {
         let kept = of_volume(&paths);
         assert_eq!(kept[..2], ["kept:with colon", "fireedge-key"]);
         assert_eq!(kept[2..], key_lines(key.pem().expose()));
-        assert!(
-            kept.len() > 5 && !kept.iter().any(|line| line.contains("-----")),
-            "{}",
-            kept.len()
-        );
+        assert!(kept.len() > 5, "{}", kept.len());
+        assert!(!kept.iter().any(|line| line.contains("-----")), "{}", kept.len());
 
         let environment = [
             ("OPENNEBULA_HOSTNAME", "one"),
@@ -161,7 +158,8 @@ mod tests {
         assert_eq!(given[..2], ["opennebula", "hunter3 hunter3"]);
         assert_eq!(given[2..], kept[2..]);
         let warnings = warnings(&settings);
-        assert!(warnings.len() == 1 && warnings[0].starts_with("ONEADMIN_PASSWORD is short"));
+        assert_eq!(warnings.len(), 1);
+        assert!(warnings[0].starts_with("ONEADMIN_PASSWORD is short"));
     }
 
     #[test]

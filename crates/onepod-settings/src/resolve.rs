@@ -350,7 +350,8 @@ impl Resolver<'_> {
             Some(Pem::new(self.value(name, rule)?, self.raw.get(name)?))
         };
         let authorities = pem("DB_TLS_CA", tls::certificates);
-        let (certificate, key) = (pem("DB_TLS_CERT", tls::certificates), pem("DB_TLS_KEY", tls::key));
+        let certificate = pem("DB_TLS_CERT", tls::certificates);
+        let key = pem("DB_TLS_KEY", tls::key);
         for (given, missing) in [("DB_TLS_CERT", "DB_TLS_KEY"), ("DB_TLS_KEY", "DB_TLS_CERT")] {
             if self.raw.get(given).is_some() && !self.raw.mentions(missing) {
                 let problem = format!("it is required with {given}");
@@ -407,7 +408,8 @@ impl Resolver<'_> {
             let advice = "Set it, or ONEPOD_BACKUP_SSH_KEY_FILE to the path of a file that holds it.";
             self.refuse("ONEPOD_BACKUP_SSH_KEY", problem, advice);
         }
-        let (id, secret) = ("ONEPOD_BACKUP_ACCESS_KEY_ID", "ONEPOD_BACKUP_SECRET_ACCESS_KEY");
+        let id = "ONEPOD_BACKUP_ACCESS_KEY_ID";
+        let secret = "ONEPOD_BACKUP_SECRET_ACCESS_KEY";
         for (given, missing) in [(id, secret), (secret, id)] {
             if self.raw.mentions(given) && !self.raw.mentions(missing) {
                 self.refuse(

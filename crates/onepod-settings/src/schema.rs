@@ -123,7 +123,8 @@ mod tests {
             config: String,
             is_valid: bool,
         }
-        let (mut schemas, mut compiler) = (Schemas::new(), Compiler::new());
+        let mut schemas = Schemas::new();
+        let mut compiler = Compiler::new();
         compiler.set_default_draft(Draft::V2020_12);
         compiler.add_resource("file:///config.json", schema()).unwrap();
         // Compiling validates the schema itself.

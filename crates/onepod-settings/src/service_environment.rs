@@ -49,7 +49,8 @@ impl ServiceEnvironment {
 }
 
 pub(super) fn read(source: &Source) -> Result<ServiceEnvironment, Vec<ConfigError>> {
-    let (mut found, mut errors) = (ServiceEnvironment::default(), Vec::new());
+    let mut found = ServiceEnvironment::default();
+    let mut errors = Vec::new();
     for (variable, value) in source.variables(PREFIX) {
         let mut refuse = |problem: String, advice: String| {
             errors.push(ConfigError::new(
@@ -101,7 +102,8 @@ mod tests {
         assert_eq!(variables.of("oned")["A"], "http://u:word4567@a");
         assert_eq!(variables.of("fireedge")["A"], "1");
         let secrets = variables.secrets();
-        assert!(secrets.contains(&"word4567".to_owned()) && secrets.contains(&"of-all-12345".to_owned()));
+        assert!(secrets.contains(&"word4567".to_owned()));
+        assert!(secrets.contains(&"of-all-12345".to_owned()));
     }
 
     #[test]

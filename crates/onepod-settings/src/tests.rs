@@ -74,7 +74,8 @@ fn defaults_without_any_setting() {
         assert_eq!(settings.monitor_address(), "auto");
         assert_eq!(settings.listen().to_string(), "[::]:8080");
         assert_eq!(settings.log_format(), Format::Text);
-        assert!(settings.disabled().is_empty() && settings.enabled().is_empty());
+        assert!(settings.disabled().is_empty());
+        assert!(settings.enabled().is_empty());
         assert!(settings.oneadmin_password().is_none());
     }
 }
@@ -256,7 +257,8 @@ fn service_names_are_checked_only_where_they_are_known() {
 #[test]
 fn enabled_services_must_exist_and_not_be_disabled() {
     let settings = load_test(&[("ONEPOD_ENABLE", "onegate"), ("ONEPOD_DISABLE", "oneflow")]).unwrap();
-    assert!(settings.enabled().iter().eq(["onegate"]) && settings.disabled().iter().eq(["oneflow"]));
+    assert!(settings.enabled().iter().eq(["onegate"]));
+    assert!(settings.disabled().iter().eq(["oneflow"]));
     let text = errors(&[
         ("ONEPOD_ENABLE", "sunstone, oneflow"),
         ("ONEPOD_DISABLE", "oneflow"),
@@ -345,7 +347,8 @@ fn reads_host_keys_from_text_or_file() {
         "kvm-1 ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA8SFiA0LO2HAW2IMoNjyVtVJ7kHjmsdbVMVQ0SDZ7Zp";
     let dir = TempDir::new().unwrap();
     let lines = format!("{LINE}\n{LINE}\n");
-    let (full, empty) = (file(&dir, "full", lines.as_bytes()), file(&dir, "empty", b""));
+    let full = file(&dir, "full", lines.as_bytes());
+    let empty = file(&dir, "empty", b"");
     for (name, given, expected) in [
         ("SSH_KNOWN_HOSTS_FILE", full.as_str(), Some(lines)),
         ("SSH_KNOWN_HOSTS_FILE", &empty, None),
@@ -399,7 +402,8 @@ fn reads_only_regular_files_of_limited_size() {
         ] {
             let text = errors(&[(name, &file)]);
             let setting = name.trim_end_matches("_FILE");
-            assert!(text.contains(setting) && text.contains(problem), "{name}: {text}");
+            assert!(text.contains(setting), "{name}: {text}");
+            assert!(text.contains(problem), "{name}: {text}");
         }
     }
 }

@@ -24,7 +24,8 @@ pub fn of_any_file(bytes: Vec<u8>) -> Vec<u8> {
 
 /// Without the blank lines around it. Blanks in its first and last line stay.
 pub(crate) fn without_blank_lines(text: &str) -> &str {
-    let (first, last) = (text.len() - text.trim_start().len(), text.trim_end().len());
+    let first = text.len() - text.trim_start().len();
+    let last = text.trim_end().len();
     let start = text[..first].rfind('\n').map_or(0, |index| index + 1);
     let end = text[last..].find('\n').map_or(text.len(), |index| last + index);
     text.get(start..end).unwrap_or_default()

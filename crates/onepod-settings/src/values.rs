@@ -633,7 +633,8 @@ mod tests {
             }
             if oneadmin_password(&text).is_ok() {
                 let login = Login::parse(&format!("oneadmin:{text}\n"));
-                prop_assert!(login.is_some() && login == Login::new("oneadmin", &text));
+                prop_assert!(login.is_some());
+                prop_assert_eq!(login, Login::new("oneadmin", &text));
             }
             if database_password(&text).is_ok() {
                 let mut document = Document::parse("DB = [ PASSWD = \"old\" ]\n").unwrap();

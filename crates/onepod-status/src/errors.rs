@@ -19,7 +19,8 @@ impl StatusBoard {
 
     /// `last_line` is what the unit wrote last. It is kept apart, because not everybody may read it.
     pub fn error_with_line(&self, source: &str, text: &str, last_line: Option<&str>) {
-        let (text, last_line) = (truncated(text), last_line.map(truncated));
+        let text = truncated(text);
+        let last_line = last_line.map(truncated);
         let errors = &mut self.lock().status.errors;
         let times = match errors.pop_if(|last| last.source == source && last.text == text) {
             Some(same) => same.times.saturating_add(1),

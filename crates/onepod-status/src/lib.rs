@@ -176,7 +176,8 @@ impl StatusBoard {
     /// Everything that is recorded here. The health endpoint adds what it knows itself.
     pub fn status(&self) -> Status {
         let shared = self.lock();
-        let (mut reasons, now) = (shared.reasons(), Instant::now());
+        let mut reasons = shared.reasons();
+        let now = Instant::now();
         if reasons.is_empty() {
             reasons.extend(shared.routing.obstacle(now));
         }

@@ -362,7 +362,8 @@ impl InterruptedView {
             .partition(|operation| operation.state == OperationView::STRANDED);
         let warning = |found: Vec<&OperationView>, one, several, what| {
             let names: Vec<String> = found.iter().map(ToString::to_string).collect();
-            let (subject, list) = (format::count(names.len(), one, several), format::list(&names));
+            let subject = format::count(names.len(), one, several);
+            let list = format::list(&names);
             (!names.is_empty())
                 .then(|| format!("{subject} {what}: {list}. `onepod recover` shows how to continue"))
         };

@@ -313,7 +313,8 @@ impl Supervisor {
     }
 
     fn handle_report(&mut self, report: Report) {
-        let (index, state) = (report.unit, self.machine.state(report.unit));
+        let index = report.unit;
+        let state = self.machine.state(report.unit);
         let Some(runner) = self.runners.get_mut(index) else {
             return;
         };
@@ -351,7 +352,8 @@ impl Supervisor {
         let Some(runner) = self.runners.get(index) else {
             return;
         };
-        let (name, exit) = (runner.name(), runner.last_exit());
+        let name = runner.name();
+        let exit = runner.last_exit();
         let next = match self.machine.state(index) {
             State::Starting | State::Running => "; starts again at once".to_owned(),
             State::Backoff { until } => {
@@ -432,7 +434,8 @@ impl Supervisor {
         self.context
             .readiness
             .send_if_modified(|old| std::mem::replace(old, readiness) != readiness);
-        let (machine, board) = (&self.machine, &self.context.board);
+        let machine = &self.machine;
+        let board = &self.context.board;
         let views: Vec<_> = self
             .runners
             .iter_mut()

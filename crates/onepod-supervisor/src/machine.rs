@@ -319,7 +319,8 @@ impl Machine {
     /// Handles the end of a run. An essential unit that has failed too often begins the stop.
     fn exited(&mut self, index: Index, outcome: Outcome, jitter: u8) -> Option<Action> {
         let now = self.now;
-        let (may_run_here, is_fenced) = (self.may_run_here(index), self.is_fenced(index));
+        let may_run_here = self.may_run_here(index);
+        let is_fenced = self.is_fenced(index);
         let node = self.nodes.get_mut(index).filter(|node| node.state.runs())?;
         node.end_ready_time(now);
         let timed_out = node.run.timed_out;

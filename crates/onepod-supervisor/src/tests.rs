@@ -87,9 +87,13 @@ impl Pod {
         let config = Config::parse(Path::new("services.toml"), services).unwrap();
         let null = std::fs::File::options().write(true).open("/dev/null").unwrap();
         let started = Instant::now();
-        let (shift, clock_reads) = (Arc::new(AtomicI64::new(0)), Arc::new(AtomicU32::new(0)));
-        let (shifted, counted, calls) = (Arc::clone(&shift), Arc::clone(&clock_reads), calls.clone());
-        let (board, readiness) = (StatusBoard::new(), watch::Sender::default());
+        let shift = Arc::new(AtomicI64::new(0));
+        let clock_reads = Arc::new(AtomicU32::new(0));
+        let shifted = Arc::clone(&shift);
+        let counted = Arc::clone(&clock_reads);
+        let calls = calls.clone();
+        let board = StatusBoard::new();
+        let readiness = watch::Sender::default();
         let context = SupervisorContext {
             bootstrapping: false,
             readiness: readiness.clone(),
@@ -153,7 +157,11 @@ async fn essential_task_ends_the_pod_after_five_failures() {
     let took = started.elapsed();
     assert_eq!(calls.times().len(), 5);
     assert!(
-        took >= Duration::from_secs(6) && took <= Duration::from_millis(7_600),
+        took >= Duration::from_secs(6),
+        "0.5 + 1 + 2 + 4 s, less a fifth at most: {took:?}"
+    );
+    assert!(
+        took <= Duration::from_millis(7_600),
         "0.5 + 1 + 2 + 4 s, less a fifth at most: {took:?}"
     );
     assert!(
@@ -169,7 +177,8 @@ async fn task_is_retried_until_it_succeeds_and_repeated_on_request() {
     let pod = Pod::new(TASK, &calls);
     sleep(HOUR).await;
     assert_eq!(calls.times().len(), 4);
-    assert!(pod.board.started_up() && pod.board.reasons().is_empty());
+    assert!(pod.board.started_up());
+    assert!(pod.board.reasons().is_empty());
     assert_eq!(pod.handle.restart("a").await, Ok(()));
     assert_eq!(calls.times().len(), 5);
     let calls = calls.failing(1);
@@ -272,7 +281,8 @@ async fn failed_daily_run_is_repeated_at_growing_intervals() {
 
 #[tokio::test(start_paused = true)]
 async fn missed_daily_run_is_made_up_for_once() {
-    let (schedule, calls) = (timer("cron = \"0 0 * * *\""), Calls::default());
+    let schedule = timer("cron = \"0 0 * * *\"");
+    let calls = Calls::default();
     let mut root = TempDir::new().unwrap();
     // The first pod has never run it, and does not live until midnight.
     for (last, runs) in [(None, 0), (Some("2026-11-22T00:00:00Z run\n"), 1), (None, 1)] {
@@ -304,7 +314,8 @@ async fn task_of_the_leader_waits_for_the_lead() {
     });
     sleep(HOUR).await;
     assert_eq!(calls.times(), [0_u64; 0]);
-    assert!(pod.board.started_up() && pod.board.reasons().is_empty());
+    assert!(pod.board.started_up());
+    assert!(pod.board.reasons().is_empty());
     assert!(matches!(
         pod.handle.restart("a").await,
         Err(CommandError::Conflict { .. })

@@ -204,8 +204,9 @@ mod tests {
         let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../onepod/tests/data/stored");
         for (release, day) in [("73ec1da", 25), ("53ab896", 25), ("99c1c87", 29), ("6114b33", 30)] {
             let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
+            assert!(last.has_run, "{release}");
             assert!(
-                last.has_run && last.time.to_string().starts_with(&format!("2026-12-{day}T")),
+                last.time.to_string().starts_with(&format!("2026-12-{day}T")),
                 "{release}"
             );
         }

@@ -53,9 +53,10 @@ async fn changes_a_password_if_the_answer_names_the_user() {
     let request = server.request.await.unwrap();
     let parameters = "<value><i4>1</i4></value></param><param><value><string>9f86d081</string></value>";
     assert!(
-        request.contains("<methodName>one.user.passwd</methodName>") && request.contains(parameters),
+        request.contains("<methodName>one.user.passwd</methodName>"),
         "{request}"
     );
+    assert!(request.contains(parameters), "{request}");
     let server = answer(fixture("password-changed")).await;
     let error = server.client().user_passwd(0, "9f86d081").await.unwrap_err();
     assert!(matches!(error, Error::Malformed { .. }), "{error:?}");

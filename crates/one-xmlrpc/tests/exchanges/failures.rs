@@ -60,10 +60,8 @@ async fn a_silent_server_runs_into_the_time_limit() {
         .await
         .unwrap_err();
     let elapsed = begin.elapsed();
-    assert!(
-        elapsed >= limit && elapsed < Duration::from_secs(5),
-        "{elapsed:?}"
-    );
+    assert!(elapsed >= limit, "{elapsed:?}");
+    assert!(elapsed < Duration::from_secs(5), "{elapsed:?}");
     assert!(
         matches!(*transport(&error), TransportError::Timeout(t) if t == limit),
         "{error:?}"

@@ -88,10 +88,8 @@ async fn recorded_refusals_keep_their_kind_and_text() {
     for (name, expected, text) in rows {
         let client = replay(rebuilt(name)).await;
         let error = hosts(&client).await.unwrap_err();
-        assert!(
-            expected(&error) && error.to_string().contains(text),
-            "{name}: {error:?}"
-        );
+        assert!(expected(&error), "{name}: {error:?}");
+        assert!(error.to_string().contains(text), "{name}: {error:?}");
     }
 }
 

@@ -87,7 +87,8 @@ fn apply(document: &mut Document, edit: &Edit) -> Result<(), EditError> {
 
 /// The lines in which two texts differ, old and new.
 fn change(old: &str, new: &str) -> String {
-    let (old, new): (Vec<_>, Vec<_>) = (old.lines().collect(), new.lines().collect());
+    let old: Vec<_> = old.lines().collect();
+    let new: Vec<_> = new.lines().collect();
     let start = old.iter().zip(&new).take_while(|(a, b)| a == b).count();
     let left = old.len().min(new.len()) - start;
     let both = old.iter().rev().zip(new.iter().rev()).take(left);

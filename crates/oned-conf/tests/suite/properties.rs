@@ -219,8 +219,10 @@ proptest! {
         prop_assert!(document.get(&name).is_some_and(|found| found == value));
         let after = readings(document.as_str());
         if let Some(old) = place(&attributes, &name, None) {
-            let (start, end) = (&text[..old.span.start], &text[old.span.end..]);
-            prop_assert!(document.as_str().starts_with(start) && document.as_str().ends_with(end));
+            let start = &text[..old.span.start];
+            let end = &text[old.span.end..];
+            prop_assert!(document.as_str().starts_with(start));
+            prop_assert!(document.as_str().ends_with(end));
             prop_assert!(document.as_str().len() >= start.len() + end.len());
             let index = before.iter().position(|(found, _)| found.eq_ignore_ascii_case(&name)).unwrap();
             let mut wanted = before;
@@ -256,8 +258,10 @@ proptest! {
         let after = readings(document.as_str());
         let mut wanted = before;
         if let Some(old) = place(&attributes, &name, Some(&key)) {
-            let (start, end) = (&text[..old.span.start], &text[old.span.end..]);
-            prop_assert!(document.as_str().starts_with(start) && document.as_str().ends_with(end));
+            let start = &text[..old.span.start];
+            let end = &text[old.span.end..];
+            prop_assert!(document.as_str().starts_with(start));
+            prop_assert!(document.as_str().ends_with(end));
             let entry = wanted[index].1.iter_mut().find(|(found, _)| found.eq_ignore_ascii_case(&key));
             entry.unwrap().1 = value.clone();
         } else {

@@ -68,7 +68,8 @@ async fn missing(from: &Path, to: &Path, skip: &BTreeSet<PathBuf>) -> Result<Vec
         if kept.as_ref().is_some_and(|kept| relative.starts_with(kept)) {
             continue;
         }
-        let (source, place) = (from.join(&relative), to.join(&relative));
+        let source = from.join(&relative);
+        let place = to.join(&relative);
         let shipped = fs::symlink_metadata(&source).map_err(failed("look at", &source))?;
         if !exists(&place)? {
             missing.push(Missing {

@@ -115,9 +115,10 @@ mod tests {
         ] {
             let text = failed("write", path)(kind.into()).to_string();
             assert!(
-                text.starts_with("cannot write /var/lib/one/.one/one_auth: ") && text.contains(advice),
+                text.starts_with("cannot write /var/lib/one/.one/one_auth: "),
                 "{text}"
             );
+            assert!(text.contains(advice), "{text}");
         }
     }
 }

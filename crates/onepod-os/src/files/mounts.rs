@@ -180,6 +180,7 @@ mod tests {
     fn a_directory_of_onepods_own_user_is_no_leftover() {
         let dir = TempDir::new().unwrap();
         fs::create_dir(dir.path().join("100")).unwrap();
-        assert!(!is_leftover(dir.path()) && !is_leftover(&dir.path().join("absent")));
+        assert!(!is_leftover(dir.path()));
+        assert!(!is_leftover(&dir.path().join("absent")));
     }
 }

@@ -224,10 +224,8 @@ mod tests {
         assert_eq!(reader.read(), NewRecords::default());
         let waiting = async { reader.next().await };
         let (new, ()) = tokio::join!(waiting, async { write("oned", "two") });
-        assert!(
-            new.records.len() == 1 && new.records[0].ends_with("oned  two"),
-            "{new:?}"
-        );
+        assert_eq!(new.records.len(), 1, "{new:?}");
+        assert!(new.records[0].ends_with("oned  two"), "{new:?}");
         for _ in 0..5 {
             write("oned", &"x".repeat(MAX_SIZE / 3));
         }

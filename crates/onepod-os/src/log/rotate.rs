@@ -118,7 +118,8 @@ pub(super) fn rotate(directory: &Path, now: SystemTime) -> io::Result<Report> {
     let mut names = Vec::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
-        let (kind, path) = (entry.file_type()?, entry.path());
+        let kind = entry.file_type()?;
+        let path = entry.path();
         if kind.is_dir() {
             // The logs of OneFlow's services, OneForm's provisions and OneKS's clusters.
             for entry in fs::read_dir(&path)?.flatten() {

@@ -76,7 +76,8 @@ fn a_full_pipe_blocks_nobody_and_dropped_lines_are_reported() {
     let dropped = log.dropped();
     assert!(dropped > 0);
     let mut lines = BufReader::new(File::from(reader)).lines();
-    let (mut received, mut reported) = (0, 0);
+    let mut received = 0;
+    let mut reported = 0;
     // The writer may have continued while lines were still dropped: then there is one report for each gap.
     while received + reported < 5000 {
         let line = lines.next().unwrap().unwrap();

@@ -94,7 +94,8 @@ mod tests {
             let mut json = Vec::new();
             write_json(&mut json, &text).unwrap();
             let json = String::from_utf8(json).unwrap();
-            prop_assert!(!json.contains(is_control) && !json.contains('\n'));
+            prop_assert!(!json.contains(is_control));
+            prop_assert!(!json.contains('\n'));
             prop_assert_eq!(serde_json::from_str::<String>(&json).unwrap(), text);
         }
     }

@@ -78,7 +78,8 @@ mod tests {
     #[test]
     fn finds_processes_of_the_group_only() {
         let stat = Stat::read(Path::new("/proc/self")).unwrap();
-        let (name, group) = (stat.name.as_str(), Pid::from_raw(stat.group).unwrap());
+        let name = stat.name.as_str();
+        let group = Pid::from_raw(stat.group).unwrap();
         let proc = Path::new("/proc");
         assert!(members_in(proc, group, name).contains(&rustix::process::getpid()));
         for (proc, group, name) in [

@@ -37,7 +37,8 @@ impl Identity {
         let Some(passwd) = replace_oneadmin(&passwd, uid, &own) else {
             return Ok(Self::default());
         };
-        let (passwd_file, group_file) = (passwd_file(paths), paths.run_onepod().join("group"));
+        let passwd_file = passwd_file(paths);
+        let group_file = paths.run_onepod().join("group");
         let shown = |path: &Path| path.display().to_string();
         Ok(Self {
             environment: vec![

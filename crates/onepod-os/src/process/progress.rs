@@ -45,10 +45,8 @@ impl Sample {
     fn read(proc: &Path, group: i32) -> Option<Self> {
         let mut sample: Option<Self> = None;
         for (_, directory, stat) in Stat::list(proc).filter(|(.., stat)| stat.group == group) {
-            let (sample, mut threads) = (
-                sample.get_or_insert_default(),
-                Stat::list(&directory.join("task")),
-            );
+            let sample = sample.get_or_insert_default();
+            let mut threads = Stat::list(&directory.join("task"));
             sample.cpu_time += stat.cpu_time;
             sample.is_busy |= threads.any(|(.., thread)| matches!(thread.state, 'R' | 'D'));
         }
@@ -94,9 +92,11 @@ mod tests {
             ('R', 0, false),
             ('D', 0, false),
         ] {
-            let (proc, mut progress) = (tempfile::tempdir().unwrap(), Progress::default());
+            let proc = tempfile::tempdir().unwrap();
+            let mut progress = Progress::default();
             let has_stalled = (0..60).any(|second| {
-                let (oned, other_service) = ((7, 7, 'S', 0), (9, 9, 'R', second * 100));
+                let oned = (7, 7, 'S', 0);
+                let other_service = (9, 9, 'R', second * 100);
                 let driver = (8, 7, driver_state, second * ticks_per_second);
                 for (pid, group, state, ticks) in [oned, driver, other_service] {
                     let directory = proc.path().join(pid.to_string());

@@ -268,9 +268,7 @@ mod tests {
         assert_eq!(quoted(&lines), "; its last lines:\n  one\n  two");
         let long: Vec<_> = (0..1000).map(|number| format!("line {number}")).collect();
         let text = quoted(&long);
-        assert!(
-            text.len() < MAX_QUOTED_OUTPUT + 30 && text.ends_with("line 999"),
-            "{text}"
-        );
+        assert!(text.len() < MAX_QUOTED_OUTPUT + 30, "{text}");
+        assert!(text.ends_with("line 999"), "{text}");
     }
 }

@@ -13,7 +13,8 @@ impl Notation {
     /// By the path of an attribute in the values.
     pub(super) fn of(path: &str) -> Option<Self> {
         let mut keys = path.rsplit('.');
-        let (key, vector) = (keys.next()?, keys.next()?.split('[').next()?);
+        let key = keys.next()?;
+        let vector = keys.next()?.split('[').next()?;
         match (vector, key) {
             ("PCI" | "NIC", "VENDOR" | "DEVICE") => Some(Self::PciId),
             ("PCI" | "NIC", "CLASS") => Some(Self::PciClass),

@@ -21,7 +21,8 @@ enum Unit {
 
 /// Replaces each quantity by its number. Returns the keys of those whose meaning is not certain, with the messages.
 pub(super) fn convert(kind: Kind, declared: &mut Declared, secrets: &Secrets) -> Vec<(String, String)> {
-    let (mut texts, mut vectors) = (Vec::new(), Vec::new());
+    let mut texts = Vec::new();
+    let mut vectors = Vec::new();
     for (index, range) in declared.ranges.iter_mut().enumerate() {
         vectors.push((format!("AR[{index}]"), &mut range.keys));
     }

@@ -26,7 +26,8 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
     let mut problems = Vec::new();
     let mut spellings = BTreeMap::new();
     for ((kind, name), declared) in &declaration.objects {
-        let (kind, path) = (*kind, kind.path(name));
+        let kind = *kind;
+        let path = kind.path(name);
         if let Some(other) = spellings.insert((kind, name.to_lowercase()), name) {
             let message =
                 format!("differs only in case from {other}, and the database ignores case: rename one");
@@ -110,7 +111,8 @@ fn name_problem(kind: Kind, name: &str, declared: &Declared) -> Option<String> {
 }
 
 fn unknown(reference: Reference<'_>, from: &Declared, declaration: &Declaration) -> Option<Finding> {
-    let (kind, name) = (reference.kind, reference.name);
+    let kind = reference.kind;
+    let name = reference.name;
     let message = match reference.target(declaration) {
         Some(target) if target.is_absent && !from.is_absent => format!(
             "{} has \"ensure: absent\": change one of the two",

@@ -8,7 +8,8 @@ use crate::acl::{self, DEFAULT_RESOURCES, EVERY_ZONE, Rule};
 use crate::state::Object;
 
 pub(super) fn plan(draft: &mut Draft<'_>, object: &Object) {
-    let (kind, state) = (draft.kind, draft.state);
+    let kind = draft.kind;
+    let state = draft.state;
     for list in MEMBER_LISTS.iter().filter(|list| list.of == kind) {
         let Some(names) = draft.declared.lists.get(list.key) else {
             continue;
@@ -96,7 +97,8 @@ fn extend_to_all_zones(draft: &mut Draft<'_>, group: i32) {
 
 /// Replaces the group's ACLs for creating resources by one for all zones. The new one comes first, so that the members lose no right in between.
 pub(super) fn creatable(draft: &mut Draft<'_>, group: i32, names: &[&str]) {
-    let (rule, existing) = (acl::rule(group, names, EVERY_ZONE), draft.state.creatable(group));
+    let rule = acl::rule(group, names, EVERY_ZONE);
+    let existing = draft.state.creatable(group);
     if acl::rule(group, &existing, EVERY_ZONE) == rule {
         return;
     }

@@ -17,7 +17,8 @@ const DEFAULT_CLUSTER: i32 = -1;
 const DEFAULT_GROUP: i32 = 1;
 
 pub(super) fn plan(draft: &mut Draft<'_>) {
-    let (kind, declared) = (draft.kind, draft.declared);
+    let kind = draft.kind;
+    let declared = draft.declared;
     draft.change.action = Action::Create;
     let parent_key = kind.parent_key();
     let parent_kind = kind.parent();
@@ -47,7 +48,8 @@ pub(super) fn plan(draft: &mut Draft<'_>) {
     }
 
     attributes.set("NAME", draft.name);
-    let (name, template) = (Text(draft.name.to_owned()), Text(attributes.to_xml()));
+    let name = Text(draft.name.to_owned());
+    let template = Text(attributes.to_xml());
     let cluster = Int(parents.first().copied().unwrap_or(DEFAULT_CLUSTER));
     let arguments = match kind {
         Kind::Group | Kind::Cluster => vec![name],

@@ -69,7 +69,8 @@ struct Network<'a> {
 
 impl Network<'_> {
     fn plan(&self, plan: &mut Plan) {
-        let (state, path) = (self.state, Kind::Network.path(self.name));
+        let state = self.state;
+        let path = Kind::Network.path(self.name);
         for entry in recorded(state, &entry_prefix(self.object)) {
             plan.declared.remove(entry);
         }
@@ -78,7 +79,8 @@ impl Network<'_> {
             .iter()
             .any(|change| change.path == path && change.hold.is_some());
         let matches = ranges::matches(&self.declared.ranges, &self.object.ranges);
-        let (mut deviating, mut called) = (BTreeSet::new(), BTreeSet::new());
+        let mut deviating = BTreeSet::new();
+        let mut called = BTreeSet::new();
         for (index, range) in self.object.ranges.iter().enumerate() {
             let listed = matches.iter().position(|found| *found == Some(index));
             let [present, wanted] = self.groups_of(range, listed.map(|at| &self.declared.ranges[at].keys));

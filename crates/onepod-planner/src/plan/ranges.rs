@@ -23,7 +23,8 @@ pub(super) fn plan(draft: &mut Draft<'_>, network: Option<&Object>) {
     // Addresses become free before another range takes them.
     order.sort_by_key(|(_, (range, found))| (!range.is_absent, found.is_none()));
     for (index, (range, found)) in order {
-        let (key, found) = (format!("AR[{index}]"), found.map(|found| &existing[found]));
+        let key = format!("AR[{index}]");
+        let found = found.map(|found| &existing[found]);
         let call = if range.is_absent {
             draft.record_absent(ranges::label(&range.keys), found.is_some());
             found.map(|found| remove(draft, &key, found))

@@ -12,7 +12,8 @@ pub(super) fn plan(
     existing: Option<&Object>,
     plan_whole: impl FnOnce(&mut Draft<'_>),
 ) {
-    let (kind, declared) = (draft.kind, draft.declared);
+    let kind = draft.kind;
+    let declared = draft.declared;
     match existing {
         Some(vdc) if kind == Kind::Vdc => access::plan(draft, vdc),
         Some(object) => {

@@ -140,7 +140,8 @@ fn is_unfinished_image(draft: &mut Draft<'_>, image: &Object) -> bool {
 }
 
 pub(super) fn attributes(draft: &mut Draft<'_>, object: &Object, mut wanted: Attributes) {
-    let (kind, id) = (draft.kind, Int(object.id));
+    let kind = draft.kind;
+    let id = Int(object.id);
     let mut changed = Attributes::default();
     if kind == Kind::Group && is_new_group(object, draft.state) {
         group_defaults(draft, object, &mut wanted);
@@ -221,7 +222,8 @@ fn group_defaults(draft: &mut Draft<'_>, group: &Object, wanted: &mut Attributes
 
 /// Membership is declared on the members alone, so that a cluster or a group never loses one by omission.
 fn parents(draft: &mut Draft<'_>, object: &Object) {
-    let (kind, state) = (draft.kind, draft.state);
+    let kind = draft.kind;
+    let state = draft.state;
     let Some(names) = &draft.declared.parents else {
         return;
     };
@@ -273,7 +275,9 @@ fn parents(draft: &mut Draft<'_>, object: &Object) {
 
 fn ownership(draft: &mut Draft<'_>, object: &Object) {
     const UNCHANGED: i32 = -1;
-    let (declared, state, methods) = (draft.declared, draft.state, draft.kind.methods());
+    let declared = draft.declared;
+    let state = draft.state;
+    let methods = draft.kind.methods();
     let options = [
         ("owner", Kind::User, &declared.owner, object.owner),
         ("group", Kind::Group, &declared.group, object.group),
@@ -305,7 +309,8 @@ fn ownership(draft: &mut Draft<'_>, object: &Object) {
 
 /// The password is compared first, because setting it revokes the user's login tokens.
 fn login(draft: &mut Draft<'_>, user: &Object) {
-    let (declared, id) = (draft.declared, Int(user.id));
+    let declared = draft.declared;
+    let id = Int(user.id);
     let driver = declared.driver.as_deref().unwrap_or(user.field("AUTH_DRIVER"));
     let password = declared.password.as_deref().unwrap_or_default();
     let stored = if driver == "core" {

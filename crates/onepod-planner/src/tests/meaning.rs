@@ -59,7 +59,8 @@ fn an_uncertain_unit_and_a_state_are_named_by_their_path() {
         let error = parse(&format!("cloud: {{{section}: {{it: {{{attributes}}}}}}}"))
             .err()
             .expect(attributes);
-        assert!(error.0.len() == 1 && error.to_string().contains(words), "{error}");
+        assert_eq!(error.0.len(), 1, "{error}");
+        assert!(error.to_string().contains(words), "{error}");
     }
 }
 

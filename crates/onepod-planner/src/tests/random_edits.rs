@@ -24,7 +24,8 @@ impl Model {
             let ranges = ranges
                 .replace("TEMPLATE>", "AR_POOL>")
                 .replace("<AR><_/></AR>", "");
-            let (name, template) = (attributes.text("NAME"), attributes.to_xml());
+            let name = attributes.text("NAME");
+            let template = attributes.to_xml();
             format!(
                 "<{element}><ID>{id}</ID><UID>0</UID><GID>0</GID><NAME>{name}</NAME><STATE>1</STATE><PERMISSIONS/>\
                  <CLUSTERS><ID>0</ID></CLUSTERS>{template}{ranges}</{element}>"
@@ -47,10 +48,8 @@ impl Model {
             _ => panic!("{} is unexpected", call.method),
         };
         let given = || Attributes::of(&text.parse::<Element>().unwrap().children).0;
-        let (object, ranges) = (
-            self.objects.entry((element, id)).or_default(),
-            self.ranges.entry(id).or_default(),
-        );
+        let object = self.objects.entry((element, id)).or_default();
+        let ranges = self.ranges.entry(id).or_default();
         match call.method.rsplit('.').next().unwrap() {
             "allocate" | "update" => object.0.extend(given()),
             "rename" => object.set("NAME", text),
@@ -136,7 +135,8 @@ proptest! {
 
     #[test]
     fn edits_arrive_and_never_share_an_address_and_survive_an_export(series in prop::collection::vec(any::<[u8; 4]>(), 25)) {
-        let (mut model, mut applied) = (Model::default(), edits::first());
+        let mut model = Model::default();
+        let mut applied = edits::first();
         for (step, choices) in (0..).zip(series) {
             let mut cloud = applied.clone();
             edits::edit(&mut cloud, step, choices).unwrap();
@@ -148,7 +148,8 @@ proptest! {
             let mut addresses = BTreeSet::new();
             prop_assert!(spans.flatten().all(|address| addresses.insert(address)), "{}", applied);
         }
-        let (mut copy, exported) = (Model::default(), export(&model.state(), &[].into()).yaml);
+        let mut copy = Model::default();
+        let exported = export(&model.state(), &[].into()).yaml;
         // The model has only networks and templates.
         let mut exported: Value = serde_saphyr::from_str(&exported).unwrap();
         exported["cloud"].as_object_mut().unwrap().retain(|kind, _| applied.get(kind).is_some());

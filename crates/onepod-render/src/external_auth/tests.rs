@@ -10,7 +10,8 @@ const LDAP: &str = "server 1:\n  :host: localhost\n  :port: 389\n  :base: dc=a\n
 /// Renders with this section `auth` over a release that has LDAP.
 fn start(auth: &str) -> Result<(String, Vec<String>), RenderError> {
     let root = Scratch::new();
-    let (from, to) = (root.paths.pristine_etc(), root.paths.etc_one());
+    let from = root.paths.pristine_etc();
+    let to = root.paths.etc_one();
     for etc in [&from, &to] {
         fs::create_dir_all(etc.join("auth")).unwrap();
         fs::write(

@@ -132,7 +132,9 @@ impl<'a> Lines<'a> {
             _ => ("", self.lines[number].start),
         };
         let indent = self.lines[number].indent;
-        let (mut end, mut next, mut first) = (number + 1, self.lines.len(), None);
+        let mut end = number + 1;
+        let mut next = self.lines.len();
+        let mut first = None;
         for (offset, line) in self.lines[number + 1..].iter().enumerate() {
             let here = number + 1 + offset;
             match line.kind {

@@ -13,7 +13,8 @@ fn path(name: &str) -> Vec<String> {
 
 fn set(text: &str, grammar: Grammar, path: &[String], value: &Value) -> Result<String, YamlError> {
     let path: Vec<&str> = path.iter().map(String::as_str).collect();
-    let (setting, value) = (String::new(), Override::new(&path, value.clone()));
+    let setting = String::new();
+    let value = Override::new(&path, value.clone());
     match edit(text, grammar, &[Edit { setting, value }]) {
         Ok(edited) => Ok(edited.text),
         Err(Problem::Yaml { reason, .. }) => Err(reason),
@@ -27,7 +28,8 @@ fn set_in(text: &str, grammar: Grammar, name: &str, value: &Value) -> Result<Str
 
 /// The lines that differ, old and new.
 fn difference(old: &str, new: &str) -> String {
-    let (old, new): (Vec<_>, Vec<_>) = (old.lines().collect(), new.lines().collect());
+    let old: Vec<_> = old.lines().collect();
+    let new: Vec<_> = new.lines().collect();
     let start = old.iter().zip(&new).take_while(|(a, b)| a == b).count();
     let left = old.len().min(new.len()) - start;
     let end = old
@@ -368,10 +370,8 @@ fn a_new_key_is_below_its_sample_in_the_vendors_files() {
             let text = std::fs::read_to_string(folder.join(file)).unwrap();
             let new = set_in(&text, grammar, name, &json!("mine")).unwrap();
             let added = difference(&text, &new);
-            assert!(
-                added.lines().count() == 1 && added.starts_with('+'),
-                "{release} {name}: {added}"
-            );
+            assert_eq!(added.lines().count(), 1, "{release} {name}: {added}");
+            assert!(added.starts_with('+'), "{release} {name}: {added}");
             let at = new.lines().position(|line| line.ends_with(": mine")).unwrap();
             let sample = new
                 .lines()

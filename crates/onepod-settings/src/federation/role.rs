@@ -78,7 +78,9 @@ pub struct Link {
 impl Link {
     /// The value of `ONEPOD_ZONE_LINK`.
     pub fn to_secret(&self) -> Secret {
-        let (id, name, token) = (self.zone_id, &self.zone_name, self.token.expose());
+        let id = self.zone_id;
+        let name = &self.zone_name;
+        let token = self.token.expose();
         Secret::new(format!(
             "{id} {name} {} {} {token}",
             self.zone_address, self.master

@@ -126,7 +126,8 @@ fn refuses_input_beyond_the_limits() {
         ),
     ] {
         let errors = errors(&yaml).concat();
-        assert!(errors.contains(part) && errors.len() < 200, "{errors:.200}");
+        assert!(errors.contains(part), "{errors:.200}");
+        assert!(errors.len() < 200, "{errors:.200}");
     }
 }
 

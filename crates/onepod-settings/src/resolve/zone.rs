@@ -19,7 +19,8 @@ impl Resolver<'_> {
         restore: Option<&Restore>,
     ) -> Option<Role> {
         let kind = self.value(ROLE, role::kind);
-        let (name, address) = (self.value(NAME, zone_name), self.value(ADDRESS, zone_address));
+        let name = self.value(NAME, zone_name);
+        let address = self.value(ADDRESS, zone_address);
         let link = self.value(LINK, role::link);
         let (required, refused): (&[&str], &[&str]) = match kind {
             Some(RoleKind::Master) => (&[NAME, ADDRESS], &[LINK]),

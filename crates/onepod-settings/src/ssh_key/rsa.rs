@@ -16,9 +16,7 @@ pub(super) fn public_key(block: &Block) -> Option<PublicKey> {
     let [_version, modulus, exponent, _, _, _, _, _, _] = pem::sequence(key)?[..] else {
         return None;
     };
-    let (n, e) = (
-        Mpint::from_bytes(modulus).ok()?,
-        Mpint::from_bytes(exponent).ok()?,
-    );
+    let n = Mpint::from_bytes(modulus).ok()?;
+    let e = Mpint::from_bytes(exponent).ok()?;
     Some(KeyData::Rsa(RsaPublicKey { e, n }).into())
 }

@@ -347,7 +347,8 @@ fn units_of_the_leader_wait_for_the_lead() {
     assert_eq!(machine.step(Event::Ready(0), ms(1)), [Start(2)]);
     let _ = machine.step(Event::Ready(2), ms(2));
     assert_eq!(machine.state(1), State::Standby);
-    assert!(machine.started_up() && machine.satisfied(1));
+    assert!(machine.started_up());
+    assert!(machine.satisfied(1));
     assert_eq!(machine.step(Event::Lead(true), ms(3)), [Start(1)]);
 }
 

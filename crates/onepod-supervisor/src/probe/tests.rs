@@ -63,10 +63,8 @@ async fn http_and_tcp_need_an_answer() {
         Readiness::Tcp(closed.to_string()),
     ] {
         let error = probe(readiness).check().await.unwrap_err().to_string();
-        assert!(
-            error.contains("cannot connect to") && error.contains("refused"),
-            "{error}"
-        );
+        assert!(error.contains("cannot connect to"), "{error}");
+        assert!(error.contains("refused"), "{error}");
     }
 }
 

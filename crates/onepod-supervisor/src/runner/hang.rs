@@ -19,7 +19,8 @@ const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 /// Returns when oned has neither worked nor waited for its database for [`STALL_TIME`].
 pub(super) async fn until_hung(pid: Pid, api: &Endpoint, builtins: &Builtins) {
     // The time is that of the samples, so the time in which the whole container is frozen does not count.
-    let (mut progress, mut now) = (Progress::default(), Duration::ZERO);
+    let mut progress = Progress::default();
+    let mut now = Duration::ZERO;
     loop {
         sleep(SAMPLE_INTERVAL).await;
         now += SAMPLE_INTERVAL;

@@ -51,7 +51,8 @@ impl Stop {
     }
 
     pub(super) async fn after_process(self, process: String) {
-        let (pid, deadline) = (self.pid, self.deadline);
+        let pid = self.pid;
+        let deadline = self.deadline;
         if wait_for_work(&self.unit.name, pid, &process, deadline).await == Drained::TimedOut {
             // The work has to end before the service: what a service leaves in its process group is killed.
             for member in drain::members(pid, &process).await {

@@ -181,7 +181,8 @@ fn rejects_unknown_dependencies_and_cycles() {
     ] {
         let error = parse(&text).unwrap_err().to_string();
         assert!(error.contains(expected), "{expected:?} is missing in {error}");
-        assert!(!error.contains("b, c") && !error.contains("b, d"), "{error}");
+        assert!(!error.contains("b, c"), "{error}");
+        assert!(!error.contains("b, d"), "{error}");
     }
 }
 

@@ -182,14 +182,16 @@ pub(super) fn read(kind: Kind, name: &str, table: Table, errors: &mut Vec<String
             .errors
             .push(format!("{}: a name can only have a-z, 0-9 and -", fields.path));
     }
-    let (is_service, is_timer) = (kind == Kind::Service, kind == Kind::Timer);
+    let is_service = kind == Kind::Service;
+    let is_timer = kind == Kind::Timer;
     let timeout = match kind {
         Kind::Service => fields.seconds("start_within_seconds", 300),
         Kind::Task => fields.seconds("timeout_seconds", 60),
         Kind::Timer => fields.seconds("timeout_seconds", 600),
     };
     let mut stop = fields.nested("stop");
-    let (stop_signal, stop_timeout) = (stop.signal(), stop.seconds("timeout_seconds", 10));
+    let stop_signal = stop.signal();
+    let stop_timeout = stop.seconds("timeout_seconds", 10);
     let drain = stop.drain();
     let waits_for_operations = stop.get("wait_for_operations").unwrap_or(false);
     if waits_for_operations && drain.is_some() {

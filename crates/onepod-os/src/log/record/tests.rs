@@ -125,7 +125,8 @@ fn flush_completes_a_record_but_not_a_partial_line() {
     let mut found = Found::default();
     let mut parser = RecordParser::default();
     parser.feed(b"a\n b\nunfinish", &mut found);
-    assert!(parser.has_pending() && found.records.is_empty());
+    assert!(parser.has_pending());
+    assert!(found.records.is_empty());
     parser.flush(&mut found);
     assert!(!parser.has_pending());
     parser.feed(b"ed\n", &mut found);

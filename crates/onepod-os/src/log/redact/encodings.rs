@@ -147,7 +147,8 @@ fn base64(secret: &[u8]) -> Vec<Vec<u8>> {
     for before in 0..3 {
         let text = [&vec![0; before], secret].concat();
         // A character encodes six bits.
-        let (start, end) = ((before * 8).div_ceil(6), text.len() * 8 / 6);
+        let start = (before * 8).div_ceil(6);
+        let end = text.len() * 8 / 6;
         for engine in [STANDARD_NO_PAD, URL_SAFE_NO_PAD] {
             let encoded = engine.encode(&text);
             let part = encoded.get(start..end).filter(|part| part.len() >= MIN_BASE64);

@@ -71,10 +71,8 @@ fn the_log_of_a_virtual_machine_keeps_its_end() {
         assert_eq!(logs.rotate(0).changes.len(), 1);
         let text = logs.read(name).unwrap();
         let length = text.len() as u64;
-        assert!(
-            length <= SHORTENED_SIZE && length > SHORTENED_SIZE - 1000,
-            "{length}"
-        );
+        assert!(length <= SHORTENED_SIZE, "{length}");
+        assert!(length > SHORTENED_SIZE - 1000, "{length}");
         assert!(
             text.starts_with("machine 0"),
             "it starts with a whole line: {}",
@@ -111,16 +109,15 @@ fn only_the_latest_continuations_of_fireedge_stay() {
 
 #[test]
 fn links_and_other_files_are_left_alone() {
-    let (logs, elsewhere) = (Logs::new(), Logs::new());
+    let logs = Logs::new();
+    let elsewhere = Logs::new();
     let text = lines("precious", DAEMON_LOG_SIZE);
     elsewhere.append("precious", &text);
     std::os::unix::fs::symlink(elsewhere.path("precious"), logs.path("a.log")).unwrap();
     logs.append("notes.txt", &text);
     let report = logs.rotate(0);
-    assert!(
-        report.changes.is_empty() && report.failures.is_empty(),
-        "{report:?}"
-    );
+    assert!(report.changes.is_empty(), "{report:?}");
+    assert!(report.failures.is_empty(), "{report:?}");
     assert!(elsewhere.read("precious").as_ref() == Some(&text));
     assert_eq!(
         open(&logs.path("a.log")).unwrap_err().kind(),

@@ -334,27 +334,27 @@ impl World {
             Start(index) => self.check_start(index, now),
             TimeOut(index) => {
                 let known = &self.known[index];
+                assert!(known.runs, "{index} was in time");
+                assert!(!known.ready, "{index} was in time");
                 assert!(
-                    known.runs && !known.ready && now >= known.started + self.unit(index).timeout,
+                    now >= known.started + self.unit(index).timeout,
                     "{index} was in time"
                 );
                 self.known[index].stopped_for = Some(StopReason::TimedOut);
             }
             Terminate(index) => self.check_terminate(index, now),
             ShortenDrain(index) => {
-                assert!(
-                    self.stopping
-                        && self.known[index].terminated.is_some()
-                        && self.unit(index).drain.is_some(),
-                    "{index} does not drain"
-                );
+                assert!(self.stopping, "{index} does not drain");
+                assert!(self.known[index].terminated.is_some(), "{index} does not drain");
+                assert!(self.unit(index).drain.is_some(), "{index} does not drain");
             }
             Kill(index) => {
                 let overdue = self.known[index]
                     .terminated
                     .is_some_and(|at| now >= at + self.unit(index).stop_timeout);
+                assert!(self.known[index].runs, "{index} was killed too early");
                 assert!(
-                    self.known[index].runs && (overdue || (self.stopping && now >= self.deadline)),
+                    (overdue || (self.stopping && now >= self.deadline)),
                     "{index} was killed too early"
                 );
                 self.known[index].signalled = None;
@@ -362,10 +362,8 @@ impl World {
                 self.due.insert((now + ms(1), index, Due::Exit));
             }
             Fence(index) => {
-                assert!(
-                    self.known[index].runs && self.is_fenced(index),
-                    "{index} was killed for no reason"
-                );
+                assert!(self.known[index].runs, "{index} was killed for no reason");
+                assert!(self.is_fenced(index), "{index} was killed for no reason");
                 let known = &mut self.known[index];
                 known.stopped_for.get_or_insert(StopReason::Fenced);
                 known.terminated.get_or_insert(now);
@@ -375,7 +373,9 @@ impl World {
             }
             GiveUp(index) => {
                 let known = &self.known[index];
-                assert!(!self.stopping && self.unit(index).essential && !known.runs);
+                assert!(!self.stopping);
+                assert!(self.unit(index).essential);
+                assert!(!known.runs);
                 let is_first_start = self.scenario.bootstrapping && self.unit(index).uses_database;
                 let max_failures = if is_first_start {
                     1
@@ -388,10 +388,8 @@ impl World {
                 self.deadline = now + self.scenario.stop_timeout;
             }
             Finish => {
-                assert!(
-                    self.stopping && self.known.iter().all(|known| !known.runs),
-                    "something still runs"
-                );
+                assert!(self.stopping, "something still runs");
+                assert!(self.known.iter().all(|known| !known.runs), "something still runs");
                 self.finished = true;
             }
         }
@@ -401,10 +399,19 @@ impl World {
         let (unit, behaviour) = self.scenario.units[index].clone();
         assert!(!self.stopping, "{index} was started during the stop");
         assert!(
-            self.is_enabled(index)
-                && self.may_run_here(index)
-                && !self.is_fenced(index)
-                && !self.known[index].runs,
+            self.is_enabled(index),
+            "{index} runs, is disabled or fenced, or only runs on the leader"
+        );
+        assert!(
+            self.may_run_here(index),
+            "{index} runs, is disabled or fenced, or only runs on the leader"
+        );
+        assert!(
+            !self.is_fenced(index),
+            "{index} runs, is disabled or fenced, or only runs on the leader"
+        );
+        assert!(
+            !self.known[index].runs,
             "{index} runs, is disabled or fenced, or only runs on the leader"
         );
         let is_timer = unit.kind == Kind::Timer;
@@ -423,14 +430,16 @@ impl World {
         } else if let Some((end, shortest, longest)) = known.next.take() {
             let waited = now.saturating_sub(end);
             assert!(
-                waited >= shortest && waited <= longest,
+                waited >= shortest,
+                "{index} waited {waited:?}, not {shortest:?} to {longest:?}"
+            );
+            assert!(
+                waited <= longest,
                 "{index} waited {waited:?}, not {shortest:?} to {longest:?}"
             );
         } else if known.first_start.is_some() {
-            assert!(
-                unit.kind == Kind::Task && known.dues > 0,
-                "{index} was started again for no reason"
-            );
+            assert_eq!(unit.kind, Kind::Task, "{index} was started again for no reason");
+            assert!(known.dues > 0, "{index} was started again for no reason");
         }
         known.first_start.get_or_insert(now);
         known.starts += 1;
@@ -448,10 +457,8 @@ impl World {
 
     fn check_terminate(&mut self, index: Index, now: Now) {
         let known = &self.known[index];
-        assert!(
-            known.runs && known.terminated.is_none(),
-            "{index} cannot be stopped"
-        );
+        assert!(known.runs, "{index} cannot be stopped");
+        assert!(known.terminated.is_none(), "{index} cannot be stopped");
         let timed_out = known.stopped_for == Some(StopReason::TimedOut);
         assert!(
             self.stopping || timed_out || known.restart_requested || !self.may_run_here(index),
@@ -518,7 +525,8 @@ impl World {
         self.due.retain(|(_, other, _)| *other != index);
         let (unit, behaviour) = self.scenario.units[index].clone();
         let jitter = self.scenario.jitter;
-        let (may_run_here, is_fenced) = (self.may_run_here(index), self.is_fenced(index));
+        let may_run_here = self.may_run_here(index);
+        let is_fenced = self.is_fenced(index);
         let known = &mut self.known[index];
         known.runs = false;
         known.ready = false;
@@ -595,7 +603,8 @@ impl World {
 
 /// Runs a scenario until the machine has finished.
 fn run(scenario: Scenario) {
-    let (stop_at, stop_timeout) = (scenario.stop_at, scenario.stop_timeout);
+    let stop_at = scenario.stop_at;
+    let stop_timeout = scenario.stop_timeout;
     let mut requests = scenario.requests.clone();
     let units: Vec<Unit> = scenario.units.iter().map(|(unit, _)| unit.clone()).collect();
     let mut machine = machine(&units, stop_timeout);

@@ -203,7 +203,8 @@ proptest! {
             Schedule::AtSeconds(seconds) => {
                 prop_assert!(ahead <= 60);
                 let moment = next.to_zoned_datetime(now.time_zone().clone());
-                prop_assert!(seconds.contains(&moment.second()) && moment.subsec_nanosecond() == 0);
+                prop_assert!(seconds.contains(&moment.second()));
+                prop_assert_eq!(moment.subsec_nanosecond(), 0);
             }
             Schedule::EverySeconds(seconds) => prop_assert_eq!(ahead, i64::from(*seconds)),
         }
@@ -232,5 +233,6 @@ fn daily_is_a_cron_schedule() {
         Schedule::try_from(RawSchedule::Daily(time.to_owned())).map(|schedule| schedule.describe())
     };
     assert_eq!(daily("03:30").unwrap(), "30 03 * * *");
-    assert!(daily("24:00").is_err() && daily("3").is_err());
+    assert!(daily("24:00").is_err());
+    assert!(daily("3").is_err());
 }
