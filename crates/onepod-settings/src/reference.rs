@@ -37,7 +37,7 @@ mod tests {
         let written = std::fs::read_to_string(&path).unwrap_or_default();
         assert!(
             written == page(),
-            "docs/configuration.md must be generated again: UPDATE=1 cargo test -p onepod --lib reference"
+            "docs/configuration.md must be generated again: UPDATE=1 cargo test -p onepod-settings --lib reference"
         );
     }
 }
