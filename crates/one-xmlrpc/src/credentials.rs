@@ -103,7 +103,11 @@ mod tests {
                 "the password contains the character U+0007, which XML cannot carry",
             ),
         ] {
-            assert_eq!(Credentials::new(user, password).unwrap_err().to_string(), reason);
+            assert_eq!(
+                Credentials::new(user, password).unwrap_err().to_string(),
+                reason,
+                "{user:?} {password:?}"
+            );
         }
     }
 

@@ -309,7 +309,7 @@ mod tests {
             ("<USER/>", "<USER> instead of <ZONE>"),
             ("7.0.2", "text outside the root element"),
         ] {
-            assert_eq!(zone(xml).unwrap_err().to_string(), reason);
+            assert_eq!(zone(xml).unwrap_err().to_string(), reason, "{xml:?}");
         }
     }
 }

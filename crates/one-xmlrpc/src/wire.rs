@@ -218,7 +218,7 @@ mod tests {
                 Answer::Fault { message, code },
             ),
         ] {
-            assert_eq!(answer(&xml).unwrap(), expected);
+            assert_eq!(answer(&xml).unwrap(), expected, "{xml:?}");
         }
     }
 

@@ -255,7 +255,7 @@ mod tests {
             ("<a>x &lt;&#65;&#x42;&amp; <![CDATA[<b>]]>y</a>", "x <AB& <b>y"),
             ("<?xml version=\"1.0\"?>\r\n<!-- c --><a\tz='1'/>\n", ""),
         ] {
-            assert_eq!(root_text(xml).unwrap(), text);
+            assert_eq!(root_text(xml).unwrap(), text, "{xml:?}");
         }
     }
 

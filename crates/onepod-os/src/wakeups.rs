@@ -60,9 +60,13 @@ mod tests {
                 SLOT,
             ),
         ] {
-            assert!(moment >= before + wait);
-            assert!(moment <= Instant::now() + wait + slot);
-            assert_eq!(moment.duration_since(*START).as_millis() % slot.as_millis(), 0);
+            assert!(moment >= before + wait, "{wait:?}");
+            assert!(moment <= Instant::now() + wait + slot, "{wait:?}");
+            assert_eq!(
+                moment.duration_since(*START).as_millis() % slot.as_millis(),
+                0,
+                "{wait:?}"
+            );
         }
     }
 }

@@ -112,7 +112,8 @@ fn the_examples_are_valid_and_can_begin() {
         assert!(
             methods(&plan.changes)
                 .iter()
-                .any(|method| method.ends_with(".allocate"))
+                .any(|method| method.ends_with(".allocate")),
+            "{yaml}"
         );
         assert!(
             matches!(plan.changes.last().unwrap().hold, Some(Hold::Dependency(_))),

@@ -218,7 +218,8 @@ mod tests {
             let words = format!("VM_MAD[NAME=a]/EXECUTABLE is \"{program}\", which is not in");
             assert_eq!(
                 error.map(|error| error.contains(&words)),
-                is_refused.then_some(true)
+                is_refused.then_some(true),
+                "{program:?}"
             );
         }
     }

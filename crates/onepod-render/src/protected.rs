@@ -161,13 +161,14 @@ mod tests {
             for place in [kept, "/run/secrets", "/run/onepod", "/proc"] {
                 assert!(value.split(' ').any(|part| part == place), "{place}: {value}");
             }
-            assert_eq!(edited("oned", &text, &settings).unwrap(), text);
-            assert_eq!(context_warning(&text, &settings).unwrap(), None);
+            assert_eq!(edited("oned", &text, &settings).unwrap(), text, "{overrides:?}");
+            assert_eq!(context_warning(&text, &settings).unwrap(), None, "{overrides:?}");
             assert!(
                 context_warning(ONED, &settings)
                     .unwrap()
                     .unwrap()
-                    .contains(" /run/secrets")
+                    .contains(" /run/secrets"),
+                "{overrides:?}"
             );
         }
     }

@@ -109,7 +109,7 @@ fn oneform_keeps_its_provisions_on_the_volume() {
         ),
     ] {
         let text = edited("oneform", shipped, &load_with(&environment, overrides)).unwrap();
-        assert_eq!(text, shipped.replace("/tmp/oneform/", folder));
+        assert_eq!(text, shipped.replace("/tmp/oneform/", folder), "{overrides:?}");
     }
 }
 
@@ -172,7 +172,7 @@ fn a_key_of_several_vectors_is_refused_with_their_names() {
         let error = edited("oned", text, &load_with(&MYSQL, overrides))
             .unwrap_err()
             .clone();
-        assert_eq!(error, wanted);
+        assert_eq!(error, wanted, "{overrides:?}");
     }
 }
 
@@ -191,13 +191,17 @@ fn oneflow_and_onegate_listen_on_every_address() {
     insta::assert_snapshot!("onegate_7_4", listen_on_all(ONEGATE_7_4).unwrap());
     for text in [ONEFLOW, ONEGATE, ONEGATE_7_4] {
         let once = listen_on_all(text).unwrap();
-        assert_eq!(listen_on_all(&once).as_ref(), Ok(&once));
+        assert_eq!(listen_on_all(&once).as_ref(), Ok(&once), "{text:?}");
         let changed = text
             .lines()
             .zip(once.lines())
             .filter(|(old, new)| old != new)
             .count();
-        assert_eq!((changed, text.lines().count()), (1, once.lines().count()));
+        assert_eq!(
+            (changed, text.lines().count()),
+            (1, once.lines().count()),
+            "{text:?}"
+        );
     }
 }
 
@@ -405,7 +409,11 @@ fn the_vendors_files_of_every_release_are_rendered() {
                 .filter(|(old, new)| old != new)
                 .collect();
             assert_eq!(changed.len(), 1, "{} {name}", release.display());
-            assert_eq!(changed[0].0.replace("127.0.0.1", "'::'"), changed[0].1);
+            assert_eq!(
+                changed[0].0.replace("127.0.0.1", "'::'"),
+                changed[0].1,
+                "{name:?}"
+            );
         }
     }
 }

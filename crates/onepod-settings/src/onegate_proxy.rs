@@ -88,7 +88,11 @@ mod tests {
                 panic!("not one file with {own:?}");
             };
             let text = std::str::from_utf8(&file.content).unwrap();
-            assert_eq!(serde_saphyr::from_str::<Value>(text).unwrap(), expected);
+            assert_eq!(
+                serde_saphyr::from_str::<Value>(text).unwrap(),
+                expected,
+                "{own:?}"
+            );
         }
     }
 }

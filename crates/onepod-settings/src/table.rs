@@ -492,7 +492,11 @@ mod tests {
             ("ONEPOD_DISABLED", Some("ONEPOD_DISABLE")),
             ("ONEPOD_REPLICATION", None),
         ] {
-            assert_eq!(nearest_of(given, TABLE.iter().map(|setting| setting.name)), meant);
+            assert_eq!(
+                nearest_of(given, TABLE.iter().map(|setting| setting.name)),
+                meant,
+                "{given:?}"
+            );
         }
     }
 }

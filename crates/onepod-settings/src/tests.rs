@@ -69,14 +69,14 @@ fn defaults_without_any_setting() {
     ];
     for pairs in [&[][..], &names.map(|name| (name, ""))] {
         let settings = load_test(pairs).unwrap();
-        assert!(matches!(settings.database(), Database::Sqlite));
-        assert_eq!(settings.hostname(), "opennebula-0");
-        assert_eq!(settings.monitor_address(), "auto");
-        assert_eq!(settings.listen().to_string(), "[::]:8080");
-        assert_eq!(settings.log_format(), Format::Text);
-        assert!(settings.disabled().is_empty());
-        assert!(settings.enabled().is_empty());
-        assert!(settings.oneadmin_password().is_none());
+        assert!(matches!(settings.database(), Database::Sqlite), "{pairs:?}");
+        assert_eq!(settings.hostname(), "opennebula-0", "{pairs:?}");
+        assert_eq!(settings.monitor_address(), "auto", "{pairs:?}");
+        assert_eq!(settings.listen().to_string(), "[::]:8080", "{pairs:?}");
+        assert_eq!(settings.log_format(), Format::Text, "{pairs:?}");
+        assert!(settings.disabled().is_empty(), "{pairs:?}");
+        assert!(settings.enabled().is_empty(), "{pairs:?}");
+        assert!(settings.oneadmin_password().is_none(), "{pairs:?}");
     }
 }
 
@@ -90,7 +90,7 @@ fn listens_on_ipv4_without_ipv6() {
     ] {
         let environment = environment(&[("ONEPOD_LISTEN", given)]);
         let settings = load_in(environment, pod("opennebula-0", "0.0.0.0"), None).unwrap();
-        assert_eq!(settings.listen().to_string(), expected);
+        assert_eq!(settings.listen().to_string(), expected, "{given:?}");
     }
 }
 
@@ -355,7 +355,7 @@ fn reads_host_keys_from_text_or_file() {
         ("SSH_KNOWN_HOSTS", LINE, Some(format!("{LINE}\n"))),
     ] {
         let settings = load_test(&[(name, given)]).unwrap();
-        assert_eq!(settings.known_hosts(), expected.as_deref());
+        assert_eq!(settings.known_hosts(), expected.as_deref(), "{name} {given:?}");
     }
 }
 
@@ -430,6 +430,10 @@ fn log_levels_are_read_in_any_case() {
         ("info", Severity::Info),
         ("debug", Severity::Debug),
     ] {
-        assert_eq!(settings(&[("ONEPOD_LOG_LEVEL", text)]).log_level(), level);
+        assert_eq!(
+            settings(&[("ONEPOD_LOG_LEVEL", text)]).log_level(),
+            level,
+            "{text:?}"
+        );
     }
 }

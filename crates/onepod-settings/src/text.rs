@@ -70,7 +70,7 @@ mod tests {
             b"\x7fELF\r\n",
             b"\n\nsed 's/\r$//'\n",
         ] {
-            assert_eq!(of_any_file(bytes.to_vec()), bytes);
+            assert_eq!(of_any_file(bytes.to_vec()), bytes, "{bytes:?}");
         }
         assert_eq!(
             of_any_file(b"\r\n#!/bin/sh\r\n# \xe4\r\n".to_vec()),

@@ -307,7 +307,8 @@ impl StatusBoard {
         let mut shared = self.lock();
         shared.change_role(Role::Unavailable, Role::Active);
         if let Some(database) = &mut shared.status.database {
-            (database.lock, database.cause) = (lock, None);
+            database.lock = lock;
+            database.cause = None;
         }
     }
 
@@ -316,7 +317,8 @@ impl StatusBoard {
         let mut shared = self.lock();
         shared.change_role(Role::Active, Role::Unavailable);
         if let Some(database) = &mut shared.status.database {
-            (database.lock, database.cause) = (DatabaseLock::Lost, Some(cause.to_owned()));
+            database.lock = DatabaseLock::Lost;
+            database.cause = Some(cause.to_owned());
         }
     }
 

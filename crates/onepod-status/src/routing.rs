@@ -268,7 +268,7 @@ mod tests {
             (Some(("b", "n1")), Some("n1")),
         ] {
             routing.record(report(&[("one-0", Some(("a", "n1"))), ("one-1", other)]), now);
-            assert_eq!(routing.only_node(now).as_deref(), expected);
+            assert_eq!(routing.only_node(now).as_deref(), expected, "{other:?}");
         }
     }
 }

@@ -59,7 +59,8 @@ impl Stage {
         let mut shared = self.board.lock();
         if shared.status.role == Some(Role::Standby) {
             // Who is active now is unknown.
-            (shared.status.role, shared.status.lease) = (Some(Role::Unavailable), None);
+            shared.status.role = Some(Role::Unavailable);
+            shared.status.lease = None;
         }
     }
 

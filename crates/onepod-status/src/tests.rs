@@ -140,7 +140,7 @@ fn a_restarted_container_takes_over_from_itself() {
         let board = StatusBoard::new();
         board.expect_others();
         board.stage("takeover").take_over(taken_from("", reason), None);
-        assert_eq!(board.standby(), answer);
+        assert_eq!(board.standby(), answer, "{reason:?}");
     }
 }
 

@@ -244,7 +244,7 @@ async fn timers_follow_their_schedules() {
             u64::from(reads) / (3 * 24 * 60) <= 10,
             "{schedule}: each of the {reads} reads of the clock is a wake-up"
         );
-        assert_eq!(pod.stop().await, ShutdownReason::Requested);
+        assert_eq!(pod.stop().await, ShutdownReason::Requested, "{schedule:?}");
     }
 }
 
@@ -301,7 +301,7 @@ async fn missed_daily_run_is_made_up_for_once() {
         let kept = std::fs::read_to_string(last_run).unwrap();
         assert!(kept.starts_with("2026-11-23T18:0"), "{kept}");
         root = std::mem::replace(&mut pod.root, TempDir::new().unwrap());
-        assert_eq!(pod.stop().await, ShutdownReason::Requested);
+        assert_eq!(pod.stop().await, ShutdownReason::Requested, "{last:?}");
     }
 }
 

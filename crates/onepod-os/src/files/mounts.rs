@@ -172,7 +172,7 @@ mod tests {
             ("/odd\\9", "/odd\\9"),
             ("/end\\04", "/end\\04"),
         ] {
-            assert_eq!(unescaped(field.as_bytes()), Path::new(path));
+            assert_eq!(unescaped(field.as_bytes()), Path::new(path), "{field:?}");
         }
     }
 

@@ -99,7 +99,7 @@ mod tests {
             r#"{"text": "a"}"#,
             r#"{"version": 1, "text": "a"}"#,
         ] {
-            assert_eq!(parse::<Note>(text.as_bytes()).unwrap(), note);
+            assert_eq!(parse::<Note>(text.as_bytes()).unwrap(), note, "{text:?}");
         }
         let error = parse::<Note>(br#"{"version": 3, "lines": []}"#).unwrap_err();
         assert!(

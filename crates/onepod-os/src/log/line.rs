@@ -108,7 +108,7 @@ mod tests {
                 "TIME WARN  oned  it failed\nTIME WARN  oned  |   at x\nTIME WARN  oned  | \nTIME WARN  oned  | end\n",
             ),
         ] {
-            assert_eq!(line(Format::Text, severity, message), expected);
+            assert_eq!(line(Format::Text, severity, message), expected, "{message:?}");
         }
     }
 

@@ -99,7 +99,7 @@ mod tests {
                 .iter()
                 .filter_map(|record| record.rsplit(' ').next())
                 .collect();
-            assert_eq!(words, ["one", "two", "three", "four"][..expected]);
+            assert_eq!(words, ["one", "two", "three", "four"][..expected], "{level:?}");
         }
     }
 }

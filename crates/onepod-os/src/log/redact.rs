@@ -153,8 +153,8 @@ mod tests {
                 redactor.add([(*secret).to_owned()]);
             }
             let redacted = redactor.redact(text.as_bytes());
-            assert_eq!(String::from_utf8_lossy(&redacted), expected);
-            assert_eq!(matches!(redacted, Cow::Borrowed(_)), text == expected);
+            assert_eq!(String::from_utf8_lossy(&redacted), expected, "{text:?}");
+            assert_eq!(matches!(redacted, Cow::Borrowed(_)), text == expected, "{text:?}");
         }
     }
 

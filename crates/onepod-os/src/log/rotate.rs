@@ -316,7 +316,7 @@ fn remove_continuations(directory: &Path, names: &[String], report: &mut Report)
         })
         .collect();
     found.sort_by_key(|&(log, modified, _)| (log, Reverse(modified)));
-    for of_one_log in found.chunk_by(|a, b| a.0 == b.0) {
+    for of_one_log in found.chunk_by(|(log, ..), (other, ..)| log == other) {
         for (_, _, path) in of_one_log.iter().skip(MAX_CONTINUATIONS) {
             report.add(path, fs::remove_file(path).map(|()| Outcome::NothingToReport));
         }

@@ -170,7 +170,7 @@ mod tests {
                 "the last words",
             ),
         ] {
-            assert_eq!(tail(&records).last().as_deref(), Some(last));
+            assert_eq!(tail(&records).last().as_deref(), Some(last), "{records:?}");
         }
     }
 

@@ -80,7 +80,7 @@ mod tests {
                 "\\u{202e}gnp\\u{2066}\\u{61c}\\u{200f}",
             ),
         ] {
-            assert_eq!(visible(text), escaped);
+            assert_eq!(visible(text), escaped, "{text:?}");
         }
         assert!(matches!(visible("plain"), Cow::Borrowed("plain")));
     }

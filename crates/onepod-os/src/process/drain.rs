@@ -87,7 +87,7 @@ mod tests {
             (proc, Pid::INIT, name),
             (Path::new("/nowhere"), group, name),
         ] {
-            assert_eq!(members_in(proc, group, name), []);
+            assert_eq!(members_in(proc, group, name), [], "{proc:?} {group:?} {name}");
         }
     }
 }

@@ -71,7 +71,9 @@ impl Progress {
         }
         // The sum falls when a process leaves the service.
         if sample.cpu_time.abs_diff(*cpu_time) + self.credit >= MIN_WORK {
-            (*at, *cpu_time, self.credit) = (now, sample.cpu_time, Duration::ZERO);
+            *at = now;
+            *cpu_time = sample.cpu_time;
+            self.credit = Duration::ZERO;
         }
         now.saturating_sub(*at)
     }

@@ -188,7 +188,8 @@ impl<'a> Draft<'a> {
             let owner = self.declaration.owner(kind, name);
             let found = ids::is_name(name).then(|| self.state.find(kind, name, owner))?;
             if found.is_none() {
-                (is_complete, self.awaited) = (false, Some(kind.path(name)));
+                is_complete = false;
+                self.awaited = Some(kind.path(name));
             }
             Some(found?.id.to_string())
         });

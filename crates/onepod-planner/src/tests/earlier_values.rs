@@ -41,7 +41,7 @@ fn a_number_that_helm_has_changed_for_certain_is_refused() {
         json!({"UMASK": 0o22}),
     ] {
         let error = from_helm(&attributes).err().unwrap().to_string();
-        assert!(error.contains("must be in quotes"), "{error}");
+        assert!(error.contains("must be in quotes"), "{attributes}: {error}");
     }
 }
 

@@ -33,7 +33,10 @@ pub(crate) fn edit(cloud: &mut Value, step: u32, choices: [u8; 4]) -> Option<()>
         6 => network["held"] = addresses,
         7 => new_name = None,
         8 => new_name = Some(format!("forgotten-{step}")),
-        9 => (network["renamedFrom"], new_name) = (json!(name), Some(format!("renamed-{step}"))),
+        9 => {
+            network["renamedFrom"] = json!(name);
+            new_name = Some(format!("renamed-{step}"));
+        }
         _ => network["DESCRIPTION"] = json!(step),
     }
     networks.extend(new_name.map(|name| (name, network)));

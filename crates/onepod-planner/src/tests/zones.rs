@@ -34,7 +34,10 @@ fn only_the_acl_of_an_earlier_release_is_extended_to_all_zones() {
     ] {
         let changes = planned(&format!("{{groups: {{team: {team}}}}}"), &with_rules(rules));
         assert_eq!(methods(&changes), calls, "{team} with {rules:?}");
-        assert!(calls != REPLACE || text(&changes[0], 3) == "400000000");
+        assert!(
+            calls != REPLACE || text(&changes[0], 3) == "400000000",
+            "{team} with {rules:?}"
+        );
     }
 }
 
@@ -46,7 +49,8 @@ fn a_group_that_is_confined_after_the_repair_stays_confined() {
     confined.recorded = try_plan(cloud, &repaired).unwrap().declared;
     confined.recorded = try_plan("{}", &confined).unwrap().declared;
     assert!(planned(cloud, &confined).is_empty());
-    (confined.zone, confined.follows_master) = (100, true);
+    confined.zone = 100;
+    confined.follows_master = true;
     expect_warning(&try_plan(cloud, &confined).unwrap(), "only in other zones");
 }
 

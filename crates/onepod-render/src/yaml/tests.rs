@@ -193,7 +193,7 @@ fn remaining_list_items_keep_their_lines() {
                 "{new}"
             );
         } else {
-            assert_eq!(difference(SERVER, &new), expected);
+            assert_eq!(difference(SERVER, &new), expected, "{wanted:?}");
         }
     }
     let new = set_in(SERVER, Grammar::Symbols, "attrs", &json!([])).unwrap();

@@ -89,7 +89,8 @@ fn a_umask_keeps_its_digits_or_is_refused() {
     for digits in ["077", "0022", "177"] {
         assert_eq!(
             rows(&format!("oned:\n  DEFAULT_UMASK: {digits}\n")),
-            [format!("oned.conf DEFAULT_UMASK = {digits}")]
+            [format!("oned.conf DEFAULT_UMASK = {digits}")],
+            "{digits:?}"
         );
     }
     for value in ["0o77", "0x3f", "18", "1777", "u=rwx"] {
@@ -150,7 +151,7 @@ fn errors_of_the_yaml_name_their_line() {
         ),
         ("just text\n", "line 1 column 1: must be a map, {NAME: value}"),
     ] {
-        assert_eq!(errors(yaml), [message]);
+        assert_eq!(errors(yaml), [message], "{yaml:?}");
     }
 }
 

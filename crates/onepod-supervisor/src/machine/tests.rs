@@ -205,14 +205,18 @@ fn only_essential_units_delay_the_start_for_ever() {
         };
         let (mut machine, _) = begun(std::slice::from_ref(&unit));
         let now = fail(&mut machine, 0, 2, ms(0));
-        assert!(!machine.started_up());
+        assert!(!machine.started_up(), "essential: {essential}");
         fail(&mut machine, 0, 1, now);
-        assert_eq!(machine.started_up(), !essential);
+        assert_eq!(machine.started_up(), !essential, "essential: {essential}");
 
         let (mut machine, _) = begun(&[unit]);
-        assert_eq!(machine.next_tick(), Some(MAX_START_TIME));
+        assert_eq!(
+            machine.next_tick(),
+            Some(MAX_START_TIME),
+            "essential: {essential}"
+        );
         let _ = machine.step(Event::Tick, MAX_START_TIME);
-        assert_eq!(machine.started_up(), !essential);
+        assert_eq!(machine.started_up(), !essential, "essential: {essential}");
         assert_eq!(
             machine.next_tick(),
             Some(LONG),
@@ -392,9 +396,21 @@ fn stopping_writer_is_killed_without_the_lease() {
 fn writer_gets_no_second_try_during_the_bootstrap() {
     for (bootstrapping, actions) in [(true, vec![GiveUp(0), Finish]), (false, vec![])] {
         let (mut machine, _) = begun(&[writer()]);
-        assert_eq!(machine.step(Event::Bootstrap(true), ms(0)), []);
-        assert_eq!(machine.step(Event::Bootstrap(bootstrapping), ms(1)), []);
-        assert_eq!(machine.step(failed(0), ms(2)), actions);
+        assert_eq!(
+            machine.step(Event::Bootstrap(true), ms(0)),
+            [],
+            "bootstrapping: {bootstrapping}"
+        );
+        assert_eq!(
+            machine.step(Event::Bootstrap(bootstrapping), ms(1)),
+            [],
+            "bootstrapping: {bootstrapping}"
+        );
+        assert_eq!(
+            machine.step(failed(0), ms(2)),
+            actions,
+            "bootstrapping: {bootstrapping}"
+        );
     }
 }
 
@@ -424,13 +440,13 @@ fn stop_of_the_pod_shortens_the_drain_of_a_restart() {
 fn timeout_counts_from_the_signal_that_waited_for_work() {
     for event in [Event::Stop, Event::Restart(0)] {
         let (mut machine, _) = begun(&[draining(&[])]);
-        assert_eq!(machine.step(Event::Ready(0), ms(10)), []);
-        assert_eq!(machine.step(event, ms(100)), [Terminate(0)]);
-        assert_eq!(machine.step(Event::Signalled(0), ms(300)), []);
+        assert_eq!(machine.step(Event::Ready(0), ms(10)), [], "{event:?}");
+        assert_eq!(machine.step(event, ms(100)), [Terminate(0)], "{event:?}");
+        assert_eq!(machine.step(Event::Signalled(0), ms(300)), [], "{event:?}");
         // No drain is left to shorten, so it gets no second signal.
-        assert_eq!(machine.step(Event::Stop, ms(400)), []);
-        assert_eq!(machine.next_tick(), Some(ms(1_300)));
-        assert_eq!(machine.step(Event::Tick, ms(1_300)), [Kill(0)]);
+        assert_eq!(machine.step(Event::Stop, ms(400)), [], "{event:?}");
+        assert_eq!(machine.next_tick(), Some(ms(1_300)), "{event:?}");
+        assert_eq!(machine.step(Event::Tick, ms(1_300)), [Kill(0)], "{event:?}");
     }
 }
 
@@ -451,9 +467,9 @@ fn only_a_stop_of_the_pod_leaves_time_for_operations() {
             ..service(&[0])
         };
         let (mut machine, _) = begun(&[service(&[]), waiting]);
-        assert_eq!(machine.step(Event::Ready(0), ms(10)), [Start(1)]);
-        assert_eq!(machine.step(Event::Ready(1), ms(20)), []);
-        assert_eq!(machine.step(event, ms(100)), [Terminate(1)]);
-        assert_eq!(machine.state(1), stopping_until(ms(kill_at)));
+        assert_eq!(machine.step(Event::Ready(0), ms(10)), [Start(1)], "{event:?}");
+        assert_eq!(machine.step(Event::Ready(1), ms(20)), [], "{event:?}");
+        assert_eq!(machine.step(event, ms(100)), [Terminate(1)], "{event:?}");
+        assert_eq!(machine.state(1), stopping_until(ms(kill_at)), "{event:?}");
     }
 }

@@ -165,10 +165,10 @@ fn sockets_count_for_the_process_that_holds_them() {
             continue; // a machine without IPv6
         };
         let address = listener.local_addr().unwrap();
-        assert!(!is_connected(own, address).unwrap());
+        assert!(!is_connected(own, address).unwrap(), "{address:?}");
         let connection = std::net::TcpStream::connect(address).unwrap();
-        assert!(is_connected(own, address).unwrap());
-        assert!(!is_connected(Pid::INIT, address).unwrap_or(false));
+        assert!(is_connected(own, address).unwrap(), "{address:?}");
+        assert!(!is_connected(Pid::INIT, address).unwrap_or(false), "{address:?}");
         assert!(listens(own, address.port()).unwrap(), "{address}");
         assert!(!listens(Pid::INIT, address.port()).unwrap_or(false), "{address}");
 
@@ -177,6 +177,6 @@ fn sockets_count_for_the_process_that_holds_them() {
         drop(listener);
         assert!(!listens(own, address.port()).unwrap(), "{address}");
         drop((connection, accepted));
-        assert!(!is_connected(own, address).unwrap());
+        assert!(!is_connected(own, address).unwrap(), "{address:?}");
     }
 }

@@ -207,8 +207,8 @@ mod tests {
         ] {
             let pairs = [given, &[("HTTP_PROXY", "http://proxy:3128")]].concat();
             let inherited = inherited(&pairs);
-            assert_eq!(passed(&inherited, "NO_PROXY"), Some(upper));
-            assert_eq!(passed(&inherited, "no_proxy"), Some(lower));
+            assert_eq!(passed(&inherited, "NO_PROXY"), Some(upper), "{given:?}");
+            assert_eq!(passed(&inherited, "no_proxy"), Some(lower), "{given:?}");
         }
         let without_proxy = inherited(&[("NO_PROXY", "a")]);
         assert_eq!(passed(&without_proxy, "NO_PROXY").as_deref(), Some("a"));

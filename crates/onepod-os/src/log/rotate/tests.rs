@@ -68,7 +68,7 @@ fn the_log_of_a_virtual_machine_keeps_its_end() {
     for name in ["42.log", "oneflow/7.log"] {
         logs.append(name, &lines("machine", MACHINE_LOG_SIZE));
         logs.append(name, "the last line\n");
-        assert_eq!(logs.rotate(0).changes.len(), 1);
+        assert_eq!(logs.rotate(0).changes.len(), 1, "{name:?}");
         let text = logs.read(name).unwrap();
         let length = text.len() as u64;
         assert!(length <= SHORTENED_SIZE, "{length}");
@@ -78,10 +78,13 @@ fn the_log_of_a_virtual_machine_keeps_its_end() {
             "it starts with a whole line: {}",
             &text[..40]
         );
-        assert!(text.ends_with("x\nthe last line\n"));
+        assert!(text.ends_with("x\nthe last line\n"), "{name:?}");
         logs.append(name, "one more\n");
-        assert!(logs.rotate(0).changes.is_empty());
-        assert!(logs.read(name).unwrap().ends_with("the last line\none more\n"));
+        assert!(logs.rotate(0).changes.is_empty(), "{name:?}");
+        assert!(
+            logs.read(name).unwrap().ends_with("the last line\none more\n"),
+            "{name:?}"
+        );
     }
     assert_eq!(logs.read("43.log").unwrap(), "short\n");
     assert_eq!(logs.count(), 3);

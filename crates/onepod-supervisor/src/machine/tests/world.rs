@@ -325,8 +325,10 @@ impl World {
 
     fn stand_by(&mut self, index: Index) {
         let known = &mut self.known[index];
-        (known.first_start, known.next) = (None, None);
-        (known.was_ready, known.failures) = (false, 0);
+        known.first_start = None;
+        known.next = None;
+        known.was_ready = false;
+        known.failures = 0;
     }
 
     fn check(&mut self, action: Action, now: Now) {
@@ -334,7 +336,7 @@ impl World {
             Start(index) => self.check_start(index, now),
             TimeOut(index) => {
                 let known = &self.known[index];
-                assert!(known.runs, "{index} was in time");
+                assert!(known.runs, "{index} does not run");
                 assert!(!known.ready, "{index} was in time");
                 assert!(
                     now >= known.started + self.unit(index).timeout,
@@ -352,9 +354,9 @@ impl World {
                 let overdue = self.known[index]
                     .terminated
                     .is_some_and(|at| now >= at + self.unit(index).stop_timeout);
-                assert!(self.known[index].runs, "{index} was killed too early");
+                assert!(self.known[index].runs, "{index} does not run");
                 assert!(
-                    (overdue || (self.stopping && now >= self.deadline)),
+                    overdue || (self.stopping && now >= self.deadline),
                     "{index} was killed too early"
                 );
                 self.known[index].signalled = None;
@@ -362,7 +364,7 @@ impl World {
                 self.due.insert((now + ms(1), index, Due::Exit));
             }
             Fence(index) => {
-                assert!(self.known[index].runs, "{index} was killed for no reason");
+                assert!(self.known[index].runs, "{index} does not run");
                 assert!(self.is_fenced(index), "{index} was killed for no reason");
                 let known = &mut self.known[index];
                 known.stopped_for.get_or_insert(StopReason::Fenced);
@@ -388,7 +390,7 @@ impl World {
                 self.deadline = now + self.scenario.stop_timeout;
             }
             Finish => {
-                assert!(self.stopping, "something still runs");
+                assert!(self.stopping, "no stop was requested");
                 assert!(self.known.iter().all(|known| !known.runs), "something still runs");
                 self.finished = true;
             }
@@ -398,22 +400,10 @@ impl World {
     fn check_start(&mut self, index: Index, now: Now) {
         let (unit, behaviour) = self.scenario.units[index].clone();
         assert!(!self.stopping, "{index} was started during the stop");
-        assert!(
-            self.is_enabled(index),
-            "{index} runs, is disabled or fenced, or only runs on the leader"
-        );
-        assert!(
-            self.may_run_here(index),
-            "{index} runs, is disabled or fenced, or only runs on the leader"
-        );
-        assert!(
-            !self.is_fenced(index),
-            "{index} runs, is disabled or fenced, or only runs on the leader"
-        );
-        assert!(
-            !self.known[index].runs,
-            "{index} runs, is disabled or fenced, or only runs on the leader"
-        );
+        assert!(self.is_enabled(index), "{index} is disabled");
+        assert!(self.may_run_here(index), "{index} only runs on the leader");
+        assert!(!self.is_fenced(index), "{index} is fenced");
+        assert!(!self.known[index].runs, "{index} runs already");
         let is_timer = unit.kind == Kind::Timer;
         if self.known[index].first_start.is_none() || is_timer {
             assert!(
@@ -444,8 +434,11 @@ impl World {
         known.first_start.get_or_insert(now);
         known.starts += 1;
         known.started = now;
-        (known.runs, known.ready) = (true, false);
-        (known.ready_at, known.terminated, known.stopped_for) = (None, None, None);
+        known.runs = true;
+        known.ready = false;
+        known.ready_at = None;
+        known.terminated = None;
+        known.stopped_for = None;
         known.restart_requested = false;
         if let (Kind::Service, Some(after)) = (unit.kind, behaviour.ready_after) {
             self.due.insert((now + ms(after), index, Due::Ready));
@@ -507,7 +500,9 @@ impl World {
                         self.repeat_tasks_after(index);
                     }
                     let known = &mut self.known[index];
-                    (known.ready, known.was_ready, known.ready_at) = (true, true, Some(at));
+                    known.ready = true;
+                    known.was_ready = true;
+                    known.ready_at = Some(at);
                     return Some((at, Event::Ready(index)));
                 }
                 Due::Signal => {

@@ -114,8 +114,8 @@ fn rejects_impossible_schedules() {
         assert!(cron(text).is_err(), "{text}");
     }
     for seconds in [vec![], vec![60], vec![-1], vec![10, 60]] {
-        let raw = RawSchedule::AtSeconds(seconds.into_iter().collect());
-        assert!(Schedule::try_from(raw).is_err());
+        let raw = RawSchedule::AtSeconds(seconds.iter().copied().collect());
+        assert!(Schedule::try_from(raw).is_err(), "{seconds:?}");
     }
     assert!(Schedule::try_from(RawSchedule::EverySeconds(0)).is_err());
 }

@@ -78,7 +78,7 @@ fn reports_why_a_program_cannot_be_started() {
             "a: /usr/lib/one/none.rb does not exist",
         ),
     ] {
-        assert_eq!(image.errors(command, ""), [error]);
+        assert_eq!(image.errors(command, ""), [error], "{command:?}");
     }
     let errors = image.errors(&["/usr/bin/no-node"], "");
     let expected = "a: the interpreter of /usr/bin/no-node: node is not in /usr/local/sbin:";
