@@ -117,8 +117,14 @@ impl Exporter {
 
     fn text(&self, readings: &[Reading]) -> Vec<Bytes> {
         let mut own = services(&self.board, &self.hostname);
-        let mut success = Gauge::new("onepod_pool_success");
-        let mut read_at = Gauge::new("onepod_pool_read_timestamp_seconds");
+        let mut success = Gauge::new(
+            "onepod_pool_success",
+            "1 if the last reading of the pool succeeded",
+        );
+        let mut read_at = Gauge::new(
+            "onepod_pool_read_timestamp_seconds",
+            "When the pool was read, in seconds since 1970",
+        );
         for reading in readings {
             let labels = format!("pool=\"{}\"", reading.pool);
             if let Some(time) = reading.read_at {
@@ -201,24 +207,48 @@ async fn read_backups(client: &Client, expected: Backups) -> Result<Vec<Gauge>, 
 
 /// Whether each service works. oned schedules since OpenNebula 7.0.
 fn services(board: &StatusBoard, hostname: &str) -> Vec<Gauge> {
-    const STATES: [(&str, &str); 6] = [
-        ("oned", "opennebula_oned_state"),
-        ("oned", "opennebula_scheduler_state"),
-        ("oneflow", "opennebula_flow_state"),
-        ("onehem", "opennebula_hem_state"),
-        ("onegate", "opennebula_gate_state"),
-        ("fireedge", "opennebula_fireedge_state"),
+    const STATES: [(&str, &str, &str); 6] = [
+        (
+            "oned",
+            "opennebula_oned_state",
+            "OpenNebula oned service state 0:down 1:up",
+        ),
+        (
+            "oned",
+            "opennebula_scheduler_state",
+            "OpenNebula scheduler service state 0:down 1:up",
+        ),
+        (
+            "oneflow",
+            "opennebula_flow_state",
+            "OpenNebula Flow service state 0:down 1:up",
+        ),
+        (
+            "onehem",
+            "opennebula_hem_state",
+            "OpenNebula hook manager service state 0:down 1:up",
+        ),
+        (
+            "onegate",
+            "opennebula_gate_state",
+            "OpenNebula Gate service state 0:down 1:up",
+        ),
+        (
+            "fireedge",
+            "opennebula_fireedge_state",
+            "OpenNebula FireEdge service state 0:down 1:up",
+        ),
     ];
     let services = board.services();
     let mut gauges = Vec::new();
-    for (service, name) in STATES {
+    for (service, name, help) in STATES {
         // A disabled service is not down.
         if let Some(state) = state(&services, service)
             .filter(|state| !matches!(state, ServiceState::Off | ServiceState::Absent))
         {
             let labels = format!("one_server_fqdn=\"{hostname}\"");
             let is_ready = f64::from(state == ServiceState::Ready);
-            gauges.push(Gauge::single(name, &labels, is_ready));
+            gauges.push(Gauge::single(name, help, &labels, is_ready));
         }
     }
     gauges

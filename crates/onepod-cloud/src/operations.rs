@@ -10,14 +10,13 @@ use onepod_status::{ObjectKind, OperationView};
 
 use crate::flows;
 
+mod lcm_states;
+
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// States of virtual machines in which drivers work: those of `enum VmState`, ACTIVE and CLONING.
 const ACTIVE: i32 = 3;
 const CLONING: i32 = 10;
-
-/// Names of `enum LcmState` on a line each, from number 0 on (7.0.2 to 7.4.0, `include/VirtualMachine.h`).
-const LCM_STATES: &str = include_str!("operations/lcm_states.txt");
 
 /// States of images in which drivers work, by the numbers of `enum ImageState` (7.0.2 to 7.4.0, `include/Image.h`).
 const IMAGE_OPERATIONS: [(i32, &str); 5] = [
@@ -127,7 +126,7 @@ fn of_vm(vm: &Object) -> Option<OperationView> {
 }
 
 fn of_unknown_vm(vm: &Object) -> Option<OperationView> {
-    let state = LCM_STATES.lines().nth(vm.parse(2)?)?;
+    let state = lcm_states::name(vm.parse(2)?)?;
     (state == OperationView::STRANDED).then(|| view(ObjectKind::Vm, vm, state))
 }
 
@@ -139,7 +138,7 @@ pub(crate) fn view(kind: ObjectKind, object: &Object, state: &str) -> OperationV
 /// The name of a state of virtual machines in which a driver works.
 fn vm_operation(state: i32, lcm_state: usize) -> Option<&'static str> {
     let name = match state {
-        ACTIVE => LCM_STATES.lines().nth(lcm_state).unwrap_or("an unknown state"),
+        ACTIVE => lcm_states::name(lcm_state).unwrap_or("an unknown state"),
         CLONING => "CLONING",
         _ => return None,
     };

@@ -44,8 +44,14 @@ impl Backups {
     }
 
     pub(super) fn end(self) -> Vec<Gauge> {
-        let mut status = Gauge::new("opennebula_vm_backup_last_status");
-        let mut time = Gauge::new("opennebula_vm_backup_last_timestamp");
+        let mut status = Gauge::new(
+            "opennebula_vm_backup_last_status",
+            "Last backup result for VM (1=success, 0=failed)",
+        );
+        let mut time = Gauge::new(
+            "opennebula_vm_backup_last_timestamp",
+            "Unix timestamp of last backup event for VM",
+        );
         for (id, machine) in self.machines {
             // Without a time, the machine never had a backup.
             if let Some(last) = machine.succeeded.max(machine.failed) {

@@ -17,15 +17,54 @@ pub(super) struct Hosts(Table);
 impl Default for Hosts {
     fn default() -> Self {
         use Sample::{Count, Number};
-        Self(Table::new(&[
-            ("opennebula_host_state", Number(1, 1.0)),
-            ("opennebula_host_mem_total_bytes", Number(2, KIB)),
-            ("opennebula_host_mem_maximum_bytes", Number(3, KIB)),
-            ("opennebula_host_mem_usage_bytes", Number(4, KIB)),
-            ("opennebula_host_cpu_total_ratio", Number(5, 1.0)),
-            ("opennebula_host_cpu_maximum_ratio", Number(6, 1.0)),
-            ("opennebula_host_cpu_usage_ratio", Number(7, 1.0)),
-            ("opennebula_host_vms", Count(&[8])),
+        Self(Table::new(vec![
+            (
+                Gauge::new(
+                    "opennebula_host_state",
+                    "Host state 0:init 2:monitored 3:error 4:disabled 8:offline",
+                ),
+                Number(1, 1.0),
+            ),
+            (
+                Gauge::new("opennebula_host_mem_total_bytes", "Total memory capacity"),
+                Number(2, KIB),
+            ),
+            (
+                Gauge::new(
+                    "opennebula_host_mem_maximum_bytes",
+                    "Total memory capacity considering overcommitment",
+                ),
+                Number(3, KIB),
+            ),
+            (
+                Gauge::new(
+                    "opennebula_host_mem_usage_bytes",
+                    "Total memory capacity allocated to VMs",
+                ),
+                Number(4, KIB),
+            ),
+            (
+                Gauge::new("opennebula_host_cpu_total_ratio", "Total CPU capacity"),
+                Number(5, 1.0),
+            ),
+            (
+                Gauge::new(
+                    "opennebula_host_cpu_maximum_ratio",
+                    "Total CPU capacity considering overcommitment",
+                ),
+                Number(6, 1.0),
+            ),
+            (
+                Gauge::new(
+                    "opennebula_host_cpu_usage_ratio",
+                    "Total CPU capacity allocated to VMs",
+                ),
+                Number(7, 1.0),
+            ),
+            (
+                Gauge::new("opennebula_host_vms", "Number of VMs allocated to the host"),
+                Count(&[8]),
+            ),
         ]))
     }
 }
@@ -57,7 +96,10 @@ impl PoolMetrics for Hosts {
 
 impl Hosts {
     pub(super) fn end(self) -> Vec<Gauge> {
-        self.0.end("opennebula_host_total")
+        self.0.end(
+            "opennebula_host_total",
+            "Total number of hosts defined in OpenNebula",
+        )
     }
 }
 
@@ -74,11 +116,35 @@ const BACKUP: &str = "BACKUP";
 impl Default for Datastores {
     fn default() -> Self {
         use Sample::{Count, Number};
-        let table = Table::new(&[
-            ("opennebula_datastore_total_bytes", Number(3, MIB)),
-            ("opennebula_datastore_used_bytes", Number(4, MIB)),
-            ("opennebula_datastore_free_bytes", Number(5, MIB)),
-            ("opennebula_datastore_images", Count(&[6])),
+        let table = Table::new(vec![
+            (
+                Gauge::new(
+                    "opennebula_datastore_total_bytes",
+                    "Total capacity of the datastore",
+                ),
+                Number(3, MIB),
+            ),
+            (
+                Gauge::new(
+                    "opennebula_datastore_used_bytes",
+                    "Capacity being used in the datastore",
+                ),
+                Number(4, MIB),
+            ),
+            (
+                Gauge::new(
+                    "opennebula_datastore_free_bytes",
+                    "Available capacity in the datastore",
+                ),
+                Number(5, MIB),
+            ),
+            (
+                Gauge::new(
+                    "opennebula_datastore_images",
+                    "Number of images stored in the datastore",
+                ),
+                Count(&[6]),
+            ),
         ]);
         Self {
             table,
@@ -127,7 +193,10 @@ impl Datastores {
     }
 
     pub(super) fn end(self) -> Vec<Gauge> {
-        self.table.end("opennebula_datastore_total")
+        self.table.end(
+            "opennebula_datastore_total",
+            "Total number of datastores defined in OpenNebula",
+        )
     }
 }
 
@@ -135,7 +204,10 @@ pub(super) struct Networks(Gauge);
 
 impl Default for Networks {
     fn default() -> Self {
-        Self(Gauge::new("opennebula_vnet_free_lease_ratio"))
+        Self(Gauge::new(
+            "opennebula_vnet_free_lease_ratio",
+            "Fraction of free leases in each VNet Address Range",
+        ))
     }
 }
 

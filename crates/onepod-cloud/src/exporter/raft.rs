@@ -39,10 +39,22 @@ pub(super) async fn metrics(client: &Client, hostname: &str) -> Result<Vec<Gauge
     }
     let is_leader = client.raft_state().await? == RaftState::Leader;
     let labels = format!("one_server_fqdn=\"{hostname}\"");
-    let gauge = |name, value| Gauge::single(name, &labels, count(value));
+    let gauge = |name, help, value| Gauge::single(name, help, &labels, count(value));
     Ok(vec![
-        gauge("opennebula_ha_is_leader", usize::from(is_leader)),
-        gauge("opennebula_ha_error_members", failed),
-        gauge("opennebula_ha_members", members),
+        gauge(
+            "opennebula_ha_is_leader",
+            "This server is RAFT leader (1) or not (0)",
+            usize::from(is_leader),
+        ),
+        gauge(
+            "opennebula_ha_error_members",
+            "Number of HA members with failed or unexpected RAFT state",
+            failed,
+        ),
+        gauge(
+            "opennebula_ha_members",
+            "Total number of HA members reported by zone pool",
+            members,
+        ),
     ])
 }

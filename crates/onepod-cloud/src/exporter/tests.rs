@@ -106,7 +106,14 @@ async fn machines_have_chosen_labels_and_their_last_backup() {
 #[test]
 fn an_unreadable_pool_keeps_its_values_for_one_interval() {
     let mut pool = Reading::new("hosts", Duration::from_mins(1));
-    let metric = |value| Ok(vec![Gauge::single("opennebula_vm_total", "", value)]);
+    let metric = |value| {
+        Ok(vec![Gauge::single(
+            "opennebula_vm_total",
+            "Number of VMs",
+            "",
+            value,
+        )])
+    };
     pool.update(metric(1.0));
     for (age, number) in [(60, 1), (120, 0)] {
         pool.read_at = Some(Timestamp::now() - Duration::from_secs(age));

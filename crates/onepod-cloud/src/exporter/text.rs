@@ -9,22 +9,24 @@ use one_xmlrpc::Object;
 #[derive(Debug)]
 pub(crate) struct Gauge {
     name: &'static str,
+    help: &'static str,
     /// The labels are as between the braces, and shared by all metrics of an object.
     samples: Vec<(Arc<str>, f64)>,
 }
 
 impl Gauge {
-    pub(super) fn new(name: &'static str) -> Self {
+    pub(super) fn new(name: &'static str, help: &'static str) -> Self {
         Self {
             name,
+            help,
             samples: Vec::new(),
         }
     }
 
     /// A metric with one sample.
-    pub(super) fn single(name: &'static str, labels: &str, value: f64) -> Self {
+    pub(super) fn single(name: &'static str, help: &'static str, labels: &str, value: f64) -> Self {
         let samples = vec![(labels.into(), value)];
-        Self { name, samples }
+        Self { name, help, samples }
     }
 
     pub(super) fn add(&mut self, labels: impl Into<Arc<str>>, value: f64) {
@@ -33,11 +35,10 @@ impl Gauge {
 
     /// Nothing without samples.
     pub(super) fn text(&self) -> String {
-        let Self { name, samples } = self;
+        let Self { name, help, samples } = self;
         if samples.is_empty() {
             return String::new();
         }
-        let help = description(name);
         // Some ten thousand samples: formatting with `write!` alone would take twice the time.
         let mut text = String::with_capacity(samples.len() * (name.len() + 50) + 200);
         let _ = write!(text, "# HELP {name} {help}\n# TYPE {name} gauge\n");
@@ -57,14 +58,6 @@ impl Gauge {
         }
         text
     }
-}
-
-/// The text of a metric's line `# HELP`.
-fn description(name: &str) -> &'static str {
-    let mut lines = include_str!("help.txt").lines();
-    let found = lines.find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
-    debug_assert!(found.is_some(), "help.txt lacks {name}");
-    found.unwrap_or_default().trim_start()
 }
 
 /// Text as the value of a label.
@@ -123,13 +116,8 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// `metrics` are names and samples.
-    pub(super) fn new(metrics: &[(&'static str, Sample)]) -> Self {
-        let gauges = metrics.iter().map(|(name, sample)| (Gauge::new(name), *sample));
-        Self {
-            gauges: gauges.collect(),
-            total: 0,
-        }
+    pub(super) fn new(gauges: Vec<(Gauge, Sample)>) -> Self {
+        Self { gauges, total: 0 }
     }
 
     pub(super) fn add(&mut self, labels: &str, object: &Object) {
@@ -151,8 +139,8 @@ impl Table {
     }
 
     /// The metrics; the last one, of this name, is the number of objects.
-    pub(super) fn end(self, name: &'static str) -> Vec<Gauge> {
-        let total = Gauge::single(name, "", count(self.total));
+    pub(super) fn end(self, name: &'static str, help: &'static str) -> Vec<Gauge> {
+        let total = Gauge::single(name, help, "", count(self.total));
         let gauges = self.gauges.into_iter().map(|(mut gauge, _)| {
             gauge.samples.shrink_to_fit();
             gauge

@@ -33,18 +33,51 @@ impl<'a> VirtualMachines<'a> {
     pub(super) fn new(labels: &'a [VmLabel], backups: Option<Backups>) -> Self {
         use Sample::{Count, Decimal, Number, NumberOr};
         Self {
-            table: Table::new(&[
-                ("opennebula_vm_host_id", NumberOr(6, -1.0)),
-                ("opennebula_vm_state", Number(1, 1.0)),
-                ("opennebula_vm_lcm_state", Number(2, 1.0)),
-                ("opennebula_vm_mem_total_bytes", Number(3, MIB)),
-                ("opennebula_vm_cpu_ratio", Decimal(4)),
-                ("opennebula_vm_cpu_vcpus", NumberOr(5, 1.0)),
-                ("opennebula_vm_disks", Count(&[7])),
-                ("opennebula_vm_nics", Count(&[10, 11])),
+            table: Table::new(vec![
+                (
+                    Gauge::new("opennebula_vm_host_id", "Host ID where the VM is allocated"),
+                    NumberOr(6, -1.0),
+                ),
+                (
+                    Gauge::new(
+                        "opennebula_vm_state",
+                        "VM state 0:init 1:pending 2:hold 3:active 4:stopped 5:suspended 6:done 8:poweroff 9:undeployed 10:cloning",
+                    ),
+                    Number(1, 1.0),
+                ),
+                (
+                    Gauge::new(
+                        "opennebula_vm_lcm_state",
+                        "VM LCM state, only relevant for state 3 (active)",
+                    ),
+                    Number(2, 1.0),
+                ),
+                (
+                    Gauge::new("opennebula_vm_mem_total_bytes", "Total memory capacity"),
+                    Number(3, MIB),
+                ),
+                (
+                    Gauge::new(
+                        "opennebula_vm_cpu_ratio",
+                        "Total CPU capacity requested by the VM",
+                    ),
+                    Decimal(4),
+                ),
+                (
+                    Gauge::new("opennebula_vm_cpu_vcpus", "Total number of virtual CPUs"),
+                    NumberOr(5, 1.0),
+                ),
+                (
+                    Gauge::new("opennebula_vm_disks", "Total number of disks"),
+                    Count(&[7]),
+                ),
+                (
+                    Gauge::new("opennebula_vm_nics", "Total number of network interfaces"),
+                    Count(&[10, 11]),
+                ),
             ]),
-            disk_size: Gauge::new("opennebula_vm_disk_size_bytes"),
-            info: Gauge::new("onepod_vm_info"),
+            disk_size: Gauge::new("opennebula_vm_disk_size_bytes", "Size of the VM disk"),
+            info: Gauge::new("onepod_vm_info", "Always 1, with the chosen labels"),
             labels,
             backups,
         }
@@ -52,7 +85,9 @@ impl<'a> VirtualMachines<'a> {
 
     /// The metrics, and the machines whose backups are wanted.
     pub(super) fn end(self) -> (Vec<Gauge>, Option<Backups>) {
-        let mut gauges = self.table.end("opennebula_vm_total");
+        let mut gauges = self
+            .table
+            .end("opennebula_vm_total", "Total number of VMs defined in OpenNebula");
         gauges.extend([self.disk_size, self.info]);
         (gauges, self.backups)
     }

@@ -21,36 +21,127 @@ pub struct Advice {
 
 pub fn of(operation: &OperationView, details: &Details) -> Vec<Advice> {
     let host = details.host.as_deref().unwrap_or("the new host");
-    let state = operation.state.as_str();
     let choices = match operation.object {
-        ObjectKind::Vm => choices("vm", &[state]),
-        ObjectKind::Image if details.is_complete => choices("image", &[state]),
-        ObjectKind::Image => choices("image", &[state, "incomplete"]),
-        ObjectKind::Service => choices("service", &[state]),
+        ObjectKind::Vm => vm(&operation.state),
+        ObjectKind::Image => image(&operation.state, details.is_complete),
+        ObjectKind::Service => service(&operation.state),
     };
     let owner = details.owner.as_deref().unwrap_or_default();
-    let advice = |(command, effect): (&str, &str)| Advice {
+    let advice = |(command, effect): &(&str, &str)| Advice {
         command: command
             .replace("ID", &operation.id.to_string())
             .replace("OWNER", owner),
         effect: effect.replace("HOST", host),
     };
-    choices.map(advice).collect()
+    choices.iter().map(advice).collect()
 }
 
-/// The lines `COMMAND => EFFECT` of the first paragraph in `advice.txt` that fits one of these states.
-fn choices(object: &str, states: &[&str]) -> impl Iterator<Item = (&'static str, &'static str)> + use<> {
-    let found = include_str!("advice.txt").split("\n\n").find_map(|paragraph| {
-        let (heading, lines) = paragraph.split_once('\n')?;
-        let mut names = heading.strip_prefix(object)?.strip_prefix(": ")?.split(' ');
-        names
-            .any(|name| name == "*" || states.contains(&name))
-            .then_some(lines)
-    });
-    found
-        .unwrap_or_default()
-        .lines()
-        .filter_map(|line| line.split_once(" => "))
+/// Commands with their effects. `ID` and `OWNER` in a command, and `HOST` in an effect, stand for those of the operation.
+type Choices = &'static [(&'static str, &'static str)];
+
+const FAILURE: &str = "onevm recover --failure ID";
+const RETRY: &str = "onevm recover --retry ID";
+const SUCCESS: &str = "onevm recover --success ID";
+
+fn vm(state: &str) -> Choices {
+    match state {
+        "UNKNOWN" => &[
+            (
+                "onevm resched ID",
+                "if HOST is powered off, and the system datastore is shared: starts it on another host",
+            ),
+            (
+                "onevm recover --recreate ID",
+                "if HOST is powered off, and the system datastore is not shared: starts it with new disks. Loses what it has written there",
+            ),
+        ],
+        "PROLOG" | "PROLOG_MIGRATE_UNKNOWN" => &[(RETRY, "copies its disks again, and starts it")],
+        "PROLOG_MIGRATE"
+        | "PROLOG_MIGRATE_POWEROFF"
+        | "PROLOG_MIGRATE_SUSPEND"
+        | "PROLOG_RESUME"
+        | "PROLOG_UNDEPLOY"
+        | "EPILOG_STOP"
+        | "EPILOG_UNDEPLOY" => &[
+            (SUCCESS, "if all its disks have arrived: continues with them"),
+            (
+                RETRY,
+                "if they are still at the old place: moves them again. Deletes what has arrived",
+            ),
+        ],
+        "BOOT" | "BOOT_UNKNOWN" | "BOOT_POWEROFF" | "BOOT_SUSPENDED" | "BOOT_STOPPED" | "BOOT_UNDEPLOY"
+        | "BOOT_MIGRATE" => &[(
+            RETRY,
+            "starts it on HOST. If it runs there, OpenNebula notices that by itself",
+        )],
+        "MIGRATE" => &[
+            (SUCCESS, "if it runs on HOST: the migration is complete"),
+            (FAILURE, "if it still runs on the host before: it stays there"),
+        ],
+        "SAVE_STOP" | "SAVE_SUSPEND" | "SAVE_MIGRATE" => &[
+            (SUCCESS, "if its memory is saved: continues"),
+            (RETRY, "if it still runs: saves its memory again"),
+        ],
+        "SHUTDOWN" | "SHUTDOWN_POWEROFF" | "SHUTDOWN_UNDEPLOY" => &[(
+            FAILURE,
+            "if it still runs: shows it as running. Then shut it down again; --retry can cut its power",
+        )],
+        "EPILOG" => &[(RETRY, "saves its persistent disks again, and deletes it")],
+        "HOTPLUG" => &[
+            (SUCCESS, "if the hypervisor shows the disk in it: the disk stays"),
+            (FAILURE, "if not: removes the disk from it"),
+        ],
+        "HOTPLUG_NIC" => &[
+            (
+                SUCCESS,
+                "if the hypervisor shows the network card in it: the card stays",
+            ),
+            (FAILURE, "if not: removes the card from it"),
+        ],
+        "CLEANUP_RESUBMIT" | "CLEANUP_DELETE" => &[(
+            SUCCESS,
+            "continues. Files and a machine may be left on its last host",
+        )],
+        "CLONING" => &[(
+            "onevm recover --delete ID",
+            "deletes it, because it waits for an image that will never be complete. Then delete the image",
+        )],
+        _ => &[(FAILURE, "gives the operation up. Then repeat it")],
+    }
+}
+
+fn image(state: &str, is_complete: bool) -> Choices {
+    match (state, is_complete) {
+        ("DELETE", _) => &[("oneimage delete ID", "deletes it again")],
+        ("CLONE", _) => &[(
+            "oneimage show ID",
+            "it can be used again when its copy is deleted",
+        )],
+        (_, false) => &[(
+            "oneimage delete --force ID",
+            "deletes the incomplete image. Then create it again",
+        )],
+        (_, true) => &[
+            (
+                "onedb change-body image --id ID /IMAGE/STATE 1",
+                "if it was complete before, for example when a snapshot was deleted: it can be used again",
+            ),
+            (
+                "oneimage delete --force ID",
+                "if a disk was being saved to it: deletes it. Then save the disk again",
+            ),
+        ],
+    }
+}
+
+fn service(state: &str) -> Choices {
+    match state {
+        "PENDING" => &[("oneflow recover ID", "creates its virtual machines")],
+        _ => &[(
+            "oneflow chown ID OWNER",
+            "when it runs: gives its owner the virtual machines that OneFlow has created as serveradmin",
+        )],
+    }
 }
 
 #[cfg(test)]

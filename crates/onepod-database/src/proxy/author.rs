@@ -5,16 +5,57 @@
 //! or values, and `statement` passes those errors on. oned's read of a record in `logdb` joins two tables, and counts as oneadmin's.
 
 /// The tables of OpenNebula 7.4.0. A fault test compares the list with the tables that the image's oned creates.
-const TABLES: &str = "acl backupjob_pool cluster_datastore_relation cluster_network_relation cluster_pool cluster_vnc_bitmap \
-    datastore_pool db_versioning document_pool group_pool group_quotas group_vlans history hook_log hook_pool host_monitoring host_pool \
-    image_pool local_db_versioning logdb marketplace_pool marketplaceapp_pool network_pool network_vlan_bitmap plan_pool pool_control \
-    schedaction_pool secgroup_pool system_attributes template_pool user_pool user_quotas vdc_pool vm_monitoring vm_pool vm_showback \
-    vmgroup_pool vn_template_pool vrouter_pool zone_pool";
+const TABLES: &[&str] = &[
+    "acl",
+    "backupjob_pool",
+    "cluster_datastore_relation",
+    "cluster_network_relation",
+    "cluster_pool",
+    "cluster_vnc_bitmap",
+    "datastore_pool",
+    "db_versioning",
+    "document_pool",
+    "group_pool",
+    "group_quotas",
+    "group_vlans",
+    "history",
+    "hook_log",
+    "hook_pool",
+    "host_monitoring",
+    "host_pool",
+    "image_pool",
+    "local_db_versioning",
+    "logdb",
+    "marketplace_pool",
+    "marketplaceapp_pool",
+    "network_pool",
+    "network_vlan_bitmap",
+    "plan_pool",
+    "pool_control",
+    "schedaction_pool",
+    "secgroup_pool",
+    "system_attributes",
+    "template_pool",
+    "user_pool",
+    "user_quotas",
+    "vdc_pool",
+    "vm_monitoring",
+    "vm_pool",
+    "vm_showback",
+    "vmgroup_pool",
+    "vn_template_pool",
+    "vrouter_pool",
+    "zone_pool",
+];
 
 /// The keywords, in oned's spelling.
-const WRITE_KEYWORDS: &str = "INSERT REPLACE INTO VALUES UPDATE SET DELETE FROM WHERE AND LIMIT";
-const LOOKUP_KEYWORDS: &str =
-    "SELECT FROM WHERE AND and OR or IN ORDER order BY by ASC DESC LIMIT MAX MIN COUNT coalesce";
+const WRITE_KEYWORDS: &[&str] = &[
+    "INSERT", "REPLACE", "INTO", "VALUES", "UPDATE", "SET", "DELETE", "FROM", "WHERE", "AND", "LIMIT",
+];
+const LOOKUP_KEYWORDS: &[&str] = &[
+    "SELECT", "FROM", "WHERE", "AND", "and", "OR", "or", "IN", "ORDER", "order", "BY", "by", "ASC", "DESC",
+    "LIMIT", "MAX", "MIN", "COUNT", "coalesce",
+];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Author {
@@ -49,11 +90,10 @@ impl Author {
         };
         let (mut previous, mut has_table) = (Keyword, false);
         for word in words.split_ascii_whitespace() {
-            let is_in = |list: &str| list.split(' ').any(|entry| entry == word);
             let token = match word {
-                "FROM" | "INTO" | "UPDATE" if is_in(keywords) => BeforeTable,
-                _ if is_in(keywords) => Keyword,
-                _ if previous == BeforeTable && is_in(TABLES) => Table,
+                "FROM" | "INTO" | "UPDATE" if keywords.contains(&word) => BeforeTable,
+                _ if keywords.contains(&word) => Keyword,
+                _ if previous == BeforeTable && TABLES.contains(&word) => Table,
                 "(" => Open,
                 ")" => Close,
                 "," | "=" | "<" | ">" | "!" | "-" | "+" | "*" => Operator,

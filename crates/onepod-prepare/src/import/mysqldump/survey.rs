@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufRead;
-use std::sync::LazyLock;
 
 use onepod_database::tables::is_onepods;
 use onepod_os::format;
@@ -13,8 +12,43 @@ use super::tokens::{Token, Tokens};
 use crate::import::feed::CopyError;
 
 /// Tables of every release since 5.12 (`src/sql/OneDB.cc`, `src/nebula/SystemDB.cc`). oned does not create a missing one again.
-static REQUIRED_TABLES: LazyLock<Vec<&str>> =
-    LazyLock::new(|| include_str!("required_tables.txt").lines().collect());
+const REQUIRED_TABLES: &[&str] = &[
+    "acl",
+    "cluster_datastore_relation",
+    "cluster_network_relation",
+    "cluster_pool",
+    "cluster_vnc_bitmap",
+    "datastore_pool",
+    "db_versioning",
+    "document_pool",
+    "group_pool",
+    "group_quotas",
+    "history",
+    "hook_log",
+    "hook_pool",
+    "host_monitoring",
+    "host_pool",
+    "image_pool",
+    "local_db_versioning",
+    "logdb",
+    "marketplace_pool",
+    "marketplaceapp_pool",
+    "network_pool",
+    "pool_control",
+    "secgroup_pool",
+    "system_attributes",
+    "template_pool",
+    "user_pool",
+    "user_quotas",
+    "vdc_pool",
+    "vm_monitoring",
+    "vm_pool",
+    "vm_showback",
+    "vmgroup_pool",
+    "vn_template_pool",
+    "vrouter_pool",
+    "zone_pool",
+];
 
 /// A database with this many of them is OpenNebula's: other programs have an `acl` or a `history` too.
 const MIN_KNOWN_TABLES: usize = 5;
