@@ -10,23 +10,29 @@ use onepod_settings::auth;
 use onepod_status::StatusBoard;
 use onepod_status::view::UnusableDatastore;
 
+use crate::fields::fields;
+
 /// Drivers that run their commands on the front-end unless `BRIDGE_LIST` names a host (7.4.0, `src/tm_mad` and `src/datastore_mad`).
 const BRIDGED_DRIVERS: [&str; 4] = ["ceph", "fs_lvm", "fs_lvm_ssh", "lvm"];
+
+fields! {
+    mod datastore {
+        ID = "ID",
+        NAME = "NAME",
+        BASE_PATH = "BASE_PATH",
+        DS_MAD = "DS_MAD",
+        TM_MAD = "TM_MAD",
+        BRIDGE_LIST = "TEMPLATE/BRIDGE_LIST",
+        NFS_AUTO_ENABLE = "TEMPLATE/NFS_AUTO_ENABLE",
+    }
+}
 
 const DATASTORES: Pool = Pool {
     method: "one.datastorepool.info",
     state: None,
     has_pages: false,
     element: "DATASTORE",
-    wanted: &[
-        "ID",
-        "NAME",
-        "BASE_PATH",
-        "DS_MAD",
-        "TM_MAD",
-        "TEMPLATE/BRIDGE_LIST",
-        "TEMPLATE/NFS_AUTO_ENABLE",
-    ],
+    wanted: datastore::PATHS,
 };
 
 /// Updates the status, and logs new findings. Without an answer the last ones stay: oned's own probe reports that.
@@ -67,17 +73,22 @@ pub async fn check(oned: &Endpoint, paths: &Paths, board: &StatusBoard) {
 
 /// The problem of a datastore, and the directory at which a mount solves it.
 fn unusable(datastore: &Object) -> Option<(UnusableDatastore, Option<String>)> {
-    if datastore.get(5).is_some() {
+    if datastore.get(datastore::BRIDGE_LIST).is_some() {
         return None;
     }
-    let mut drivers = [datastore.get(3), datastore.get(4)].into_iter().flatten();
+    let mut drivers = [datastore.get(datastore::DS_MAD), datastore.get(datastore::TM_MAD)]
+        .into_iter()
+        .flatten();
     let (problem, mount) = if let Some(driver) = drivers.find(|driver| BRIDGED_DRIVERS.contains(driver)) {
         let problem = format!(
             "the driver {driver} cannot run in the pod: set BRIDGE_LIST to hosts that reach the storage"
         );
         (problem, None)
-    } else if datastore.get(6)?.eq_ignore_ascii_case("yes") {
-        let path = datastore.get(2)?.replace("//", "/");
+    } else if datastore
+        .get(datastore::NFS_AUTO_ENABLE)?
+        .eq_ignore_ascii_case("yes")
+    {
+        let path = datastore.get(datastore::BASE_PATH)?.replace("//", "/");
         let problem = format!(
             "NFS_AUTO_ENABLE cannot mount in the pod, so files go to the front-end's own volume: mount the export at {path} \
              (extraVolumeMounts), or set BRIDGE_LIST"
@@ -86,6 +97,9 @@ fn unusable(datastore: &Object) -> Option<(UnusableDatastore, Option<String>)> {
     } else {
         return None;
     };
-    let (id, name) = (datastore.parse(0)?, datastore.get(1)?.to_owned());
+    let (id, name) = (
+        datastore.parse(datastore::ID)?,
+        datastore.get(datastore::NAME)?.to_owned(),
+    );
     Some((UnusableDatastore { id, name, problem }, mount))
 }

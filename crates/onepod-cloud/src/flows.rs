@@ -8,7 +8,8 @@ use one_xmlrpc::{Client, Error, Object, Pool};
 use onepod_status::{ObjectKind, OperationView};
 use serde::Deserialize;
 
-use crate::operations::{self, Details};
+use crate::fields::fields;
+use crate::operations::Details;
 
 /// A service that has not changed for this long waits for something that may never come, such as a host.
 const PROGRESS_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
@@ -24,21 +25,38 @@ const CREATING_STATES: [(u32, &str); 4] = [
 /// OneFlow continues this one as the owner.
 const SCALING: &str = "SCALING";
 
+fields! {
+    mod service {
+        ID = "ID",
+        UID = "UID",
+        GID = "GID",
+        UNAME = "UNAME",
+        BODY = "TEMPLATE/BODY",
+    }
+}
+
 const SERVICES: Pool = Pool {
     method: "one.documentpool.info",
     // The type of document.
     state: Some(100),
     has_pages: true,
     element: "DOCUMENT",
-    wanted: &["ID", "UID", "GID", "UNAME", "TEMPLATE/BODY"],
+    wanted: service::PATHS,
 };
+
+fields! {
+    mod vm {
+        ID = "ID",
+        UNAME = "UNAME",
+    }
+}
 
 const VM_OWNERS: Pool = Pool {
     method: "one.vmpool.info",
     state: Some(-1),
     has_pages: true,
     element: "VM",
-    wanted: &["ID", "UNAME"],
+    wanted: vm::PATHS,
 };
 
 const SERVERADMIN: Option<&str> = Some("serveradmin");
@@ -71,7 +89,9 @@ struct Entry {
 
 impl Body {
     fn of(service: &Object) -> Self {
-        let body = service.get(4).and_then(|body| serde_json::from_str(body).ok());
+        let body = service
+            .get(service::BODY)
+            .and_then(|body| serde_json::from_str(body).ok());
         body.unwrap_or_default()
     }
 
@@ -108,7 +128,8 @@ async fn creating(
     let visit = |service: &Object| {
         let body = Body::of(service);
         let state = body.creating().filter(|state| is_wanted(&body, state));
-        found.extend(state.map(|state| operations::view(ObjectKind::Service, service, state)));
+        let id = service.parse(service::ID).unwrap_or(-1);
+        found.extend(state.map(|state| OperationView::new(ObjectKind::Service, id, state)));
     };
     client.objects(&SERVICES, visit).await?;
     Ok(found)
@@ -119,9 +140,9 @@ pub(crate) async fn details(client: &Client, id: i32) -> Result<Option<Details>,
     let mut found = None;
     let visit = |service: &Object| {
         let owner = service
-            .get(1)
-            .zip(service.get(2))
-            .filter(|_| service.get(3) != SERVERADMIN);
+            .get(service::UID)
+            .zip(service.get(service::GID))
+            .filter(|_| service.get(service::UNAME) != SERVERADMIN);
         found = owner.map(|(user, group)| (Body::of(service), format!("{user} {group}")));
     };
     client.object(&SERVICES, id, visit).await?;
@@ -133,7 +154,7 @@ pub(crate) async fn details(client: &Client, id: i32) -> Result<Option<Details>,
         if !is_open {
             client
                 .object(&VM_OWNERS, node.deploy_id, |vm| {
-                    is_open = vm.get(1) == SERVERADMIN;
+                    is_open = vm.get(vm::UNAME) == SERVERADMIN;
                 })
                 .await?;
         }

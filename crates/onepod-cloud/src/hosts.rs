@@ -9,6 +9,8 @@ use std::time::Duration;
 use one_xmlrpc::{Client, Object, Pool};
 use onepod_settings as settings;
 
+use crate::fields::fields;
+
 pub mod check;
 mod directories;
 pub mod drivers;
@@ -104,23 +106,35 @@ impl Host {
     }
 
     fn read(host: &Object) -> Option<Self> {
-        let cpus = host.parse::<u64>(5).unwrap_or(0) / 100;
+        let cpus = host.parse::<u64>(host::TOTAL_CPU).unwrap_or(0) / 100;
         Some(Self {
-            id: host.parse(0)?,
-            name: host.get(1)?.to_owned(),
+            id: host.parse(host::ID)?,
+            name: host.get(host::NAME)?.to_owned(),
             // `enum HostState` in `include/Host.h`, 7.0.2 to 7.4.0. The state can change before the first data arrive.
-            state: match host.parse(2)? {
+            state: match host.parse(host::STATE)? {
                 2 if cpus > 0 => HostState::Monitored,
                 3 => HostState::Error,
                 4 => HostState::Disabled,
                 8 => HostState::Offline,
                 _ => HostState::Init,
             },
-            cluster: host.parse(3)?,
-            driver_name: host.get(4)?.to_owned(),
+            cluster: host.parse(host::CLUSTER_ID)?,
+            driver_name: host.get(host::VM_MAD)?.to_owned(),
             cpus,
-            memory_kib: host.parse(6).unwrap_or(0),
+            memory_kib: host.parse(host::TOTAL_MEM).unwrap_or(0),
         })
+    }
+}
+
+fields! {
+    mod host {
+        ID = "ID",
+        NAME = "NAME",
+        STATE = "STATE",
+        CLUSTER_ID = "CLUSTER_ID",
+        VM_MAD = "VM_MAD",
+        TOTAL_CPU = "HOST_SHARE/TOTAL_CPU",
+        TOTAL_MEM = "HOST_SHARE/TOTAL_MEM",
     }
 }
 
@@ -130,15 +144,7 @@ pub async fn registered(client: &Client) -> Result<Vec<Host>, one_xmlrpc::Error>
         state: None,
         has_pages: false,
         element: "HOST",
-        wanted: &[
-            "ID",
-            "NAME",
-            "STATE",
-            "CLUSTER_ID",
-            "VM_MAD",
-            "HOST_SHARE/TOTAL_CPU",
-            "HOST_SHARE/TOTAL_MEM",
-        ],
+        wanted: host::PATHS,
     };
     let mut hosts = Vec::new();
     client

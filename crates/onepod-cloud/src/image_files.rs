@@ -17,6 +17,8 @@ use onepod_settings::auth;
 use onepod_status::StatusBoard;
 use tokio::task::spawn_blocking;
 
+use crate::fields::fields;
+
 pub mod guard;
 mod marker;
 
@@ -25,20 +27,35 @@ use marker::Marker;
 /// A file or a marker that has changed within this many seconds may belong to a running import.
 const IDLE_SECONDS: i64 = 120;
 
+fields! {
+    mod datastore {
+        ID = "ID",
+        DS_MAD = "DS_MAD",
+        BASE_PATH = "BASE_PATH",
+    }
+}
+
 const DATASTORES: Pool = Pool {
     method: "one.datastorepool.info",
     state: None,
     has_pages: false,
     element: "DATASTORE",
-    wanted: &["ID", "DS_MAD", "BASE_PATH"],
+    wanted: datastore::PATHS,
 };
+
+fields! {
+    mod image {
+        ID = "ID",
+        SOURCE = "SOURCE",
+    }
+}
 
 const IMAGES: Pool = Pool {
     method: "one.imagepool.info",
     state: None,
     has_pages: true,
     element: "IMAGE",
-    wanted: &["ID", "SOURCE"],
+    wanted: image::PATHS,
 };
 
 /// The timer `check-image-files`: removes the partial files of interrupted imports, and puts other unused files into the status.
@@ -67,13 +84,16 @@ async fn read_cloud(oned: &Endpoint, paths: &Paths) -> Result<(Vec<PathBuf>, BTr
     let client = auth::log_in(oned, None, paths).await?;
     let (mut directories, mut used) = (Vec::new(), BTreeSet::new());
     let add_directory = |datastore: &Object| {
-        if let (Some("fs"), Some(path)) = (datastore.get(1), datastore.get(2)) {
+        if let (Some("fs"), Some(path)) = (
+            datastore.get(datastore::DS_MAD),
+            datastore.get(datastore::BASE_PATH),
+        ) {
             directories.push(Path::new(path).components().collect());
         }
     };
     client.objects(&DATASTORES, add_directory).await?;
     let add_hashes = |image: &Object| {
-        let source = image.get(1).unwrap_or_default();
+        let source = image.get(image::SOURCE).unwrap_or_default();
         used.extend(source.split('/').filter_map(hash_of).map(str::to_owned));
     };
     client.objects(&IMAGES, add_hashes).await?;

@@ -9,6 +9,7 @@
 pub mod datastores;
 pub mod declared;
 pub mod exporter;
+mod fields;
 mod flows;
 pub mod hooks;
 pub mod hosts;

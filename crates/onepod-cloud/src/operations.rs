@@ -8,6 +8,7 @@ use onepod_database::objects;
 use onepod_settings::MySql;
 use onepod_status::{ObjectKind, OperationView};
 
+use crate::fields::fields;
 use crate::flows;
 
 mod lcm_states;
@@ -100,39 +101,43 @@ pub async fn details(client: &Client, operation: &OperationView) -> Result<Optio
     Ok(found)
 }
 
+fields! {
+    mod vm {
+        ID = "ID",
+        STATE = "STATE",
+        LCM_STATE = "LCM_STATE",
+        HOSTNAME = "HISTORY_RECORDS/HISTORY/HOSTNAME",
+        // The times are only in the extended form.
+        STIME = "HISTORY_RECORDS/HISTORY/STIME",
+        PSTIME = "HISTORY_RECORDS/HISTORY/PSTIME",
+        RSTIME = "HISTORY_RECORDS/HISTORY/RSTIME",
+        ESTIME = "HISTORY_RECORDS/HISTORY/ESTIME",
+    }
+}
+
 const fn virtual_machines(method: &'static str, state: i32) -> Pool {
     Pool {
         method,
         state: Some(state),
         has_pages: true,
         element: "VM",
-        wanted: &[
-            "ID",
-            "STATE",
-            "LCM_STATE",
-            "HISTORY_RECORDS/HISTORY/HOSTNAME",
-            // The times are only in the extended form.
-            "HISTORY_RECORDS/HISTORY/STIME",
-            "HISTORY_RECORDS/HISTORY/PSTIME",
-            "HISTORY_RECORDS/HISTORY/RSTIME",
-            "HISTORY_RECORDS/HISTORY/ESTIME",
-        ],
+        wanted: vm::PATHS,
     }
 }
 
 fn of_vm(vm: &Object) -> Option<OperationView> {
-    let name = vm_operation(vm.parse(1)?, vm.parse(2).unwrap_or(0))?;
-    Some(view(ObjectKind::Vm, vm, name))
+    let name = vm_operation(vm.parse(vm::STATE)?, vm.parse(vm::LCM_STATE).unwrap_or(0))?;
+    Some(OperationView::new(
+        ObjectKind::Vm,
+        vm.parse(vm::ID).unwrap_or(-1),
+        name,
+    ))
 }
 
 fn of_unknown_vm(vm: &Object) -> Option<OperationView> {
-    let state = lcm_states::name(vm.parse(2)?)?;
-    (state == OperationView::STRANDED).then(|| view(ObjectKind::Vm, vm, state))
-}
-
-/// The first wanted value of `object` must be its id.
-pub(crate) fn view(kind: ObjectKind, object: &Object, state: &str) -> OperationView {
-    OperationView::new(kind, object.parse(0).unwrap_or(-1), state)
+    let state = lcm_states::name(vm.parse(vm::LCM_STATE)?)?;
+    (state == OperationView::STRANDED)
+        .then(|| OperationView::new(ObjectKind::Vm, vm.parse(vm::ID).unwrap_or(-1), state))
 }
 
 /// The name of a state of virtual machines in which a driver works.
@@ -151,11 +156,21 @@ fn is_stable(name: &str) -> bool {
 }
 
 fn details_of_vm(vm: &Object) -> Details {
-    let times = (4..=7).filter_map(|wanted| time(vm, wanted));
+    let starts = [vm::STIME, vm::PSTIME, vm::RSTIME, vm::ESTIME];
+    let times = starts.into_iter().filter_map(|wanted| time(vm, wanted));
     Details {
-        host: vm.get(3).map(str::to_owned),
+        host: vm.get(vm::HOSTNAME).map(str::to_owned),
         last_time: times.max(),
         ..Details::default()
+    }
+}
+
+fields! {
+    mod image {
+        ID = "ID",
+        STATE = "STATE",
+        SOURCE = "SOURCE",
+        REGTIME = "REGTIME",
     }
 }
 
@@ -164,12 +179,16 @@ const IMAGES: Pool = Pool {
     state: None,
     has_pages: true,
     element: "IMAGE",
-    wanted: &["ID", "STATE", "SOURCE", "REGTIME"],
+    wanted: image::PATHS,
 };
 
 fn of_image(image: &Object) -> Option<OperationView> {
-    let name = image_operation(image.parse(1)?)?;
-    Some(view(ObjectKind::Image, image, name))
+    let name = image_operation(image.parse(image::STATE)?)?;
+    Some(OperationView::new(
+        ObjectKind::Image,
+        image.parse(image::ID).unwrap_or(-1),
+        name,
+    ))
 }
 
 /// The name of a state of images in which a driver works.
@@ -180,9 +199,9 @@ pub(crate) fn image_operation(state: i32) -> Option<&'static str> {
 
 fn details_of_image(image: &Object) -> Details {
     Details {
-        last_time: time(image, 3),
+        last_time: time(image, image::REGTIME),
         // The driver returns the place of the files when it has finished.
-        is_complete: image.get(2).is_some(),
+        is_complete: image.get(image::SOURCE).is_some(),
         ..Details::default()
     }
 }

@@ -13,6 +13,7 @@ use onepod_os::paths::Paths;
 use onepod_settings::auth;
 use tokio::task::spawn_blocking;
 
+use crate::fields::fields;
 use crate::operations;
 
 /// An upload that has not become an image stays this long after its last change.
@@ -28,12 +29,22 @@ const PARTIAL_ABANDONED_AFTER: SignedDuration = SignedDuration::from_mins(15);
 /// ERROR in `enum ImageState`.
 const IMAGE_ERROR: i32 = 5;
 
+fields! {
+    mod image {
+        ID = "ID",
+        STATE = "STATE",
+        PATH = "PATH",
+        SOURCE = "SOURCE",
+        REGTIME = "REGTIME",
+    }
+}
+
 const IMAGES: Pool = Pool {
     method: "one.imagepool.info",
     state: None,
     has_pages: true,
     element: "IMAGE",
-    wanted: &["ID", "STATE", "PATH", "SOURCE", "REGTIME"],
+    wanted: image::PATHS,
 };
 
 /// What images do with a file; of several, the greatest counts.
@@ -93,11 +104,20 @@ pub async fn remove_unused(oned: &Endpoint, paths: &Paths) -> Result<(), BoxErro
         return Ok(());
     }
     let visit = |image: &Object| {
-        if let Some(upload) = image.get(2).and_then(|path| uploads.get_mut(Path::new(path))) {
-            upload.used_by(image.parse(1).unwrap_or(IMAGE_ERROR), image.parse(4).unwrap_or(0));
+        if let Some(upload) = image
+            .get(image::PATH)
+            .and_then(|path| uploads.get_mut(Path::new(path)))
+        {
+            upload.used_by(
+                image.parse(image::STATE).unwrap_or(IMAGE_ERROR),
+                image.parse(image::REGTIME).unwrap_or(0),
+            );
         }
         // The file is the image itself.
-        if let Some(upload) = image.get(3).and_then(|path| uploads.get_mut(Path::new(path))) {
+        if let Some(upload) = image
+            .get(image::SOURCE)
+            .and_then(|path| uploads.get_mut(Path::new(path)))
+        {
             upload.usage = Usage::Needed;
         }
     };

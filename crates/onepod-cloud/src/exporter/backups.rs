@@ -10,6 +10,7 @@ use one_xmlrpc::{Object, Pool};
 
 use super::pools::PoolMetrics;
 use super::text::{Gauge, float, quoted};
+use crate::fields::fields;
 
 pub(super) struct Backups {
     /// By their numbers.
@@ -75,6 +76,16 @@ impl Backups {
 /// The type of images that are backups (`enum ImageType`, `include/Image.h`).
 const BACKUP: i64 = 6;
 
+fields! {
+    mod image {
+        ID = "ID",
+        TYPE = "TYPE",
+        REGTIME = "REGTIME",
+        VM_ID = "VMS/ID",
+        INCREMENT_DATE = "BACKUP_INCREMENTS/INCREMENT/DATE",
+    }
+}
+
 /// Images have the successful backups.
 impl PoolMetrics for Backups {
     const POOL: Pool = Pool {
@@ -82,20 +93,16 @@ impl PoolMetrics for Backups {
         state: None,
         has_pages: true,
         element: "IMAGE",
-        wanted: &[
-            "ID",
-            "TYPE",
-            "REGTIME",
-            "VMS/ID",
-            "BACKUP_INCREMENTS/INCREMENT/DATE",
-        ],
+        wanted: image::PATHS,
     };
 
     fn add(&mut self, image: &Object) {
-        if image.parse(1) == Some(BACKUP)
-            && let Some(machine) = image.get(3).and_then(|id| self.machines.get_mut(id))
+        if image.parse(image::TYPE) == Some(BACKUP)
+            && let Some(machine) = image.get(image::VM_ID).and_then(|id| self.machines.get_mut(id))
         {
-            let times = image.values().filter(|(wanted, _)| [2, 4].contains(wanted));
+            let times = image
+                .values()
+                .filter(|(wanted, _)| [image::REGTIME, image::INCREMENT_DATE].contains(wanted));
             let last = times.filter_map(|(_, time)| time.parse().ok()).max();
             machine.succeeded = machine.succeeded.max(last);
         }
@@ -105,18 +112,26 @@ impl PoolMetrics for Backups {
 /// Backup jobs list the machines whose last backup failed.
 pub(super) struct Jobs(pub(super) Backups);
 
+fields! {
+    mod job {
+        ID = "ID",
+        LAST_BACKUP_TIME = "LAST_BACKUP_TIME",
+        FAILED_VM_ID = "ERROR_VMS/ID",
+    }
+}
+
 impl PoolMetrics for Jobs {
     const POOL: Pool = Pool {
         method: "one.backupjobpool.info",
         state: None,
         has_pages: true,
         element: "BACKUPJOB",
-        wanted: &["ID", "LAST_BACKUP_TIME", "ERROR_VMS/ID"],
+        wanted: job::PATHS,
     };
 
     fn add(&mut self, job: &Object) {
-        let time = job.parse(1);
-        for (_, id) in job.values().filter(|(wanted, _)| *wanted == 2) {
+        let time = job.parse(job::LAST_BACKUP_TIME);
+        for (_, id) in job.values().filter(|(wanted, _)| *wanted == job::FAILED_VM_ID) {
             if let Some(machine) = self.0.machines.get_mut(id) {
                 machine.failed = machine.failed.max(time);
             }

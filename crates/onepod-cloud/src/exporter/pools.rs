@@ -3,6 +3,7 @@
 use one_xmlrpc::{Object, Pool};
 
 use super::text::{Gauge, KIB, MIB, Sample, Table, quoted};
+use crate::fields::fields;
 
 /// What metrics need of the objects of a pool.
 pub(super) trait PoolMetrics: Send {
@@ -23,49 +24,63 @@ impl Default for Hosts {
                     "opennebula_host_state",
                     "Host state 0:init 2:monitored 3:error 4:disabled 8:offline",
                 ),
-                Number(1, 1.0),
+                Number(host::STATE, 1.0),
             ),
             (
                 Gauge::new("opennebula_host_mem_total_bytes", "Total memory capacity"),
-                Number(2, KIB),
+                Number(host::TOTAL_MEM, KIB),
             ),
             (
                 Gauge::new(
                     "opennebula_host_mem_maximum_bytes",
                     "Total memory capacity considering overcommitment",
                 ),
-                Number(3, KIB),
+                Number(host::MAX_MEM, KIB),
             ),
             (
                 Gauge::new(
                     "opennebula_host_mem_usage_bytes",
                     "Total memory capacity allocated to VMs",
                 ),
-                Number(4, KIB),
+                Number(host::MEM_USAGE, KIB),
             ),
             (
                 Gauge::new("opennebula_host_cpu_total_ratio", "Total CPU capacity"),
-                Number(5, 1.0),
+                Number(host::TOTAL_CPU, 1.0),
             ),
             (
                 Gauge::new(
                     "opennebula_host_cpu_maximum_ratio",
                     "Total CPU capacity considering overcommitment",
                 ),
-                Number(6, 1.0),
+                Number(host::MAX_CPU, 1.0),
             ),
             (
                 Gauge::new(
                     "opennebula_host_cpu_usage_ratio",
                     "Total CPU capacity allocated to VMs",
                 ),
-                Number(7, 1.0),
+                Number(host::CPU_USAGE, 1.0),
             ),
             (
                 Gauge::new("opennebula_host_vms", "Number of VMs allocated to the host"),
-                Count(&[8]),
+                Count(&[host::VM_ID]),
             ),
         ]))
+    }
+}
+
+fields! {
+    mod host {
+        ID = "ID",
+        STATE = "STATE",
+        TOTAL_MEM = "HOST_SHARE/TOTAL_MEM",
+        MAX_MEM = "HOST_SHARE/MAX_MEM",
+        MEM_USAGE = "HOST_SHARE/MEM_USAGE",
+        TOTAL_CPU = "HOST_SHARE/TOTAL_CPU",
+        MAX_CPU = "HOST_SHARE/MAX_CPU",
+        CPU_USAGE = "HOST_SHARE/CPU_USAGE",
+        VM_ID = "VMS/ID",
     }
 }
 
@@ -75,21 +90,11 @@ impl PoolMetrics for Hosts {
         state: None,
         has_pages: false,
         element: "HOST",
-        wanted: &[
-            "ID",
-            "STATE",
-            "HOST_SHARE/TOTAL_MEM",
-            "HOST_SHARE/MAX_MEM",
-            "HOST_SHARE/MEM_USAGE",
-            "HOST_SHARE/TOTAL_CPU",
-            "HOST_SHARE/MAX_CPU",
-            "HOST_SHARE/CPU_USAGE",
-            "VMS/ID",
-        ],
+        wanted: host::PATHS,
     };
 
     fn add(&mut self, host: &Object) {
-        let labels = format!("one_host_id=\"{}\"", host.get(0).unwrap_or_default());
+        let labels = format!("one_host_id=\"{}\"", host.get(host::ID).unwrap_or_default());
         self.0.add(&labels, host);
     }
 }
@@ -122,28 +127,28 @@ impl Default for Datastores {
                     "opennebula_datastore_total_bytes",
                     "Total capacity of the datastore",
                 ),
-                Number(3, MIB),
+                Number(datastore::TOTAL_MB, MIB),
             ),
             (
                 Gauge::new(
                     "opennebula_datastore_used_bytes",
                     "Capacity being used in the datastore",
                 ),
-                Number(4, MIB),
+                Number(datastore::USED_MB, MIB),
             ),
             (
                 Gauge::new(
                     "opennebula_datastore_free_bytes",
                     "Available capacity in the datastore",
                 ),
-                Number(5, MIB),
+                Number(datastore::FREE_MB, MIB),
             ),
             (
                 Gauge::new(
                     "opennebula_datastore_images",
                     "Number of images stored in the datastore",
                 ),
-                Count(&[6]),
+                Count(&[datastore::IMAGE_ID]),
             ),
         ]);
         Self {
@@ -153,34 +158,38 @@ impl Default for Datastores {
     }
 }
 
+fields! {
+    mod datastore {
+        ID = "ID",
+        NAME = "NAME",
+        TYPE = "TYPE",
+        TOTAL_MB = "TOTAL_MB",
+        USED_MB = "USED_MB",
+        FREE_MB = "FREE_MB",
+        IMAGE_ID = "IMAGES/ID",
+    }
+}
+
 impl PoolMetrics for Datastores {
     const POOL: Pool = Pool {
         method: "one.datastorepool.info",
         state: None,
         has_pages: false,
         element: "DATASTORE",
-        wanted: &[
-            "ID",
-            "NAME",
-            "TYPE",
-            "TOTAL_MB",
-            "USED_MB",
-            "FREE_MB",
-            "IMAGES/ID",
-        ],
+        wanted: datastore::PATHS,
     };
 
     fn add(&mut self, datastore: &Object) {
         let kind = datastore
-            .parse::<usize>(2)
+            .parse::<usize>(datastore::TYPE)
             .and_then(|number| DATASTORE_TYPES.get(number))
             .unwrap_or(&"UNKNOWN");
         self.has_backups |= *kind == BACKUP;
         let labels = format!(
             "one_datastore_id=\"{}\",one_datastore_type=\"{}\",one_datastore_name=\"{}\"",
-            datastore.get(0).unwrap_or_default(),
+            datastore.get(datastore::ID).unwrap_or_default(),
             kind,
-            quoted(datastore.get(1).unwrap_or_default())
+            quoted(datastore.get(datastore::NAME).unwrap_or_default())
         );
         self.table.add(&labels, datastore);
     }
@@ -221,32 +230,36 @@ struct Range<'a> {
     allocated: usize,
 }
 
+fields! {
+    mod network {
+        ID = "ID",
+        NAME = "NAME",
+        AR = "AR_POOL/AR",
+        AR_ID = "AR_POOL/AR/AR_ID",
+        SIZE = "AR_POOL/AR/SIZE",
+        USED_LEASES = "AR_POOL/AR/USED_LEASES",
+        ALLOCATED = "AR_POOL/AR/ALLOCATED",
+    }
+}
+
 impl PoolMetrics for Networks {
     const POOL: Pool = Pool {
         method: "one.vnpool.info",
         state: None,
         has_pages: true,
         element: "VNET",
-        wanted: &[
-            "ID",
-            "NAME",
-            "AR_POOL/AR",
-            "AR_POOL/AR/AR_ID",
-            "AR_POOL/AR/SIZE",
-            "AR_POOL/AR/USED_LEASES",
-            "AR_POOL/AR/ALLOCATED",
-        ],
+        wanted: network::PATHS,
     };
 
     fn add(&mut self, network: &Object) {
         let mut ranges: Vec<Range<'_>> = Vec::new();
         for (wanted, value) in network.values() {
             match (wanted, ranges.last_mut()) {
-                (2, _) => ranges.push(Range::default()),
-                (3, Some(range)) => range.id = value,
-                (4, Some(range)) => range.size = value.parse().unwrap_or_default(),
-                (5, Some(range)) => range.used = value.parse().ok(),
-                (6, Some(range)) => range.allocated = value.split_whitespace().count() / 2,
+                (network::AR, _) => ranges.push(Range::default()),
+                (network::AR_ID, Some(range)) => range.id = value,
+                (network::SIZE, Some(range)) => range.size = value.parse().unwrap_or_default(),
+                (network::USED_LEASES, Some(range)) => range.used = value.parse().ok(),
+                (network::ALLOCATED, Some(range)) => range.allocated = value.split_whitespace().count() / 2,
                 _ => {}
             }
         }
@@ -255,8 +268,8 @@ impl PoolMetrics for Networks {
             let used = range.used.unwrap_or_else(|| f64::from(allocated));
             let labels = format!(
                 "vnet_id=\"{}\",vnet_name=\"{}\",ar_id=\"{}\"",
-                network.get(0).unwrap_or_default(),
-                quoted(network.get(1).unwrap_or_default()),
+                network.get(network::ID).unwrap_or_default(),
+                quoted(network.get(network::NAME).unwrap_or_default()),
                 range.id
             );
             let free = ((range.size - used) / range.size).clamp(0.0, 1.0);

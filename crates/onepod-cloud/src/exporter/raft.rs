@@ -6,23 +6,31 @@ use std::time::Duration;
 use one_xmlrpc::{Client, Endpoint, Error, Object, Pool, RaftState};
 
 use super::text::{Gauge, count};
+use crate::fields::fields;
 
 /// For the state of one server.
 const TIMEOUT: Duration = Duration::from_secs(5);
+
+fields! {
+    mod zone {
+        ID = "ID",
+        ENDPOINT = "SERVER_POOL/SERVER/ENDPOINT",
+    }
+}
 
 const ZONES: Pool = Pool {
     method: "one.zonepool.info",
     state: None,
     has_pages: false,
     element: "ZONE",
-    wanted: &["ID", "SERVER_POOL/SERVER/ENDPOINT"],
+    wanted: zone::PATHS,
 };
 
 /// The metrics; none for a server that is alone.
 pub(super) async fn metrics(client: &Client, hostname: &str) -> Result<Vec<Gauge>, Error> {
     let mut servers = Vec::new();
     let add = |zone: &Object| {
-        let endpoints = zone.values().filter(|(wanted, _)| *wanted == 1);
+        let endpoints = zone.values().filter(|(wanted, _)| *wanted == zone::ENDPOINT);
         servers.extend(endpoints.map(|(_, endpoint)| endpoint.parse::<Endpoint>()));
     };
     client.objects(&ZONES, add).await?;

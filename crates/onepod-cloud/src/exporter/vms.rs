@@ -9,14 +9,15 @@ use onepod_settings::VmLabel;
 use super::backups::Backups;
 use super::pools::PoolMetrics;
 use super::text::{Gauge, MIB, Sample, Table, number, quoted};
+use crate::fields::fields;
 
 /// The number of a label's value among the wanted ones.
 fn wanted(label: VmLabel) -> usize {
     match label {
-        VmLabel::Name => 12,
-        VmLabel::User => 13,
-        VmLabel::Group => 14,
-        VmLabel::Host => 15,
+        VmLabel::Name => vm::NAME,
+        VmLabel::User => vm::UNAME,
+        VmLabel::Group => vm::GNAME,
+        VmLabel::Host => vm::HOSTNAME,
     }
 }
 
@@ -36,44 +37,44 @@ impl<'a> VirtualMachines<'a> {
             table: Table::new(vec![
                 (
                     Gauge::new("opennebula_vm_host_id", "Host ID where the VM is allocated"),
-                    NumberOr(6, -1.0),
+                    NumberOr(vm::HID, -1.0),
                 ),
                 (
                     Gauge::new(
                         "opennebula_vm_state",
                         "VM state 0:init 1:pending 2:hold 3:active 4:stopped 5:suspended 6:done 8:poweroff 9:undeployed 10:cloning",
                     ),
-                    Number(1, 1.0),
+                    Number(vm::STATE, 1.0),
                 ),
                 (
                     Gauge::new(
                         "opennebula_vm_lcm_state",
                         "VM LCM state, only relevant for state 3 (active)",
                     ),
-                    Number(2, 1.0),
+                    Number(vm::LCM_STATE, 1.0),
                 ),
                 (
                     Gauge::new("opennebula_vm_mem_total_bytes", "Total memory capacity"),
-                    Number(3, MIB),
+                    Number(vm::MEMORY, MIB),
                 ),
                 (
                     Gauge::new(
                         "opennebula_vm_cpu_ratio",
                         "Total CPU capacity requested by the VM",
                     ),
-                    Decimal(4),
+                    Decimal(vm::CPU),
                 ),
                 (
                     Gauge::new("opennebula_vm_cpu_vcpus", "Total number of virtual CPUs"),
-                    NumberOr(5, 1.0),
+                    NumberOr(vm::VCPU, 1.0),
                 ),
                 (
                     Gauge::new("opennebula_vm_disks", "Total number of disks"),
-                    Count(&[7]),
+                    Count(&[vm::DISK]),
                 ),
                 (
                     Gauge::new("opennebula_vm_nics", "Total number of network interfaces"),
-                    Count(&[10, 11]),
+                    Count(&[vm::NIC, vm::PCI_NIC_ID]),
                 ),
             ]),
             disk_size: Gauge::new("opennebula_vm_disk_size_bytes", "Size of the VM disk"),
@@ -93,6 +94,28 @@ impl<'a> VirtualMachines<'a> {
     }
 }
 
+fields! {
+    mod vm {
+        ID = "ID",
+        STATE = "STATE",
+        LCM_STATE = "LCM_STATE",
+        MEMORY = "TEMPLATE/MEMORY",
+        CPU = "TEMPLATE/CPU",
+        VCPU = "TEMPLATE/VCPU",
+        HID = "HISTORY_RECORDS/HISTORY/HID",
+        DISK = "TEMPLATE/DISK",
+        DISK_ID = "TEMPLATE/DISK/DISK_ID",
+        DISK_SIZE = "TEMPLATE/DISK/SIZE",
+        NIC = "TEMPLATE/NIC",
+        PCI_NIC_ID = "TEMPLATE/PCI/NIC_ID",
+        NAME = "NAME",
+        UNAME = "UNAME",
+        GNAME = "GNAME",
+        HOSTNAME = "HISTORY_RECORDS/HISTORY/HOSTNAME",
+        ERROR = "USER_TEMPLATE/ERROR",
+    }
+}
+
 impl PoolMetrics for VirtualMachines<'_> {
     const POOL: Pool = Pool {
         method: "one.vmpool.info",
@@ -100,36 +123,18 @@ impl PoolMetrics for VirtualMachines<'_> {
         state: Some(-1),
         has_pages: true,
         element: "VM",
-        wanted: &[
-            "ID",
-            "STATE",
-            "LCM_STATE",
-            "TEMPLATE/MEMORY",
-            "TEMPLATE/CPU",
-            "TEMPLATE/VCPU",
-            "HISTORY_RECORDS/HISTORY/HID",
-            "TEMPLATE/DISK",
-            "TEMPLATE/DISK/DISK_ID",
-            "TEMPLATE/DISK/SIZE",
-            "TEMPLATE/NIC",
-            "TEMPLATE/PCI/NIC_ID",
-            "NAME",
-            "UNAME",
-            "GNAME",
-            "HISTORY_RECORDS/HISTORY/HOSTNAME",
-            "USER_TEMPLATE/ERROR",
-        ],
+        wanted: vm::PATHS,
     };
 
     fn add(&mut self, vm: &Object) {
-        let id = vm.get(0).unwrap_or_default();
+        let id = vm.get(vm::ID).unwrap_or_default();
         let mut labels = format!("one_vm_id=\"{id}\"");
         self.table.add(&labels, vm);
         let mut disk = "";
         for (wanted, value) in vm.values() {
             match wanted {
-                8 => disk = value,
-                9 => {
+                vm::DISK_ID => disk = value,
+                vm::DISK_SIZE => {
                     if let Some(size) = number(Some(value), MIB) {
                         self.disk_size.add(format!("{labels},disk_id=\"{disk}\""), size);
                     }
@@ -138,7 +143,7 @@ impl PoolMetrics for VirtualMachines<'_> {
             }
         }
         if let Some(backups) = &mut self.backups {
-            backups.expect(id, vm.get(12).unwrap_or_default(), vm.get(16));
+            backups.expect(id, vm.get(vm::NAME).unwrap_or_default(), vm.get(vm::ERROR));
         }
         if !self.labels.is_empty() {
             for &label in self.labels {

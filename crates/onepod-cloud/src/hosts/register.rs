@@ -7,6 +7,7 @@ use onepod_os::paths::Paths;
 use tokio::time::{sleep, timeout};
 
 use super::{Host, HostState, monitor_log};
+use crate::fields::fields;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -24,6 +25,13 @@ pub enum RegisterError {
     Withdrawn,
 }
 
+fields! {
+    mod cluster {
+        ID = "ID",
+        NAME = "NAME",
+    }
+}
+
 /// The number of the cluster with this name or number.
 pub async fn cluster(client: &Client, name: &str) -> Result<i32, RegisterError> {
     const CLUSTERS: Pool = Pool {
@@ -31,12 +39,14 @@ pub async fn cluster(client: &Client, name: &str) -> Result<i32, RegisterError> 
         state: None,
         has_pages: false,
         element: "CLUSTER",
-        wanted: &["ID", "NAME"],
+        wanted: cluster::PATHS,
     };
     let mut found = None;
     let visit = |cluster: &one_xmlrpc::Object| {
-        if cluster.get(1) == Some(name) || (found.is_none() && cluster.get(0) == Some(name)) {
-            found = cluster.parse(0);
+        if cluster.get(cluster::NAME) == Some(name)
+            || (found.is_none() && cluster.get(cluster::ID) == Some(name))
+        {
+            found = cluster.parse(cluster::ID);
         }
     };
     client.objects(&CLUSTERS, visit).await?;

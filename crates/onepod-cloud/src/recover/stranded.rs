@@ -9,25 +9,42 @@ use std::collections::BTreeSet;
 use one_xmlrpc::{Client, Error, Object, Pool};
 use onepod_status::OperationView;
 
+use crate::fields::fields;
 use crate::{hooks, operations};
 
 /// `ERROR` and `MONITORING_ERROR` of `enum HostState`.
 const FAILED_STATES: [i32; 2] = [3, 5];
+
+fields! {
+    mod host {
+        STATE = "STATE",
+        VM_ID = "VMS/ID",
+    }
+}
 
 const HOSTS: Pool = Pool {
     method: "one.hostpool.info",
     state: None,
     has_pages: false,
     element: "HOST",
-    wanted: &["STATE", "VMS/ID"],
+    wanted: host::PATHS,
 };
+
+fields! {
+    mod hook {
+        ID = "ID",
+        RESOURCE = "TEMPLATE/RESOURCE",
+        STATE = "TEMPLATE/STATE",
+        COMMAND = "TEMPLATE/COMMAND",
+    }
+}
 
 const HOOKS: Pool = Pool {
     method: "one.hookpool.info",
     state: None,
     has_pages: true,
     element: "HOOK",
-    wanted: &["ID", "TEMPLATE/RESOURCE", "TEMPLATE/STATE", "TEMPLATE/COMMAND"],
+    wanted: hook::PATHS,
 };
 
 /// The machines in the state UNKNOWN on failed hosts, if the cloud has a hook for failed hosts. `None` while the hook manager with the
@@ -53,14 +70,21 @@ pub(super) async fn find(client: &Client, manager: u32) -> Result<Option<Vec<Ope
 }
 
 fn command_for_failed_hosts(hook: &Object) -> Option<String> {
-    let fits = hook.get(1)?.eq_ignore_ascii_case("HOST") && hook.get(2)?.eq_ignore_ascii_case("ERROR");
-    hook.get(3)?.split(' ').next().filter(|_| fits).map(str::to_owned)
+    let fits = hook.get(hook::RESOURCE)?.eq_ignore_ascii_case("HOST")
+        && hook.get(hook::STATE)?.eq_ignore_ascii_case("ERROR");
+    hook.get(hook::COMMAND)?
+        .split(' ')
+        .next()
+        .filter(|_| fits)
+        .map(str::to_owned)
 }
 
 fn guests_if_failed(host: &Object) -> impl Iterator<Item = i32> {
-    let has_failed = host.parse(0).is_some_and(|state| FAILED_STATES.contains(&state));
+    let has_failed = host
+        .parse(host::STATE)
+        .is_some_and(|state| FAILED_STATES.contains(&state));
     let ids = host
         .values()
-        .filter(move |(wanted, _)| has_failed && *wanted == 1);
+        .filter(move |(wanted, _)| has_failed && *wanted == host::VM_ID);
     ids.filter_map(|(_, id)| id.parse().ok())
 }
