@@ -21,7 +21,8 @@ use crate::manifest::{self, Manifest};
 use crate::repository::drill_results;
 use crate::repository::list::{DUMP_TAG, Entry, MANUAL_TAG, TAG};
 use crate::repository::restic::{Restic, Snapshot};
-use crate::{BackupError, cloud_id, configured, dump, volume};
+use crate::restore::volume;
+use crate::{BackupError, cloud_id, configured, dump};
 
 pub(crate) mod retention;
 pub mod status;

@@ -1,7 +1,7 @@
 //! Backups with restic: making, listing, checking and restoring them.
 //!
 //! A backup consists of two restic snapshots. The first snapshot is a dump of the database (`dump`). The
-//! second has the files of the front-end's persistent volume (`volume`) and a description (`manifest`), and
+//! second has the files of the front-end's persistent volume and a description (`manifest`), and
 //! names the first snapshot in a tag. A backup is complete only when the second snapshot exists. restic does
 //! the encryption, the deduplication and the transport.
 //!
@@ -31,7 +31,6 @@ mod manifest;
 mod property_tests;
 pub mod repository;
 pub mod restore;
-mod volume;
 
 pub use error::BackupError;
 pub use repository::restic::Restic;

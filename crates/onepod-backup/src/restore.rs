@@ -15,7 +15,6 @@ use crate::installation::Installation;
 use crate::installation::replacement::Replacement;
 use crate::manifest::{self, Manifest};
 use crate::repository::list::Entry;
-use crate::volume::{Existing, Staged};
 use crate::{BackupError, Restic, cloud_id, dump};
 
 pub mod decision;
@@ -23,11 +22,13 @@ pub mod install_files;
 mod preflight;
 mod restore_report;
 pub mod secrets;
+pub(crate) mod volume;
 
 use decision::{Content, Facts, Plan};
 pub use restore_report::RestoreReport;
 #[doc(hidden)]
 pub use restore_report::RestoreReport as Findings;
+use volume::{Existing, Staged};
 
 /// A backup that is validated and fetched, and ready to be restored. The front-end's data is still unchanged.
 pub struct Candidate<'a> {

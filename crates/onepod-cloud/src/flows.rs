@@ -9,7 +9,7 @@ use onepod_status::{ObjectKind, OperationView};
 use serde::Deserialize;
 
 use crate::fields::fields;
-use crate::operations::Details;
+use crate::operations::details::Details;
 
 /// A service that has not changed for this long waits for something that may never come, such as a host.
 const PROGRESS_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);

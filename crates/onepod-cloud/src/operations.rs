@@ -11,7 +11,10 @@ use onepod_status::{ObjectKind, OperationView};
 use crate::fields::fields;
 use crate::flows;
 
+pub(crate) mod details;
 mod lcm_states;
+
+pub use details::Details;
 
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -62,19 +65,6 @@ async fn of_images(client: &Client) -> Result<Vec<OperationView>, Error> {
         .objects(&IMAGES, |image| found.extend(of_image(image)))
         .await?;
     Ok(found)
-}
-
-/// An operation, and what one has to know to continue it.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Details {
-    /// The host of a virtual machine; while it moves, the new one.
-    pub host: Option<String>,
-    /// The ids of the user and the group of a service.
-    pub(crate) owner: Option<String>,
-    /// The last time in the history of a virtual machine, or when an image was created. Not all operations leave a time.
-    pub(crate) last_time: Option<Timestamp>,
-    /// An image was complete before the operation.
-    pub(crate) is_complete: bool,
 }
 
 /// Reads the object again; `None` when the operation has ended.

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::bootstrap_mark::Mark;
-use super::federation::MEMBERSHIP;
+use super::tables::MEMBERSHIP;
 use super::tables::{BOOTSTRAP, MIGRATION, is_own_table};
 
 /// Rows that are read from one table: enough to see that there are more than those of the bootstrap.

@@ -7,6 +7,7 @@ use onepod_settings::Settings;
 use onepod_settings::federation::LINK_USER;
 
 use super::query::{self, QueryError};
+use super::tables::MEMBERSHIP;
 use super::zone;
 
 /// The tables that the master replicates to its slaves (7.0.2 to 7.4.0, `FEDERATED_TABLES` of `onedb`). The list
@@ -20,9 +21,6 @@ pub const SHARED_TABLES: [&str; 7] = [
     "marketplace_pool",
     "marketplaceapp_pool",
 ];
-
-/// The row of `system_attributes` with the [`Membership`]. That table is not shared, and is part of every backup.
-pub(crate) const MEMBERSHIP: &str = "ONEPOD_ZONE";
 
 /// The row of `system_attributes` with the id of the installation that has last run as this zone. A restore or a
 /// move begins a new installation, so another id in this row shows that the database is a copy.

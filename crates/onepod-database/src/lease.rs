@@ -73,8 +73,8 @@ pub use crate::lease_handle::LeaseHandle;
 #[doc(hidden)]
 pub use crate::lease_handle::LeaseHandle as Proof;
 pub use holder::Holder;
+pub use notifier::LeaseState;
 use renew::LeaseKeeper;
-pub use renew::LeaseState;
 use volume::VolumeLock;
 
 /// Keeps other front-ends away from the database and from `/var/lib/one` until the guard is dropped.

@@ -47,6 +47,8 @@ mod insert;
 mod link;
 mod pause;
 mod pool;
+mod request;
+mod serve;
 mod socket;
 mod statement;
 

@@ -1,33 +1,16 @@
 //! Short statements on `OpenNebula`'s database, in words that `MariaDB`, `MySQL` and sqlite understand.
 
-use std::path::PathBuf;
 use std::str::FromStr;
 
 use onepod_os::paths::Paths;
-use onepod_settings::{Database, MySql, Settings};
+use onepod_settings::{Database, Settings};
 
-use super::mysql::{self, MySqlError};
+use super::mysql;
 use super::sqlite;
 
-/// Why a statement has failed, on a database server or in the file of sqlite.
-#[derive(Debug, thiserror::Error)]
-pub enum QueryError {
-    #[error("{message}")]
-    Server { message: String, cause: MySqlError },
-    /// `cause` is not a `source`, because its own source only repeats the message as an error code.
-    #[error("{}: {cause}", path.display())]
-    File { path: PathBuf, cause: rusqlite::Error },
-    #[error(transparent)]
-    Task(#[from] tokio::task::JoinError),
-}
+pub(crate) mod error;
 
-impl MySqlError {
-    /// Adds the server's address and the advice of [`Self::describe`].
-    pub fn with_server(self, server: &MySql) -> QueryError {
-        let message = self.describe(server);
-        QueryError::Server { message, cause: self }
-    }
-}
+pub use error::QueryError;
 
 /// For the public functions that must keep returning their error as text.
 impl From<QueryError> for String {

@@ -15,9 +15,9 @@ use std::time::Duration;
 use rusqlite::backup::Backup;
 use rusqlite::{Connection, OpenFlags};
 
-use super::QueryError;
 use super::bootstrap::Mark;
 use super::contents::{Charsets, Contents};
+use super::query::error::QueryError;
 
 /// How long to wait for another writer.
 const BUSY_TIMEOUT: Duration = Duration::from_millis(500);

@@ -21,6 +21,9 @@ pub const MIGRATION: &str = "onepod_migration";
 /// Which restore has made the content. Dumps do not contain it.
 pub(crate) const RESTORED: &str = "onepod_restored";
 
+/// The row of `system_attributes` with the zone's id and role. That table is not shared, and is part of every backup.
+pub(crate) const MEMBERSHIP: &str = "ONEPOD_ZONE";
+
 /// The statement that creates [`HANDOVER`] as `table`. The primary key includes `holds` (whether the row's writer
 /// holds the lease), because a deleted pod may still run and hold the lease while its replacement of the same
 /// name is a standby. The two would otherwise overwrite each other's row.

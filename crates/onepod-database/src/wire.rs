@@ -3,8 +3,10 @@
 
 pub(crate) mod activity;
 mod auth;
+pub(crate) mod error;
 pub(crate) mod handshake;
 pub(crate) mod packet;
 pub(crate) mod relay;
+pub(crate) mod session;
 mod session_charset;
 pub(crate) mod upstream;

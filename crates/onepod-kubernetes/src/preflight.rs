@@ -33,6 +33,7 @@ mod database;
 #[cfg(test)]
 mod fixture;
 mod objects;
+mod outcome;
 mod references;
 mod release;
 mod resources;

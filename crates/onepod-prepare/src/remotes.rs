@@ -21,14 +21,16 @@ use sha2::{Digest as _, Sha256};
 use self::apply::Directories;
 use self::manifest::Manifest;
 use self::part::Part;
-use self::plan::{Action, Entry, OldRelease, Plan, Tree};
+use self::plan::{Action, OldRelease, Plan};
 use self::scan::{Found, Source, Stamp};
+use self::tree::{Entry, Tree};
 
 mod apply;
 mod manifest;
 mod part;
 mod plan;
 mod scan;
+mod tree;
 
 /// `OneForm`'s drivers. At each start it links their IPAM scripts into `ipam`, over the release's own files
 /// (`create_symlinks` in `src/form/app/models/driver.rb` since 7.2).

@@ -8,8 +8,19 @@ use tokio::sync::watch;
 use tokio::time::{self, Instant};
 
 use super::machine::Tenure;
-use super::renew::LeaseState;
 use crate::lease_handle::Permit;
+
+/// Whether the lease allows this front-end to write to the database.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LeaseState {
+    /// This front-end may write to the database.
+    Held,
+    /// The lease is suspended, for this reason. The last renewal is so old that another front-end may soon
+    /// claim the lease, so nothing may write until a renewal succeeds.
+    Fenced(String),
+    /// The lease is lost for good, or was given up, for this reason.
+    Taken(String),
+}
 
 pub(super) struct LeaseNotifier {
     pub(super) state: watch::Sender<LeaseState>,

@@ -15,6 +15,7 @@ use super::holder::Holder;
 use super::machine::Tenure;
 use super::named::{self, NamedLock};
 use super::notifier::LeaseNotifier;
+pub use super::notifier::LeaseState;
 use super::sql::Lease;
 use crate::lease_handle::LeaseHandle;
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT, code};
@@ -30,18 +31,6 @@ const BLOCKING_ERRORS: [u16; 5] = [
     code::DISK_FULL,
     code::TABLE_FULL,
 ];
-
-/// Whether the lease allows this front-end to write to the database.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum LeaseState {
-    /// This front-end may write to the database.
-    Held,
-    /// The lease is suspended, for this reason. The last renewal is so old that another front-end may soon
-    /// claim the lease, so nothing may write until a renewal succeeds.
-    Fenced(String),
-    /// The lease is lost for good, or was given up, for this reason.
-    Taken(String),
-}
 
 /// Why the lease was not renewed.
 #[derive(Debug)]

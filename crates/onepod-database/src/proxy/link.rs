@@ -11,16 +11,19 @@ use tokio::task;
 use tokio::time::{self, Instant};
 
 use super::author::Author;
-use super::fail_stop::{End, FailStop, Request};
+use super::fail_stop::{End, FailStop};
 use super::insert;
 use super::pool::{Connection, Profile};
+use super::request::Request;
 use super::statement::{Attempts, Kind, Verdict, is_passing};
 use crate::cache::{Access, Lookup};
 use crate::mysql::{self, MySqlError};
 use crate::server::session_mark;
+use crate::wire::error::{UpstreamError, from_server};
 use crate::wire::handshake::Login;
 use crate::wire::packet::{self, Answer, OK, Packet, QUERY, server_error};
-use crate::wire::upstream::{CHUNK_SIZE, Opened, Session, UpstreamError, from_server};
+use crate::wire::session::Session;
+use crate::wire::upstream::{CHUNK_SIZE, Opened};
 
 /// How long a killed session may take to end. It is less than the timeout of the request.
 const KILL_WAIT: Duration = Duration::from_secs(3);

@@ -8,7 +8,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::wire::handshake::Login;
-use crate::wire::upstream::Session;
+use crate::wire::session::Session;
 
 /// What a statement can depend on in its connection.
 #[derive(Debug, Clone)]

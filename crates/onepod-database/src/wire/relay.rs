@@ -9,9 +9,11 @@ use tokio::time;
 
 use super::activity::Activity;
 use super::auth::{CACHING_SHA2, FAST_SUCCESS};
+use super::error::UpstreamError;
 use super::handshake::{Greeting, Login};
 use super::packet::{CONNECTION_ERROR, ERROR, OK, error_packet, read, write};
-use super::upstream::{BUFFER_SIZE, Stream, Upstream, UpstreamError};
+use super::session::Stream;
+use super::upstream::{BUFFER_SIZE, Upstream};
 use crate::cache::{Access, Cache, Tables};
 use crate::lease_handle::LeaseHandle;
 use crate::server::{self, MySqlError, REQUEST_TIMEOUT};

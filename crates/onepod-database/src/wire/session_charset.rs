@@ -7,8 +7,9 @@
 use onepod_settings::MySql;
 use tokio::sync::OnceCell;
 
+use super::error::UpstreamError;
 use super::handshake::Login;
-use super::upstream::{Session, UpstreamError};
+use super::session::Session;
 use crate::encoded_twice::{self, HELP};
 use crate::mysql::{self, QUERY_TIMEOUT};
 

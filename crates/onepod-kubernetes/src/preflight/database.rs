@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Finding;
 use super::data::{Content, Handled};
-use super::trial::Outcome;
+use super::outcome::Outcome;
 use super::upgrade::Upgrade;
 use super::workload::{Component, Workload};
 

@@ -19,6 +19,7 @@ use self::start::{SKIP_ANNOTATION, Start};
 use super::data::{Content, Search};
 use super::database::Login;
 use super::objects::{Id, Kind, Object};
+use super::outcome::Outcome;
 use super::upgrade::{Replacement, Upgrade};
 use super::workload::{self, Component, Side, Workload};
 use super::{Finding, Report, references};
@@ -32,20 +33,6 @@ mod services;
 mod start;
 #[cfg(test)]
 mod tests;
-
-/// The end of one trial pod, with the reason.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
-    Passed,
-    Failed(String),
-    /// A program has failed, for which the trial's own circumstances may be to blame.
-    ContainerFailed {
-        name: String,
-        reason: String,
-    },
-    NoNode(String),
-    Undecided(String),
-}
 
 pub(super) struct Trials<'a> {
     upgrade: &'a Upgrade<'a>,

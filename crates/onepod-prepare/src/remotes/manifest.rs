@@ -12,8 +12,9 @@ use std::path::{Path, PathBuf};
 use onepod_os::files::versioned::FormatError;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, percent_encode};
 
-use super::plan::{Entry, OldRelease};
+use super::plan::OldRelease;
 use super::scan::Stamp;
+use super::tree::Entry;
 
 /// The first field of the first line is the title and the version of the format.
 const TITLE: &str = "onepod remotes ";

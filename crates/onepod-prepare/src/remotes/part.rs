@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use onepod_os::files::{self, FileError, mounts};
 use onepod_os::paths::Paths;
 
-use super::plan::Entry;
 use super::scan::Found;
+use super::tree::Entry;
 
 /// The manifest of a folder is in the folder: front-ends that share the folder may each have their own `.onepod`.
 const MANIFEST: &str = ".onepod.manifest";

@@ -11,7 +11,7 @@ use onepod_os::format;
 use rustix::fs::{AtFlags, FileType, Statx, StatxAttributes, StatxFlags};
 use sha2::{Digest as _, Sha256};
 
-use super::plan::Entry;
+use super::tree::Entry;
 
 /// After this many paths the event loop gets a turn: a few milliseconds of work.
 const PATHS_PER_TURN: usize = 64;

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{
     ContainerState, ContainerStateTerminated, ContainerStatus, Event, Pod, PodCondition,
 };
 
-use super::Outcome;
+use crate::preflight::outcome::Outcome;
 use crate::preflight::workload::is_native_sidecar;
 
 /// The events by which Cluster Autoscaler and Karpenter announce a new node.

@@ -10,10 +10,10 @@ use onepod_status::ServiceView;
 use serde::Deserialize;
 use tokio::time::Instant;
 
-use super::Outcome;
 use super::observation::{Observation, is_ready};
 use super::services::{Services, Start};
 use crate::preflight::database::Login;
+use crate::preflight::outcome::Outcome;
 
 /// The time from the first running container to a ready pod. A start on scratch data takes seconds.
 const START_TIMEOUT: Duration = Duration::from_mins(2);

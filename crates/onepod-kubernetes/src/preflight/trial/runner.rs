@@ -10,9 +10,10 @@ use kube::api::{DeleteParams, ListParams, LogParams, PostParams};
 use tokio::time::{Instant, sleep};
 
 use super::observation::{Observation, Obstacle, Room, reasons};
-use super::{Outcome, placement};
+use super::placement;
 use crate::client::RequestError;
 use crate::namespace::{Namespace, owner_reference};
+use crate::preflight::outcome::Outcome;
 use crate::preflight::{Report, workload};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);

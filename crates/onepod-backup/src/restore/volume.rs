@@ -12,12 +12,12 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::ssh_key::KEY_FILES;
 
-use crate::restore::RestoreReport;
-use crate::restore::install_files;
+use super::install_files;
+use super::restore_report::RestoreReport;
 use crate::{BackupError, Restic};
 
 /// The temporary directory for a backup's files on each volume that is mounted inside the front-end's volume.
-pub(super) const STAGING: &str = ".onepod-restored";
+pub(crate) const STAGING: &str = ".onepod-restored";
 
 /// The directories of the volume whose files belong to objects in the database, such as disk images.
 const OBJECT_DIRECTORIES: [&str; 4] = ["datastores", "vms", "oneform", "oneks"];
