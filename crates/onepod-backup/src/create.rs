@@ -48,16 +48,6 @@ pub struct Backups {
 }
 
 impl Backups {
-    #[doc(hidden)]
-    pub async fn create(&self, origin: Origin) -> Result<(), String> {
-        self.back_up(origin).await.map_err(|error| error.to_string())
-    }
-
-    #[doc(hidden)]
-    pub async fn check(&self) -> Result<(), String> {
-        self.prune_and_check().await.map_err(|error| error.to_string())
-    }
-
     /// Removes unused data from the repository, and checks the remaining data for damage.
     pub async fn prune_and_check(&self) -> Result<(), BackupError> {
         let settings = self.settings.reload()?;

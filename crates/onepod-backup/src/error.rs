@@ -32,11 +32,6 @@ impl BackupError {
     pub fn is_database_error(&self) -> bool {
         matches!(self, Self::Database(_))
     }
-
-    #[doc(hidden)]
-    pub fn is_of_server(&self) -> bool {
-        self.is_database_error()
-    }
 }
 
 /// Lets `?` convert errors of these types to [`BackupError::Other`], which keeps them as its source.

@@ -22,6 +22,7 @@ use onepod_settings::auth;
 use onepod_settings::{Backup, Secret, Settings};
 use sha2::{Digest as _, Sha256};
 
+mod compat;
 pub mod create;
 mod dump;
 mod error;
@@ -32,15 +33,12 @@ mod property_tests;
 pub mod repository;
 pub mod restore;
 
+#[doc(hidden)]
+pub use compat::{
+    decision, list, memory, place, record, replacement, report, requests, results, secrets, select,
+};
 pub use error::BackupError;
 pub use repository::restic::Restic;
-#[doc(hidden)]
-pub use {
-    create::status as report,
-    installation::{replacement, requests, restore_marker as record, store as memory},
-    repository::{drill_results as results, list, select},
-    restore::{decision, install_files as place, secrets},
-};
 
 /// The settings of the backup repository. Fails if no repository is configured.
 pub fn configured(settings: &Settings) -> Result<&Backup, BackupError> {

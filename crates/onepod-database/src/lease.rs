@@ -104,11 +104,6 @@ impl Guard {
         self.lease.as_ref().map(LeaseKeeper::handle)
     }
 
-    #[doc(hidden)]
-    pub fn proof(&self) -> Option<LeaseHandle> {
-        self.lease_handle()
-    }
-
     /// A channel with the current state of the lease and its changes. `None` for sqlite, which has no lease.
     #[must_use]
     pub fn lease_state(&self) -> Option<watch::Receiver<LeaseState>> {

@@ -17,6 +17,7 @@ mod bootstrap_mark;
 mod cache;
 pub mod charset;
 pub mod clone;
+mod compat;
 pub mod contents;
 pub mod counters;
 pub mod dump;

@@ -12,13 +12,6 @@ pub(crate) mod error;
 
 pub use error::QueryError;
 
-/// For the public functions that must keep returning their error as text.
-impl From<QueryError> for String {
-    fn from(error: QueryError) -> Self {
-        error.to_string()
-    }
-}
-
 /// The rows of a query with two columns of text.
 pub(super) async fn pairs(
     query: &str,

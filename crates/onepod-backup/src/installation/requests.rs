@@ -43,11 +43,6 @@ impl Requests {
             .unwrap_or(RequestState::New)
     }
 
-    #[doc(hidden)]
-    pub fn standing(&self, request: &Restore) -> RequestState {
-        self.state_of(request)
-    }
-
     /// Whether an earlier start of the front-end has recorded the outcome `state` for this restore request.
     pub fn has(&self, request: &Restore, state: RequestState) -> bool {
         self.0.contains(&digest(&text(request, &request.token, state)))
