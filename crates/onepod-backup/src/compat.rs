@@ -3,7 +3,7 @@
 use onepod_settings::Restore;
 
 use crate::create::{Backups, Origin};
-use crate::error::BackupError;
+use crate::error::{BackupError, convert_to_other};
 use crate::installation::requests::{RequestState, Requests};
 pub use crate::{
     create::status as report,
@@ -35,5 +35,42 @@ impl BackupError {
     #[doc(hidden)]
     pub fn is_of_server(&self) -> bool {
         self.is_database_error()
+    }
+}
+
+// Development build 3 converts every error, which Rust forbids for a type that is an error itself. These are the
+// common errors of the standard library and of the crates that a caller needs for a backup.
+convert_to_other! {
+    jiff::Error,
+    std::array::TryFromSliceError,
+    std::env::VarError,
+    std::fmt::Error,
+    std::net::AddrParseError,
+    std::num::ParseFloatError,
+    std::num::ParseIntError,
+    std::num::TryFromIntError,
+    std::path::StripPrefixError,
+    std::str::ParseBoolError,
+    std::str::Utf8Error,
+    std::string::FromUtf8Error,
+    std::time::SystemTimeError,
+    tokio::time::error::Elapsed
+}
+
+#[cfg(test)]
+mod tests {
+    use std::error::Error as _;
+    use std::num::ParseIntError;
+    use std::str::Utf8Error;
+
+    use super::*;
+
+    #[test]
+    fn a_caller_converts_standard_errors_and_keeps_their_causes() {
+        fn parse(bytes: &[u8]) -> Result<u8, BackupError> {
+            Ok(str::from_utf8(bytes)?.parse::<u8>()?)
+        }
+        assert!(parse(b"x").unwrap_err().source().unwrap().is::<ParseIntError>());
+        assert!(parse(b"\xff").unwrap_err().source().unwrap().is::<Utf8Error>());
     }
 }

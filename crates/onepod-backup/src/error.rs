@@ -45,5 +45,7 @@ macro_rules! convert_to_other {
     )*};
 }
 
+pub(crate) use convert_to_other;
+
 convert_to_other! { ConfigErrors, FileError, FormatError, QueryError, SelectError, String, ToolError }
 convert_to_other! { serde_json::Error, std::io::Error, tempfile::PersistError, tokio::task::JoinError }
