@@ -247,7 +247,7 @@ impl Backups {
             paths.backup_report(),
             paths.backup_known_hosts(),
             paths.migration_marker(),
-            paths.own_data().join("volume.lock"),
+            paths.volume_lock(),
             paths.restored_files(),
             paths.own_data().join(".onepod-*"),
             paths.data().join("one.db*"),

@@ -131,6 +131,8 @@ paths! {
 
     /// The files that onepod itself keeps on the volume.
     own_data = "var/lib/one/.onepod"
+    /// The lock that keeps a second front-end away from the volume.
+    volume_lock = "var/lib/one/.onepod/volume.lock"
     /// The last run of each timer with a cron schedule: a new pod must not repeat it.
     timers = "var/lib/one/.onepod/timers"
     /// The list of the remotes that the last release installed.

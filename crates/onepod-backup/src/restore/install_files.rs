@@ -170,7 +170,7 @@ mod tests {
         for directory in [root.paths.pristine_data(), root.paths.data()] {
             put(&directory.join("remotes/im/probe"), "release");
         }
-        put(&root.paths.own_data().join("volume.lock"), "lock");
+        put(&root.paths.volume_lock(), "lock");
         fs::create_dir_all(root.paths.auth_dir()).unwrap();
         let from = root.paths.own_data().join("restored");
         put(&from.join("remotes/im/probe"), "mine");
@@ -188,7 +188,7 @@ mod tests {
         let data = root.paths.data();
         assert_eq!(fs::read_to_string(data.join("remotes/im/probe")).unwrap(), "mine");
         assert!(data.join("remotes/link").is_symlink());
-        assert!(data.join(".onepod/volume.lock").exists() && data.join(".onepod/remotes.manifest").exists());
+        assert!(root.paths.volume_lock().exists() && data.join(".onepod/remotes.manifest").exists());
     }
 
     #[test]

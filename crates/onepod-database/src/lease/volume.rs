@@ -65,7 +65,7 @@ pub enum VolumeLockError {
 
 /// Takes the lock on the volume, and waits while another front-end has that lock.
 pub async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, VolumeLockError> {
-    let path = paths.own_data().join("volume.lock");
+    let path = paths.volume_lock();
     for directory in [paths.data(), paths.own_data()] {
         files::directory(&directory, 0o750)?;
     }
