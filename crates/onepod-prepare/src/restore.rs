@@ -144,7 +144,7 @@ pub(crate) async fn run(
             stage,
         };
         match Box::pin(restoring.run(plan, request, database)).await? {
-            Ok((installation, report)) => {
+            Attempt::Restored { installation, report } => {
                 database.refresh(paths, board, stage).await?;
                 let mut installation = installation.unwrap_or_default();
                 decision::settle(&mut installation, &facts, RequestState::Done);
@@ -154,8 +154,10 @@ pub(crate) async fn run(
                     restored: Some(report),
                 })));
             }
-            Err(reason) if content == Content::Cloud => decision = decision::failed(&reason.to_string()),
-            Err(reason) => return Err(reason),
+            Attempt::Refused(reason) if content == Content::Cloud => {
+                decision = decision::failed(&reason.to_string());
+            }
+            Attempt::Refused(reason) => return Err(reason),
         }
     }
     let (mut installation, state, note) = match decision {
@@ -248,6 +250,15 @@ async fn list_backups(
     time::timeout(limit, list).await.map_err(late)?
 }
 
+enum Attempt {
+    Restored {
+        installation: Option<Installation>,
+        report: RestoreReport,
+    },
+    /// The backup cannot be used, and nothing was changed.
+    Refused(BackupError),
+}
+
 struct Restoring<'a> {
     facts: &'a Facts<'a>,
     settings: &'a Settings,
@@ -257,14 +268,13 @@ struct Restoring<'a> {
 }
 
 impl Restoring<'_> {
-    /// Restores the planned backup. The inner error means that the backup was refused and nothing was
-    /// changed. After the outer error, the volume or the database may be partly restored.
+    /// Restores the planned backup. After an error, the volume or the database may be partly restored.
     async fn run(
         &self,
         plan: &Plan,
         request: &Restore,
         database: &mut OpenDatabase,
-    ) -> Result<Result<(Option<Installation>, RestoreReport), BackupError>, BackupError> {
+    ) -> Result<Attempt, BackupError> {
         let Self {
             facts,
             settings,
@@ -277,21 +287,19 @@ impl Restoring<'_> {
             let candidate =
                 match Candidate::fetch((&restic, plan, request), facts, settings, paths, tools).await {
                     Ok(candidate) => candidate,
-                    Err(reason) => return Ok(Err(reason)),
+                    Err(reason) => return Ok(Attempt::Refused(reason)),
                 };
             tracing::info!("restore: {}", candidate.describe());
             let installation = facts.reader.installation.cloned();
-            candidate
-                .restore(installation, settings, paths, tools)
-                .await
-                .map(Ok)
+            let (installation, report) = candidate.restore(installation, settings, paths, tools).await?;
+            Ok(Attempt::Restored { installation, report })
         };
         let result = tokio::select! {
             biased;
             reason = database.guard.lost() => Err(BackupError::new(format!("{reason}; the next start begins the restore again"))),
             result = crate::progress::with_progress("restore: still running", work, || None) => result,
         };
-        if let Ok(Ok((_, report))) = &result {
+        if let Ok(Attempt::Restored { report, .. }) = &result {
             report
                 .problems
                 .iter()

@@ -40,12 +40,12 @@ pub fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<boo
         && let Some(original) = given.take()
     {
         tracing::info!("ssh: a clone does not use SSH_PRIVATE_KEY, which may be the key of its original");
-        let kept = kept_keys(&directory, &|_| {})?.0;
+        let kept = kept_keys(&directory, &|_| {})?.keys;
         if kept.iter().any(|kept| kept.identity() == original.identity()) {
             files::set_aside(&directory, &[original.file_name().to_owned()])?;
         }
     }
-    let (mut keys, has_files) = kept_keys(&directory, note)?;
+    let KeptKeys { mut keys, has_files } = kept_keys(&directory, note)?;
     let mut written = false;
     if let Some(given) = given {
         written = install(given, &directory, &keys, note)?;
@@ -69,8 +69,14 @@ pub fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<boo
     Ok(written)
 }
 
-/// The private keys that can be read, and whether there is any key file.
-fn kept_keys(directory: &Path, note: Note<'_>) -> Result<(Vec<SshKey>, bool), SshError> {
+struct KeptKeys {
+    /// The private keys that can be read.
+    keys: Vec<SshKey>,
+    /// Whether there is any key file, readable or not.
+    has_files: bool,
+}
+
+fn kept_keys(directory: &Path, note: Note<'_>) -> Result<KeptKeys, SshError> {
     let (mut keys, mut has_files) = (Vec::new(), false);
     for name in ssh_key::KEY_FILES {
         let path = directory.join(name);
@@ -98,7 +104,7 @@ fn kept_keys(directory: &Path, note: Note<'_>) -> Result<(Vec<SshKey>, bool), Ss
             )),
         }
     }
-    Ok((keys, has_files))
+    Ok(KeptKeys { keys, has_files })
 }
 
 /// Writes a private key, and moves another one of its type aside. Returns whether it was new.

@@ -57,7 +57,8 @@ impl Apply<'_> {
             for change in &mut plan.changes {
                 hold_repetition(change, &attempts);
             }
-            if self.execute(client, &plan, &mut attempts).await? {
+            let has_made_calls = self.execute(client, &plan, &mut attempts).await?;
+            if has_made_calls {
                 if state.follows_master && has_changed_vdc(&plan, &attempts) {
                     (self.progress)("waiting for the master's VDCs and ACLs");
                     other_zones::wait_for_grants(client).await?;

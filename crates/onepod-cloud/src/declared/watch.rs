@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::report::{self, Report};
 use super::{DeclaredError, Source, probe};
-use crate::hosts::retry::Retry;
+use crate::hosts::retry::{Progress, Retry};
 
 const DRIFT_INTERVAL: Duration = Duration::from_mins(5);
 const PENDING_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
@@ -86,7 +86,7 @@ impl Watch {
             }
             match Box::pin(retry.run(&self.oned, &self.paths, &self.tools)).await {
                 // The warning about that host is out of date.
-                Ok(true) if schedule.pass == Pass::Check => schedule.due = Instant::now(),
+                Ok(Progress::FewerWaiting) if schedule.pass == Pass::Check => schedule.due = Instant::now(),
                 Ok(_) => {}
                 // The probes report an oned that does not answer, and a quiesced one refuses changes.
                 Err(error) => {

@@ -45,6 +45,12 @@ struct Waiting {
     logins: u32,
 }
 
+pub(crate) enum Progress {
+    Unchanged,
+    /// A host has become monitored, or was disabled or deleted.
+    FewerWaiting,
+}
+
 impl Retry {
     pub(crate) fn new() -> Self {
         Self {
@@ -65,17 +71,17 @@ impl Retry {
         }
     }
 
-    /// Tries the hosts that are due. Returns whether a host has become monitored.
+    /// Tries the hosts that are due.
     pub(crate) async fn run(
         &mut self,
         oned: &Endpoint,
         paths: &Paths,
         tools: &Tools,
-    ) -> Result<bool, BoxError> {
+    ) -> Result<Progress, BoxError> {
         self.may_be_interrupted = self.may_be_interrupted && paths.restarted_host().exists();
         let (now, before) = (Instant::now(), self.hosts.len());
         if !self.may_be_interrupted && self.hosts.values().all(|host| now < host.due) {
-            return Ok(false);
+            return Ok(Progress::Unchanged);
         }
         let client = auth::log_in(oned, None, paths).await?.with_timeout(API_TIMEOUT);
         let mut hosts = registered(&client).await?;
@@ -98,7 +104,11 @@ impl Retry {
                 restart(&client, host, paths, tools).await?;
             }
         }
-        Ok(self.hosts.len() < before)
+        Ok(if self.hosts.len() < before {
+            Progress::FewerWaiting
+        } else {
+            Progress::Unchanged
+        })
     }
 }
 

@@ -40,6 +40,12 @@ pub struct LeaseRequest {
     lock_holder: Option<u64>,
 }
 
+/// The result of one attempt to claim the lease.
+enum Claim {
+    Held(Box<HeldLease>),
+    RetryAfter(Duration),
+}
+
 impl LeaseRequest {
     /// `drift` compares this front-end's settings with the active one's. It is `None` for a single front-end.
     pub fn new(server: &MySql, claimant: Holder, duration: Duration, drift: Option<SettingsDrift>) -> Self {
@@ -67,8 +73,8 @@ impl LeaseRequest {
         // error. Otherwise a standby would never notice the hang, and its pod would stay ready.
         let mut held = loop {
             match mysql::within(REQUEST_TIMEOUT, self.try_to_claim(connection, server, stage)).await? {
-                Ok(held) => break held,
-                Err(delay) => time::sleep(delay).await,
+                Claim::Held(held) => break *held,
+                Claim::RetryAfter(delay) => time::sleep(delay).await,
             }
         };
         if let Some((former, verdict)) = &self.former {
@@ -98,20 +104,19 @@ impl LeaseRequest {
         Ok(held)
     }
 
-    /// Tries once to claim the lease. The inner `Err` is not a failure, but the time to wait until the next
-    /// try.
+    /// Tries once to claim the lease.
     async fn try_to_claim(
         &mut self,
         connection: &mut Conn,
         server: &MySql,
         stage: &Stage,
-    ) -> Result<Result<HeldLease, Duration>, MySqlError> {
+    ) -> Result<Claim, MySqlError> {
         let Some(row) = self.lease.read(connection).await? else {
             if !self.candidate.may_create(Instant::now()) {
-                return Ok(Err(RETRY_INTERVAL));
+                return Ok(Claim::RetryAfter(RETRY_INTERVAL));
             }
             self.lease.create(connection).await?;
-            return Ok(Err(Duration::ZERO));
+            return Ok(Claim::RetryAfter(Duration::ZERO));
         };
         let verdict = self.candidate.observe(&row, &self.lease.claimant, Instant::now());
         if verdict == Verdict::Wait {
@@ -123,7 +128,9 @@ impl LeaseRequest {
                 offering.exchange(connection, &self.lease, server, &row).await?;
             }
             let until_end = Some(row.valid_for).filter(|time| !time.is_zero());
-            return Ok(Err(RETRY_INTERVAL.min(until_end.unwrap_or(RETRY_INTERVAL))));
+            return Ok(Claim::RetryAfter(
+                RETRY_INTERVAL.min(until_end.unwrap_or(RETRY_INTERVAL)),
+            ));
         }
         let name = named::name(server);
         let lock = named::take(connection, &name).await?;
@@ -131,7 +138,7 @@ impl LeaseRequest {
             // Another connection has the `GET_LOCK` lock that goes with the lease. Report that only if it
             // still does at the next attempt: another front-end may have just taken it to claim the lease.
             if self.lock_holder.replace(id) != Some(id) {
-                return Ok(Err(RETRY_INTERVAL));
+                return Ok(Claim::RetryAfter(RETRY_INTERVAL));
             }
             // The holder is alive but cannot renew its lease, for example because a dump locks the tables.
             stage.waiting(&format!(
@@ -140,7 +147,7 @@ impl LeaseRequest {
                 mysql::describe(server),
                 row.holder
             ));
-            return Ok(Err(RETRY_INTERVAL));
+            return Ok(Claim::RetryAfter(RETRY_INTERVAL));
         }
         let vacant = self.lease.vacant(connection, &row).await?;
         self.lease.claimant.since = Holder::now();
@@ -150,16 +157,16 @@ impl LeaseRequest {
         let claimed_at = Instant::now();
         if !self.lease.claim(connection, &row).await? {
             named::release(connection, &name).await?;
-            return Ok(Err(Duration::ZERO));
+            return Ok(Claim::RetryAfter(Duration::ZERO));
         }
         stage.take_over(row.claimed_by(&self.lease.claimant), vacant);
-        Ok(Ok(HeldLease {
+        Ok(Claim::Held(Box::new(HeldLease {
             lease: self.lease.clone(),
             lock_name: name,
             lock,
             has_standby: self.drift.is_some(),
             tenure: Tenure::new(self.lease.timing, claimed_at),
-        }))
+        })))
     }
 
     async fn report_holder(&mut self, row: &Row, connection: &mut Conn, server: &MySql, stage: &Stage) {

@@ -34,14 +34,26 @@ const HOLDER_CONNECT_LIMIT: Duration = Duration::from_secs(2);
 /// every 15 s (`MANAGER_TIMER`), and an overloaded oned does so all the time.
 const HUNG_SILENCE: Duration = Duration::from_secs(20);
 
+/// What the holder does with its lease after a renewal.
+pub(super) enum Decision {
+    Keep,
+    GiveUp { reason: String },
+}
+
+/// A running test of a new database connection.
+#[derive(Debug)]
+struct Trial {
+    login: JoinHandle<Result<(), MySqlError>>,
+    began: Instant,
+}
+
 /// Checks whether the lease holder can serve clients, and reads standbys' offers to take the lease over.
 #[derive(Debug)]
 pub(super) struct Holding {
     incumbent: Incumbent,
     board: StatusBoard,
     pub(super) next_exchange: Instant,
-    /// The running test of a new database connection, and the time when that test began.
-    trial: Option<(JoinHandle<bool>, Instant)>,
+    trial: Option<Trial>,
     has_trial_failed: bool,
 }
 
@@ -61,18 +73,18 @@ impl Holding {
     }
 
     /// After a renewal, reads the standbys' offers to take over, and asks for such an offer if this lease
-    /// holder cannot serve clients. Returns a reason if the holder must give the lease up.
+    /// holder cannot serve clients.
     pub(super) async fn exchange(
         &mut self,
         connection: &mut Conn,
         lease: &Lease,
         server: &MySql,
         workload: &Workload,
-    ) -> Result<Option<String>, MySqlError> {
+    ) -> Result<Decision, MySqlError> {
         // This function runs after each lease renewal. Accept a call that comes slightly early, or the
         // standbys' offers to take over would be read only after the following renewal.
         if Instant::now() + EXCHANGE_INTERVAL / 4 < self.next_exchange {
-            return Ok(None);
+            return Ok(Decision::Keep);
         }
         self.next_exchange = Instant::now() + EXCHANGE_INTERVAL;
         let (health, mailbox) = (
@@ -90,15 +102,17 @@ impl Holding {
         let offers: Vec<Obstacle> = messages.iter().map(|message| message.obstacle).collect();
         let route = self.board.route_as_active();
         match self.incumbent.observe(health, route, &offers, Instant::now()) {
-            Step::Stay => Ok(None),
-            Step::Ask(obstacle) => mailbox.write(connection, obstacle).await.map(|()| None),
+            Step::Stay => Ok(Decision::Keep),
+            Step::Ask(obstacle) => mailbox.write(connection, obstacle).await.map(|()| Decision::Keep),
             Step::GiveWay(obstacle) => {
                 let offer = messages.iter().find(|message| message.obstacle == obstacle);
                 let standby = offer.map(|offer| offer.pod.as_str()).unwrap_or_default();
-                Ok(Some(format!(
-                    "this front-end gives way to pod {standby}, because {}",
-                    words(obstacle).1
-                )))
+                Ok(Decision::GiveUp {
+                    reason: format!(
+                        "this front-end gives way to pod {standby}, because {}",
+                        description(obstacle)
+                    ),
+                })
             }
         }
     }
@@ -123,13 +137,14 @@ impl Holding {
 
     /// Whether new database connections fail. The tests run in the background, so that they delay no renewal.
     async fn cannot_connect(&mut self, server: &MySql) -> bool {
-        if let Some((trial, _)) = self.trial.take_if(|(trial, _)| trial.is_finished()) {
-            self.has_trial_failed = !trial.await.unwrap_or(true);
+        if let Some(trial) = self.trial.take_if(|trial| trial.login.is_finished()) {
+            self.has_trial_failed = trial.login.await.is_ok_and(|login| login.is_err());
         }
-        let (_, began) = self
-            .trial
-            .get_or_insert_with(|| (try_to_connect(server), Instant::now()));
-        self.has_trial_failed || began.elapsed() >= HOLDER_CONNECT_LIMIT
+        let trial = self.trial.get_or_insert_with(|| Trial {
+            login: try_to_connect(server),
+            began: Instant::now(),
+        });
+        self.has_trial_failed || trial.began.elapsed() >= HOLDER_CONNECT_LIMIT
     }
 
     /// Whether an essential service is unready. A service that waits for storage does not count, because a
@@ -190,14 +205,17 @@ impl Offering {
             tracing::info!(
                 "standby: {} does not serve, because {}",
                 row.holder,
-                words(obstacle).1
+                description(obstacle)
             );
         }
         if Instant::now() < self.next_offer {
             return Ok(());
         }
         self.next_offer = Instant::now() + EXCHANGE_INTERVAL;
-        if let Ok(Ok(true)) = time::timeout(STANDBY_CONNECT_LIMIT, try_to_connect(server)).await {
+        let in_time = time::timeout(STANDBY_CONNECT_LIMIT, try_to_connect(server)).await;
+        if let Ok(Ok(login)) = in_time
+            && login.is_ok()
+        {
             mailbox.write(connection, obstacle).await?;
         }
         Ok(())
@@ -206,27 +224,36 @@ impl Offering {
 
 /// Tests whether a new database connection works. If the password is rejected, reads it again from its file.
 /// The login is a task that is never cancelled, because the server blocks a host after many aborted logins.
-fn try_to_connect(server: &MySql) -> JoinHandle<bool> {
+fn try_to_connect(server: &MySql) -> JoinHandle<Result<(), MySqlError>> {
     let server = server.clone();
     let log_in = async |account: &MySql| mysql::with_connection(account, async |_| Ok(())).await;
     tokio::spawn(async move {
         match log_in(&server).await {
-            Err(MySqlError::LoginRejected) => log_in(&mysql::other_password(&server, &server).await)
-                .await
-                .is_ok(),
-            result => result.is_ok(),
+            Err(MySqlError::LoginRejected) => log_in(&mysql::other_password(&server, &server).await).await,
+            result => result,
         }
     })
 }
 
-/// Says why a lease holder cannot serve: as a word for the table `onepod_handover`, and as text for the log.
-fn words(obstacle: Obstacle) -> (&'static str, &'static str) {
+/// The word for an obstacle in the table `onepod_handover`.
+fn stored_name(obstacle: Obstacle) -> &'static str {
     match obstacle {
-        Obstacle::PodDeleted => ("pod-deleted", "its pod was deleted while it kept running"),
-        Obstacle::NodeLost => ("node-lost", "Kubernetes has lost its node"),
-        Obstacle::NoConnection => ("no-connection", "it cannot open new connections to the database"),
-        Obstacle::Hung => ("hung", "its oned neither answers nor uses the database"),
-        Obstacle::Unrouted => ("unrouted", "Kubernetes sends it no clients"),
+        Obstacle::PodDeleted => "pod-deleted",
+        Obstacle::NodeLost => "node-lost",
+        Obstacle::NoConnection => "no-connection",
+        Obstacle::Hung => "hung",
+        Obstacle::Unrouted => "unrouted",
+    }
+}
+
+/// Says in the log why a lease holder cannot serve.
+fn description(obstacle: Obstacle) -> &'static str {
+    match obstacle {
+        Obstacle::PodDeleted => "its pod was deleted while it kept running",
+        Obstacle::NodeLost => "Kubernetes has lost its node",
+        Obstacle::NoConnection => "it cannot open new connections to the database",
+        Obstacle::Hung => "its oned neither answers nor uses the database",
+        Obstacle::Unrouted => "Kubernetes sends it no clients",
     }
 }
 
@@ -276,7 +303,7 @@ impl<'a> Mailbox<'a> {
             let (pod, word): (String, String) = mysql_async::from_row_opt(row).ok()?;
             let obstacle = Obstacle::ALL
                 .into_iter()
-                .find(|obstacle| words(*obstacle).0 == word)?;
+                .find(|obstacle| stored_name(*obstacle) == word)?;
             Some(Message { pod, obstacle })
         };
         match connection.query(select).await {
@@ -293,7 +320,7 @@ impl<'a> Mailbox<'a> {
             holds,
             lease,
         } = self;
-        let word = words(obstacle).0;
+        let word = stored_name(obstacle);
         let replace =
             format!("REPLACE INTO {table} VALUES ('{pod}', {holds}, {lease}, '{word}', UTC_TIMESTAMP(6))");
         match connection.query_drop(replace).await {

@@ -109,8 +109,10 @@ impl LeaseNotifier {
 
     pub(super) fn lost(self, reason: String) {
         let now = Instant::now();
-        self.permit
-            .send_modify(|permit| (permit.write_until, permit.read_until) = (now, now));
+        self.permit.send_modify(|permit| {
+            permit.write_until = now;
+            permit.read_until = now;
+        });
         self.board.error("database", &reason);
         self.state.send_replace(LeaseState::Taken(reason));
     }

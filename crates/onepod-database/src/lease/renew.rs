@@ -10,13 +10,13 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{self, Instant};
 
-use super::handover::Holding;
+use super::handover::{Decision, Holding};
 use super::holder::Holder;
 use super::machine::Tenure;
 use super::named::{self, NamedLock};
 use super::notifier::LeaseNotifier;
 pub use super::notifier::LeaseState;
-use super::sql::Lease;
+use super::sql::{Lease, Renewal};
 use crate::lease_handle::LeaseHandle;
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT, code};
 use crate::thread;
@@ -75,8 +75,8 @@ impl HeldLease {
         }
         let sent_at = Instant::now();
         match self.lease.renew(connection).await {
-            Ok(true) => {}
-            Ok(false) => self.claim_again(connection).await?,
+            Ok(Renewal::Extended) => {}
+            Ok(Renewal::TokenGone) => self.claim_again(connection).await?,
             Err(Error::Server(error)) if error.code == code::NO_SUCH_TABLE => {
                 self.claim_again(connection).await?;
             }
@@ -251,12 +251,12 @@ impl Renewer {
         let reason = loop {
             let (sent_at, mut is_read_only) = (Instant::now(), false);
             let error = match self.renew(&mut connection, &account).await {
-                Ok(None) => {
+                Ok(Decision::Keep) => {
                     failures = 0;
                     self.wait_for_next().await;
                     continue;
                 }
-                Ok(Some(reason)) => {
+                Ok(Decision::GiveUp { reason }) => {
                     tracing::error!("database: {reason}");
                     self.notifier.lost(reason);
                     return connection;
@@ -314,13 +314,12 @@ impl Renewer {
         None
     }
 
-    /// Renews the lease once, and reads the standbys' offers to take over. Returns a reason if this front-end
-    /// must give the lease up.
+    /// Renews the lease once, and reads the standbys' offers to take over.
     async fn renew(
         &mut self,
         connection: &mut Option<Conn>,
         account: &MySql,
-    ) -> Result<Option<String>, RenewError> {
+    ) -> Result<Decision, RenewError> {
         let connection = match connection {
             Some(connection) => connection,
             none => none.insert(self.notifier.during(self.held.reconnect(account)).await?),
@@ -328,15 +327,15 @@ impl Renewer {
         self.notifier.during(self.held.renew(connection)).await?;
         self.notifier.renewed(&self.held.tenure);
         let Some(holding) = &mut self.holding else {
-            return Ok(None);
+            return Ok(Decision::Keep);
         };
         let exchange = holding.exchange(connection, &self.held.lease, account, &self.handle.workload);
-        let reason = self
+        let decision = self
             .notifier
             .during(mysql::within(REQUEST_TIMEOUT, exchange))
             .await?;
         self.unserved.send_replace(holding.unserved_since());
-        Ok(reason)
+        Ok(decision)
     }
 
     async fn wait_for_next(&mut self) {

@@ -33,6 +33,12 @@ pub(super) struct Lease {
     pub(super) claimant: Holder,
 }
 
+pub(super) enum Renewal {
+    Extended,
+    /// The row is missing, or does not have this front-end's token.
+    TokenGone,
+}
+
 impl Lease {
     pub(super) fn new(server: &MySql, claimant: Holder, timing: Timing) -> Self {
         Self {
@@ -162,8 +168,7 @@ impl Lease {
         Ok(connection.affected_rows() == 1)
     }
 
-    /// Renews the lease. Returns false if the row no longer has this front-end's token.
-    pub(super) async fn renew(&self, connection: &mut Conn) -> Result<bool, Error> {
+    pub(super) async fn renew(&self, connection: &mut Conn) -> Result<Renewal, Error> {
         let renew = format!(
             "UPDATE {} SET beat = beat % {MAX_COUNT} + 1, valid_until = UTC_TIMESTAMP(6) + INTERVAL {} SECOND WHERE id = 1 AND token = \
              '{}'",
@@ -172,7 +177,11 @@ impl Lease {
             self.token
         );
         connection.query_drop(renew).await?;
-        Ok(connection.affected_rows() == 1)
+        Ok(if connection.affected_rows() == 1 {
+            Renewal::Extended
+        } else {
+            Renewal::TokenGone
+        })
     }
 
     /// Releases the lease, so that the next front-end need not wait for the lease to expire. `downtime` is

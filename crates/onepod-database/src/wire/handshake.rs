@@ -41,7 +41,7 @@ impl Greeting {
     pub(crate) fn parse(payload: &[u8]) -> io::Result<Self> {
         let mut rest = Fields(payload);
         let (protocol, version, id) = (rest.take::<1>()?, rest.text()?, rest.take::<4>()?);
-        let (first_half, _) = (rest.take::<8>()?, rest.take::<1>()?);
+        let (first_half, _filler) = (rest.take::<8>()?, rest.take::<1>()?);
         let (low, state, high) = (rest.take::<2>()?, rest.take::<3>()?, rest.take::<2>()?);
         // MariaDB has further capabilities in the last four bytes.
         let (_length, _reserved) = (rest.take::<1>()?, rest.take::<10>()?);

@@ -46,6 +46,12 @@ pub(super) enum Patience {
     ForStop,
 }
 
+/// Whether the containers of a trial pod have ended within [`STOP_TIME`].
+enum Sigterm {
+    Obeyed,
+    Ignored,
+}
+
 pub(super) struct Runner<'a> {
     namespace: &'a Namespace,
     metadata: ObjectMeta,
@@ -177,7 +183,7 @@ impl<'a> Runner<'a> {
             .unwrap_or_else(undecided);
         if patience == Patience::ForStop
             && outcome == Outcome::Passed
-            && matches!(self.stops(&name).await, Ok(false))
+            && matches!(self.stop(&name).await, Ok(Sigterm::Ignored))
         {
             self.report.warn(&format!(
                 "one of your containers has not stopped {} s after SIGTERM. Every later replacement of the pod will wait for its whole grace \
@@ -316,19 +322,19 @@ impl<'a> Runner<'a> {
         Ok(Some(Observation { pod, events }))
     }
 
-    /// Whether the containers of a trial pod end in time when they are asked to. A program that is PID 1 ignores SIGTERM unless it has a handler.
-    async fn stops(&self, name: &str) -> Result<bool, RequestError> {
+    /// Asks the containers of a trial pod to end. A program that is PID 1 ignores SIGTERM unless it has a handler.
+    async fn stop(&self, name: &str) -> Result<Sigterm, RequestError> {
         let deadline = Instant::now() + STOP_TIME;
         self.namespace
             .delete::<Pod>(name, &DeleteParams::default().grace_period(60))
             .await?;
         while self.observe(name).await?.is_some_and(|seen| seen.is_running()) {
             if Instant::now() >= deadline {
-                return Ok(false);
+                return Ok(Sigterm::Ignored);
             }
             sleep(POLL_INTERVAL).await;
         }
-        Ok(true)
+        Ok(Sigterm::Obeyed)
     }
 
     fn metadata(&self, prefix: &str) -> ObjectMeta {
