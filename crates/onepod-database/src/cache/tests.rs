@@ -101,9 +101,41 @@ enum Running {
 
 /// The words of statements that a server accepts, and of some that it does not.
 fn words() -> impl Strategy<Value = String> {
-    let words = "SELECT|select|UPDATE|DELETE|INSERT|TRUNCATE|CALL|WITH|body|oid|name|FROM|WHERE|=|1|'|'a'|\\|;|,|/*!|*/|--|\n|`|é|\
-                 user_pool|USER_Pool|one.group_pool|user_quotas|`group_quotas`|vm_pool";
-    let word = prop::sample::select(words.split('|').collect::<Vec<_>>());
+    let words = vec![
+        "SELECT",
+        "select",
+        "UPDATE",
+        "DELETE",
+        "INSERT",
+        "TRUNCATE",
+        "CALL",
+        "WITH",
+        "body",
+        "oid",
+        "name",
+        "FROM",
+        "WHERE",
+        "=",
+        "1",
+        "'",
+        "'a'",
+        "\\",
+        ";",
+        ",",
+        "/*!",
+        "*/",
+        "--",
+        "\n",
+        "`",
+        "é",
+        "user_pool",
+        "USER_Pool",
+        "one.group_pool",
+        "user_quotas",
+        "`group_quotas`",
+        "vm_pool",
+    ];
+    let word = prop::sample::select(words);
     let separated =
         (word, prop::sample::select(&[" ", " ", " ", ""][..])).prop_map(|(word, gap)| [word, gap].concat());
     prop::collection::vec(separated, 0..9).prop_map(|words| words.concat())

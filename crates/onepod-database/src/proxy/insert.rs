@@ -48,11 +48,25 @@ mod tests {
 
     #[test]
     fn only_an_insert_of_one_row_has_a_query() {
-        let lines = include_str!("own_rows.txt").lines();
-        for line in lines.filter(|line| !line.starts_with('#')) {
-            let (statement, expected) = line.split_once(" => ").unwrap();
-            let query = count_own_rows(statement.as_bytes()).unwrap_or(b"none".to_vec());
-            assert_eq!(String::from_utf8(query).unwrap(), expected, "{statement}");
+        for (statement, expected) in [
+            // An object is compared by its id and its body.
+            (
+                r"INSERT INTO vm_pool (oid, name, body, body_json) VALUES (7,'a'', \\','<V>\'), (</V>','{}')",
+                Some(r"SELECT COUNT(*) FROM vm_pool WHERE oid <=> 7 AND body <=> '<V>\'), (</V>'"),
+            ),
+            // A row without a body is compared whole.
+            (
+                "INSERT INTO cluster_datastore_relation (cid, oid) VALUES (0,101)",
+                Some("SELECT COUNT(*) FROM cluster_datastore_relation WHERE cid <=> 0 AND oid <=> 101"),
+            ),
+            ("UPDATE t SET a = ') VALUES ('", None),
+            ("INSERT INTO t VALUES (1)", None),
+            ("INSERT INTO t (a) VALUES (1), (2)", None),
+            ("INSERT INTO t (a, b) VALUES (NOW(), 2)", None),
+            ("INSERT INTO t (a) VALUES ('1)", None),
+        ] {
+            let query = count_own_rows(statement.as_bytes()).map(|query| String::from_utf8(query).unwrap());
+            assert_eq!(query.as_deref(), expected, "{statement}");
         }
     }
 }

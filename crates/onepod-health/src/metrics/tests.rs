@@ -157,6 +157,11 @@ fn samples(text: &str) -> BTreeMap<&str, f64> {
 
 #[test]
 fn every_value_of_the_board_has_a_series() {
+    #[derive(serde::Deserialize)]
+    struct Case {
+        series: String,
+        value: f64,
+    }
     let text = render(&sources(&full_board())).unwrap();
     let samples = samples(&text);
     let value = |series: &str| {
@@ -164,13 +169,10 @@ fn every_value_of_the_board_has_a_series() {
             .get(series)
             .unwrap_or_else(|| panic!("no {series} in\n{text}"))
     };
-    for (series, wanted) in self::samples(include_str!("full_board.txt")) {
-        assert!(
-            (value(series) - wanted).abs() < 1e-6,
-            "{series}: {}, not {wanted}",
-            value(series)
-        );
-    }
+    cases::check(include_str!("full_board.yaml"), |case: Case| {
+        let found = value(&case.series);
+        assert!((found - case.value).abs() < 1e-6, "{found}, not {}", case.value);
+    });
     for series in [
         "onepod_service_memory_bytes{service=\"oned\"}",
         "onepod_service_processes{service=\"oned\"}",

@@ -16,10 +16,14 @@ fn page(status: &Status) -> String {
 
 #[test]
 fn the_page_has_everything_of_the_status() {
-    let page = page(&status());
-    for part in include_str!("expected_parts.txt").lines().skip(1) {
-        assert!(page.contains(part), "{part}");
+    #[derive(serde::Deserialize)]
+    struct Case {
+        html: String,
     }
+    let page = page(&status());
+    cases::check(include_str!("expected_parts.yaml"), |Case { html }| {
+        assert!(page.contains(&html), "the page lacks {html}");
+    });
     assert!(page.len() < 64 * 1024, "{}", page.len());
 }
 

@@ -246,22 +246,31 @@ async fn refuses_secrets_that_it_must_not_change() {
 /// Messages of the API server (Kubernetes 1.35) for each cause, and the next step that we name.
 #[tokio::test]
 async fn a_refusal_names_the_next_step() {
-    for case in include_str!("refusals.txt").lines().skip(1) {
-        let (refusal, step) = case.split_once(" => ").unwrap();
-        let (method, response) = refusal.split_once(' ').unwrap();
-        let (status, message) = response.split_once(' ').unwrap();
+    #[derive(serde::Deserialize)]
+    struct Case {
+        method: String,
+        status: u16,
+        message: String,
+        step: String,
+    }
+    cases::check_async(include_str!("refusals.yaml"), async |case: Case| {
+        let Case {
+            method,
+            status,
+            message,
+            step,
+        } = case;
         let server = ApiServer::start().await;
         if method == "PATCH" {
             server.put_secret("opennebula", &[], false);
         }
-        server.fail(method, status.parse().unwrap(), message, u32::MAX);
+        server.fail(method.leak(), status, &message, u32::MAX);
         let lines = lines(&server, ONE_KEY).await;
-        assert!(
-            lines[0].contains(step) && lines[0].contains(message),
-            "{step:?} is not in {lines:?}"
-        );
+        assert!(lines[0].contains(&step), "{step:?} is not in {lines:?}");
+        assert!(lines[0].contains(&message), "{lines:?}");
         assert!(server.requests().len() <= 2, "no retry");
-    }
+    })
+    .await;
 }
 
 #[tokio::test]

@@ -182,12 +182,16 @@ mod tests {
 
     #[test]
     fn removes_learned_keys_that_contradict_pinned_ones() {
-        for case in include_str!("learned_keys.txt").lines().skip(1) {
-            let (lines, stays) = case.split_once(" => ").unwrap();
-            let (learned, pinned) = lines.split_once(" / ").unwrap();
-            let merged = merge(learned, &pinned.replace("\\n", "\n"));
-            assert_eq!(merged.displaced.is_empty().to_string(), stays, "{case}");
+        #[derive(serde::Deserialize)]
+        struct Case {
+            learned: String,
+            pinned: String,
+            stays: bool,
         }
+        cases::check(include_str!("learned_keys.yaml"), |case: Case| {
+            let merged = merge(&case.learned, &case.pinned);
+            assert_eq!(merged.displaced.is_empty(), case.stays);
+        });
     }
 
     #[test]

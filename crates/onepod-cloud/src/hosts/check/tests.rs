@@ -29,15 +29,35 @@ fn host(name: &str) -> Host {
     }
 }
 
-/// The rows that are not ok, for a healthy host with one other fact.
-fn findings(fact: &str, front_end: &FrontEnd) -> Vec<(Check, Verdict)> {
-    let healthy = "uid|0|9869,version|0|installed 7.4.0-1,libvirt|0|,virtualization|0|,ssh-to-front-end|0|,to b|0|,from b|0|,\
-                   monitoring-tcp|0|,monitoring-udp|0|,onegate|0|,login-seconds|0|0.99,remotes|0|,migration to b|0|,\
-                   migration from b|0|";
-    let lines = healthy.split(',').chain([fact]);
-    let output: String = lines
-        .map(|line| format!("onepod|{line}\n").replace('|', "\t"))
-        .collect();
+/// A line of the probe's output.
+#[derive(serde::Deserialize)]
+struct Fact {
+    name: String,
+    code: u8,
+    text: String,
+}
+
+/// The rows that are not ok, for a host that is healthy except for `fault`.
+fn findings(fault: Option<Fact>, front_end: &FrontEnd) -> Vec<(Check, Verdict)> {
+    let healthy = [
+        ("uid", "9869"),
+        ("version", "installed 7.4.0-1"),
+        ("libvirt", ""),
+        ("virtualization", ""),
+        ("ssh-to-front-end", ""),
+        ("to b", ""),
+        ("from b", ""),
+        ("monitoring-tcp", ""),
+        ("monitoring-udp", ""),
+        ("onegate", ""),
+        ("login-seconds", "0.99"),
+        ("remotes", ""),
+        ("migration to b", ""),
+        ("migration from b", ""),
+    ];
+    let line = |name: &str, code: u8, text: &str| format!("onepod\t{name}\t{code}\t{text}\n");
+    let mut output = healthy.map(|(name, text)| line(name, 0, text)).concat();
+    output.extend(fault.map(|fact| line(&fact.name, fact.code, &fact.text)));
     let facts = Facts::parse(&format!("Welcome!\nwithout a line break{output}"));
     let target = Target::new("a".parse().unwrap(), Driver::Kvm, 0, &[host("b")]);
     let mut rows = verdict::of_probes(Ok(&facts), &target, front_end);
@@ -47,19 +67,22 @@ fn findings(fact: &str, front_end: &FrontEnd) -> Vec<(Check, Verdict)> {
 
 #[test]
 fn each_fault_fails_one_row_with_its_remedy() {
-    assert_eq!(findings("", &front_end()), []);
-    for line in include_str!("faults.txt").lines().skip(1) {
-        let (fact, expected) = line.split_once(" => ").unwrap();
-        let (check, remedy) = expected.split_once(": ").unwrap();
-        let mut rows = findings(fact, &front_end());
-        rows.retain(|(_, verdict)| verdict.detail != "needs ssh-to-hosts");
-        let has_remedy =
-            |verdict: &Verdict| verdict.remedy.as_ref().is_some_and(|text| text.contains(remedy));
-        assert!(
-            matches!(&rows[..], [(found, verdict)] if format!("{found:?}") == check && has_remedy(verdict)),
-            "{fact}: {rows:?}"
-        );
+    #[derive(serde::Deserialize)]
+    struct Case {
+        fact: Fact,
+        check: String,
+        remedy: String,
     }
+    assert_eq!(findings(None, &front_end()), []);
+    cases::check(include_str!("faults.yaml"), |case: Case| {
+        let mut rows = findings(Some(case.fact), &front_end());
+        rows.retain(|(_, verdict)| verdict.detail != "needs ssh-to-hosts");
+        assert_eq!(rows.len(), 1, "{rows:?}");
+        let (check, verdict) = &rows[0];
+        assert_eq!(check.name(), case.check);
+        let remedy = verdict.remedy.as_ref().unwrap();
+        assert!(remedy.contains(&case.remedy), "{remedy}");
+    });
 }
 
 #[test]
@@ -68,7 +91,7 @@ fn udp_is_not_ok_without_a_proof_of_arrival() {
         logs_messages: false,
         ..front_end()
     };
-    let rows = findings("", &quiet);
+    let rows = findings(None, &quiet);
     assert!(
         matches!(&rows[..], [(Check::MonitoringUdp, verdict)] if verdict.result == Outcome::Skipped),
         "{rows:?}"

@@ -2,6 +2,7 @@
 //! else is this release's, and an interrupted plan has the same result.
 
 use proptest::prelude::*;
+use serde::Deserialize;
 
 use super::*;
 
@@ -77,20 +78,31 @@ impl Volume {
     }
 }
 
-/// A tree from texts `PATH=CONTENT`, with the directories that its paths need. A link's content is `->TARGET`.
-fn tree(text: &str) -> Tree {
+/// What `updates.yaml` has at a path.
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Leaf {
+    File(u8),
+    Script(u8),
+    Link(PathBuf),
+    Mount,
+}
+
+type Leaves = BTreeMap<PathBuf, Leaf>;
+
+/// A tree with the directories that these paths need.
+fn tree(leaves: Leaves) -> Tree {
     let mut tree = Tree::new();
-    for word in text.split_whitespace() {
-        let (path, content) = word.split_once('=').unwrap();
-        let entry = match content.strip_prefix("->") {
-            Some(target) => Entry::Link(target.into()),
-            None if content == "mount" => Entry::Mount,
-            None => Entry::File {
-                digest: content.trim_end_matches('x').to_owned(),
-                executable: content.ends_with('x'),
+    for (path, leaf) in leaves {
+        let entry = match leaf {
+            Leaf::File(content) | Leaf::Script(content) => Entry::File {
+                digest: content.to_string(),
+                executable: matches!(leaf, Leaf::Script(_)),
             },
+            Leaf::Link(target) => Entry::Link(target),
+            Leaf::Mount => Entry::Mount,
         };
-        add(&mut tree, Path::new(path), entry);
+        add(&mut tree, &path, entry);
     }
     tree
 }
@@ -122,18 +134,32 @@ fn release(tree: &Tree) -> OldRelease {
 /// Checks what a complete update leaves: the tree, what was moved aside, and the reported differences.
 #[test]
 fn updates_have_their_results() {
-    for case in include_str!("updates.txt").split("\n\n").skip(1) {
-        let field = |name: &str| case.lines().find_map(|line| line.strip_prefix(name)).unwrap();
-        let old = Some(release(&tree(field("old:")))).filter(|old| !old.tree.is_empty());
-        let mut volume = Volume::new(&tree(field("volume:")));
-        let plan = volume.update(old.as_ref(), &tree(field("new:")), usize::MAX);
-        assert_eq!(volume.tree, tree(field("result:")), "{case}");
-        assert_eq!(Tree::from_iter(volume.aside), tree(field("aside:")), "{case}");
-        let differences = plan.differences.iter();
-        let differences = differences.map(|(path, kind)| format!("{}:{}", path.display(), kind.name()));
-        let reported = differences.collect::<Vec<_>>().join(" ");
-        assert_eq!(reported, field("reported:").trim(), "{case}");
+    #[derive(Deserialize)]
+    struct Case {
+        old: Leaves,
+        new: Leaves,
+        volume: Leaves,
+        result: Leaves,
+        aside: Leaves,
+        reported: Vec<Difference>,
     }
+    #[derive(Deserialize)]
+    struct Difference {
+        path: PathBuf,
+        kind: RemoteKind,
+    }
+    cases::check(include_str!("updates.yaml"), |case: Case| {
+        let old = Some(release(&tree(case.old))).filter(|old| !old.tree.is_empty());
+        let mut volume = Volume::new(&tree(case.volume));
+        let plan = volume.update(old.as_ref(), &tree(case.new), usize::MAX);
+        assert_eq!(volume.tree, tree(case.result));
+        assert_eq!(Tree::from_iter(volume.aside), tree(case.aside));
+        let reported = case
+            .reported
+            .into_iter()
+            .map(|Difference { path, kind }| (path, kind));
+        assert_eq!(plan.differences, reported.collect::<Vec<_>>());
+    });
 }
 
 fn path() -> impl Strategy<Value = PathBuf> {
