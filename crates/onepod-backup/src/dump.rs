@@ -63,7 +63,8 @@ pub(super) async fn save(
         Database::MySql(server) => server,
         Database::Sqlite => {
             let copy = temporary_file(paths)?;
-            let (from, to) = (paths.sqlite(), copy.path().to_owned());
+            let from = paths.sqlite();
+            let to = copy.path().to_owned();
             tokio::task::spawn_blocking(move || sqlite::copy(&from, &to)).await??;
             return restic
                 .save_stream(name, tags, copy.reopen()?.into(), progress)

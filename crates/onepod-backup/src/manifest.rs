@@ -82,7 +82,8 @@ mod tests {
         let snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();
         let entry = snapshots.iter().find_map(Snapshot::entry).unwrap();
         assert_eq!(manifest.objects["user_pool"], (2, 2));
-        assert!(entry.is_manual && manifest.dump.starts_with(&entry.dump));
+        assert!(entry.is_manual);
+        assert!(manifest.dump.starts_with(&entry.dump));
         assert_eq!(entry.name.as_deref(), Some("opennebula/opennebula"));
         assert_eq!((entry.cloud, entry.release), (manifest.cloud, manifest.release));
     }

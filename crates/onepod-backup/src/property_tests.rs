@@ -141,7 +141,8 @@ impl World {
         self.now += SignedDuration::from_mins(1);
         let mut values = self.sites[site].history.last().cloned().unwrap_or_default();
         let own = &mut self.sites[site];
-        let (mut is_intended, mut is_down) = (false, false);
+        let mut is_intended = false;
+        let mut is_down = false;
         match *step {
             Step::Wait(hours) => return self.now += SignedDuration::from_hours(hours),
             Step::Backup { is_manual } => return self.back_up(site, is_manual),
@@ -195,7 +196,8 @@ impl World {
     }
 
     fn start(&mut self, site: usize, values: &Values, is_intended: bool, is_down: bool) {
-        let (name, id) = (format!("site-{}", site.min(1)), self.id());
+        let name = format!("site-{}", site.min(1));
+        let id = self.id();
         let own = &mut self.sites[site];
         if own.database.is_none() && own.volume.is_none() && own.is_running {
             own.life += 1;
@@ -274,12 +276,15 @@ impl World {
         decision::settle(&mut next, &facts, state);
         next.name = Some(name.clone());
         let own = &mut self.sites[site];
-        (own.database, own.volume, own.is_running) = (Some(next.clone()), Some(next), true);
+        own.database = Some(next.clone());
+        own.volume = Some(next);
+        own.is_running = true;
         own.objects.apply(values);
     }
 
     fn restore_objects(&mut self, site: usize, values: &Values, backup: &str) {
-        let (saved, objects) = (&self.objects[backup], &mut self.sites[site].objects);
+        let saved = &self.objects[backup];
+        let objects = &mut self.sites[site].objects;
         objects.is_deleted = saved.is_deleted;
         objects.record = with_deletions(&saved.record, values.cloud);
         objects.apply(values);

@@ -97,9 +97,7 @@ fn unusable(datastore: &Object) -> Option<(UnusableDatastore, Option<String>)> {
     } else {
         return None;
     };
-    let (id, name) = (
-        datastore.parse(datastore::ID)?,
-        datastore.get(datastore::NAME)?.to_owned(),
-    );
+    let id = datastore.parse(datastore::ID)?;
+    let name = datastore.get(datastore::NAME)?.to_owned();
     Some((UnusableDatastore { id, name, problem }, mount))
 }

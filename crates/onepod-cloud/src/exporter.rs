@@ -167,7 +167,9 @@ impl Reading {
         match result {
             Ok(metrics) => {
                 self.text = texts(metrics).collect();
-                (self.read_at, self.is_current, self.is_reported) = (Some(Timestamp::now()), true, false);
+                self.read_at = Some(Timestamp::now());
+                self.is_current = true;
+                self.is_reported = false;
             }
             Err(error) => {
                 if !self.is_reported {

@@ -68,7 +68,8 @@ pub async fn check(oned: &Endpoint, paths: &Paths, board: &StatusBoard) -> Resul
     };
     let board = board.clone();
     let sweep_all = move || {
-        let (mut unused, mut outcome) = (BTreeMap::new(), Ok(()));
+        let mut unused = BTreeMap::new();
+        let mut outcome = Ok(());
         for directory in directories {
             outcome = outcome.and(remove_interrupted(&directory, &used, idle_before));
             unused.extend(find_unused(&directory, &used, idle_before));
@@ -82,7 +83,8 @@ pub async fn check(oned: &Endpoint, paths: &Paths, board: &StatusBoard) -> Resul
 /// The directories of the datastores, and the hashes that images use. Paths are not compared, because links give a file several.
 async fn read_cloud(oned: &Endpoint, paths: &Paths) -> Result<(Vec<PathBuf>, BTreeSet<String>), BoxError> {
     let client = auth::log_in(oned, None, paths).await?;
-    let (mut directories, mut used) = (Vec::new(), BTreeSet::new());
+    let mut directories = Vec::new();
+    let mut used = BTreeSet::new();
     let add_directory = |datastore: &Object| {
         if let (Some("fs"), Some(path)) = (
             datastore.get(datastore::DS_MAD),
@@ -203,7 +205,8 @@ mod tests {
 
     #[test]
     fn a_restored_marker_proves_nothing() {
-        let ((datastore, ..), restored) = (importing(), tempfile::tempdir().unwrap());
+        let (datastore, ..) = importing();
+        let restored = tempfile::tempdir().unwrap();
         for name in files::names(datastore.path()).unwrap() {
             fs::copy(datastore.path().join(&name), restored.path().join(&name)).unwrap();
         }

@@ -54,7 +54,8 @@ pub(crate) async fn all_with_database(client: &Client, server: &MySql) -> Result
 
 /// The virtual machines whose hosts do not report on them.
 pub(crate) async fn unknown_vms(client: &Client) -> Result<Vec<OperationView>, Error> {
-    let (mut found, vms) = (Vec::new(), virtual_machines("one.vmpool.info", ACTIVE));
+    let mut found = Vec::new();
+    let vms = virtual_machines("one.vmpool.info", ACTIVE);
     client.objects(&vms, |vm| found.extend(of_unknown_vm(vm))).await?;
     Ok(found)
 }

@@ -86,7 +86,8 @@ pub async fn run(
 
     if purge.includes_history {
         let before = growth::history_records(settings, paths).await?;
-        let (own_paths, tools) = (paths.clone(), tools.clone());
+        let own_paths = paths.clone();
+        let tools = tools.clone();
         history
             .run(async move { onedb("purge-history", &end, &own_paths, &tools).await })
             .await?;
@@ -197,7 +198,8 @@ fn an_exception_is_found_after_the_progress() {
 async fn a_stop_waits_for_the_history_of_a_cancelled_timer() {
     use futures_util::FutureExt as _;
 
-    let (history, (finish, finished)) = (HistoryPurge::default(), tokio::sync::oneshot::channel());
+    let history = HistoryPurge::default();
+    let (finish, finished) = tokio::sync::oneshot::channel();
     assert!(
         history
             .run(async { Ok(finished.await?) })

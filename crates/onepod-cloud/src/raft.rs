@@ -78,7 +78,8 @@ impl Skipped {
     fn update(&mut self, count: u64) -> Option<u64> {
         let lasting = count.min(self.last);
         let has_risen = lasting > self.lasting;
-        (self.last, self.lasting) = (count, lasting);
+        self.last = count;
+        self.lasting = lasting;
         has_risen.then_some(lasting)
     }
 }

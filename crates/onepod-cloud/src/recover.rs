@@ -83,7 +83,8 @@ async fn follow(
 ) {
     let mut interrupted: Option<InterruptedView> = None;
     // The hook manager's pid, and the same until the search for stranded machines has had a result.
-    let (mut manager, mut unsearched) = (None, None);
+    let mut manager = None;
+    let mut unsearched = None;
     let mut is_reported = false;
     loop {
         let result = async {

@@ -53,7 +53,8 @@ impl Settle {
 
     /// Returns at once if no driver works, with whether oned has confirmed that. The caller limits the time.
     pub async fn wait(&self) -> bool {
-        let (mut last_seen, mut was_busy) = (None, false);
+        let mut last_seen = None;
+        let mut was_busy = false;
         loop {
             if let Some(operations) = self.running().await {
                 let hooks = self

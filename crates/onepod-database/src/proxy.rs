@@ -234,7 +234,8 @@ impl Oned {
 
     /// Waits for one change.
     async fn follow_lease(&mut self) -> Option<()> {
-        let (lease_handle, is_paused) = (&self.fail_stop.lease_handle, self.pause.is_on());
+        let lease_handle = &self.fail_stop.lease_handle;
+        let is_paused = self.pause.is_on();
         if is_paused {
             lease_handle.readable().await.then_some(())?;
         } else {

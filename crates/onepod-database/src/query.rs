@@ -21,7 +21,8 @@ pub(super) async fn pairs(
     match settings.database() {
         Database::Sqlite => {
             // It waits for oned's lock.
-            let (file, query) = (paths.sqlite(), query.to_owned());
+            let file = paths.sqlite();
+            let query = query.to_owned();
             tokio::task::spawn_blocking(move || sqlite::pairs(&file, &query)).await?
         }
         Database::MySql(server) => mysql::with_connection(server, async |connection| {

@@ -192,7 +192,8 @@ mod tests {
                 "{from} to {to}"
             );
         }
-        let (old, new) = (Schema::parse("1.0", "1.0"), Schema::parse("7.2.0", "7.2.0"));
+        let old = Schema::parse("1.0", "1.0");
+        let new = Schema::parse("7.2.0", "7.2.0");
         assert_eq!(missing_migration(&image("", &[]).paths, &old, &new), None);
     }
 }

@@ -82,7 +82,8 @@ async fn addresses(server: &MySql) -> Result<Vec<IpAddr>, MySqlError> {
     }
     let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     let last = known().get(server.host()).cloned();
-    let (host, port) = (server.host().to_owned(), server.port());
+    let host = server.host().to_owned();
+    let port = server.port();
     // It goes on after the timeout, so that a slow resolver still updates the answer.
     let lookup = tokio::spawn(async move {
         let found: Vec<_> = net::lookup_host((host.as_str(), port))

@@ -105,7 +105,8 @@ pub fn set_aside(path: &Path, suffix: &str) -> Result<(), String> {
         PathBuf::from(name)
     };
     for journal in ["", "-journal", "-wal", "-shm"] {
-        let (from, to) = (with_suffix(journal), with_suffix(&format!(".{suffix}{journal}")));
+        let from = with_suffix(journal);
+        let to = with_suffix(&format!(".{suffix}{journal}"));
         match fs::rename(&from, &to) {
             Ok(()) => tracing::info!("database: moved {} to {}", from.display(), to.display()),
             Err(error) if error.kind() == ErrorKind::NotFound => {}

@@ -64,7 +64,8 @@ impl Connections {
         loop {
             match listener.accept().await {
                 Ok((stream, peer)) => {
-                    let (connections, from) = (Arc::clone(&connections), peer.ip());
+                    let connections = Arc::clone(&connections);
+                    let from = peer.ip();
                     let answer = async move {
                         // A client that is slow or does not speak HTTP gets no answer.
                         let _ = timeout(CONNECTION_TIMEOUT, connections.answer(stream, from)).await;

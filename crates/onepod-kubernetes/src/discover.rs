@@ -53,7 +53,8 @@ fn write(
     file: &Path,
     timeout: Duration,
 ) -> Result<(String, Option<String>), BoxError> {
-    let (service, output) = (&search.target, file.display());
+    let service = &search.target;
+    let output = file.display();
     let (content, message, warning) = match found {
         Found::Address(address) => {
             let message = format!("wrote the load balancer address {address} of {service} to {output}");

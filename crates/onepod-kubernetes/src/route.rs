@@ -73,7 +73,9 @@ async fn follow(
     reported: &watch::Sender<Option<String>>,
     report: impl Fn(Result<&str, &str>),
 ) -> Infallible {
-    let (mut applied, mut uid, mut unchanged) = (None, None, 0);
+    let mut applied = None;
+    let mut uid = None;
+    let mut unchanged = 0;
     loop {
         let role = role(sidecar).await;
         unchanged = if role.is_some() && role == applied {

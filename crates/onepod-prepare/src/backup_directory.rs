@@ -20,7 +20,8 @@ pub(crate) async fn check(settings: &Settings) -> Result<(), BackupError> {
         return Ok(());
     };
     let name = path.display();
-    let (path, (sender, answer)) = (path.to_owned(), oneshot::channel());
+    let path = path.to_owned();
+    let (sender, answer) = oneshot::channel();
     // Use a plain thread: onepod's exit would wait for a blocking task of tokio that hangs on the file
     // system.
     thread::spawn(move || sender.send(directory::check_writable(&path)));

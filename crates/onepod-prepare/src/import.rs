@@ -199,7 +199,8 @@ impl Import<'_> {
 
     /// Finds the `one_key` that the next start will use. An empty file would replace a key that is given otherwise.
     fn check_credentials(&self, files: &Path) -> Result<Secret, BoxError> {
-        let (one_key, one_auth) = (files.join(".one/one_key"), files.join(".one/one_auth"));
+        let one_key = files.join(".one/one_key");
+        let one_auth = files.join(".one/one_auth");
         if one_key.exists() && auth::one_key(&one_key)?.is_none() {
             return fail(
                 "the imported one_key is empty, and without it the passwords in the database are lost",

@@ -81,7 +81,8 @@ pub async fn prepare(
     let (mut content, stage) = Box::pin(start.decide_content(volume)).await?;
     let with_lease = async {
         let (interrupted, proxy) = start.validate_database(&mut content, stage).await?;
-        let (database, installation) = (&mut content.database, &content.ready.installation);
+        let database = &mut content.database;
+        let installation = &content.ready.installation;
         let zone = Box::pin(start.admit_zone(database, &installation.id)).await?;
         // The configuration comes before the migration, because OpenNebula's migration tool reads oned.conf.
         start.render(database)?;
@@ -94,7 +95,8 @@ pub async fn prepare(
         Ok(proxy)
     };
     let outcome = Box::pin(with_lease).await;
-    let (database, restored) = (content.database, content.ready.restored);
+    let database = content.database;
+    let restored = content.ready.restored;
     match outcome {
         Ok(proxy) => Ok(Prepared {
             bootstrapping: database.is_bootstrapping(),

@@ -301,7 +301,8 @@ fn stamps(found: &BTreeMap<PathBuf, Found>) -> BTreeMap<PathBuf, Stamp> {
 /// Logs what was done and what differs.
 fn report(plan: &Plan, directories: &Directories, before: Option<&str>, stage: &Stage) {
     let count = |wanted| plan.steps.iter().filter(|(action, _)| *action == wanted).count();
-    let (written, removed) = (count(Action::Write), count(Action::Remove));
+    let written = count(Action::Write);
+    let removed = count(Action::Remove);
     // The stage has the name of the remotes, so only another part is named.
     let place = match directories.part {
         Part::Remotes => String::new(),

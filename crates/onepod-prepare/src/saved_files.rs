@@ -33,7 +33,8 @@ fn load(variable: &str, path: impl AsRef<Path>) -> Settings {
 
 /// The output of a command that must succeed, and whose last argument is this file.
 pub(crate) fn run(command: &str, file: impl AsRef<Path>) -> String {
-    let (script, file) = (format!("{command} \"$0\""), file.as_ref());
+    let script = format!("{command} \"$0\"");
+    let file = file.as_ref();
     let output = Command::new("sh")
         .args(["-c", &script])
         .arg(file)
@@ -63,10 +64,8 @@ fn passwords() {
         let Database::MySql(server) = settings.database() else {
             panic!("{way}")
         };
-        let (backup, ldap) = (
-            &settings.backup().unwrap().password,
-            settings.external_auth().secrets(),
-        );
+        let backup = &settings.backup().unwrap().password;
+        let ldap = settings.external_auth().secrets();
         assert_eq!(
             [server.password().expose(), backup.expose(), &ldap[0]],
             ["pa:ß w0rd"; 3],
@@ -92,7 +91,8 @@ fn certificates() {
         params.distinguished_name.push(DnType::CommonName, name);
         params.self_signed(&KeyPair::generate().unwrap()).unwrap()
     });
-    let (one, two) = (first.pem(), second.pem());
+    let one = first.pem();
+    let two = second.pem();
     let joined = [
         ("joined", format!("{}{two}", one.trim_end())),
         ("comments", format!("# é\n{one}subject=b\n{two}")),
@@ -144,10 +144,8 @@ fn hooks() {
 
 #[test]
 fn overrides() {
-    let (root, text) = (
-        Scratch::new(),
-        "oned:\n  DEFAULT_UMASK: 077 # private\n  LOG_CALL_FORMAT: é\n",
-    );
+    let root = Scratch::new();
+    let text = "oned:\n  DEFAULT_UMASK: 077 # private\n  LOG_CALL_FORMAT: é\n";
     for (way, bytes) in ways(text) {
         let settings = load("ONEPOD_CONFIG", save(&root, "config", bytes));
         assert_eq!(settings.overrides(), &Overrides::parse(text).unwrap(), "{way}");

@@ -77,7 +77,8 @@ struct KeptKeys {
 }
 
 fn kept_keys(directory: &Path, note: Note<'_>) -> Result<KeptKeys, SshError> {
-    let (mut keys, mut has_files) = (Vec::new(), false);
+    let mut keys = Vec::new();
+    let mut has_files = false;
     for name in ssh_key::KEY_FILES {
         let path = directory.join(name);
         let Some(text) = files::read_text(&path)? else {

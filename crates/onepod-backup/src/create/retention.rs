@@ -39,7 +39,8 @@ pub(crate) fn expired<'a>(
         let last = last.iter().chain(own.last());
         kept.extend(last.take(usize::from(*count)).map(|entry| entry.id.as_str()));
     }
-    let (mut installations, mut releases) = (BTreeSet::new(), BTreeSet::new());
+    let mut installations = BTreeSet::new();
+    let mut releases = BTreeSet::new();
     let mut expired = own.clone();
     expired.retain(|entry| {
         let age = now.timestamp().duration_since(entry.time);

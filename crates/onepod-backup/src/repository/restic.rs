@@ -519,10 +519,8 @@ mod tests {
             ("//me@backup/srv/one", "-p 22 me@backup -s sftp"),
         ] {
             let command = sftp_command(host, Path::new("/run/key"), Path::new("/hosts"));
-            assert!(
-                command.ends_with(expected) && command.contains("-i /run/key "),
-                "{command}"
-            );
+            assert!(command.ends_with(expected), "{command}");
+            assert!(command.contains("-i /run/key "), "{command}");
         }
     }
 

@@ -259,10 +259,8 @@ mod tests {
         let mut entries = vec![entry("original", 1, "one", "a"), entry("restored", 3, "one", "b")];
         let latest = |entries: &[Entry]| chosen(entries, &Selection::Latest, Requester::default());
         let error = latest(&entries);
-        assert!(
-            error.contains("restored of 2026-12-03") && error.contains("original of 2026-12-01"),
-            "{error}"
-        );
+        assert!(error.contains("restored of 2026-12-03"), "{error}");
+        assert!(error.contains("original of 2026-12-01"), "{error}");
         assert_eq!(
             chosen(&entries, &at("2026-12-02T00:00:00Z"), Requester::default()),
             "original"
@@ -304,7 +302,8 @@ mod tests {
     fn a_clone_is_never_the_latest_of_others() {
         let mut entries = [entry("original", 1, "one", "a"), entry("theclone", 2, "one", "b")];
         entries[1].is_clone = true;
-        (entries[0].name, entries[1].name) = (Some("production/one".to_owned()), Some("test/one".to_owned()));
+        entries[0].name = Some("production/one".to_owned());
+        entries[1].name = Some("test/one".to_owned());
         for (name, drilled) in [("production/one", "original"), ("test/one", "theclone")] {
             let requester = Requester {
                 name: Some(name),

@@ -94,7 +94,8 @@ pub(crate) fn merge_files(from: &Path, to: &Path, aside: Option<&Path>) -> Resul
     let mut kept = 0;
     for entry in fs::read_dir(from).map_err(failed("list", from))? {
         let name = entry.map_err(failed("list", from))?.file_name();
-        let (source, target) = (from.join(&name), to.join(&name));
+        let source = from.join(&name);
+        let target = to.join(&name);
         if is_directory(&source) && is_directory(&target) {
             kept += merge_files(&source, &target, aside.map(|aside| aside.join(&name)).as_deref())?;
             continue;
@@ -122,7 +123,8 @@ pub(crate) fn merge_files(from: &Path, to: &Path, aside: Option<&Path>) -> Resul
 fn is_same(one: &Path, other: &Path) -> bool {
     const BLOCK: u64 = 1 << 20;
     let compare = || -> io::Result<bool> {
-        let (first, second) = (one.symlink_metadata()?, other.symlink_metadata()?);
+        let first = one.symlink_metadata()?;
+        let second = other.symlink_metadata()?;
         if !first.is_file() || !second.is_file() || first.len() != second.len() {
             return Ok(fs::read_link(one)? == fs::read_link(other)?);
         }
@@ -184,11 +186,13 @@ mod tests {
     fn a_new_volume_gets_the_files_and_nothing_else() {
         let (root, from) = volume();
         let placed = place(&from, &root.paths).unwrap();
-        assert!(placed.aside.is_none() && placed.mounted.is_empty(), "{placed:?}");
+        assert!(placed.aside.is_none(), "{placed:?}");
+        assert!(placed.mounted.is_empty(), "{placed:?}");
         let data = root.paths.data();
         assert_eq!(fs::read_to_string(data.join("remotes/im/probe")).unwrap(), "mine");
         assert!(data.join("remotes/link").is_symlink());
-        assert!(root.paths.volume_lock().exists() && data.join(".onepod/remotes.manifest").exists());
+        assert!(root.paths.volume_lock().exists());
+        assert!(data.join(".onepod/remotes.manifest").exists());
     }
 
     #[test]

@@ -129,10 +129,8 @@ mod tests {
 
     #[test]
     fn takes_the_keys_of_another_cloud_only_if_it_is_to_replace_this_one() {
-        let (named, nameless) = (
-            [backup("aaaaaaaa", "old", "a")],
-            [backup("aaaaaaaa", "old", EARLIER)],
-        );
+        let named = [backup("aaaaaaaa", "old", "a")];
+        let nameless = [backup("aaaaaaaa", "old", EARLIER)];
         for (snapshot, overwrite, backups, expected) in [
             ("latest", Some("opennebula"), &named, "keys of aaaaaaaa"),
             ("aaaa", Some("opennebula"), &nameless, "keys of aaaaaaaa"),

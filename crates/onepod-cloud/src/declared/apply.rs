@@ -41,7 +41,8 @@ impl Apply<'_> {
     pub async fn run(mut self, client: &Client) -> Result<Plan, DeclaredError> {
         let client = &client.clone().with_timeout(API_TIMEOUT);
         let mut attempts = Attempts::new();
-        let (began, mut next_report) = (Instant::now(), PROGRESS_INTERVAL);
+        let began = Instant::now();
+        let mut next_report = PROGRESS_INTERVAL;
         loop {
             let lock = self.lock().await?;
             let zone = writable_zone(client).await?;
@@ -71,7 +72,8 @@ impl Apply<'_> {
                 .iter()
                 .filter(|change| matches!(change.hold, Some(Hold::Busy(_))))
                 .peekable();
-            let (is_busy, elapsed) = (busy.peek().is_some(), began.elapsed());
+            let is_busy = busy.peek().is_some();
+            let elapsed = began.elapsed();
             if elapsed >= next_report {
                 busy.for_each(|change| (self.progress)(&waiting(change, elapsed)));
                 next_report = elapsed + PROGRESS_INTERVAL;

@@ -53,8 +53,10 @@ type Fingerprint = Vec<Option<(u64, u64, i64, i64)>>;
 impl Watch {
     /// Runs until it is dropped.
     pub async fn run(mut self) {
-        let (mut fingerprint, mut schedule) = (None, Schedule::new(Instant::now()));
-        let (mut last, mut retry) = (None, Retry::new());
+        let mut fingerprint = None;
+        let mut schedule = Schedule::new(Instant::now());
+        let mut last = None;
+        let mut retry = Retry::new();
         self.tools
             .inherited
             .extend(probe::variables_of_oned().map(|(name, _, value)| (name, value)));
@@ -70,7 +72,8 @@ impl Watch {
                 report::take(&self.paths);
                 // oned logs the URL of an image, and the start of each call.
                 self.tools.log.hide(self.source.secret_values());
-                (fingerprint, schedule) = (Some(now.clone()), Schedule::new(Instant::now()));
+                fingerprint = Some(now.clone());
+                schedule = Schedule::new(Instant::now());
             }
             if self.source.is_empty() {
                 self.board.set_declared(None);
@@ -223,7 +226,8 @@ impl Schedule {
                 (Pass::Apply, age.clamp(RETRY_INTERVALS.0, RETRY_INTERVALS.1))
             }
         };
-        (self.pass, self.due) = (pass, now + wait);
+        self.pass = pass;
+        self.due = now + wait;
     }
 }
 

@@ -37,7 +37,8 @@ pub(super) async fn metrics(client: &Client, hostname: &str) -> Result<Vec<Gauge
     if servers.is_empty() {
         return Ok(Vec::new());
     }
-    let (members, mut failed) = (servers.len(), 0);
+    let members = servers.len();
+    let mut failed = 0;
     for server in servers {
         let state = match server {
             Ok(server) => client.at(server).with_timeout(TIMEOUT).raft_state().await.ok(),

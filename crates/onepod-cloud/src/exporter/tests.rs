@@ -121,5 +121,6 @@ fn an_unreadable_pool_keeps_its_values_for_one_interval() {
         assert_eq!((pool.text.len(), pool.is_current), (number, false));
     }
     pool.update(metric(2.0));
-    assert!(pool.text.concat().ends_with(b"\nopennebula_vm_total 2\n") && pool.is_current);
+    assert!(pool.text.concat().ends_with(b"\nopennebula_vm_total 2\n"));
+    assert!(pool.is_current);
 }

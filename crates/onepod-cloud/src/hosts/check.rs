@@ -98,7 +98,9 @@ impl FrontEnd {
             let text = files::read(&path).map_err(|error| error.to_string())?;
             Document::parse(text.unwrap_or_default()).map_err(|error| format!("{}: {error}", path.display()))
         });
-        let (oned, monitord, advertised) = (oned?, monitord?, settings.advertised());
+        let oned = oned?;
+        let monitord = monitord?;
+        let advertised = settings.advertised();
         let monitor_port = keys::MONITORD_PORT
             .read(&monitord)
             .and_then(|port| port.parse().ok())

@@ -58,7 +58,8 @@ mod tests {
 
     #[test]
     fn the_key_counts_only_in_a_release_that_has_it() {
-        let (default, own) = ("SCRIPTS_REMOTE_DIR=/var/tmp/one", "SCRIPTS_REMOTE_DIR=/srv/one");
+        let default = "SCRIPTS_REMOTE_DIR=/var/tmp/one";
+        let own = "SCRIPTS_REMOTE_DIR=/srv/one";
         for (packaged, rendered, expected) in [
             (default, own, Some("/srv/one")),
             (default, "", Some("/var/tmp/one")),

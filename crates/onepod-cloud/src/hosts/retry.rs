@@ -79,7 +79,8 @@ impl Retry {
         tools: &Tools,
     ) -> Result<Progress, BoxError> {
         self.may_be_interrupted = self.may_be_interrupted && paths.restarted_host().exists();
-        let (now, before) = (Instant::now(), self.hosts.len());
+        let now = Instant::now();
+        let before = self.hosts.len();
         if !self.may_be_interrupted && self.hosts.values().all(|host| now < host.due) {
             return Ok(Progress::Unchanged);
         }

@@ -54,7 +54,8 @@ impl HostSync {
 
     pub async fn run(&self) -> Result<(), BoxError> {
         let directories = &Directories::read(&self.paths)?;
-        let (record, revision) = (self.paths.synced_remotes(), self.revision(directories)?);
+        let record = self.paths.synced_remotes();
+        let revision = self.revision(directories)?;
         if !self.is_record_stale.load(Ordering::Relaxed)
             && files::read_text(&record)?.as_ref() == Some(&revision)
         {
@@ -154,10 +155,8 @@ pub async fn copy_remotes(name: &HostName, paths: &Paths, tools: &Tools) -> Resu
 
 /// The same copy as that of `onehost sync --force` (`HostSyncManager.rb`), which refuses to run in group 0, as on `OpenShift`.
 async fn rsync(name: &HostName, directory: &str, paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
-    let (source, target) = (
-        format!("{}/", paths.remotes().display()),
-        format!("{name}:{directory}/"),
-    );
+    let source = format!("{}/", paths.remotes().display());
+    let target = format!("{name}:{directory}/");
     let mut rsync = Tool::new("rsync", "/usr/bin/rsync", COPY_TIMEOUT);
     let ssh = &format!("--rsh=ssh {}", SSH_OPTIONS.join(" "));
     let create = with_variables(

@@ -36,7 +36,8 @@ const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs `script IMAGE` with the standard streams of this process, and returns its exit code. `directory` is that of the datastore.
 pub async fn run(script: &Path, image: u32, directory: &Path, paths: &Paths) -> Result<u8, BoxError> {
-    let (mut stop, reaper) = (StopRequests::listen()?, Reaper::start()?);
+    let mut stop = StopRequests::listen()?;
+    let reaper = Reaper::start()?;
     fs::create_dir_all(directory).map_err(failed("create", directory))?;
     let has_reserve = shares_volume_with_oned(directory, paths);
     if has_reserve && let Some(message) = shortage(directory) {

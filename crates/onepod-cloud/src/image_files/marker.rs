@@ -84,10 +84,8 @@ impl Marker {
     /// The names that the script can have chosen for its file.
     pub(super) fn hashes(&self) -> impl Iterator<Item = String> + use<> {
         let ended = self.last_heartbeat().saturating_add(HEARTBEAT_MARGIN_SECONDS);
-        let (image, last) = (
-            self.image,
-            ended.min(self.started.saturating_add(MAX_NAMING_SECONDS)),
-        );
+        let image = self.image;
+        let last = ended.min(self.started.saturating_add(MAX_NAMING_SECONDS));
         // 7.0.2 to 7.4.0, `generate_image_hash` in libfs.sh.
         (self.started..=last).map(move |second| format!("{:x}", md5::compute(format!("{second}:{image}\n"))))
     }

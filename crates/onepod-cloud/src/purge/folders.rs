@@ -21,7 +21,8 @@ pub(super) struct Purge {
 impl Purge {
     /// Returns the number of removed folders. A folder that cannot be removed does not keep the others.
     pub(super) fn remove_folders(&self, paths: &Paths) -> Result<usize, FileError> {
-        let (mut count, mut outcome) = (0, Ok(()));
+        let mut count = 0;
+        let mut outcome = Ok(());
         for name in files::names(&paths.vms())? {
             let folder = paths.vms().join(&name);
             let id = name.parse().ok().filter(|id: &u32| id.to_string() == name);

@@ -50,7 +50,8 @@ const HOOKS: Pool = Pool {
 /// The machines in the state UNKNOWN on failed hosts, if the cloud has a hook for failed hosts. `None` while the hook manager with the
 /// pid `manager` runs such a hook.
 pub(super) async fn find(client: &Client, manager: u32) -> Result<Option<Vec<OperationView>>, Error> {
-    let (mut commands, mut guests) = (Vec::new(), BTreeSet::new());
+    let mut commands = Vec::new();
+    let mut guests = BTreeSet::new();
     client
         .objects(&HOOKS, |hook| commands.extend(command_for_failed_hosts(hook)))
         .await?;

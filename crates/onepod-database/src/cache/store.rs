@@ -94,7 +94,8 @@ impl Store {
 
     /// `only_value` is the value of an answer with exactly one row, and is empty for any other answer.
     pub(super) fn insert(&mut self, ticket: Ticket, answer: &[u8], only_value: &[u8]) {
-        let (answers, size) = (&mut self.answers[ticket.table], ticket.key.len() + answer.len());
+        let answers = &mut self.answers[ticket.table];
+        let size = ticket.key.len() + answer.len();
         if size > MAX_BYTES {
             return;
         }
@@ -106,7 +107,8 @@ impl Store {
             Source::Rows(rows) => rows,
             Source::AnsweredId => Rows::with_id(only_value),
         };
-        let (answer, asked) = (answer.into(), ticket.asked);
+        let answer = answer.into();
+        let asked = ticket.asked;
         answers.by_key.insert(ticket.key, Entry { answer, rows, asked });
     }
 

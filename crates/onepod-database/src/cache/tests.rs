@@ -20,7 +20,8 @@ fn update(name: &str, body: &str, end: &str) -> String {
 
 #[test]
 fn the_statements_of_a_call_are_lookups_and_a_write_names_its_rows() {
-    let (seventh, none) = (Rows::with_id(b"7"), Access::MayChange(Tables::NONE));
+    let seventh = Rows::with_id(b"7");
+    let none = Access::MayChange(Tables::NONE);
     let change = |table, rows| {
         let mut tables = Tables::only(table, rows);
         tables.0[OTHER_TABLES] = Rows::ALL;
@@ -76,7 +77,8 @@ fn the_id_of_a_name_outlives_only_changes_of_other_rows() {
         let Lookup::Miss(ticket) = look_up() else {
             panic!("an empty cache has an answer")
         };
-        let (columns, end): ([&[u8]; 2], [&[u8]; 1]) = ([b"\x01", b"\x03def"], [b"\xfe"]);
+        let columns: [&[u8]; 2] = [b"\x01", b"\x03def"];
+        let end: [&[u8]; 1] = [b"\xfe"];
         let payloads = [&columns[..], &end, &vec![&b"\x017"[..]; rows], &end].concat();
         let packets = (1..).zip(payloads).map(|(number, payload)| Packet {
             number,
@@ -147,12 +149,15 @@ proptest! {
     /// Sessions take their steps in any order. The value of a row counts its changes.
     #[test]
     fn a_hit_has_what_the_server_would_answer(steps in prop::collection::vec((0..4_usize, 0..ROWS.len(), 0..16_u8), 0..600)) {
-        let (mut store, mut now) = (Store::default(), Instant::now());
-        let (mut sessions, mut server) = ([const { None }; 4], [0_u32; ROWS.len()]);
+        let mut store = Store::default();
+        let mut now = Instant::now();
+        let mut sessions = [const { None }; 4];
+        let mut server = [0_u32; ROWS.len()];
         // For each row, the value before each change by an outside writer, and the time of that change.
         let mut missed: [Vec<(u32, Instant)>; ROWS.len()] = Default::default();
         for (session, row, choice) in steps {
-            let (table, rows) = (ROWS[row].0, Rows::with_id(ROWS[row].1));
+            let table = ROWS[row].0;
+            let rows = Rows::with_id(ROWS[row].1);
             let source = if choice % 2 == 0 { Source::Rows(rows) } else { Source::AnsweredId };
             sessions[session] = match (sessions[session].take(), choice) {
                 (None, 0) => {
@@ -197,7 +202,8 @@ proptest! {
 
     #[test]
     fn the_last_answer_is_kept_and_the_size_is_bounded(sizes in prop::collection::vec(0..MAX_BYTES - 1, 0..12)) {
-        let (mut store, now) = (Store::default(), Instant::now());
+        let mut store = Store::default();
+        let now = Instant::now();
         for (key, size) in (0..).zip(sizes) {
             let Lookup::Miss(ticket) = store.look_up(0, Source::AnsweredId, vec![key], now) else { panic!("a new key has an answer") };
             store.insert(ticket, &vec![0; size], b"");

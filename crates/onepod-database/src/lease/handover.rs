@@ -87,10 +87,8 @@ impl Holding {
             return Ok(Decision::Keep);
         }
         self.next_exchange = Instant::now() + EXCHANGE_INTERVAL;
-        let (health, mailbox) = (
-            self.health(server, workload).await,
-            Mailbox::new(server, lease, &lease.token),
-        );
+        let health = self.health(server, workload).await;
+        let mailbox = Mailbox::new(server, lease, &lease.token);
         let messages = mailbox.read(connection).await?;
         // Create the table `onepod_handover` only when this front-end is ready, because oned's tables exist
         // by then. An earlier release of onepod does not know this table, and would mistake a database that
@@ -122,7 +120,8 @@ impl Holding {
         if self.board.phase() == Phase::Stopping {
             Health::Stopping
         } else if is_ready && !workload.waits.is_busy() {
-            (self.trial, self.has_trial_failed) = (None, false);
+            self.trial = None;
+            self.has_trial_failed = false;
             Health::Ready
         } else if self.cannot_connect(server).await {
             Health::NoConnection
@@ -191,10 +190,8 @@ impl Offering {
             .holder
             .pod_uid()
             .and_then(|uid| self.board.route_of_active(uid));
-        let (asked, own) = (
-            messages.first().map(|message| message.obstacle),
-            self.board.route_as_standby(),
-        );
+        let asked = messages.first().map(|message| message.obstacle);
+        let own = self.board.route_as_standby();
         let Some(obstacle) = self.successor.observe(asked, own, holder, Instant::now()) else {
             self.offered = None;
             return Ok(());

@@ -102,7 +102,8 @@ impl Tenure {
     }
 
     pub(super) fn renewed(&mut self, sent_at: Instant) {
-        (self.renewed_at, self.is_confirmed) = (sent_at, true);
+        self.renewed_at = sent_at;
+        self.is_confirmed = true;
     }
 
     /// Call this function if a renewal cannot write the lease's row, but this connection has the `GET_LOCK`

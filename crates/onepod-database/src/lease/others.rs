@@ -94,7 +94,9 @@ pub(super) async fn wait_for_other_clients(
     server: &MySql,
     stage: &Stage,
 ) -> Result<(), MySqlError> {
-    let (mut quiet_until, mut killed, mut is_first_look) = (Instant::now(), BTreeSet::new(), true);
+    let mut quiet_until = Instant::now();
+    let mut killed = BTreeSet::new();
+    let mut is_first_look = true;
     let began = Instant::now();
     loop {
         let is_of_former = |session: &Session| {

@@ -93,7 +93,8 @@ impl HeldLease {
                 };
             }
             Err(Error::Server(error)) if code::READ_ONLY.contains(&error.code) => {
-                let (row, error) = (self.lease.read(connection).await?, Error::Server(error).into());
+                let row = self.lease.read(connection).await?;
+                let error = Error::Server(error).into();
                 let is_ours = row.is_some_and(|row| row.token == self.lease.token);
                 return Err(if is_ours {
                     RenewError::ReadOnly(error)
@@ -176,14 +177,10 @@ impl LeaseKeeper {
     /// Starts to renew the lease on the connection that has claimed the lease. That connection must come from
     /// [`mysql::connect_for_lease`].
     pub fn start(connection: Conn, held: HeldLease, server: MySql, board: StatusBoard) -> Self {
-        let (lease, notifier) = (
-            held.lease.clone(),
-            LeaseNotifier::new(&held.tenure, mysql::describe(&server), board.clone()),
-        );
-        let (state, handle) = (
-            notifier.state.subscribe(),
-            LeaseHandle::new(notifier.permit.subscribe()),
-        );
+        let lease = held.lease.clone();
+        let notifier = LeaseNotifier::new(&held.tenure, mysql::describe(&server), board.clone());
+        let state = notifier.state.subscribe();
+        let handle = LeaseHandle::new(notifier.permit.subscribe());
         let (unserved, unserved_since) = watch::channel(None);
         let renewer = Renewer {
             holding: held.has_standby.then(|| Holding::new(board.clone())),
@@ -247,9 +244,12 @@ impl Renewer {
     /// connection on which to release the lease. If the release never comes, the connection's `GET_LOCK` lock
     /// cannot delay the standby, because the server closes the idle connection before the lease expires.
     async fn run(mut self, connection: Conn) -> Option<Conn> {
-        let (mut connection, mut account, mut failures) = (Some(connection), self.server.clone(), 0);
+        let mut connection = Some(connection);
+        let mut account = self.server.clone();
+        let mut failures = 0;
         let reason = loop {
-            let (sent_at, mut is_read_only) = (Instant::now(), false);
+            let sent_at = Instant::now();
+            let mut is_read_only = false;
             let error = match self.renew(&mut connection, &account).await {
                 Ok(Decision::Keep) => {
                     failures = 0;

@@ -88,7 +88,8 @@ impl Author {
         } else {
             WRITE_KEYWORDS
         };
-        let (mut previous, mut has_table) = (Keyword, false);
+        let mut previous = Keyword;
+        let mut has_table = false;
         for word in words.split_ascii_whitespace() {
             let token = match word {
                 "FROM" | "INTO" | "UPDATE" if keywords.contains(&word) => BeforeTable,
@@ -123,7 +124,9 @@ impl Author {
 
 /// The statement with blanks around each sign, and with a number in the place of each text, because texts are those of users.
 fn spaced_words(statement: &[u8]) -> String {
-    let (mut words, mut is_quoted, mut bytes) = (String::new(), false, statement.iter().copied());
+    let mut words = String::new();
+    let mut is_quoted = false;
+    let mut bytes = statement.iter().copied();
     while let Some(byte) = bytes.next() {
         match (byte, is_quoted) {
             (b'\\', true) => drop(bytes.next()),

@@ -23,7 +23,9 @@ pub(super) fn count_own_rows(statement: &[u8]) -> Option<Vec<u8>> {
 
 /// The literals before the parenthesis that ends the statement.
 fn split_row(row: &[u8]) -> Option<Vec<&[u8]>> {
-    let (mut values, mut start, mut is_quoted) = (Vec::new(), 0, false);
+    let mut values = Vec::new();
+    let mut start = 0;
+    let mut is_quoted = false;
     let mut bytes = row.iter().enumerate();
     while let Some((index, byte)) = bytes.next() {
         match (byte, is_quoted) {

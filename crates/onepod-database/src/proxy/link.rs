@@ -75,8 +75,10 @@ impl<'a> Link<'a> {
         client: &mut (impl AsyncWrite + Unpin),
     ) -> Result<(), End> {
         let kind = Kind::of(request.payload());
-        let (mut attempts, mut delay) = (Attempts::new(kind, request.payload()), 0);
-        let (cache, access) = (&self.shared.relay.cache, Access::of(request.payload()));
+        let mut attempts = Attempts::new(kind, request.payload());
+        let mut delay = 0;
+        let cache = &self.shared.relay.cache;
+        let access = Access::of(request.payload());
         let _change = cache.begin_change(access.changes());
         loop {
             // The cache answers only if the server could be asked instead: with the lease, and on a connection that is open.
@@ -205,7 +207,8 @@ impl<'a> Link<'a> {
     /// Tries until the server accepts a new connection, or another session leaves one idle. An attempt is never cut short, because the
     /// server blocks a host after some interrupted logins.
     async fn connect(&mut self, mut opened: Option<Opened>) -> Result<Connection, End> {
-        let (shared, mut attempt) = (self.shared, 0);
+        let shared = self.shared;
+        let mut attempt = 0;
         let _waiting = shared.lease_handle.workload.waits.begin();
         let mut idle = None;
         loop {

@@ -48,7 +48,8 @@ impl Request {
         }
         session.stream.write_all(&self.bytes).await?;
         session.stream.flush().await?;
-        let (mut packets, mut answer) = (Vec::new(), Answer::default());
+        let mut packets = Vec::new();
+        let mut answer = Answer::default();
         loop {
             let packet = read(&mut session.stream).await?;
             answer.next(&packet.payload);

@@ -60,7 +60,8 @@ impl FailStop {
     }
 
     async fn open(&self) -> Result<Opened, End> {
-        let (_waiting, mut attempt) = (self.lease_handle.workload.waits.begin(), 0);
+        let _waiting = self.lease_handle.workload.waits.begin();
+        let mut attempt = 0;
         loop {
             End::unless_lease(self.lease_handle.readable().await)?;
             match self.relay.upstream.open().await {

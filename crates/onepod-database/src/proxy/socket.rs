@@ -93,7 +93,8 @@ mod tests {
     #[tokio::test]
     async fn more_than_the_buffers_hold_arrives_whole_and_then_the_end() {
         let (one, other) = tokio::net::UnixStream::pair().unwrap();
-        let (mut writer, mut reader) = (Socket::new(one).unwrap(), Socket::new(other).unwrap());
+        let mut writer = Socket::new(one).unwrap();
+        let mut reader = Socket::new(other).unwrap();
         let sent: Vec<u8> = (0..=250).cycle().take(3_000_001).collect();
         let mut received = Vec::new();
         let write = async {
@@ -101,6 +102,7 @@ mod tests {
             writer.shutdown().await
         };
         tokio::try_join!(write, reader.read_to_end(&mut received)).unwrap();
-        assert!(received == sent && writer.full.is_none());
+        assert_eq!(received, sent);
+        assert!(writer.full.is_none());
     }
 }

@@ -90,7 +90,8 @@ impl From<io::Error> for MySqlError {
 impl MySqlError {
     /// One line for the operator, with the settings to check and never the password.
     pub fn describe(&self, server: &MySql) -> String {
-        let (user, name) = (server.user(), server.name());
+        let user = server.user();
+        let name = server.name();
         let text = match self {
             Self::HostUnknown(error) => format!("the host name is unknown ({error}); check DB_HOST"),
             Self::ConnectionRefused => {

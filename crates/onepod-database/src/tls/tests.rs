@@ -78,7 +78,8 @@ async fn connect(host: &str, tls: &[(&str, &str)], server: &Arc<ServerConfig>) -
 
 #[tokio::test]
 async fn each_mode_accepts_what_it_promises() {
-    let (known, other) = (authority(), authority());
+    let known = authority();
+    let other = authority();
     let pem = known.pem();
     let misnamed = "not valid for \"db\" (its names are one); set DB_HOST to a name in the certificate, or DB_TLS=verify-ca";
     let expired = "has expired on 2001-02-03T00:00:00Z; renew it on the server";
@@ -99,10 +100,8 @@ async fn each_mode_accepts_what_it_promises() {
             (&[("DB_TLS", "verify"), authorities], verify),
         ] {
             let problem = connect(host, settings, &server).await.err().unwrap_or_default();
-            assert!(
-                problem.contains(expected) && problem.is_empty() == expected.is_empty(),
-                "{settings:?}: {problem}"
-            );
+            assert!(problem.contains(expected), "{settings:?}: {problem}");
+            assert_eq!(problem.is_empty(), expected.is_empty(), "{settings:?}: {problem}");
         }
     }
     let server = server(&issue(&known, "db", 2999), None);
@@ -146,7 +145,8 @@ async fn identifies_itself_with_its_certificate() {
 
 #[tokio::test]
 async fn new_connections_use_changed_files_unless_they_are_invalid() {
-    let (old, new) = (authority(), authority());
+    let old = authority();
+    let new = authority();
     let [old_server, new_server] = [&old, &new].map(|one| server(&issue(one, "db", 2999), None));
     let dir = TempDir::new().unwrap();
     let file = dir.path().join("ca.crt");

@@ -65,8 +65,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn quiet_begins_with_the_last_answer() {
-        let (activity, second) = (Activity::default(), Duration::from_secs(1));
-        let (slow, fast) = (activity.begin(), activity.begin());
+        let activity = Activity::default();
+        let second = Duration::from_secs(1);
+        let slow = activity.begin();
+        let fast = activity.begin();
         drop(fast);
         tokio::time::advance(second * 9).await;
         assert!(!activity.is_quiet_for(second));

@@ -40,11 +40,17 @@ pub(crate) struct Greeting {
 impl Greeting {
     pub(crate) fn parse(payload: &[u8]) -> io::Result<Self> {
         let mut rest = Fields(payload);
-        let (protocol, version, id) = (rest.take::<1>()?, rest.text()?, rest.take::<4>()?);
-        let (first_half, _filler) = (rest.take::<8>()?, rest.take::<1>()?);
-        let (low, state, high) = (rest.take::<2>()?, rest.take::<3>()?, rest.take::<2>()?);
+        let protocol = rest.take::<1>()?;
+        let version = rest.text()?;
+        let id = rest.take::<4>()?;
+        let first_half = rest.take::<8>()?;
+        let _filler = rest.take::<1>()?;
+        let low = rest.take::<2>()?;
+        let state = rest.take::<3>()?;
+        let high = rest.take::<2>()?;
         // MariaDB has further capabilities in the last four bytes.
-        let (_length, _reserved) = (rest.take::<1>()?, rest.take::<10>()?);
+        let _length = rest.take::<1>()?;
+        let _reserved = rest.take::<10>()?;
         let second_half = rest.take::<12>()?;
         let is_sha2 = rest
             .0
@@ -98,8 +104,10 @@ impl Login {
 
     pub(crate) fn parse(payload: &[u8]) -> io::Result<Self> {
         let mut rest = Fields(payload);
-        let (capabilities, options) = (u32::from_le_bytes(rest.take()?), rest.take()?);
-        let (_reserved, user) = (rest.take::<23>()?, rest.text()?.to_vec());
+        let capabilities = u32::from_le_bytes(rest.take()?);
+        let options = rest.take()?;
+        let _reserved = rest.take::<23>()?;
+        let user = rest.text()?.to_vec();
         // The plugins of a greeting have short responses, whose length is one byte in every encoding.
         let [length @ ..=250] = rest.take()? else {
             return Err(not_mysql());
@@ -109,7 +117,8 @@ impl Login {
         }
         let response = rest.bytes(length.into())?.to_vec();
         let mut text_if = |capability| (capabilities & capability != 0).then(|| rest.text()).transpose();
-        let (database, plugin) = (text_if(CONNECT_WITH_DB)?, text_if(PLUGIN_AUTH)?);
+        let database = text_if(CONNECT_WITH_DB)?;
+        let plugin = text_if(PLUGIN_AUTH)?;
         Ok(Self {
             capabilities: capabilities & !(HIDDEN | CONNECT_ATTRS) | PLUGIN_AUTH,
             options,
@@ -214,7 +223,8 @@ mod tests {
         for (payload, plugin) in GREETINGS {
             let greeting = Greeting::parse(payload).unwrap();
             let seen = Greeting::parse(&greeting.for_client).unwrap();
-            assert!(greeting.offers_tls && !seen.offers_tls);
+            assert!(greeting.offers_tls);
+            assert!(!seen.offers_tls);
             assert_eq!(greeting.for_client.len(), payload.len());
             assert_eq!(
                 (seen.nonce.as_slice(), seen.plugin),

@@ -176,7 +176,8 @@ mod tests {
 
     #[test]
     fn an_answer_ends_with_its_last_packet() {
-        let (eof, long) = (&[EOF, 0, 0, 2, 0][..], vec![EOF; MAX_LENGTH]);
+        let eof = &[EOF, 0, 0, 2, 0][..];
+        let long = vec![EOF; MAX_LENGTH];
         let answers: [&[&[u8]]; 6] = [
             &[&[OK, 1, 0]],
             &[&[ERROR, 1, 2]],

@@ -98,7 +98,8 @@ impl Relay {
         let last_request = Mutex::new((Tables::NONE, None));
         let last_request = || last_request.lock().unwrap_or_else(PoisonError::into_inner);
         let requests = async {
-            let (mut buffer, mut is_first) = (Vec::with_capacity(2 * BUFFER_SIZE), true);
+            let mut buffer = Vec::with_capacity(2 * BUFFER_SIZE);
+            let mut is_first = true;
             while from_client.read_buf(&mut buffer).await? > 0 {
                 {
                     let (tables, unanswered) = &mut *last_request();
@@ -200,8 +201,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn commands_need_the_lease() {
         for has_lease in [true, false] {
-            let ((mut program, client), (server, mut database)) = (duplex(64), duplex(64));
-            let (now, end) = (time::Instant::now(), time::Instant::now() + REQUEST_TIMEOUT);
+            let (mut program, client) = duplex(64);
+            let (server, mut database) = duplex(64);
+            let now = time::Instant::now();
+            let end = time::Instant::now() + REQUEST_TIMEOUT;
             let (permit, receiver) = watch::channel(Permit {
                 renewed_at: now,
                 write_until: end,

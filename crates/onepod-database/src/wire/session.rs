@@ -104,7 +104,8 @@ impl Session {
     ) -> Result<Vec<String>, UpstreamError> {
         let answer = server::within(limit, async {
             write(&mut self.stream, 0, payload).await?;
-            let (mut answer, mut progress) = (Vec::new(), packet::Answer::default());
+            let mut answer = Vec::new();
+            let mut progress = packet::Answer::default();
             while !progress.is_complete() {
                 let payload = read(&mut self.stream).await?.payload;
                 answer.push((progress.next(&payload), payload));

@@ -121,7 +121,8 @@ impl Upstream {
         let mut exchange = self.exchange(account, &opened.greeting);
         let mut login = login.clone();
         login.user = account.user().into();
-        (login.plugin, login.response) = (exchange.plugin.clone(), exchange.first_response()?);
+        login.plugin = exchange.plugin.clone();
+        login.response = exchange.first_response()?;
         let (stream, result) = server::within(REQUEST_TIMEOUT, async {
             let mut stream = self.send_login(opened, &login).await?;
             let result = authenticate(&mut stream, &mut exchange).await?;

@@ -64,7 +64,8 @@ impl Edge {
 /// Writes the picture as SVG.
 pub(super) fn draw(nodes: &[Node<'_>]) -> Markup {
     let layout = Layout::new(nodes);
-    let (width, height) = (layout.width.round(), layout.height.round());
+    let width = layout.width.round();
+    let height = layout.height.round();
     html! {
         svg.graph role="img" aria-labelledby="graph-title graph-desc" viewBox={ "0 0 " (width) " " (height) } width=(width) height=(height) {
             title #graph-title { "Start order" }
@@ -111,7 +112,8 @@ fn describe(nodes: &[Node<'_>]) -> String {
         names => format!(" {relation} {}", names.join(", ")),
     };
     let sentences = nodes.iter().map(|Node { unit, state }| {
-        let (after, wants) = (list("after", &unit.after), list("wants", &unit.wants));
+        let after = list("after", &unit.after);
+        let wants = list("wants", &unit.wants);
         format!("{} ({}){after}{wants}", unit.name, state.name())
     });
     sentences.collect::<Vec<_>>().join("; ")
@@ -182,7 +184,8 @@ impl Layout {
             let Some((_, middle)) = middles(places, self.height).find(|(other, _)| *other == place) else {
                 continue;
             };
-            let (right, bend) = (left + width, COLUMN_GAP / 2.0);
+            let right = left + width;
+            let bend = COLUMN_GAP / 2.0;
             // Writing to a String does not fail.
             let _ = match edge.columns {
                 (first, _) if column == first => {
@@ -314,7 +317,8 @@ mod tests {
         for column in &layout.columns {
             for (place, middle) in middles(column, layout.height) {
                 let half = place.height() / 2.0;
-                assert!(middle >= half && middle + half <= layout.height, "{layout:?}");
+                assert!(middle >= half, "{layout:?}");
+                assert!(middle + half <= layout.height, "{layout:?}");
             }
         }
         let svg = draw(&nodes).into_string();

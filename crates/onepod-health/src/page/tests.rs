@@ -124,7 +124,9 @@ fn a_starting_pod_has_a_page() {
     status.plan.clear();
     status.timers.clear();
     status.errors.clear();
-    (status.database, status.remotes, status.release) = (None, None, None);
+    status.database = None;
+    status.remotes = None;
+    status.release = None;
     status.timeline.truncate(1);
     let page = page(&status);
     for part in [
@@ -147,7 +149,9 @@ fn only_clients_that_accept_html_get_the_page() {
         "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"
     ));
     assert!(wants("application/json, TEXT/HTML;q=0.5"));
-    assert!(!wants("*/*") && !wants("application/json") && !wants("text/htmlx"));
+    assert!(!wants("*/*"));
+    assert!(!wants("application/json"));
+    assert!(!wants("text/htmlx"));
     assert!(!accepts_html(&HeaderMap::new()));
 }
 
@@ -159,9 +163,10 @@ fn the_policy_allows_the_style_sheet_of_the_page() {
         .unwrap()
         .to_owned();
     assert!(
-        policy.starts_with("default-src 'none'; style-src 'sha256-") && !policy.contains("unsafe"),
+        policy.starts_with("default-src 'none'; style-src 'sha256-"),
         "{policy}"
     );
+    assert!(!policy.contains("unsafe"), "{policy}");
     assert_eq!(answer.headers()[REFRESH], "1");
 }
 

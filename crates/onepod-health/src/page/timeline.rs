@@ -29,10 +29,8 @@ pub(super) fn draw(bars: &[Bar], now: f64) -> Markup {
     let end = bars.iter().map(|bar| end(bar, now)).fold(0.001, f64::max);
     let letters = rows.iter().map(|(name, _)| name.chars().count()).max();
     let left = LETTER_WIDTH * as_f64(letters.unwrap_or(0)) + 14.0;
-    let (width, height) = (
-        (left + CHART_WIDTH + LABEL_WIDTH).round(),
-        SCALE_HEIGHT + ROW_HEIGHT * as_f64(rows.len()) + 4.0,
-    );
+    let width = (left + CHART_WIDTH + LABEL_WIDTH).round();
+    let height = SCALE_HEIGHT + ROW_HEIGHT * as_f64(rows.len()) + 4.0;
     let x = |seconds: f64| left + seconds / end * CHART_WIDTH;
     let step = step(end);
     html! {
@@ -48,7 +46,8 @@ pub(super) fn draw(bars: &[Bar], now: f64) -> Markup {
                 @let baseline = pixels(top + ROW_HEIGHT / 2.0 + 4.0);
                 text.name x=(pixels(left - 10.0)) y=(baseline) { (name) }
                 @for bar in runs {
-                    @let (start, length) = (x(bar.begins), x(end_of(bar, now)) - x(bar.begins));
+                    @let start = x(bar.begins);
+                    @let length = x(end_of(bar, now)) - x(bar.begins);
                     rect class={ "bar " (class(bar)) } x=(pixels(start)) y=(pixels(top + (ROW_HEIGHT - BAR_HEIGHT) / 2.0))
                         width=(pixels(length.max(3.0))) height=(BAR_HEIGHT) rx="3" {}
                 }
@@ -114,7 +113,8 @@ fn describe(bars: &[Bar]) -> String {
     let sentences: Vec<String> = bars
         .iter()
         .map(|bar| {
-            let (name, begins) = (&bar.name, bar.begins);
+            let name = &bar.name;
+            let begins = bar.begins;
             match (bar.ready, bar.failed) {
                 (Some(at), _) => format!("{name} started at {begins:.2} s and was ready at {at:.2} s"),
                 (None, Some(at)) => format!("{name} started at {begins:.2} s and failed at {at:.2} s"),

@@ -184,10 +184,10 @@ async fn waits_for_an_unreachable_api() {
     assert_eq!(found.unwrap(), address("192.0.2.7"));
     let lines = lines.into_inner();
     assert!(
-        lines[0].starts_with(&format!("{HEAD}: no response from the Kubernetes API: "))
-            && lines[0].contains("refused"),
+        lines[0].starts_with(&format!("{HEAD}: no response from the Kubernetes API: ")),
         "{lines:?}"
     );
+    assert!(lines[0].contains("refused"), "{lines:?}");
 }
 
 #[tokio::test]
@@ -258,7 +258,8 @@ async fn names_the_missing_rbac_rule() {
 #[tokio::test]
 async fn writes_the_address_or_an_empty_file_with_a_warning() {
     let dir = tempfile::tempdir().unwrap();
-    let (file, waited) = (dir.path().join("address"), Duration::from_mins(2));
+    let file = dir.path().join("address");
+    let waited = Duration::from_mins(2);
     let search = search("http://127.0.0.1:1");
     let (message, warning) = write(&search, &address("192.0.2.7"), &file, waited).unwrap();
     assert_eq!(std::fs::read_to_string(&file).unwrap(), "192.0.2.7\n");

@@ -84,7 +84,8 @@ mod tests {
             let result = verifier.verify_server_cert(&certificate, &[], &host, &[], UnixTime::now());
             result.is_ok()
         };
-        assert!(is_accepted("opennebula-mariadb") && !is_accepted("elsewhere"));
+        assert!(is_accepted("opennebula-mariadb"));
+        assert!(!is_accepted("elsewhere"));
         assert!(super::certificate("db", "no key").is_err());
     }
 
@@ -101,7 +102,8 @@ mod tests {
             (Kind::Ed25519, &|text| SshKey::parse(text).is_ok()),
         ] {
             let [first, second] = [(); 2].map(|()| kind.generate().unwrap());
-            assert!(is_valid(first.expose()) && first != second, "{kind:?}");
+            assert!(is_valid(first.expose()), "{kind:?}");
+            assert_ne!(first, second, "{kind:?}");
         }
     }
 }

@@ -115,7 +115,9 @@ mod tests {
             let error = key(text).unwrap_err().to_string();
             assert!(error.contains(reason), "{text}: {error}");
         }
-        assert!(label("=v").is_err() && label("k").is_err() && label("k=").is_ok());
+        assert!(label("=v").is_err());
+        assert!(label("k").is_err());
+        assert!(label("k=").is_ok());
     }
 
     #[test]

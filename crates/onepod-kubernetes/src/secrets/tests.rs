@@ -181,11 +181,13 @@ async fn a_certificate_belongs_to_its_key() {
     let [_, key] = pair();
     server.put_secret("db", &[("tls.key", &key)], false);
     assert_eq!(lines(&server, KEYS).await, ["db: added key tls.crt"]);
-    assert!(fits() && pair()[1] == key);
+    assert!(fits());
+    assert_eq!(pair()[1], key);
     let [certificate, _] = pair();
     server.put_secret("db", &[("tls.crt", &certificate)], false);
     assert_eq!(lines(&server, KEYS).await, ["db: added keys tls.crt, tls.key"]);
-    assert!(fits() && pair()[0] != certificate);
+    assert!(fits());
+    assert_ne!(pair()[0], certificate);
 }
 
 #[tokio::test]
@@ -319,10 +321,8 @@ async fn retries_an_overloaded_api() {
 async fn reports_an_unreachable_api() {
     let lines = lines_from("http://127.0.0.1:1", ONE_KEY, REQUEST_TIMEOUT).await;
     let problem = "cannot get Secret opennebula in namespace cloud: no usable response";
-    assert!(
-        lines[0].starts_with(problem) && lines[0].contains("refused"),
-        "{lines:?}"
-    );
+    assert!(lines[0].starts_with(problem), "{lines:?}");
+    assert!(lines[0].contains("refused"), "{lines:?}");
 }
 
 #[tokio::test]

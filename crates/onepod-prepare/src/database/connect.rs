@@ -63,7 +63,8 @@ pub(super) struct Client<'a> {
 impl Client<'_> {
     /// Waits for the server and for the lease. Also returns the server's settings with the accepted password.
     pub(super) async fn connect(&self, mut server: MySql, mut request: LeaseRequest) -> (MySql, Connected) {
-        let (mut attempt, mut was_refused) = (0, false);
+        let mut attempt = 0;
+        let mut was_refused = false;
         loop {
             match self.try_to_connect(&server, &mut request, was_refused).await {
                 Ok(connected) => return (server, connected),

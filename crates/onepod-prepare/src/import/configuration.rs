@@ -52,7 +52,8 @@ pub(super) fn values(source: &Source, is_same_release: bool, paths: &Paths) -> R
 
 /// The same for two directories.
 fn changes(old: &Path, defaults: &Path) -> Result<String, BoxError> {
-    let (mut text, mut others) = (String::new(), String::new());
+    let mut text = String::new();
+    let mut others = String::new();
     for file in FILES {
         let (Some(own), Some(default)) = (
             read_text(&old.join(file.path))?,
@@ -62,7 +63,8 @@ fn changes(old: &Path, defaults: &Path) -> Result<String, BoxError> {
         };
         let read =
             |text: &str| read(file, text).explain(|problem| format!("the imported {}: {problem}", file.path));
-        let (own, default) = (read(&own)?, read(&default)?);
+        let own = read(&own)?;
+        let default = read(&default)?;
         let mut changes = differences(&own, &default);
         others.push_str(&take_chart_values(file, &mut changes));
         let section = section(file, &changes);
@@ -229,7 +231,8 @@ mod tests {
 
     fn changes(section: &str, default: &str, own: &str) -> String {
         let file = File::of_section(section).unwrap();
-        let (own, default) = (read(file, own).unwrap(), read(file, default).unwrap());
+        let own = read(file, own).unwrap();
+        let default = read(file, default).unwrap();
         super::section(file, &differences(&own, &default))
     }
 

@@ -216,7 +216,8 @@ async fn unpack(archive: &Path, directory: &Path, tools: &Tools) -> Result<PathB
 
 fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(PathBuf, Kind), BoxError> {
     let mut dumps = Vec::new();
-    let (mut sqlite, mut problem) = (None, None);
+    let mut sqlite = None;
+    let mut problem = None;
     for directory in directories.iter().map(|directory| root.join(directory)) {
         for name in files::names(&directory).unwrap_or_default() {
             let path = directory.join(&name);
@@ -323,7 +324,8 @@ mod tests {
             "??5?????? c /var/lib/one/remotes/etc/kvmrc\nmissing   c /etc/one/a b\n.......T. c /etc/one/defaultrc\n",
         );
         let dir = tempfile::tempdir().unwrap();
-        let (old, new) = (dir.path().join("old"), dir.path().join("new"));
+        let old = dir.path().join("old");
+        let new = dir.path().join("new");
         for (root, names) in [
             (&old, &["kvmrc", "lxcrc", "mine"][..]),
             (&new, &["kvmrc", "lxcrc"]),
@@ -335,7 +337,8 @@ mod tests {
         }
         remove_unchanged(&old, &new, Path::new("/var/lib/one/remotes"), &changed).unwrap();
         assert_eq!(files::names(&old.join("etc")).unwrap(), ["kvmrc", "mine"]);
-        assert!(changed.contains(Path::new("/etc/one/a b")) && changed.len() == 2);
+        assert!(changed.contains(Path::new("/etc/one/a b")));
+        assert_eq!(changed.len(), 2);
     }
 
     #[test]

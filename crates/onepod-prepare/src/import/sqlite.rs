@@ -24,7 +24,8 @@ impl From<rusqlite::Error> for CopyError {
 
 /// Copies a dump of sqlite3. Fails if its end is missing.
 pub(super) fn copy(mut input: impl BufRead, output: &mut dyn Write) -> Result<(), CopyError> {
-    let (mut line, mut is_complete) = (Vec::new(), false);
+    let mut line = Vec::new();
+    let mut is_complete = false;
     loop {
         line.clear();
         let read = input.read_until(b'\n', &mut line);
@@ -59,7 +60,9 @@ pub(super) fn for_server(file: &Path, output: &mut dyn Write) -> Result<(), Copy
     )?;
     let mut objects = schema.query([])?;
     while let Some(object) = objects.next()? {
-        let (kind, name, sql): (String, String, String) = (object.get(0)?, object.get(1)?, object.get(2)?);
+        let kind: String = object.get(0)?;
+        let name: String = object.get(1)?;
+        let sql: String = object.get(2)?;
         if is_onepods(&name) {
             continue;
         }

@@ -70,7 +70,8 @@ pub(super) fn rename(unfinished: &Path, file: &Path) -> Result<(), FileError> {
 /// Whether two dumps differ at most in their last comment, which has the time.
 pub(super) fn have_same_statements(one: &Path, other: &Path) -> io::Result<bool> {
     let lines = |path| File::open(path).map(|file| BufReader::new(file).split(b'\n'));
-    let (mut one, mut other) = (lines(one)?, lines(other)?);
+    let mut one = lines(one)?;
+    let mut other = lines(other)?;
     let is_end = |line: &[u8]| line.starts_with(b"-- Dump completed");
     loop {
         match (one.next().transpose()?, other.next().transpose()?) {
@@ -260,7 +261,8 @@ mod tests {
     #[test]
     fn dumps_are_the_same_if_only_their_times_differ() {
         let root = Scratch::new();
-        let (one, other) = (root.paths.root().join("1"), root.paths.root().join("2"));
+        let one = root.paths.root().join("1");
+        let other = root.paths.root().join("2");
         fs::write(&one, "INSERT 1;\n-- Dump completed on Monday\n").unwrap();
         for (text, is_same) in [
             ("INSERT 1;\n-- Dump completed on Tuesday\n", true),

@@ -43,10 +43,8 @@ impl Part {
             .map(|name| Self::Folder(name.into()));
         let mut parts: Vec<Self> = folders.chain([Self::Home]).collect();
         parts.retain(|part| {
-            let (image, volume) = (
-                paths.pristine_data().join(part.path()),
-                paths.data().join(part.path()),
-            );
+            let image = paths.pristine_data().join(part.path());
+            let volume = paths.data().join(part.path());
             image.is_dir() && !image.is_symlink() && volume.is_dir() && mounts::is_writable(&volume)
         });
         Ok(parts)

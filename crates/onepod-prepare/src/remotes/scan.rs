@@ -100,7 +100,8 @@ pub(super) async fn scan(
                 tokio::task::yield_now().await;
             }
             let name = entry.map_err(failed("list", &path))?.file_name();
-            let (relative, absolute) = (directory.join(&name), path.join(&name));
+            let relative = directory.join(&name);
+            let absolute = path.join(&name);
             let found = look(&absolute, source, &relative)?;
             if found == Found::Other(Entry::Directory) {
                 open.extend(enters(&relative).then(|| relative.clone()));

@@ -94,7 +94,8 @@ impl Front {
 
     /// Starts with an image that has these files outside of the remotes. Returns the notes.
     fn start_with_others(&self, files: &[(&str, &str)]) -> String {
-        let (paths, board) = (&self.root.paths, StatusBoard::new());
+        let paths = &self.root.paths;
+        let board = StatusBoard::new();
         fs::remove_dir_all(paths.pristine_data()).unwrap();
         for (path, content) in files {
             put(&paths.pristine_data().join(path), content);
@@ -126,7 +127,8 @@ impl Front {
     /// All files of the remotes with their contents.
     fn files(&self) -> BTreeMap<PathBuf, String> {
         let root = self.root.paths.remotes();
-        let (mut found, mut open) = (BTreeMap::new(), vec![root.clone()]);
+        let mut found = BTreeMap::new();
+        let mut open = vec![root.clone()];
         while let Some(directory) = open.pop() {
             for entry in fs::read_dir(directory).unwrap() {
                 let path = entry.unwrap().path();
@@ -453,7 +455,9 @@ const STATE: &str = "oneform/drivers/.states/onprem.state";
 #[test]
 fn other_packaged_files_follow_the_release_unless_the_user_has_changed_them() {
     let front = Front::new("7.4.0", &[]);
-    let (dropped, home, own) = ("oneks/old/spec.erb", "addon.conf", "oneks/mine/spec.erb");
+    let dropped = "oneks/old/spec.erb";
+    let home = "addon.conf";
+    let own = "oneks/mine/spec.erb";
     front.start_with_others(&[SPEC, FAMILY, dropped, home].map(|path| (path, "old")));
     for path in [FAMILY, own] {
         put(&front.root.paths.data().join(path), "mine");
@@ -494,9 +498,7 @@ fn other_packaged_files_without_a_manifest_are_replaced_and_kept_aside() {
         .join(&files::names(&paths.replaced()).unwrap()[0]);
     assert_eq!(fs::read_to_string(aside.join(SPEC)).unwrap(), "old or mine");
     assert!(!aside.join(FAMILY).exists());
-    assert!(
-        notes.contains("spec.erb") && notes.contains(aside.to_str().unwrap()),
-        "{notes}"
-    );
+    assert!(notes.contains("spec.erb"), "{notes}");
+    assert!(notes.contains(aside.to_str().unwrap()), "{notes}");
     assert_eq!(front.start_with_others(&release), "");
 }

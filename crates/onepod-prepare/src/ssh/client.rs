@@ -15,7 +15,8 @@ pub(super) fn update_configuration(
     paths: &Paths,
     note: Note<'_>,
 ) -> Result<(), SshError> {
-    let (path, base) = (paths.ssh_dir().join("config"), paths.ssh_config_base());
+    let path = paths.ssh_dir().join("config");
+    let base = paths.ssh_config_base();
     let mut extra = settings.extra_files().iter();
     let given = extra.find(|file| file.place == Place::SshClient);
     let recommended = match given {
@@ -25,7 +26,8 @@ pub(super) fn update_configuration(
     let Some(recommended) = recommended else {
         return Ok(());
     };
-    let (mut current, before) = (files::read(&path)?, files::read(&base)?);
+    let mut current = files::read(&path)?;
+    let before = files::read(&base)?;
     let mut is_changed = current.is_some() && current.as_ref() != Some(&recommended);
     if given.is_some() && is_changed && current != before {
         let aside = files::set_aside(&paths.ssh_dir(), &["config".to_owned()])?;
@@ -34,7 +36,8 @@ pub(super) fn update_configuration(
             path.display(),
             aside.display()
         ));
-        (current, is_changed) = (None, false);
+        current = None;
+        is_changed = false;
     }
     if current.is_none() || (is_changed && current == before) {
         files::write(&path, &recommended, 0o600)?;

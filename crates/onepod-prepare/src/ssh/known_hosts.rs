@@ -98,7 +98,8 @@ fn covers(patterns: &str, host: &str) -> bool {
 
 /// Matches `*` and `?` in a time proportional to the product of the lengths: the file's patterns are not trusted.
 fn matches(pattern: &[u8], text: &[u8]) -> bool {
-    let (mut at, mut position) = (0, 0);
+    let mut at = 0;
+    let mut position = 0;
     // The position after the last `*`, and where the text that it has matched so far ends.
     let mut star: Option<(usize, usize)> = None;
     while let Some(have) = text.get(position) {
@@ -116,7 +117,8 @@ fn matches(pattern: &[u8], text: &[u8]) -> bool {
                     return false;
                 };
                 *end += 1;
-                (at, position) = (*after, *end);
+                at = *after;
+                position = *end;
             }
         }
     }

@@ -119,7 +119,9 @@ fn front_ends_with_the_same_key_have_the_same_host_key() {
 // The earlier image mounted the value and never read it.
 #[test]
 fn a_given_key_replaces_the_kept_one_and_both_may_log_in() {
-    let (volume, old, new) = (Volume::new(), generate(), generate());
+    let volume = Volume::new();
+    let old = generate();
+    let new = generate();
     for _ in 0..2 {
         volume.prepare(Some(&old));
         assert_eq!(volume.text("id_ed25519"), old.pem().expose());
@@ -139,16 +141,15 @@ fn a_given_key_replaces_the_kept_one_and_both_may_log_in() {
         .unwrap();
     assert_eq!(volume.text(&format!("{stale}/id_ed25519")), old.pem().expose());
     let notes = volume.notes();
-    assert!(
-        notes.contains("SSH_PRIVATE_KEY") && notes.contains(&stale),
-        "{notes}"
-    );
+    assert!(notes.contains("SSH_PRIVATE_KEY"), "{notes}");
+    assert!(notes.contains(&stale), "{notes}");
     assert!(!notes.contains("BEGIN"), "{notes}");
 }
 
 #[test]
 fn a_kept_key_of_another_type_stays_and_no_new_one_is_generated() {
-    let (volume, key) = (Volume::new(), generate());
+    let volume = Volume::new();
+    let key = generate();
     volume.put("id_rsa", OLD_FORMAT);
     volume.prepare(None);
     assert!(!volume.path("id_ed25519").exists());
@@ -159,7 +160,8 @@ fn a_kept_key_of_another_type_stays_and_no_new_one_is_generated() {
 
 #[test]
 fn corrects_a_public_key_but_not_its_comment() {
-    let (volume, key) = (Volume::new(), generate());
+    let volume = Volume::new();
+    let key = generate();
     volume.put("id_ed25519", key.pem().expose());
     let public = format!("{}\n", key.public());
     let commented = format!("{} front-end in Kyiv\n", key.identity());
@@ -179,7 +181,8 @@ fn corrects_a_public_key_but_not_its_comment() {
 #[test]
 fn authorized_keys_only_grows() {
     let key = generate();
-    let (others, added) = ("# hosts\nssh-ed25519 AAAAtheirs host1", key.public());
+    let others = "# hosts\nssh-ed25519 AAAAtheirs host1";
+    let added = key.public();
     let restricted = format!("restrict,command=\"true\" {} limited\n", key.identity());
     for (before, after) in [
         (others.to_owned(), format!("{others}\n{added}\n")),
@@ -198,7 +201,8 @@ fn authorized_keys_only_grows() {
 fn accepts_given_keys_of_every_type() {
     for kind in ["rsa", "ecdsa", "ed25519"] {
         let (private, public) = keygen(&format!("-C me@there -t {kind}"));
-        let (volume, name) = (Volume::new(), &format!("id_{kind}"));
+        let volume = Volume::new();
+        let name = &format!("id_{kind}");
         assert!(volume.prepare(Some(&SshKey::parse(&private).unwrap())));
         assert_eq!(volume.text(&format!("{name}.pub")), public);
         assert_eq!(volume.text("authorized_keys"), public);
@@ -241,7 +245,8 @@ fn openssh_reads_private_keys_and_known_hosts_however_they_were_saved() {
         let hosts = ways(&format!("kvm-1 {public}kvm-2 {public}"));
         for ((way, key), (_, hosts)) in keys.iter().zip(hosts.iter().cycle()) {
             let volume = Volume::new();
-            let (key, hosts) = (save(&volume.root, "key", key), save(&volume.root, "hosts", hosts));
+            let key = save(&volume.root, "key", key);
+            let hosts = save(&volume.root, "hosts", hosts);
             let given = [("SSH_PRIVATE_KEY_FILE", &*key), ("SSH_KNOWN_HOSTS_FILE", &*hosts)];
             volume.prepare_with(&given);
             let key = scratch::settings(&given).ssh_key().unwrap().clone();
@@ -259,7 +264,8 @@ fn openssh_reads_private_keys_and_known_hosts_however_they_were_saved() {
 
 #[test]
 fn a_key_that_an_earlier_release_has_installed_with_crlf_is_repaired() {
-    let (volume, (key, public)) = (Volume::new(), keygen("-C '' -t ed25519"));
+    let volume = Volume::new();
+    let (key, public) = keygen("-C '' -t ed25519");
     let path = volume.path("id_ed25519");
     files::write(&path, key.replace('\n', "\r\n").as_bytes(), 0o600).unwrap();
     volume.prepare(None);
@@ -268,7 +274,8 @@ fn a_key_that_an_earlier_release_has_installed_with_crlf_is_repaired() {
 
 #[test]
 fn the_client_configuration_follows_the_release_until_the_user_changes_it() {
-    let (volume, mine) = (Volume::new(), "Host *\n  Port 2222\n");
+    let volume = Volume::new();
+    let mine = "Host *\n  Port 2222\n";
     for recommended in ["Host *\n  ControlMaster no\n", "Host *\n  ControlPersist 70s\n"] {
         volume.recommend(recommended);
         volume.prepare(None);
@@ -301,10 +308,8 @@ fn pinned_host_keys_replace_learned_ones_and_the_others_stay() {
     volume.put("known_hosts", &learned);
     volume.prepare_with(&[("SSH_KNOWN_HOSTS", &format!("kvm1 {new}"))]);
     let text = volume.text("known_hosts");
-    assert!(
-        text.contains(&format!("kvm1 {new}\n")) && text.contains(&format!("kvm2 {other}\n")),
-        "{text}"
-    );
+    assert!(text.contains(&format!("kvm1 {new}\n")), "{text}");
+    assert!(text.contains(&format!("kvm2 {other}\n")), "{text}");
     assert!(!text.contains(&old), "{text}");
     assert!(volume.notes().contains("kvm1"), "{}", volume.notes());
     let replaced = volume.root.paths.replaced();
@@ -342,7 +347,8 @@ fn the_server_accepts_only_keys_and_its_own_user() {
 // fsGroup makes the kubelet open every file to the pod's group.
 #[test]
 fn restricts_files_that_are_open_to_the_group() {
-    let (volume, key) = (Volume::new(), generate());
+    let volume = Volume::new();
+    let key = generate();
     volume.prepare(Some(&key));
     for name in ["id_ed25519", "authorized_keys"] {
         fs::set_permissions(volume.path(name), Permissions::from_mode(0o660)).unwrap();

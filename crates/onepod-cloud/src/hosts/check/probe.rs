@@ -32,7 +32,9 @@ impl Facts {
     pub(super) fn parse(output: &str) -> Self {
         let fact = |line: &str| {
             let mut fields = line.split_once("onepod\t")?.1.splitn(3, '\t');
-            let (name, code, text) = (fields.next()?, fields.next()?, fields.next()?.trim());
+            let name = fields.next()?;
+            let code = fields.next()?;
+            let text = fields.next()?.trim();
             let result = match code {
                 "0" => Ok(text.to_owned()),
                 // The exit code of timeout(1).
@@ -120,7 +122,8 @@ fn script(target: &Target, front_end: &FrontEnd, message: &str) -> String {
 
 async fn ssh(target: &Target, script: &str, paths: &Paths, tools: &Tools) -> io::Result<String> {
     const OPTIONS: &str = "-A -oBatchMode=yes -oConnectTimeout=10 -oControlMaster=no -oControlPath=none -oLogLevel=ERROR -oPermitLocalCommand=yes";
-    let (output, errors) = (tempfile::tempfile()?, tempfile::tempfile()?);
+    let output = tempfile::tempfile()?;
+    let errors = tempfile::tempfile()?;
     let mut ssh = Tool::new("ssh", "/usr/bin/ssh", SSH_TIMEOUT);
     ssh.arguments = OPTIONS
         .split(' ')

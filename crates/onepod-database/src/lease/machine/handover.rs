@@ -132,7 +132,8 @@ impl Incumbent {
         now: Instant,
     ) -> Step {
         let fits = |offer: &Obstacle| Obstacle::of(health, route.or(offer.route())) == Some(*offer);
-        let (own, offered) = (Obstacle::of(health, route), offers.iter().copied().find(fits));
+        let own = Obstacle::of(health, route);
+        let offered = offers.iter().copied().find(fits);
         if health != Health::Stopping {
             self.unserved_since = own.or(offered).and(self.unserved_since.or(Some(now)));
         }

@@ -34,7 +34,8 @@ fn at(place: &str) -> Holder {
 
 /// Returns after how many seconds a front-end that keeps reading this unchanged row may claim it, and why.
 fn first_claim(row: &Row, place: &str) -> (u64, Verdict) {
-    let (mut candidate, start) = (Candidate::new(Timing::new(SHORT)), Instant::now());
+    let mut candidate = Candidate::new(Timing::new(SHORT));
+    let start = Instant::now();
     (0..1000)
         .map(|time| (time, candidate.observe(row, &at(place), start + seconds(time))))
         .find(|(_, verdict)| *verdict != Verdict::Wait)
@@ -51,8 +52,10 @@ fn the_default_durations_have_the_timing_of_earlier_releases() {
         );
     }
     for timing in (5..=300).map(seconds).map(Timing::new) {
-        assert!(timing.interval * 2 <= timing.deadline && timing.deadline + seconds(3) <= timing.duration);
-        assert!(timing.interval < timing.session && timing.session < timing.duration);
+        assert!(timing.interval * 2 <= timing.deadline);
+        assert!(timing.deadline + seconds(3) <= timing.duration);
+        assert!(timing.interval < timing.session);
+        assert!(timing.session < timing.duration);
     }
 }
 
@@ -78,9 +81,11 @@ fn with_a_clock_that_was_set_back_a_row_expires_after_twice_its_holders_duration
 fn after_a_reconnection_neither_the_named_lock_nor_a_new_row_continues_the_lease() {
     let start = Instant::now();
     let mut tenure = Tenure::new(Timing::new(SHORT), start);
-    assert!(tenure.may_claim_again(start) && !tenure.may_claim_again(tenure.deadline()));
+    assert!(tenure.may_claim_again(start));
+    assert!(!tenure.may_claim_again(tenure.deadline()));
     tenure.set_confirmed(false);
-    assert!(!tenure.may_claim_again(start) && !tenure.kept_lock(start + STEP));
+    assert!(!tenure.may_claim_again(start));
+    assert!(!tenure.kept_lock(start + STEP));
     assert_eq!(tenure.deadline(), start + seconds(4));
 }
 
@@ -242,7 +247,8 @@ impl World {
 
     /// Simulates `lease::handover`: the holder asks to be replaced, or a standby offers to take over.
     fn exchange(&mut self, index: usize) {
-        let (now, lease) = (self.now, self.row.token.clone());
+        let now = self.now;
+        let lease = self.row.token.clone();
         let holder = self
             .front_ends
             .iter()
@@ -294,8 +300,10 @@ impl World {
         let FrontEnd { token, timing, .. } = &self.front_ends[index];
         let is_changed = match request {
             Request::Claim(seen) if seen.is_unchanged(&self.row) => {
-                (self.row.generation, self.row.renewals) = (self.row.generation + 1, 0);
-                (self.row.token, self.row.holder) = (token.clone(), at(&index.to_string()));
+                self.row.generation += 1;
+                self.row.renewals = 0;
+                self.row.token = token.clone();
+                self.row.holder = at(&index.to_string());
                 true
             }
             Request::Renew if self.row.token == *token => {

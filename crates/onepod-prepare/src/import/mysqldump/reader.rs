@@ -37,7 +37,8 @@ pub(super) fn read(
     mut visit: impl FnMut(Entry<'_>) -> Result<(), CopyError>,
 ) -> Result<Ending, CopyError> {
     let mut script = Script::new(input);
-    let (mut database, mut ending) = (String::new(), Ending::Unmarked);
+    let mut database = String::new();
+    let mut ending = Ending::Unmarked;
     while let Some(part) = script.next().map_err(|error| unreadable(&error))? {
         match part {
             Part::Message(message) => check_message(&message)?,

@@ -65,7 +65,8 @@ impl<R: BufRead> Script<R> {
 
     /// Fails with [`ErrorKind::UnexpectedEof`] if the input ends within a statement.
     pub(super) fn next(&mut self) -> io::Result<Option<Part>> {
-        let (mut text, mut inside) = (Text::default(), Inside::Code);
+        let mut text = Text::default();
+        let mut inside = Inside::Code;
         loop {
             if self.position == self.line.len() {
                 let is_between = inside == Inside::Code && text.bytes.is_empty();

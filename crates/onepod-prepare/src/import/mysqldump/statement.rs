@@ -163,9 +163,11 @@ fn object(mut tokens: Tokens<'_>) -> Option<Statement<'static>> {
 
 fn name(tokens: &mut Tokens<'_>) -> Option<Name> {
     tokens.accept(&["IF", "NOT", "EXISTS"]);
-    let (mut database, mut name) = (None, tokens.next()?.name());
+    let mut database = None;
+    let mut name = tokens.next()?.name();
     if tokens.accept(&["."]) {
-        (database, name) = (Some(name), tokens.next()?.name());
+        database = Some(name);
+        name = tokens.next()?.name();
     }
     Some(Name { database, name })
 }

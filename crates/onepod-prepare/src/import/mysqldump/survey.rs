@@ -170,7 +170,8 @@ impl Database {
         match &entry.statement {
             Statement::Table(table, _) if is_onepods(&table.name) => {}
             Statement::Table(table, Change::Create(definition)) => {
-                let (table, charset) = (&table.name, definition.charset());
+                let table = &table.name;
+                let charset = definition.charset();
                 if self.created.insert(table.clone(), charset.to_owned()).is_some() {
                     self.problem.get_or_insert(format!(
                         "line {line} of the dump creates table {table} a second time, so the file has several dumps: import one of them"

@@ -54,8 +54,11 @@ impl Volume {
                 );
                 let replaced = self.tree.insert(path.to_owned(), new[path].clone());
                 assert!(
-                    !matches!(replaced, Some(Entry::Directory | Entry::Mount))
-                        && (replaced.is_none() || action == Action::Write),
+                    !matches!(replaced, Some(Entry::Directory | Entry::Mount)),
+                    "{path:?}: {replaced:?}"
+                );
+                assert!(
+                    replaced.is_none() || action == Action::Write,
                     "{path:?}: {replaced:?}"
                 );
             }
