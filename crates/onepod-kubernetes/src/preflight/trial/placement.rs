@@ -317,7 +317,7 @@ pub(super) fn scout(trial: &PodSpec) -> PodSpec {
         .flatten()
         .filter(|volume| storage(volume) == Storage::Ephemeral)
     {
-        *volume = super::start::scratch(&volume.name);
+        *volume = workload::scratch(&volume.name);
     }
     spec
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use k8s_openapi::api::core::v1::{
-    Container, EmptyDirVolumeSource, PodSpec, ResourceRequirements, SecretVolumeSource, Volume, VolumeMount,
+    Container, PodSpec, ResourceRequirements, SecretVolumeSource, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 
@@ -17,7 +17,7 @@ use crate::preflight::database::is_in_pod;
 use crate::preflight::references;
 use crate::preflight::resources::quantity;
 use crate::preflight::upgrade::Upgrade;
-use crate::preflight::workload::{Component, Side, Storage, Workload, containers, storage};
+use crate::preflight::workload::{Component, Side, Storage, Workload, containers, scratch, storage};
 
 /// The pod annotation with the names of containers that no trial starts, separated by commas.
 pub(super) const SKIP_ANNOTATION: &str = "opennebula-skip-trial";
@@ -331,14 +331,6 @@ fn fit_requests(resources: &mut ResourceRequirements) {
             "memory".to_owned(),
             lower_limit.cloned().unwrap_or(Quantity(LEAST_MEMORY.to_owned())),
         );
-    }
-}
-
-pub(super) fn scratch(name: &str) -> Volume {
-    Volume {
-        name: name.to_owned(),
-        empty_dir: Some(EmptyDirVolumeSource::default()),
-        ..Volume::default()
     }
 }
 
