@@ -174,13 +174,46 @@ mod tests {
 
     #[test]
     fn a_stop_waits_only_for_a_service_that_lacks_machines_and_advances() {
+        struct Case {
+            state: u32,
+            cardinality: usize,
+            last_change: i64,
+            waits: bool,
+        }
         let now = Timestamp::from_second(1000).unwrap();
-        for (state, cardinality, last_change, waits) in [
-            (1, 2, 990, true),
-            (1, 1, 990, false),
-            (7, 2, 990, false),
-            (1, 2, 600, false),
-        ] {
+        let cases = [
+            Case {
+                state: 1,
+                cardinality: 2,
+                last_change: 990,
+                waits: true,
+            },
+            Case {
+                state: 1,
+                cardinality: 1,
+                last_change: 990,
+                waits: false,
+            },
+            Case {
+                state: 7,
+                cardinality: 2,
+                last_change: 990,
+                waits: false,
+            },
+            Case {
+                state: 1,
+                cardinality: 2,
+                last_change: 600,
+                waits: false,
+            },
+        ];
+        for Case {
+            state,
+            cardinality,
+            last_change,
+            waits,
+        } in cases
+        {
             let roles = json!([{"cardinality": cardinality, "nodes": [{"deploy_id": 4}]}]);
             let body =
                 json!({"state": state, "start_time": 1, "roles": roles, "log": [{"timestamp": last_change}]});

@@ -193,17 +193,74 @@ mod tests {
 
     #[test]
     fn requires_one_unicode_charset_for_all_tables() {
-        for (default, collations, invalid, convertible, needs_conversion) in [
-            ("utf8mb4", "utf8mb4_uca1400_ai_ci", false, true, false),
-            ("utf8mb3", "utf8_general_ci", false, true, true),
-            ("utf8mb4", "utf8mb3_bin", true, true, true),
-            ("utf8mb4", "utf8mb3_bin utf8mb4_bin", true, true, true),
-            ("utf8mb4", "utf8mb4_bin latin1_swedish_ci", true, false, false),
-            ("latin1", "latin1_swedish_ci", true, false, false),
-            ("latin1", "", true, true, false),
-        ] {
+        struct Case<'a> {
+            default: &'a str,
+            collations: &'a [&'a str],
+            invalid: bool,
+            convertible: bool,
+            needs_conversion: bool,
+        }
+        let cases = [
+            Case {
+                default: "utf8mb4",
+                collations: &["utf8mb4_uca1400_ai_ci"],
+                invalid: false,
+                convertible: true,
+                needs_conversion: false,
+            },
+            Case {
+                default: "utf8mb3",
+                collations: &["utf8_general_ci"],
+                invalid: false,
+                convertible: true,
+                needs_conversion: true,
+            },
+            Case {
+                default: "utf8mb4",
+                collations: &["utf8mb3_bin"],
+                invalid: true,
+                convertible: true,
+                needs_conversion: true,
+            },
+            Case {
+                default: "utf8mb4",
+                collations: &["utf8mb3_bin", "utf8mb4_bin"],
+                invalid: true,
+                convertible: true,
+                needs_conversion: true,
+            },
+            Case {
+                default: "utf8mb4",
+                collations: &["utf8mb4_bin", "latin1_swedish_ci"],
+                invalid: true,
+                convertible: false,
+                needs_conversion: false,
+            },
+            Case {
+                default: "latin1",
+                collations: &["latin1_swedish_ci"],
+                invalid: true,
+                convertible: false,
+                needs_conversion: false,
+            },
+            Case {
+                default: "latin1",
+                collations: &[],
+                invalid: true,
+                convertible: true,
+                needs_conversion: false,
+            },
+        ];
+        for Case {
+            default,
+            collations,
+            invalid,
+            convertible,
+            needs_conversion,
+        } in cases
+        {
             let table = |collation: &str| ("vm_pool".to_owned(), Some(collation.to_owned()), ());
-            let tables: Vec<_> = collations.split_whitespace().map(table).collect();
+            let tables: Vec<_> = collations.iter().copied().map(table).collect();
             let charsets = Charsets::new(Some(default), &tables);
             let case = format!("{default} {collations:?}");
             assert_eq!(charsets.are_invalid(), invalid, "{case}");

@@ -109,7 +109,8 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_counter_below_its_pool_is_raised() {
-        let (scratch, settings) = (scratch::Scratch::new(), scratch::settings(&[]));
+        let scratch = scratch::Scratch::new();
+        let settings = scratch::settings(&[]);
         let paths = &scratch.paths;
         fs::create_dir_all(paths.data()).unwrap();
         fs::write(paths.sqlite(), "").unwrap();

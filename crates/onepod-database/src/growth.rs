@@ -100,7 +100,8 @@ mod tests {
 
     #[tokio::test]
     async fn sqlite_has_the_size_of_its_file() {
-        let (scratch, settings) = (scratch::Scratch::new(), scratch::settings(&[]));
+        let scratch = scratch::Scratch::new();
+        let settings = scratch::settings(&[]);
         let paths = &scratch.paths;
         fs::create_dir_all(paths.data()).unwrap();
         fs::write(paths.sqlite(), "").unwrap();

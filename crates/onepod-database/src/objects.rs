@@ -93,14 +93,57 @@ mod tests {
 
     #[test]
     fn a_datastore_with_a_bridge_or_a_storage_driver_is_not_local() {
-        for (ds, tm, bridges, expected) in [
-            ("fs", "local", "", true),
-            ("-", "shared", "", true),
-            ("fs", "qcow2", "kvm-1 kvm-2", false),
-            ("fs", "fs_lvm_ssh", "", false),
-            ("restic", "-", "", false),
-            ("-", "ceph", "", false),
-        ] {
+        struct Case<'a> {
+            ds: &'a str,
+            tm: &'a str,
+            bridges: &'a str,
+            expected: bool,
+        }
+        let cases = [
+            Case {
+                ds: "fs",
+                tm: "local",
+                bridges: "",
+                expected: true,
+            },
+            Case {
+                ds: "-",
+                tm: "shared",
+                bridges: "",
+                expected: true,
+            },
+            Case {
+                ds: "fs",
+                tm: "qcow2",
+                bridges: "kvm-1 kvm-2",
+                expected: false,
+            },
+            Case {
+                ds: "fs",
+                tm: "fs_lvm_ssh",
+                bridges: "",
+                expected: false,
+            },
+            Case {
+                ds: "restic",
+                tm: "-",
+                bridges: "",
+                expected: false,
+            },
+            Case {
+                ds: "-",
+                tm: "ceph",
+                bridges: "",
+                expected: false,
+            },
+        ];
+        for Case {
+            ds,
+            tm,
+            bridges,
+            expected,
+        } in cases
+        {
             let xml = format!(
                 "<DATASTORE><DS_MAD><![CDATA[{ds}]]></DS_MAD><TM_MAD><![CDATA[{tm}]]></TM_MAD>\
                  <TEMPLATE><BRIDGE_LIST><![CDATA[{bridges}]]></BRIDGE_LIST></TEMPLATE></DATASTORE>"

@@ -129,21 +129,49 @@ mod tests {
 
     #[test]
     fn takes_the_keys_of_another_cloud_only_if_it_is_to_replace_this_one() {
+        struct Case<'a> {
+            snapshot: &'a str,
+            overwrite: Option<&'a str>,
+            backups: &'a [Entry],
+            expected: &'a str,
+        }
         let named = [backup("aaaaaaaa", "old", "a")];
         let nameless = [backup("aaaaaaaa", "old", EARLIER)];
-        for (snapshot, overwrite, backups, expected) in [
-            ("latest", Some("opennebula"), &named, "keys of aaaaaaaa"),
-            ("aaaa", Some("opennebula"), &nameless, "keys of aaaaaaaa"),
-            ("latest", None, &named, "restore.overwrite"),
-            (
-                "latest",
-                Some("opennebula"),
-                &nameless,
-                "restore.snapshot=aaaaaaaa",
-            ),
-        ] {
+        let cases = [
+            Case {
+                snapshot: "latest",
+                overwrite: Some("opennebula"),
+                backups: &named,
+                expected: "keys of aaaaaaaa",
+            },
+            Case {
+                snapshot: "aaaa",
+                overwrite: Some("opennebula"),
+                backups: &nameless,
+                expected: "keys of aaaaaaaa",
+            },
+            Case {
+                snapshot: "latest",
+                overwrite: None,
+                backups: &named,
+                expected: "restore.overwrite",
+            },
+            Case {
+                snapshot: "latest",
+                overwrite: Some("opennebula"),
+                backups: &nameless,
+                expected: "restore.snapshot=aaaaaaaa",
+            },
+        ];
+        for Case {
+            snapshot,
+            overwrite,
+            backups,
+            expected,
+        } in cases
+        {
             let found = verdict(&request(snapshot, overwrite), "new", backups);
-            assert!(found.contains(expected), "{found}");
+            assert!(found.contains(expected), "{expected:?} is not in {found}");
         }
     }
 }

@@ -78,6 +78,12 @@ async fn connect(host: &str, tls: &[(&str, &str)], server: &Arc<ServerConfig>) -
 
 #[tokio::test]
 async fn each_mode_accepts_what_it_promises() {
+    struct Case<'a> {
+        certificate: (String, String),
+        host: &'a str,
+        verify_ca: &'a str,
+        verify: &'a str,
+    }
     let known = authority();
     let other = authority();
     let pem = known.pem();
@@ -85,13 +91,45 @@ async fn each_mode_accepts_what_it_promises() {
     let expired = "has expired on 2001-02-03T00:00:00Z; renew it on the server";
     let unsigned = "not signed by an authority in DB_TLS_CA;";
     // The problem with each of the two modes that check the certificate.
-    for (certificate, host, verify_ca, verify) in [
-        (issue(&known, "db", 2999), "db", "", ""),
-        (issue(&known, "192.0.2.7", 2999), "192.0.2.7", "", ""),
-        (issue(&known, "one", 2999), "db", "", misnamed),
-        (issue(&known, "db", 2001), "db", expired, expired),
-        (issue(&other, "db", 2999), "db", unsigned, unsigned),
-    ] {
+    let cases = [
+        Case {
+            certificate: issue(&known, "db", 2999),
+            host: "db",
+            verify_ca: "",
+            verify: "",
+        },
+        Case {
+            certificate: issue(&known, "192.0.2.7", 2999),
+            host: "192.0.2.7",
+            verify_ca: "",
+            verify: "",
+        },
+        Case {
+            certificate: issue(&known, "one", 2999),
+            host: "db",
+            verify_ca: "",
+            verify: misnamed,
+        },
+        Case {
+            certificate: issue(&known, "db", 2001),
+            host: "db",
+            verify_ca: expired,
+            verify: expired,
+        },
+        Case {
+            certificate: issue(&other, "db", 2999),
+            host: "db",
+            verify_ca: unsigned,
+            verify: unsigned,
+        },
+    ];
+    for Case {
+        certificate,
+        host,
+        verify_ca,
+        verify,
+    } in cases
+    {
         let server = server(&certificate, None);
         let authorities = ("DB_TLS_CA", &*pem);
         for (settings, expected) in [
@@ -100,8 +138,15 @@ async fn each_mode_accepts_what_it_promises() {
             (&[("DB_TLS", "verify"), authorities], verify),
         ] {
             let problem = connect(host, settings, &server).await.err().unwrap_or_default();
-            assert!(problem.contains(expected), "{settings:?}: {problem}");
-            assert_eq!(problem.is_empty(), expected.is_empty(), "{settings:?}: {problem}");
+            assert!(
+                problem.contains(expected),
+                "{host}, {settings:?}, expecting {expected:?}: {problem}"
+            );
+            assert_eq!(
+                problem.is_empty(),
+                expected.is_empty(),
+                "{host}, {settings:?}, expecting {expected:?}: {problem}"
+            );
         }
     }
     let server = server(&issue(&known, "db", 2999), None);

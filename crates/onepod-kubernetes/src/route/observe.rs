@@ -73,34 +73,73 @@ mod tests {
 
     #[test]
     fn a_lost_node_differs_from_a_pod_that_is_not_ready() {
+        struct Case<'a> {
+            ready: &'a str,
+            reason: Option<&'a str>,
+            containers: &'a str,
+            deletion: Option<&'a str>,
+            route: Route,
+        }
         let deleted = Some("2026-01-01T00:00:00Z");
-        for (ready, reason, containers, deletion, route) in [
-            ("True", None, "True", None, Route::Routed),
-            ("True", None, "True", deleted, Route::Unrouted),
-            (
-                "False",
-                Some("ContainersNotReady"),
-                "False",
-                None,
-                Route::Unrouted,
-            ),
-            (
-                "False",
-                Some("ReadinessGatesNotReady"),
-                "True",
-                None,
-                Route::Unrouted,
-            ),
-            ("False", None, "True", None, Route::NodeLost),
-            ("False", None, "True", deleted, Route::NodeLost),
-        ] {
+        let cases = [
+            Case {
+                ready: "True",
+                reason: None,
+                containers: "True",
+                deletion: None,
+                route: Route::Routed,
+            },
+            Case {
+                ready: "True",
+                reason: None,
+                containers: "True",
+                deletion: deleted,
+                route: Route::Unrouted,
+            },
+            Case {
+                ready: "False",
+                reason: Some("ContainersNotReady"),
+                containers: "False",
+                deletion: None,
+                route: Route::Unrouted,
+            },
+            Case {
+                ready: "False",
+                reason: Some("ReadinessGatesNotReady"),
+                containers: "True",
+                deletion: None,
+                route: Route::Unrouted,
+            },
+            Case {
+                ready: "False",
+                reason: None,
+                containers: "True",
+                deletion: None,
+                route: Route::NodeLost,
+            },
+            Case {
+                ready: "False",
+                reason: None,
+                containers: "True",
+                deletion: deleted,
+                route: Route::NodeLost,
+            },
+        ];
+        for Case {
+            ready,
+            reason,
+            containers,
+            deletion,
+            route,
+        } in cases
+        {
             let conditions = json!([{"type": "Ready", "status": ready, "reason": reason}, {"type": "ContainersReady", "status": containers}]);
             let pod =
                 json!({"metadata": {"deletionTimestamp": deletion}, "status": {"conditions": conditions}});
             assert_eq!(
                 describe(&serde_json::from_value(pod).unwrap()).route,
                 route,
-                "{conditions}"
+                "{conditions}, deleted at {deletion:?}"
             );
         }
     }

@@ -101,21 +101,84 @@ async fn protects_the_secret_of_an_earlier_release() {
 
 #[tokio::test]
 async fn a_secret_is_lost_only_if_something_has_used_it() {
+    struct Case<'a> {
+        spec: serde_json::Value,
+        phase: &'a str,
+        dependent_age: u64,
+        is_restore: bool,
+        is_lost: bool,
+    }
     let server = ApiServer::start().await;
     let reconciler = Reconciler::new(config(&server.url()), None, [].into()).unwrap();
     let plan = Plan::new(vec![request::key("one/key=hex64:one-key").unwrap()], Vec::new()).unwrap();
     let pod = |secret: &str| json!({"volumes": [{"projected": {"sources": [{"secret": {"name": secret}}]}}]});
     // With an age, the objects were created together with the Job.
-    for (spec, phase, dependent_age, is_restore, is_lost) in [
-        (json!({}), "Bound", 0, false, true),
-        (json!({}), "Bound", 0, true, false),
-        (json!({}), "Bound", 600, false, false),
-        (json!({}), "Pending", 0, false, false),
-        (pod("one"), "Pending", 0, false, false),
-        (pod("one"), "Pending", 600, false, false),
-        (pod("one"), "Running", 600, false, true),
-        (pod("other"), "Running", 0, false, false),
-    ] {
+    let cases = [
+        Case {
+            spec: json!({}),
+            phase: "Bound",
+            dependent_age: 0,
+            is_restore: false,
+            is_lost: true,
+        },
+        Case {
+            spec: json!({}),
+            phase: "Bound",
+            dependent_age: 0,
+            is_restore: true,
+            is_lost: false,
+        },
+        Case {
+            spec: json!({}),
+            phase: "Bound",
+            dependent_age: 600,
+            is_restore: false,
+            is_lost: false,
+        },
+        Case {
+            spec: json!({}),
+            phase: "Pending",
+            dependent_age: 0,
+            is_restore: false,
+            is_lost: false,
+        },
+        Case {
+            spec: pod("one"),
+            phase: "Pending",
+            dependent_age: 0,
+            is_restore: false,
+            is_lost: false,
+        },
+        Case {
+            spec: pod("one"),
+            phase: "Pending",
+            dependent_age: 600,
+            is_restore: false,
+            is_lost: false,
+        },
+        Case {
+            spec: pod("one"),
+            phase: "Running",
+            dependent_age: 600,
+            is_restore: false,
+            is_lost: true,
+        },
+        Case {
+            spec: pod("other"),
+            phase: "Running",
+            dependent_age: 0,
+            is_restore: false,
+            is_lost: false,
+        },
+    ];
+    for Case {
+        spec,
+        phase,
+        dependent_age,
+        is_restore,
+        is_lost,
+    } in cases
+    {
         let mut object = json!({"metadata": {"creationTimestamp": jiff::Timestamp::now()}, "spec": spec, "status": {"phase": phase}});
         let resource = if spec == json!({}) {
             object["metadata"]["annotations"] = json!({"meta.helm.sh/release-name": "one"});
@@ -136,7 +199,7 @@ async fn a_secret_is_lost_only_if_something_has_used_it() {
         assert_eq!(
             lost == [format!("Secret one is gone, but {resource}/it exists")],
             is_lost,
-            "{object} {dependent_age}"
+            "{object}, age {dependent_age}, restore: {is_restore}"
         );
     }
 }
