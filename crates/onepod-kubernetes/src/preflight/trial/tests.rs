@@ -132,6 +132,19 @@ fn a_sidecar_runs_only_if_it_has_changed_and_cannot_reach_the_cloud() {
 }
 
 #[test]
+fn a_sidecar_reads_a_key_that_the_same_upgrade_adds() {
+    let mut fixture = Fixture::new();
+    fixture.objects.extend([
+        json!({"kind": "ConfigMap", "metadata": {"name": "mine"}, "data": {"old": "1"}}),
+        json!({"kind": "ConfigMap", "metadata": {"name": "copy"}, "data": {"old": "1", "new": "2"}}),
+    ]);
+    fixture.release["inventory"]["copies"] = json!({"ConfigMap/mine": "copy"});
+    let env = |map| json!([{"name": "NEW", "valueFrom": {"configMapKeyRef": {"name": map, "key": "new"}}}]);
+    fixture.push("/containers", json!({"name": "side", "env": env("mine")}));
+    assert_eq!(json!(start(&fixture).unwrap().containers[1].env), env("copy"));
+}
+
+#[test]
 fn a_configuration_that_names_real_servers_is_not_started() {
     for (mount, expected) in [
         (
