@@ -34,6 +34,7 @@ mod database;
 mod fixture;
 mod objects;
 mod outcome;
+mod quantity;
 mod references;
 mod release;
 mod resources;

@@ -6,7 +6,8 @@ use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use kube::api::PostParams;
 
 use super::Finding;
-use super::resources::{ROUNDING, amount, quantity};
+use super::quantity::{ROUNDING, quantity};
+use super::resources::amount;
 use super::upgrade::Replacement;
 use crate::client::RequestError;
 use crate::namespace::{Namespace, owner_reference};

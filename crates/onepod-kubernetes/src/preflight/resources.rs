@@ -4,25 +4,8 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 
+use super::quantity::{ROUNDING, quantity};
 use super::workload::{containers, is_native_sidecar};
-
-/// A quantity of Kubernetes, such as `200m` or `1.5Gi`.
-pub(super) fn quantity(text: &str) -> Option<f64> {
-    let number = text.trim_end_matches(char::is_alphabetic);
-    let factor = match text.strip_prefix(number)? {
-        "" => 1.0,
-        "m" => 1e-3,
-        unit => {
-            let base: f64 = if unit.ends_with('i') { 1024.0 } else { 1000.0 };
-            let (_, power) = "KMGTPE"
-                .chars()
-                .zip(1..)
-                .find(|(prefix, _)| unit.to_uppercase().starts_with(*prefix))?;
-            base.powi(power)
-        }
-    };
-    Some(number.parse::<f64>().ok()? * factor)
-}
 
 /// What a pod has of a resource, by the name that a quota has for it, such as `limits.cpu`.
 pub(super) fn amount(spec: &PodSpec, name: &str) -> f64 {
@@ -74,9 +57,6 @@ pub(super) fn growth(spec: &PodSpec, freed: &[&PodSpec]) -> BTreeMap<String, f64
         .filter(|(_, difference)| *difference > ROUNDING)
         .collect()
 }
-
-/// Thousandths of a processor are not exact in binary.
-pub(super) const ROUNDING: f64 = 1e-6;
 
 #[cfg(test)]
 mod tests {

@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::{
 use serde_json::{Value, json};
 
 use super::objects::{Id, Kind, entry};
+use super::quantity::{ROUNDING, quantity};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Component {
@@ -125,12 +126,26 @@ impl Workload {
 /// Whether `whole` differs only by further fields. The API server also drops empty ones.
 fn is_part(part: &Value, whole: &Value) -> bool {
     match (part, whole) {
-        (Value::Object(fields), _) => fields.iter().all(|(name, field)| is_part(field, &whole[name])),
+        (Value::Object(fields), _) => fields.iter().all(|(name, field)| match (name.as_str(), field) {
+            ("requests" | "limits", Value::Object(amounts)) => amounts
+                .iter()
+                .all(|(resource, amount)| is_same_quantity(amount, &whole[name][resource])),
+            ("sizeLimit", _) => is_same_quantity(field, &whole[name]),
+            _ => is_part(field, &whole[name]),
+        }),
         (Value::Array(items), Value::Array(all)) => {
             items.len() == all.len() && items.iter().zip(all).all(|(item, other)| is_part(item, other))
         }
         (_, Value::Null) => [json!([]), json!(""), json!(false), json!(0)].contains(part),
         _ => part == whole,
+    }
+}
+
+/// The API server stores a quantity in its own spelling, such as `500m` for `0.5`.
+fn is_same_quantity(one: &Value, other: &Value) -> bool {
+    match [one, other].map(|value| value.as_str().and_then(quantity)) {
+        [Some(one), Some(other)] => (one - other).abs() < ROUNDING,
+        _ => one == other,
     }
 }
 

@@ -2,6 +2,7 @@ use serde_json::json;
 
 use super::*;
 use crate::preflight::fixture::Fixture;
+use crate::preflight::workload::Workload;
 
 #[derive(Debug, PartialEq, Eq)]
 enum Verdict {
@@ -301,8 +302,6 @@ fn the_claim_of_a_server_whose_statefulset_was_deleted_is_searched() {
 
 #[test]
 fn without_a_dry_run_only_a_changed_field_proves_a_replacement() {
-    use crate::preflight::workload::Workload;
-
     let workload = |set| {
         Workload::new(
             Component::Database,
@@ -320,5 +319,24 @@ fn without_a_dry_run_only_a_changed_field_proves_a_replacement() {
         let mut installed = rendered.clone();
         installed["spec"]["template"]["spec"]["containers"][0][field] = json!("other");
         assert_eq!(new.may_equal(&workload(installed)), may_equal, "{field}");
+    }
+}
+
+#[test]
+fn without_a_dry_run_another_spelling_of_a_quantity_proves_no_replacement() {
+    for (requests, may_equal) in [
+        (json!({"cpu": 0.5}), true),
+        (json!({"memory": "1024Mi"}), true),
+        (json!({"cpu": "501m"}), false),
+        (json!({"memory": "1G"}), false),
+    ] {
+        let mut fixture = Fixture::new();
+        fixture.pod()["containers"][0]["resources"]["requests"] = requests.clone();
+        fixture.with(|upgrade| {
+            let (installed, new) = upgrade.both(Component::FrontEnd).unwrap();
+            let mut rendered = Workload::new(new.component, Side::New, new.set.clone()).unwrap();
+            rendered.lacks_defaults = true;
+            assert_eq!(rendered.may_equal(installed), may_equal, "{requests}");
+        });
     }
 }

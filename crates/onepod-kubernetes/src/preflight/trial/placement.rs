@@ -12,7 +12,8 @@ use k8s_openapi::jiff::Timestamp;
 
 use crate::preflight::data::Search;
 use crate::preflight::objects::Object;
-use crate::preflight::resources::{amount, growth, quantity};
+use crate::preflight::quantity::quantity;
+use crate::preflight::resources::{amount, growth};
 use crate::preflight::upgrade::{COMPONENT, Replacement, Upgrade};
 use crate::preflight::workload::{self, Storage, Workload, containers, is_same_storage, storage};
 

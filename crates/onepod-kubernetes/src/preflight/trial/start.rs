@@ -14,8 +14,8 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use super::placement::ignore_other_pods;
 use crate::preflight::data::Address;
 use crate::preflight::database::is_in_pod;
+use crate::preflight::quantity::quantity;
 use crate::preflight::references;
-use crate::preflight::resources::quantity;
 use crate::preflight::upgrade::Upgrade;
 use crate::preflight::workload::{Component, Side, Storage, Workload, containers, scratch, storage};
 
