@@ -2,7 +2,7 @@
 //!
 //! Before oned's first start there are `one_auth` and `one_key`, and no `*_auth` file of a service: oned creates those itself,
 //! with a secret that only it knows, and exits when one exists while the database has no users (7.0.2,
-//! `src/um/UserPool.cc`). Later the database decides which passwords are valid, and `reconcile` corrects the files through
+//! `src/um/UserPool.cc`). Later the database decides which passwords are valid, and `onepod-credentials` corrects the files through
 //! oned's API. Nothing is deleted: files that are in the way are moved aside and named.
 
 use onepod_database::encryption;
@@ -234,7 +234,7 @@ pub fn fireedge_key(settings: &Settings, paths: &Paths, stage: &Stage) -> Result
     files::write(&path, given.as_bytes(), 0o600)
 }
 
-/// Moves the services' `*_auth` files aside before oned's first start. Later `reconcile` writes missing ones.
+/// Moves the services' `*_auth` files aside before oned's first start. Later `onepod-credentials` writes missing ones.
 fn service_files(paths: &Paths, first_start: bool, stage: &Stage) -> Result<(), CredentialsError> {
     let directory = paths.auth_dir();
     let mut present = files::names(&directory)?;

@@ -5,7 +5,6 @@
 pub mod cli;
 mod commands;
 mod pod;
-mod reconcile;
 
 pub use onepod_backup as backup;
 pub use onepod_cloud::leader;

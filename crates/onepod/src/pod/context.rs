@@ -10,6 +10,7 @@ use onepod_cloud::hosts::sync::HostSync;
 use onepod_cloud::purge::HistoryPurge;
 use onepod_cloud::recover::Interrupted;
 use onepod_cloud::settle::Settle;
+use onepod_credentials::Reconciler;
 use onepod_database::proxy::{Proxy, Traffic};
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
@@ -23,7 +24,6 @@ use onepod_supervisor::{PodReadiness, SupervisorContext};
 use tokio::sync::watch;
 
 use super::resume::Resume;
-use crate::reconcile::Reconciler;
 
 pub(super) struct Context {
     pub(super) settings: Settings,
@@ -34,7 +34,7 @@ pub(super) struct Context {
     pub(super) oned: Endpoint,
     pub(super) cloud_metrics: CloudMetrics,
     pub(super) interrupted: Interrupted,
-    pub(super) reconciler: Reconciler,
+    pub(super) credentials: Reconciler,
     pub(super) resume: Resume,
     pub(super) host_sync: HostSync,
     pub(super) settle: Settle,
@@ -63,7 +63,7 @@ impl Context {
         }
         let interrupted = Interrupted::default();
         Some(Self {
-            reconciler: Reconciler::new(
+            credentials: Reconciler::new(
                 settings.clone(),
                 paths.clone(),
                 board.clone(),

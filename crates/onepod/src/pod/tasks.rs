@@ -21,13 +21,12 @@ use tokio::task::JoinSet;
 
 use super::context::Context;
 use super::zones;
-use crate::reconcile::watch::Watch;
 
 /// The one function that also runs in a pod without oned.
 const ROTATE_LOGS: &str = "rotate-logs";
 
 fn register(tasks: &mut Tasks) {
-    tasks.background(|cx| Watch::new(cx.reconciler.clone()).run());
+    tasks.background(|cx| onepod_credentials::Watch::new(cx.credentials.clone()).run());
     tasks.background(export_metrics);
     tasks.background(async |cx| raft::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| cx.resume.when_reachable().await);
@@ -51,7 +50,7 @@ fn register(tasks: &mut Tasks) {
     tasks.builtin("clean-uploads", async |cx, _| {
         uploads::remove_unused(&cx.oned, &cx.paths).await
     });
-    tasks.builtin("credentials", async |cx, _| cx.reconciler.run().await);
+    tasks.builtin("credentials", async |cx, _| cx.credentials.run().await);
     tasks.builtin("purge", |cx, _| purge(cx));
     tasks.builtin("resume", async |cx, _| cx.resume.at_start().await);
     tasks.builtin("resume-after-deadline", async |cx, _| {

@@ -60,7 +60,7 @@ struct Comparer {
 
 impl Comparer {
     async fn compare(&mut self, cx: &Context) -> Result<Vec<ZoneView>, BoxError> {
-        let settings = cx.reconciler.current_settings();
+        let settings = cx.credentials.current_settings();
         let own = log_in(cx)?;
         let own_id = cx.settings.zone_id().unwrap_or_default();
         if let Some(Role::Master { name, address }) = settings.zone_role() {
@@ -79,7 +79,7 @@ impl Comparer {
             tracing::info!(
                 "{SOURCE}: the zones have changed: restarting fireedge, which reads them only once"
             );
-            cx.reconciler.restart(["fireedge"]);
+            cx.credentials.restart(["fireedge"]);
             rollback_guard::update(&settings, &cx.paths).await;
         }
         if let Some(link) = settings.zone_link() {
@@ -252,10 +252,10 @@ struct Follower {
 
 impl Follower {
     async fn follow(&mut self, cx: &Context) -> Result<(), BoxError> {
-        let settings = cx.reconciler.current_settings();
+        let settings = cx.credentials.current_settings();
         let current = Current::read(&settings, &cx.paths).await?;
         if self.applied.as_ref().is_some_and(|applied| *applied != current) {
-            cx.reconciler.run().await?;
+            cx.credentials.run().await?;
         }
         let valid = &self.applied.insert(current).oneadmin;
         // oned logs in to the master with the password of its own start, for example to create an LDAP user.

@@ -1,9 +1,11 @@
 //! Makes files, Secret and database agree on who may log in to OpenNebula, through oned's API once oned is up.
 //!
 //! The database knows the valid passwords; the mounted Secret says what they should be, and the files in `~oneadmin/.one` must
-//! match. First the database is changed, then the files: oneadmin's password ([`oneadmin`]) and the secret that the services
-//! share ([`serveradmin`]). If nothing has changed, that takes one call. The stage `credentials` prepares the files that oned
+//! match. First the database is changed, then the files: oneadmin's password (`oneadmin.rs`) and the secret that the services
+//! share (`serveradmin.rs`). If nothing has changed, that takes one call. The stage `credentials` prepares the files that oned
 //! needs before its start. A slave of a federation changes only its files.
+//!
+//! [`Watch`] applies the Secrets that change while the pod runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -24,14 +26,17 @@ use onepod_supervisor::handle::Handle;
 
 mod oneadmin;
 mod serveradmin;
-pub(crate) mod watch;
+mod watch;
+
+pub use watch::Watch;
 
 /// The source of errors on the board and in the log.
 const SOURCE: &str = "credentials";
 
 /// Why files, Secret and database do not agree.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ReconcileError {
+#[non_exhaustive]
+pub enum ReconcileError {
     /// A file could not be read or written.
     #[error(transparent)]
     File(#[from] FileError),
@@ -71,20 +76,20 @@ pub(crate) enum ReconcileError {
 
 /// What was done.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Outcome {
+struct Outcome {
     /// What was changed, one clause each.
-    pub(crate) changed: Vec<String>,
+    changed: Vec<String>,
     /// What the operator should know.
-    pub(crate) notes: Vec<String>,
+    notes: Vec<String>,
     /// Services that must restart, because they read a changed file only at their start.
-    pub(crate) restart: BTreeSet<String>,
+    restart: BTreeSet<String>,
     /// Calls to oned.
-    pub(crate) calls: u32,
+    calls: u32,
 }
 
 /// Reconciles credentials, one run at a time. Clones share their state.
 #[derive(Debug, Clone)]
-pub(crate) struct Reconciler {
+pub struct Reconciler {
     shared: Arc<Shared>,
 }
 
@@ -106,7 +111,7 @@ struct Shared {
 impl Reconciler {
     /// For the oned at `endpoint`.
     #[must_use]
-    pub(crate) fn new(
+    pub fn new(
         settings: Settings,
         paths: Paths,
         board: StatusBoard,
@@ -137,12 +142,13 @@ impl Reconciler {
     }
 
     /// The settings with the mounted Secrets as they were last read.
-    pub(crate) fn current_settings(&self) -> Settings {
+    #[must_use]
+    pub fn current_settings(&self) -> Settings {
         self.settings().clone()
     }
 
     /// The built-in task `credentials`: reconciles, logs what was done, and restarts services that have read old secrets.
-    pub(crate) async fn run(&self) -> Result<(), ReconcileError> {
+    pub async fn run(&self) -> Result<(), ReconcileError> {
         let outcome = self.reconcile().await?;
         tracing::info!(
             "{SOURCE}: {}, {} to oned",
@@ -176,7 +182,7 @@ impl Reconciler {
     }
 
     /// Restarts services, each in a task of its own: one that stops slowly does not delay the others.
-    pub(crate) fn restart(&self, names: impl IntoIterator<Item = impl Into<String>>) {
+    pub fn restart(&self, names: impl IntoIterator<Item = impl Into<String>>) {
         let services = self.shared.handle.services().borrow().clone();
         for name in names {
             let name = name.into();
@@ -201,7 +207,7 @@ impl Reconciler {
 ///
 /// # Errors
 /// The first step that failed. Earlier steps stay done, and the next run continues from there.
-pub(crate) async fn reconcile(
+async fn reconcile(
     settings: &Settings,
     paths: &Paths,
     endpoint: &Endpoint,

@@ -74,9 +74,13 @@ impl Group {
     }
 }
 
+fn has_files(settings: &Settings) -> bool {
+!settings.secret_files().is_empty() || settings.external_auth().has_password_files()
+}
+
 /// Watches the files of the settings.
 #[derive(Debug)]
-pub(crate) struct Watch {
+pub struct Watch {
     reconciler: Reconciler,
     /// The values in force.
     applied: BTreeMap<Group, Vec<Option<Secret>>>,
@@ -87,7 +91,7 @@ pub(crate) struct Watch {
 impl Watch {
     /// Starts with the reconciler's settings as the values in force.
     #[must_use]
-    pub(crate) fn new(reconciler: Reconciler) -> Self {
+    pub fn new(reconciler: Reconciler) -> Self {
         let settings = reconciler.settings().clone();
         Self {
             reconciler,
@@ -97,13 +101,8 @@ impl Watch {
     }
 
     /// Watches the files until it is dropped. Returns at once if no setting comes from a file.
-    pub(crate) async fn run(mut self) {
-        let (has_files, has_passwords) = {
-            let settings = self.reconciler.settings();
-            let auth = settings.external_auth();
-            (!settings.secret_files().is_empty(), auth.has_password_files())
-        };
-        if !has_files && !has_passwords {
+    pub async fn run(mut self) {
+        if !has_files(&self.reconciler.settings()) {
             return;
         }
         loop {
@@ -144,24 +143,24 @@ impl Watch {
                 Group::Trust => self.apply_trust(&fresh),
                 Group::Logins => self.apply_logins().await,
             };
-            if self.report(Some(group), result) {
-                self.applied.insert(group, values);
-            }
+            if result.is_ok() {
+self.applied.insert(group, values);
+}
+self.report(Some(group), result);
         }
     }
 
-    /// Reports an error unless it is the one that was reported last. Returns whether there was none.
-    fn report(&mut self, group: Option<Group>, result: Result<(), BoxError>) -> bool {
+    /// Reports an error unless it is the one that was reported last.
+    fn report(&mut self, group: Option<Group>, result: Result<(), BoxError>) {
         let Err(text) = result.map_err(|error| error.to_string()) else {
             self.reported.remove(&group);
-            return true;
+            return;
         };
         if self.reported.get(&group) != Some(&text) {
             self.reconciler.shared.board.error(SOURCE, &text);
             tracing::error!("{SOURCE}: {text}");
             self.reported.insert(group, text);
         }
-        false
     }
 
     fn apply_fireedge_key(&self, fresh: &Settings) -> Result<(), BoxError> {

@@ -22,6 +22,13 @@ const SERVER_CIPHER: &str = "server_cipher";
 /// the other services are in services.toml, see `auth_file` there.
 const FIREEDGE_FILE: &str = "sunstone_auth";
 
+/// A file with the login of a service.
+struct AuthFile {
+name: String,
+/// `None` if the file is missing, or has the login of another user.
+secret: Option<Secret>,
+}
+
 impl Run<'_> {
     /// Makes serveradmin's secret the same in the database and in every service's file.
     pub(super) async fn serveradmin(
@@ -51,7 +58,7 @@ impl Run<'_> {
             ));
         }
         let files = self.service_files(&user.name)?;
-        let kept: Vec<&Secret> = files.iter().filter_map(|(_, secret)| secret.as_ref()).collect();
+        let kept: Vec<&Secret> = files.iter().filter_map(|file| file.secret.as_ref()).collect();
         let is_valid = |secret: &&&Secret| user.password.is(&sha256(secret));
         let kept = kept.iter().find(is_valid).or(kept.first()).copied();
         let mut given = self.settings.serveradmin_secret();
@@ -94,9 +101,9 @@ impl Run<'_> {
         }
         let line = format!("{}:{}\n", user.name, secret.expose());
         let mut written = Vec::new();
-        for (name, _) in files
+        for AuthFile { name, .. } in files
             .into_iter()
-            .filter(|(_, kept)| kept.as_ref() != Some(&secret))
+            .filter(|file| file.secret.as_ref() != Some(&secret))
         {
             files::write(&self.paths.auth_dir().join(&name), line.as_bytes(), 0o600)?;
             written.push(name);
@@ -116,7 +123,7 @@ impl Run<'_> {
     }
 
     /// The files that the services need, and others that belong to serveradmin, with their secrets.
-    fn service_files(&self, serveradmin: &str) -> Result<Vec<(String, Option<Secret>)>, ReconcileError> {
+    fn service_files(&self, serveradmin: &str) -> Result<Vec<AuthFile>, ReconcileError> {
         let directory = self.paths.auth_dir();
         let needed: BTreeSet<&str> = self
             .auth_files
@@ -132,7 +139,8 @@ impl Run<'_> {
             let login = auth::read(&directory.join(&name))?.filter(|login| login.name() == serveradmin);
             // The file of another user stays as it is.
             if login.is_some() || needed.contains(name.as_str()) {
-                files.push((name, login.map(|login| login.password().clone())));
+                let secret = login.map(|login| login.password().clone());
+files.push(AuthFile { name, secret });
             }
         }
         Ok(files)
