@@ -8,7 +8,7 @@ use crate::registry::is_cluster_local;
 
 /// Fails for a certificate that the zones would reject, and returns warnings. An address that does not answer is
 /// normal, because a slave is installed after its link.
-pub async fn check(master: &Endpoint, slave: &Endpoint) -> Result<Vec<String>, BoxError> {
+pub(crate) async fn check(master: &Endpoint, slave: &Endpoint) -> Result<Vec<String>, BoxError> {
     let mut warnings = Vec::new();
     for (address, other) in [(master, slave), (slave, master)] {
         if is_cluster_local(address) {

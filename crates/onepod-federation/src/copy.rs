@@ -30,6 +30,15 @@ const PAGE: usize = 200;
 
 const STEP_TIMEOUT: Duration = Duration::from_mins(1);
 
+/// Where in the master's log the slave continues after a copy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LogPosition {
+    /// After the last record that the slave has applied.
+    Keep,
+    /// After the last record that the master had when the copy began.
+    Reset,
+}
+
 /// A copy into the database of a slave.
 pub struct Copy<'a> {
     master: Client,
@@ -53,7 +62,7 @@ impl<'a> Copy<'a> {
 
     /// Turns the database into the database of the slave `zone_id`. oned must not run.
     pub async fn join(mut self, zone_id: i32, progress: &dyn Fn(&str)) -> Result<(), BoxError> {
-        for lost in self.replace(false, progress).await? {
+        for lost in self.replace(LogPosition::Reset, progress).await? {
             tracing::warn!("zone: {lost}");
         }
         let membership = Membership {
@@ -64,30 +73,19 @@ impl<'a> Copy<'a> {
         self.commit().await
     }
 
-    pub async fn commit(mut self) -> Result<(), BoxError> {
+    pub(crate) async fn commit(mut self) -> Result<(), BoxError> {
         self.execute("COMMIT".to_owned()).await
     }
 
-    pub async fn discard(mut self) -> Result<(), BoxError> {
+    pub(crate) async fn discard(mut self) -> Result<(), BoxError> {
         self.execute("ROLLBACK".to_owned()).await
     }
 
-    #[doc(hidden)]
-    pub async fn repair(
-        mut self,
-        keeps_position: bool,
-        progress: &dyn Fn(&str),
-    ) -> Result<Vec<String>, BoxError> {
-        let lost = self.replace(keeps_position, progress).await?;
-        self.commit().await?;
-        Ok(lost.iter().map(ToString::to_string).collect())
-    }
-
     /// Begins the transaction, and leaves its commit to the caller. oned may run at that commit only with
-    /// `keeps_position`, and if no lost owner has a successor.
-    pub async fn replace(
+    /// [`LogPosition::Keep`], and if no lost owner has a successor.
+    pub(crate) async fn replace(
         &mut self,
-        keeps_position: bool,
+        log_position: LogPosition,
         progress: &dyn Fn(&str),
     ) -> Result<Vec<LostOwner>, BoxError> {
         let owners = self.owners().await?;
@@ -107,7 +105,7 @@ impl<'a> Copy<'a> {
             self.copy_table(table, progress).await?;
         }
         self.copy_counters().await?;
-        if keeps_position {
+        if log_position == LogPosition::Keep {
             let own = self.query(format!("SELECT {}", sql::position())).await?;
             position = own.into_iter().next().unwrap_or_default();
         } else {
@@ -131,7 +129,8 @@ impl<'a> Copy<'a> {
         let columns = self.query::<String>(names).await?;
         let encode = |column: &String| format!("COALESCE(HEX(CAST(`{column}` AS CHAR)), 'NULL')");
         let encoded = columns.iter().map(encode).collect::<Vec<_>>().join(", ");
-        let (mut last, mut count) = (-1, 0);
+        let mut last = -1;
+        let mut count = 0;
         loop {
             let page = format!(
                 "SELECT CONCAT_WS(',', oid, {encoded}) AS cells FROM {table} WHERE oid > {last} ORDER BY oid LIMIT \
@@ -148,7 +147,8 @@ impl<'a> Copy<'a> {
                 return Ok(());
             }
             count += rows.len();
-            let (columns, rows) = (columns.join("`, `"), rows.join(", "));
+            let columns = columns.join("`, `");
+            let rows = rows.join(", ");
             // Two pages can have the same name if the master has given it to another object meanwhile.
             self.execute(format!("REPLACE INTO {table} (oid, `{columns}`) VALUES {rows}"))
                 .await?;

@@ -80,7 +80,7 @@ impl From<Error> for Status {
 }
 
 /// Serves oned until it is dropped.
-pub async fn serve(paths: &Paths) -> io::Result<Infallible> {
+pub(crate) async fn serve(paths: &Paths) -> io::Result<Infallible> {
     let listener = TcpListener::bind(GRPC_BRIDGE).await?;
     loop {
         let (stream, _) = listener.accept().await?;

@@ -27,7 +27,7 @@ use crate::sql;
 mod grants;
 pub(crate) mod zone_counter;
 
-pub use zone_counter::remember_zones;
+pub(crate) use zone_counter::remember_zones;
 
 /// How long a zone that is cut off delays the start of this zone.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
@@ -40,8 +40,7 @@ const MAX_RESERVED_ID: i32 = 2_000_000_000;
 
 /// Where the content of the database has come from since the zone's last start.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
-pub enum Content<'a> {
+pub(crate) enum Content<'a> {
     /// onepod has not replaced the database. An administrator may still have done so, for example from a snapshot.
     Kept,
     /// A backup or another copy, with the counters of the database that it has replaced.
@@ -83,12 +82,16 @@ fn by_clock(pool: &str, now: SystemTime) -> Option<i32> {
 }
 
 /// Whether a zone's id is one after a skip to the clock. No federation has linked that many zones.
-pub fn follows_skip(zone_id: i32) -> bool {
+pub(crate) fn follows_skip(zone_id: i32) -> bool {
     zone_id > 100_000
 }
 
 /// Raises the counters of the pools whose ids this zone gives out and other zones use. oned must not run.
-pub async fn reserve(content: Content<'_>, settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+pub(crate) async fn reserve(
+    content: Content<'_>,
+    settings: &Settings,
+    paths: &Paths,
+) -> Result<(), BoxError> {
     let own = counters::read(settings, paths).await?;
     let (mut pools, mut evidence): (Vec<&'static str>, _) = match settings.zone_link() {
         Some(link) => (
@@ -156,7 +159,8 @@ async fn ask_slaves(
             Err(error) => evidence.doubt = Some(format!("the zone {name} cannot be asked ({error})")),
         }
     }
-    let (stored, remembered) = (zone_counter::in_database(own), zone_counter::on_volume(paths)?);
+    let stored = zone_counter::in_database(own);
+    let remembered = zone_counter::on_volume(paths)?;
     if let Some(last) = stored.max(remembered) {
         counters::include(&mut evidence.known, zone_counter::POOL, last);
     }

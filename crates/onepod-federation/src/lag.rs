@@ -203,7 +203,8 @@ mod tests {
     #[test]
     fn a_slave_is_diverged_from_the_second_mismatch_until_a_match() {
         let mut tracker = Tracker::default();
-        let (same, other) = (Some(vec![]), Some(vec!["acl"]));
+        let same = Some(vec![]);
+        let other = Some(vec!["acl"]);
         for (position, records, differing, state, resumes) in [
             (5, 0, &other, Behind, false),
             (5, 0, &same, InSync, false),

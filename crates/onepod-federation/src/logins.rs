@@ -34,7 +34,8 @@ struct Published {
 
 impl Published {
     fn seal(&self, one_key: &Secret) -> Result<String, BoxError> {
-        let (nonce, mut bytes) = (rand::random::<[u8; NONCE_LEN]>(), serde_json::to_vec(self)?);
+        let nonce = rand::random::<[u8; NONCE_LEN]>();
+        let mut bytes = serde_json::to_vec(self)?;
         let unique = Nonce::assume_unique_for_key(nonce);
         let sealed = cipher(one_key)?.seal_in_place_append_tag(unique, Aad::empty(), &mut bytes);
         sealed.map_err(|_| "cannot encrypt the passwords")?;
@@ -87,7 +88,8 @@ pub async fn publish(master: &Client, settings: &Settings, paths: &Paths) -> Res
         passwords: list(settings.oneadmin_password(), &known),
         serveradmin_secrets: list(settings.serveradmin_secret(), serveradmin.as_slice()),
     };
-    let (id, key) = (link_user(master).await?, one_key(settings, paths)?);
+    let id = link_user(master).await?;
+    let key = one_key(settings, paths)?;
     let mut user = read_user(master, id).await?;
     if Published::open(user.text_at(&format!("TEMPLATE/{LOGINS_ATTRIBUTE}")), &key).as_ref() != Some(&wanted)
     {
@@ -252,7 +254,8 @@ mod tests {
     proptest! {
         #[test]
         fn only_the_same_key_opens_the_passwords(passwords: Vec<String>, garbage: String) {
-            let (key, other) = (Secret::new("key"), Secret::new("other"));
+            let key = Secret::new("key");
+            let other = Secret::new("other");
             let published = Published { passwords, ..Published::default() };
             let sealed = published.seal(&key).unwrap();
             prop_assert!(Published::open(&sealed, &key) == Some(published));

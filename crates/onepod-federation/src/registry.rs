@@ -8,7 +8,9 @@ use onepod_database::schema::Version;
 use onepod_os::error::{BoxError, fail};
 use onepod_settings::federation::Link;
 
+pub use crate::compat::running_role;
 use crate::ids::zone_counter;
+use crate::running::RunningRole;
 
 /// The attribute of a zone with the id of the installation that has joined as this zone.
 const JOINED_BY: &str = "ONEPOD_JOINED_BY";
@@ -27,7 +29,7 @@ impl Zone {
     /// Whether a slave has joined by a link, and still has the `ENDPOINT_GRPC` of a federation that was set up by
     /// hand. The master's oned prefers that address (7.4.0, `FedReplicaManager::update_zones`), which has no TLS,
     /// and which neither the link nor the network policies know.
-    pub fn has_leftover_grpc_address(&self) -> bool {
+    pub(crate) fn has_leftover_grpc_address(&self) -> bool {
         !self.joined_by.is_empty() && !self.grpc_address.is_empty()
     }
 
@@ -67,7 +69,7 @@ pub async fn describe_master(master: &Client, id: i32, name: &str, address: &End
     Ok(())
 }
 
-pub async fn remove_grpc_address(master: &Client, zone: &Zone) -> Result<(), Error> {
+pub(crate) async fn remove_grpc_address(master: &Client, zone: &Zone) -> Result<(), Error> {
     master.zone_update(zone.id, "ENDPOINT_GRPC = \"\"").await
 }
 
@@ -90,15 +92,15 @@ async fn allocate(master: &Client, own_id: i32, name: &str, address: &Endpoint) 
 }
 
 /// The id of the slave that runs at `address`, if one does and accepts the master's login.
-pub async fn running_slave(master: &Client, address: &Endpoint) -> Option<i32> {
+pub(crate) async fn running_slave(master: &Client, address: &Endpoint) -> Option<i32> {
     let slave = master.at(address.clone());
-    let (mode, _) = running_role(&slave).await.ok()?;
+    let role = RunningRole::read(&slave).await.ok()?;
     let own = slave.own_zone().await.ok()?;
-    (mode == "SLAVE").then_some(own.id)
+    role.is_slave().then_some(own.id)
 }
 
 /// Like [`register`] for a slave that has an id already, which a restored master may have forgotten.
-pub async fn register_as(
+pub(crate) async fn register_as(
     id: i32,
     master: &Client,
     own_id: i32,
@@ -178,19 +180,6 @@ pub async fn linked_zone(master: &Client, link: &Link) -> Result<Zone, BoxError>
     })
 }
 
-/// The `FEDERATION/MODE` with which oned runs, in capitals, and its `FEDERATION/MASTER_ONED`.
-pub async fn running_role(client: &Client) -> Result<(String, String), Error> {
-    let mut role = Default::default();
-    let read = client.elements("one.system.config", &[], |attribute| {
-        if attribute.name == "FEDERATION" {
-            let text = |name| attribute.text_at(name).to_owned();
-            role = (text("MODE").to_uppercase(), text("MASTER_ONED"));
-        }
-    });
-    read.await?;
-    Ok(role)
-}
-
 /// Deletes the zone of `link` on the master, unless the master's entry now stands for a later zone with the same
 /// id and address. The slave `own` has a copy of the entry with which it has joined. Returns the entry that stays.
 pub async fn unregister(master: &Client, own: &Client, link: &Link) -> Result<Option<Zone>, Error> {
@@ -213,7 +202,8 @@ pub async fn unregister(master: &Client, own: &Client, link: &Link) -> Result<Op
 /// Fails unless the master is one, and runs the same release line as this slave. oned sends plain SQL between
 /// zones, which only fits the same schema.
 pub async fn check_master(master: &Client, release: &Version) -> Result<(), BoxError> {
-    let (mode, address) = (running_role(master).await?.0, master.endpoint());
+    let mode = RunningRole::read(master).await?.mode;
+    let address = master.endpoint();
     if mode != "MASTER" {
         return fail(format!(
             "OpenNebula at {address} is not the master of a federation: its mode is {mode}. Give it the role master"
@@ -276,7 +266,8 @@ mod tests {
         for (name, address) in [("EDGE", "to-new"), ("new", "to-edge"), ("main", "to-main")] {
             assert_eq!(id(name, address), None, "{name} at {address}");
         }
-        assert!(check_unclaimed(&zones[1], "one").is_ok() && check_unclaimed(&zones[1], "two").is_err());
+        assert!(check_unclaimed(&zones[1], "one").is_ok());
+        assert!(check_unclaimed(&zones[1], "two").is_err());
     }
 
     #[test]

@@ -37,9 +37,16 @@ impl<T, E: Into<BoxError>> Explain<T, E> for Result<T, E> {
     }
 }
 
+/// The first error of type `E` among `error` and its causes.
+pub fn find_cause<E: Error + 'static>(error: &BoxError) -> Option<&E> {
+    let outermost: &(dyn Error + 'static) = &**error;
+    std::iter::successors(Some(outermost), |&error| error.source()).find_map(<dyn Error>::downcast_ref)
+}
+
 /// The message of an error, followed by each cause that the message leaves out, as libraries often do.
 pub fn with_causes(error: &dyn Error) -> String {
-    let (mut message, mut source) = (error.to_string(), error.source());
+    let mut message = error.to_string();
+    let mut source = error.source();
     while let Some(cause) = source {
         let text = cause.to_string();
         if !message.contains(&text) {
@@ -60,6 +67,11 @@ mod tests {
         let error = full.explain(|cause| format!("{cause}: free space")).unwrap_err();
         assert!(error.source().unwrap().is::<std::io::Error>());
         let error = explained("cannot dump".to_owned(), error);
+        assert_eq!(
+            find_cause::<std::io::Error>(&error).unwrap().to_string(),
+            "disk full"
+        );
+        assert_eq!(find_cause::<std::fmt::Error>(&error), None);
         assert_eq!(with_causes(&*error), "cannot dump: disk full: free space");
     }
 }

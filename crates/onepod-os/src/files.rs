@@ -51,6 +51,12 @@ pub fn write(path: &Path, content: &[u8], mode: u32) -> Result<(), FileError> {
         .map_err(failed("sync", directory))
 }
 
+/// Creates an empty file, and waits for its lock. The lock lasts until the result is dropped.
+pub fn wait_for_lock(path: &Path) -> Result<File, FileError> {
+    let locked = File::create(path).and_then(|file| file.lock().map(|()| file));
+    locked.map_err(failed("lock", path))
+}
+
 /// Whether a copy must survive a crash of the machine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Durable {

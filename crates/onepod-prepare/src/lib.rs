@@ -18,10 +18,12 @@ use onepod_status::StatusBoard;
 
 mod admit;
 mod backup_directory;
+mod compat;
 pub mod credentials;
 pub mod database;
 pub mod drill;
 mod error;
+pub mod federation;
 pub mod import;
 pub mod inspection;
 pub mod layout;
@@ -36,8 +38,8 @@ mod saved_files;
 pub mod ssh;
 mod start;
 mod unfinished;
-pub mod zone;
 
+pub use compat::zone;
 pub use credentials::CredentialsError;
 pub use database::DatabaseError;
 use database::OpenDatabase;

@@ -9,6 +9,8 @@ use onepod_backup::installation::{Installation, store};
 use onepod_database::lease::volume::{self, VolumeLock};
 use onepod_database::proxy::{Proxy, Supervision};
 use onepod_database::{counters, mysql};
+use onepod_federation::RoleError;
+use onepod_federation::role::{self, Admitted, Fit};
 use onepod_os::error::fail;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
@@ -20,7 +22,7 @@ use crate::database::{self, Oneadmin, OpenDatabase};
 use crate::error::PrepareError;
 use crate::marker::Marker;
 use crate::restore::{self, Outcome, Ready};
-use crate::{backup_directory, credentials, layout, migrate, remotes, ssh, zone};
+use crate::{backup_directory, credentials, federation, layout, migrate, remotes, ssh};
 
 /// The settings and tools that all stages of one start use. Results of stages are passed on as values.
 pub(crate) struct Start<'a> {
@@ -79,7 +81,8 @@ impl<'a> Start<'a> {
     /// The first phase of a start: creates the volume's directories and, with several front-ends, waits for
     /// the lease. A front-end changes a volume that it shares with others only after it has taken the lease.
     pub(crate) async fn prepare_volume(&self) -> Result<PreparedVolume, PrepareError> {
-        let (settings, paths) = (self.settings, self.paths);
+        let settings = self.settings;
+        let paths = self.paths;
         // A clone is a backup restored beside its running original. If its settings name the original's
         // database, it would wait forever for the original's lease, so refuse it now. If the database server
         // does not answer, `restore::run` repeats this check.
@@ -137,7 +140,9 @@ impl<'a> Start<'a> {
     /// Waits as a standby until this front-end holds the lease. The status shows the wait as the stage
     /// `takeover`, which is returned still running: the caller must mark it as done.
     async fn take_over(&self, no_restore_pending: bool) -> Result<(Box<Takeover>, Stage), PrepareError> {
-        let (settings, paths, board) = (self.settings, self.paths, self.board);
+        let settings = self.settings;
+        let paths = self.paths;
+        let board = self.board;
         board.expect_others();
         let stage = board.stage("takeover");
         // A rolling update replaces the active pod as soon as this standby is ready. Check first that this
@@ -218,7 +223,9 @@ impl<'a> Start<'a> {
         volume: PreparedVolume,
         stage: &Stage,
     ) -> Result<DecidedContent, PrepareError> {
-        let (paths, board, tools) = (self.paths, self.board, self.tools);
+        let paths = self.paths;
+        let board = self.board;
+        let tools = self.tools;
         let (mut database, key_fits) = match volume {
             PreparedVolume::Locked(lock) => (self.open(lock, stage).await, None),
             PreparedVolume::AfterTakeover(takeover) | PreparedVolume::BeforeTakeover(takeover) => {
@@ -259,8 +266,11 @@ impl<'a> Start<'a> {
         content: &mut DecidedContent,
         stage: Stage,
     ) -> Result<(Option<Marker>, Option<Proxy>), PrepareError> {
-        let (paths, board, tools) = (self.paths, self.board, self.tools);
-        let (database, installation) = (&mut content.database, &content.ready.installation);
+        let paths = self.paths;
+        let board = self.board;
+        let tools = self.tools;
+        let database = &mut content.database;
+        let installation = &content.ready.installation;
         // If no backup can be written, refuse to initialize a new database. With an existing database only
         // warn, because an outage would be worse than missing backups.
         match backup_directory::check(self.settings).await {
@@ -310,32 +320,33 @@ impl<'a> Start<'a> {
         &self,
         database: &mut OpenDatabase,
         installation: &str,
-    ) -> Result<Option<zone::Admitted>, PrepareError> {
+    ) -> Result<Option<Admitted>, PrepareError> {
         if !database.is_zone() && database.settings.zone_role().is_none() {
             return Ok(None);
         }
-        let (stage, mut attempt) = (self.board.stage("zone"), 0);
+        let stage = self.board.stage("zone");
+        let mut attempt = 0;
         let admitted = loop {
-            match zone::admit(
+            let admitted = role::admit(
                 &mut database.settings,
                 &database.state,
                 Some(installation),
                 self.paths,
-            )
-            .await
-            {
-                Err(error) if onepod_federation::is_unreachable(&error) => {
+            );
+            match admitted.await.map_err(RoleError::from) {
+                Ok(admitted) => break admitted,
+                Err(RoleError::MasterUnreachable(error)) => {
                     stage.waiting(&format!(
                         "the master cannot be reached, and nothing is changed without it: {error}"
                     ));
                 }
-                outcome => break outcome.map_err(PrepareError::Zone)?,
+                Err(error) => return Err(PrepareError::Zone(error.into_cause())),
             }
             tokio::time::sleep(mysql::retry_delay(attempt)).await;
             attempt = attempt.saturating_add(1);
         };
-        if admitted.has_left {
-            stage.note(zone::HAS_LEFT);
+        if admitted.fit == Fit::HasLeft {
+            stage.note(role::HAS_LEFT);
         }
         admitted
             .give_up_key(&database.settings, self.paths, &stage)
@@ -346,7 +357,7 @@ impl<'a> Start<'a> {
 
     pub(crate) async fn enter_zone(
         &self,
-        admitted: zone::Admitted,
+        admitted: Admitted,
         database: &mut OpenDatabase,
         installation: &Installation,
     ) -> Result<(), PrepareError> {
@@ -354,7 +365,7 @@ impl<'a> Start<'a> {
         let entered = tokio::select! {
             biased;
             reason = database.guard.lost() => fail(reason),
-            entered = zone::enter(admitted, database, installation, self.paths, self.tools) => entered,
+            entered = federation::enter(admitted, database, installation, self.paths, self.tools) => entered,
         };
         entered.map_err(PrepareError::Zone)?;
         // The stage has created the tables of a new zone. Otherwise the status keeps the schema of the start.

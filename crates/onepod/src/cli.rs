@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use onepod_os::error::Explain as _;
 use onepod_os::paths::Paths;
 use onepod_os::wakeups;
 use onepod_settings::schema::schema;
@@ -428,7 +429,7 @@ pub fn run() -> ExitCode {
         .and_then(|matches| Cli::from_arg_matches(&matches))
     {
         Ok(cli) => dispatch(cli.command, Paths::new(cli.root)).unwrap_or_else(|failure| {
-            print_error(&failure.message);
+            print_error(&failure.error.to_string());
             ExitCode::from(failure.code)
         }),
         Err(error) => {
@@ -486,7 +487,7 @@ fn block_on(command: impl Future<Output = CommandResult>) -> CommandResult {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .map_err(|error| format!("cannot start the event loop: {error}"))?
+        .explain(|error| format!("cannot start the event loop: {error}"))?
         .block_on(command)
 }
 

@@ -1,9 +1,9 @@
 //! One file for each command of the command line, and the helpers that they share.
 
-use std::fmt::Display;
 use std::io::Write as _;
 use std::process::ExitCode;
 
+use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::http::{Answer, HttpError};
 use onepod_os::log::visible::visible;
 
@@ -46,23 +46,29 @@ pub(crate) type CommandResult = Result<ExitCode, Failure>;
 #[derive(Debug)]
 pub(crate) struct Failure {
     pub(crate) code: u8,
-    pub(crate) message: String,
+    pub(crate) error: BoxError,
 }
 
-impl<E: Display> From<E> for Failure {
+impl Failure {
+    fn into_error(self) -> BoxError {
+        self.error
+    }
+}
+
+impl<E: Into<BoxError>> From<E> for Failure {
     fn from(error: E) -> Self {
         Self {
             code: 1,
-            message: error.to_string(),
+            error: error.into(),
         }
     }
 }
 
 /// A failure because of invalid settings or arguments.
-fn usage(error: impl Display) -> Failure {
+fn usage(error: impl Into<BoxError>) -> Failure {
     Failure {
         code: EXIT_USAGE,
-        ..error.into()
+        error: error.into(),
     }
 }
 
@@ -78,7 +84,7 @@ pub(crate) fn print(text: &str) {
 
 /// The body of the running pod's response. Its status is 404 for the name of an unknown service.
 fn body(answer: Result<Answer, HttpError>) -> Result<String, Failure> {
-    let answer = answer.map_err(|error| format!("{error}; is onepod running in this container?"))?;
+    let answer = answer.explain(|error| format!("{error}; is onepod running in this container?"))?;
     match answer.status {
         200 => Ok(answer.body),
         404 => Err(usage(answer.body.trim_end())),

@@ -22,7 +22,6 @@ mod start;
 pub(crate) mod tasks;
 pub(crate) mod termination_message;
 pub(crate) mod volumes;
-mod zones;
 
 use context::Context;
 pub(crate) use start::StartError;
@@ -48,7 +47,8 @@ impl Pod {
         config: Config,
         stages: impl Future<Output = Result<Option<Prepared>, PrepareError>>,
     ) -> ExitCode {
-        let (log, paths) = (self.context.log.clone(), self.context.paths.clone());
+        let log = self.context.log.clone();
+        let paths = self.context.paths.clone();
         let prepared = tokio::select! {
             biased;
             () = self.stop.next() => None,

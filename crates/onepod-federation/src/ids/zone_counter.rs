@@ -29,7 +29,8 @@ pub(crate) async fn lower(master: &Client, id: i32) -> Result<(), BoxError> {
         .remove(POOL)
         .unwrap_or_default();
     // The counter rises by this link too, so that a database from before the link has a lower one.
-    let (lowered, saved) = (id - 1, id.max(last.saturating_add(1)));
+    let lowered = id - 1;
+    let saved = id.max(last.saturating_add(1));
     let both = format!("REPLACE INTO pool_control VALUES ('{POOL}', {lowered}), ('{SAVED}', {saved})");
     Ok(sql::replicate(master, &both).await?)
 }
@@ -56,7 +57,7 @@ pub(super) fn on_volume(paths: &Paths) -> Result<Option<i32>, BoxError> {
 }
 
 /// On a master: copies the counter of zone ids to the volume, unless the volume has a higher one.
-pub async fn remember_zones(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+pub(crate) async fn remember_zones(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     if let Some(last) = in_database(&counters::read(settings, paths).await?)
         && Some(last) > on_volume(paths)?
     {

@@ -4,11 +4,11 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use onepod_database::QueryError;
-use onepod_federation::is_unreachable;
-use onepod_os::error::{BoxError, explained};
+use onepod_federation::RoleError;
+use onepod_federation::role::{Fit, HAS_LEFT};
+use onepod_os::error::{BoxError, explained, fail};
 use onepod_os::paths::Paths;
-use onepod_prepare::zone;
+use onepod_prepare::federation;
 use onepod_settings::federation::Role;
 use onepod_settings::{Settings, trust};
 use tokio::time::{Instant, sleep};
@@ -19,6 +19,8 @@ use super::Report;
 const NETWORK_TIMEOUT: Duration = Duration::from_secs(15);
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+const REFUSAL: &str = "The new front-end could not start as a zone";
 
 /// `installed` is the directory with the variables of the installed front-end.
 pub(super) async fn check(
@@ -37,34 +39,32 @@ pub(super) async fn check(
     }
     trust::write_for_zones(settings, paths);
     let deadline = Instant::now() + NETWORK_TIMEOUT;
-    loop {
-        let error = match zone::check(is_installed("DB_HOST"), settings, paths).await {
-            Ok(false) => return Ok(()),
-            // Only the upgrade that gives the role would promise a join.
-            Ok(true) if fs::read(installed.join("ONEPOD_ZONE_ROLE")).is_ok_and(|role| role == b"slave") => {
-                report.warn(zone::HAS_LEFT);
-                return Ok(());
-            }
-            Ok(true) => zone::HAS_LEFT.into(),
-            Err(error) => error,
-        };
-        let is_of_database = error.is::<QueryError>();
-        if (is_of_database || is_unreachable(&error)) && Instant::now() < deadline {
-            sleep(RETRY_INTERVAL).await;
-        } else if is_of_database {
-            // An upgrade must be able to repair the database.
-            report.warn(&format!("the zone's role was not checked: {error}"));
-            return Ok(());
+    let outcome = loop {
+        let outcome = if is_installed("DB_HOST") {
+            federation::check_installed(settings, paths).await
         } else {
-            let cause = if is_unreachable(&error) {
-                "the master cannot be reached: "
-            } else {
-                ""
-            };
-            return Err(explained(
-                format!("The new front-end could not start as a zone: {cause}{error}"),
-                error,
-            ));
+            federation::check_new(settings, paths).await
+        };
+        match outcome {
+            Err(RoleError::MasterUnreachable(_) | RoleError::Database(_)) if Instant::now() < deadline => {
+                sleep(RETRY_INTERVAL).await;
+            }
+            outcome => break outcome,
         }
+    };
+    let was_slave = fs::read(installed.join("ONEPOD_ZONE_ROLE")).is_ok_and(|role| role == b"slave");
+    match outcome {
+        // Only the upgrade that gives the role would promise a join.
+        Ok(Fit::HasLeft) if was_slave => report.warn(HAS_LEFT),
+        Ok(Fit::HasLeft) => return fail(format!("{REFUSAL}: {HAS_LEFT}")),
+        Ok(_) => {}
+        // An upgrade must be able to repair the database.
+        Err(RoleError::Database(error)) => report.warn(&format!("the zone's role was not checked: {error}")),
+        Err(RoleError::MasterUnreachable(error)) => {
+            let message = format!("{REFUSAL}: the master cannot be reached: {error}");
+            return Err(explained(message, error));
+        }
+        Err(error) => return Err(explained(format!("{REFUSAL}: {error}"), error)),
     }
+    Ok(())
 }

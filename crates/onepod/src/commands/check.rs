@@ -85,7 +85,8 @@ fn image(paths: &Paths) -> Result<String, BoxError> {
 
 /// The changes in OpenNebula's configuration files as a unified diff, without secrets.
 fn diff(settings: &Settings, _: &Config, _: &Declaration, paths: &Paths) -> Result<String, BoxError> {
-    let (release, etc) = (render::release(paths), paths.pristine_etc());
+    let release = render::release(paths);
+    let etc = paths.pristine_etc();
     let real = render::preview(settings, paths)?
         .ok_or_else(|| format!("{} is missing: this works only in the image", etc.display()))?;
     // Hidden secrets differ from those in a mounted file, which is not changed: only files that really change are shown.
@@ -98,7 +99,8 @@ fn diff(settings: &Settings, _: &Config, _: &Declaration, paths: &Paths) -> Resu
     let changes = masked.changes.iter();
     for change in changes.filter(|change| real.changes.iter().any(|real| real.file == change.file)) {
         let diff = similar::TextDiff::from_lines(&change.old, &change.new);
-        let (from, to) = (etc.join(change.file.path), paths.etc_one().join(change.file.path));
+        let from = etc.join(change.file.path);
+        let to = paths.etc_one().join(change.file.path);
         let mut unified = diff.unified_diff();
         let diff = unified.header(&from.display().to_string(), &to.display().to_string());
         text.push_str(&diff.to_string());

@@ -8,7 +8,7 @@ use std::time::Duration;
 use jiff::SignedDuration;
 use onepod_kubernetes::client::is_object_name;
 use onepod_kubernetes::discover::{DiscoveryError, discover};
-use onepod_os::error::{BoxError, fail};
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::process::signals::StopRequests;
 
 use crate::commands::{CommandResult, print, print_error, usage};
@@ -34,7 +34,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args) -> CommandResult {
     // PID 1 of a container only receives signals that it handles.
-    let mut stop = StopRequests::listen().map_err(|error| format!("cannot handle signals: {error}"))?;
+    let mut stop = StopRequests::listen().explain(|error| format!("cannot handle signals: {error}"))?;
     let progress = |line: &str| print(&format!("{line}\n"));
     let discovery = discover(
         &args.service,

@@ -5,6 +5,7 @@ use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 
 use onepod_database::lease;
+use onepod_os::error::Explain as _;
 use onepod_os::paths::Paths;
 use onepod_prepare::layout;
 use onepod_status::StatusBoard;
@@ -23,7 +24,7 @@ pub(crate) async fn run(paths: &Paths) -> CommandResult {
     let _lock = lease::volume::take(paths, &stage).await;
     layout::create_on_volumes(paths, &stage)
         .await
-        .map_err(|error| format!("layout: {error}"))?;
+        .explain(|error| format!("layout: {error}"))?;
     for note in board.stages().into_iter().flat_map(|stage| stage.notes) {
         print(&format!("{note}\n"));
     }

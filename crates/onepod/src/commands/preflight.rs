@@ -32,12 +32,15 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         |error: std::io::Error| usage(format!("cannot read {}: {error}", args.release.display()));
     let file = std::fs::read(&args.release).map_err(unreadable)?;
     let release: Release = serde_json::from_slice(&file).map_err(|error| unreadable(error.into()))?;
-    let settings = settings::load(env::vars_os());
+    let settings = match settings::load(env::vars_os()) {
+        Err(errors) if !args.data_only => return Err(usage(errors)),
+        loaded => loaded.ok(),
+    };
     let scope = match &settings {
-        settings if args.data_only => Scope::Data(settings.as_ref().ok()),
-        Ok(settings) if args.without_database => Scope::WithoutLogin(settings),
-        Ok(settings) => Scope::All(settings),
-        Err(errors) => return Err(usage(errors)),
+        Some(settings) if args.data_only => Scope::Data(Some(settings)),
+        Some(settings) if args.without_database => Scope::WithoutLogin(settings),
+        Some(settings) => Scope::All(settings),
+        None => Scope::Data(None),
     };
     preflight::run(&release, scope, &args.installed, paths, print).await?;
     Ok(ExitCode::SUCCESS)

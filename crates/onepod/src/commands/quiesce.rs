@@ -70,7 +70,7 @@ pub(crate) struct Api {
 
 impl Api {
     pub(super) async fn log_in(&self, paths: &Paths) -> Result<Client, BoxError> {
-        let given = oneadmin_password(env::vars_os()).map_err(|failure| failure.message)?;
+        let given = oneadmin_password(env::vars_os()).map_err(Failure::into_error)?;
         let given = given.map(|(password, _)| Credentials::new(ONEADMIN, password.expose()));
         Ok(auth::log_in(&self.api, given.transpose()?, paths).await?)
     }

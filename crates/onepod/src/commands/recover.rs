@@ -8,6 +8,7 @@ use hyper::Method;
 use jiff::Timestamp;
 use onepod_cloud::recover::advice::{self, Advice};
 use onepod_cloud::{hooks, operations};
+use onepod_os::error::Explain as _;
 use onepod_os::format;
 use onepod_os::http;
 use onepod_os::paths::Paths;
@@ -44,7 +45,7 @@ struct Interrupted {
 pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let answer = http::through(&paths.control(), Method::GET, "/status", REQUEST_TIMEOUT).await;
     let status: Status = serde_json::from_str(&body(answer)?)
-        .map_err(|error| format!("cannot parse the pod's answer: {error}"))?;
+        .explain(|error| format!("cannot parse the pod's answer: {error}"))?;
     let InterruptedView { since, operations } = known(status)?;
     let mut found = Vec::new();
     if !operations.is_empty() {

@@ -4,6 +4,7 @@
 use std::env;
 use std::process::ExitCode;
 
+use onepod_os::error::Explain as _;
 use onepod_os::paths::Paths;
 use onepod_prepare::layout::create_temporary_directory;
 use onepod_render as render;
@@ -16,7 +17,7 @@ pub(crate) async fn run(paths: &Paths) -> CommandResult {
     render::preview(&settings, paths).map_err(usage)?;
     layout::run(paths).await?;
     create_temporary_directory(paths)?;
-    render::render(&settings, paths).map_err(|error| format!("render: {error}"))?;
+    render::render(&settings, paths).explain(|error| format!("render: {error}"))?;
     let directory = paths.etc_one();
     print(&format!(
         "{} has the values of the settings; no service was started\n",

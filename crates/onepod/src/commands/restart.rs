@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use hyper::Method;
 use onepod_health::control::Restarted;
+use onepod_os::error::Explain as _;
 use onepod_os::http;
 use onepod_os::paths::Paths;
 use onepod_status::view::Status;
@@ -36,10 +37,10 @@ Examples:
   kubectl exec service/opennebula-api -- onepod restart oneflow")]
 pub(crate) struct Args {
     /// Service, task or timer as in `onepod status`
-    pub(crate) name: String,
+    name: String,
     /// Longest wait until it is ready, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 120)]
-    pub(crate) timeout: u64,
+    timeout: u64,
 }
 
 pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
@@ -57,7 +58,7 @@ pub(super) async fn request(name: &str, limit: Duration, paths: &Paths) -> Resul
     let path = format!("/restart/{}", escaped(name));
     let answer = body(http::through(&paths.control(), Method::POST, &path, limit).await)?;
     let done: Restarted =
-        serde_json::from_str(&answer).map_err(|error| format!("cannot parse the pod's answer: {error}"))?;
+        serde_json::from_str(&answer).explain(|error| format!("cannot parse the pod's answer: {error}"))?;
     print(&format!("{}\n", describe(&done)));
     Ok(done)
 }

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use onepod_kubernetes::route::Sidecar;
+use onepod_os::error::Explain as _;
 use onepod_os::process::signals::StopRequests;
 use onepod_settings::table::LISTEN_ADDRESS;
 
@@ -24,7 +25,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args) -> CommandResult {
     // PID 1 of a container only receives signals that it handles.
-    let mut stop = StopRequests::listen().map_err(|error| format!("cannot handle signals: {error}"))?;
+    let mut stop = StopRequests::listen().explain(|error| format!("cannot handle signals: {error}"))?;
     let sidecar = Sidecar::new(args.pod, args.all, probe::local_address(args.listen));
     let routing = sidecar.run(|label| match label {
         Ok(role) => print(&format!("this front-end is {role}\n")),

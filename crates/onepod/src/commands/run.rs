@@ -19,7 +19,7 @@ use crate::pod::{Pod, StartError, tasks, termination_message, volumes};
 pub(crate) async fn run(services: Option<PathBuf>, paths: Paths) -> CommandResult {
     let root = paths.root().to_owned();
     let outcome = start(services, paths).await;
-    outcome.inspect_err(|failure| termination_message::write(&root, &failure.message))
+    outcome.inspect_err(|failure| termination_message::write(&root, &failure.error.to_string()))
 }
 
 async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
@@ -37,7 +37,8 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
     if services.is_some() {
         return Ok(pod.run(config, async { Ok(None) }).await);
     }
-    let (board, paths) = (pod.context.board.clone(), pod.context.paths.clone());
+    let board = pod.context.board.clone();
+    let paths = pod.context.paths.clone();
     tokio::spawn(volumes::watch(paths.clone(), board.clone()));
     let tools = pod.context.tools();
     let stages = async {

@@ -116,7 +116,8 @@ mod tests {
         let directory = paths.ssh_dir();
         fs::create_dir_all(&directory).unwrap();
         assert_eq!(find(paths, None), Found::default());
-        let (key, given) = (SshKey::generate().unwrap(), paths.root().join("given"));
+        let key = SshKey::generate().unwrap();
+        let given = paths.root().join("given");
         for path in [&given, &directory.join("id_ed25519")] {
             fs::write(path, key.pem().expose()).unwrap();
             assert_eq!(find(paths, Some(&given)).public, [key.public()]);
@@ -128,10 +129,8 @@ mod tests {
         )
         .unwrap();
         let unusable = find(paths, None).unusable.concat();
-        assert!(
-            unusable.contains("ssh-keygen -y -f") && !unusable.contains("hunter2"),
-            "{unusable}"
-        );
+        assert!(unusable.contains("ssh-keygen -y -f"), "{unusable}");
+        assert!(!unusable.contains("hunter2"), "{unusable}");
         let public = "ssh-rsa AAAAB3Nza oneadmin@old";
         fs::write(directory.join("id_rsa.pub"), public).unwrap();
         let found = find(paths, Some(&given));

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use hyper::Method;
 use jiff::Timestamp;
+use onepod_os::error::Explain as _;
 use onepod_os::http::{self, HttpError};
 use onepod_os::paths::Paths;
 use onepod_settings::table::LISTEN_ADDRESS;
@@ -82,7 +83,7 @@ async fn watch(args: &Args, paths: &Paths, pause: Duration) -> ExitCode {
                 code = ExitCode::SUCCESS;
                 text
             }
-            Err(failure) => failure.message + "\n",
+            Err(failure) => failure.error.to_string() + "\n",
         };
         if screen.show(&text).is_err() {
             break;
@@ -107,7 +108,7 @@ async fn fetch(args: &Args, paths: &Paths) -> Result<String, Failure> {
         return Ok(text + "\n");
     }
     let status: StatusWithStorage =
-        serde_json::from_str(&text).map_err(|error| format!("cannot parse the pod's answer: {error}"))?;
+        serde_json::from_str(&text).explain(|error| format!("cannot parse the pod's answer: {error}"))?;
     Ok(tables::all(&status, Timestamp::now(), View::of_stdout()))
 }
 

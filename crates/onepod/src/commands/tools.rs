@@ -131,7 +131,7 @@ mod tests {
             (secret.expose(), &*origin),
             ("x", "ONEADMIN_PASSWORD (environment)")
         );
-        assert!(given("").unwrap_err().message.contains("is empty"));
+        assert!(given("").unwrap_err().error.to_string().contains("is empty"));
         assert!(oneadmin_password([]).unwrap().is_none());
     }
 }

@@ -2,14 +2,14 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use one_xmlrpc::Endpoint;
+use one_xmlrpc::{Client, Endpoint};
 use onepod_backup::create::{Backups, status};
-use onepod_cloud::declared;
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_cloud::hosts::sync::HostSync;
 use onepod_cloud::purge::HistoryPurge;
 use onepod_cloud::recover::Interrupted;
 use onepod_cloud::settle::Settle;
+use onepod_cloud::{declared, operations};
 use onepod_credentials::Reconciler;
 use onepod_database::proxy::{Proxy, Traffic};
 use onepod_os::error::BoxError;
@@ -54,7 +54,8 @@ impl Context {
         handle: &Handle,
         cloud_metrics: CloudMetrics,
     ) -> Option<Self> {
-        let (oned, settings) = (config.oned()?, &prepared.settings);
+        let oned = config.oned()?;
+        let settings = &prepared.settings;
         let SupervisorContext {
             paths, board, log, ..
         } = supervisor;
@@ -143,5 +144,48 @@ impl Context {
             self.handle.set_bootstrap_complete();
         }
         Ok(())
+    }
+}
+
+impl onepod_federation::watch::Pod for Context {
+    fn initial_settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    fn current_settings(&self) -> Settings {
+        self.credentials.current_settings()
+    }
+
+    fn paths(&self) -> &Paths {
+        &self.paths
+    }
+
+    fn board(&self) -> &StatusBoard {
+        &self.board
+    }
+
+    fn oned(&self) -> &Endpoint {
+        &self.oned
+    }
+
+    async fn is_ready(&self) -> bool {
+        Context::is_ready(self).await
+    }
+
+    async fn is_idle(&self, oned: &Client) -> Result<bool, BoxError> {
+        Ok(operations::all(oned).await?.is_empty())
+    }
+
+    async fn restart_oned(&self) -> Result<(), BoxError> {
+        self.handle.restart("oned").await?;
+        Ok(())
+    }
+
+    fn restart_fireedge(&self) {
+        self.credentials.restart(["fireedge"]);
+    }
+
+    async fn reconcile_credentials(&self) -> Result<(), BoxError> {
+        Ok(self.credentials.run().await?)
     }
 }

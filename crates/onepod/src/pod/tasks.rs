@@ -20,7 +20,6 @@ use onepod_supervisor::services::builtin::{
 use tokio::task::JoinSet;
 
 use super::context::Context;
-use super::zones;
 
 /// The one function that also runs in a pod without oned.
 const ROTATE_LOGS: &str = "rotate-logs";
@@ -37,9 +36,9 @@ fn register(tasks: &mut Tasks) {
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(report_missing_drivers);
     tasks.background(maintain_indexes);
-    tasks.background(zones::compare);
-    tasks.background(zones::follow_logins);
-    tasks.background(zones::bridge_grpc);
+    tasks.background(onepod_federation::watch::compare);
+    tasks.background(onepod_federation::watch::follow_logins);
+    tasks.background(onepod_federation::watch::bridge_grpc);
     tasks.builtin("backup", back_up);
     tasks.builtin("backup-check", async |cx, _| cx.backups().prune_and_check().await);
     tasks.builtin("bootstrap", async |cx, _| cx.confirm_bootstrap().await);

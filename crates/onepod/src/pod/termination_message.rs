@@ -63,7 +63,8 @@ mod tests {
         for headline in ["59 errors", "159 errors"] {
             write(root.path(), &format!("{headline}\n{}", "é".repeat(MAX_BYTES)));
             let text = fs::read_to_string(&file).unwrap();
-            assert!(text.starts_with(headline) && text.ends_with(CUT), "{text}");
+            assert!(text.starts_with(headline), "{text}");
+            assert!(text.ends_with(CUT), "{text}");
             assert!(text.len() <= MAX_BYTES);
         }
     }

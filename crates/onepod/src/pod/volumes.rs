@@ -19,7 +19,8 @@ const KERNEL_DIRECTORIES: [&str; 3] = ["/dev", "/proc", "/sys"];
 pub(crate) async fn watch(paths: Paths, board: StatusBoard) {
     let volumes: Arc<[_]> = directories(&paths).into_iter().map(Mutex::new).collect();
     loop {
-        let (volumes, board) = (Arc::clone(&volumes), board.clone());
+        let volumes = Arc::clone(&volumes);
+        let board = board.clone();
         // A file server that hangs keeps one thread and its volume's lock, and later rounds skip that volume. The thread is not
         // from tokio's pool, for which the exit would wait. If no thread can start, the last values stay for this round.
         let _ = thread::Builder::new().name("volumes".to_owned()).spawn(move || {

@@ -162,7 +162,8 @@ fn aligned(rows: &[[String; 3]]) -> String {
             .map(|cell| cell.chars().count())
             .max()
     };
-    let (first, second) = (width(0).unwrap_or_default(), width(1).unwrap_or_default());
+    let first = width(0).unwrap_or_default();
+    let second = width(1).unwrap_or_default();
     let mut text = String::new();
     for [name, value, from] in rows {
         let line = format!("  {name:first$}  {value:second$}  {from}");

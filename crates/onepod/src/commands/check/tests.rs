@@ -56,10 +56,13 @@ fn the_plan_with_a_server_and_every_secret_shows_none_of_them() {
     let root = root(SERVICES);
     fs::create_dir_all(root.1.auth_dir()).unwrap();
     fs::write(root.1.one_auth(), "oneadmin:kept").unwrap();
-    let (password, database) = (root.0.path().join("oneadmin"), root.0.path().join("database"));
+    let password = root.0.path().join("oneadmin");
+    let database = root.0.path().join("database");
     fs::write(&password, "hunter2hunter2\n").unwrap();
     fs::write(&database, "hunter3hunter3\n").unwrap();
-    let (one_key, fireedge_key, key) = ("7e".repeat(32), "K".repeat(32), SshKey::generate().unwrap());
+    let one_key = "7e".repeat(32);
+    let fireedge_key = "K".repeat(32);
+    let key = SshKey::generate().unwrap();
     let text = check_in(
         &root,
         &[

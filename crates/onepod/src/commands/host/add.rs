@@ -36,8 +36,10 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     {
         return Err(NO_ADDRESS.into());
     }
-    let (client, registered) = (&cloud.client, cloud.find(name));
-    let (driver, cluster) = (options.driver(registered)?, cluster(args, &cloud).await?);
+    let client = &cloud.client;
+    let registered = cloud.find(name);
+    let driver = options.driver(registered)?;
+    let cluster = cluster(args, &cloud).await?;
     if let Some(host) = registered.filter(|host| (host.driver(), host.cluster) != (Some(driver), cluster)) {
         return Err(usage(format!(
             "{name} is registered with the driver {} in cluster {}: change that with `onehost update` or `onecluster addhost`",

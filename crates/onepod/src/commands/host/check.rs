@@ -109,7 +109,8 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         ));
     }
     let checks = stream::iter(&targets).map(|target| cloud.check(target, &args.options, paths));
-    let (mut checks, mut all) = (checks.buffered(CONCURRENT_HOSTS), Vec::new());
+    let mut checks = checks.buffered(CONCURRENT_HOSTS);
+    let mut all = Vec::new();
     while let Some(rows) = checks.next().await {
         if !args.json {
             print(&format!(

@@ -55,10 +55,8 @@ mod tests {
         let dir = TempDir::new().unwrap();
         let paths = Paths::new(dir.path());
         let error = shown(&paths).unwrap_err().to_string();
-        assert!(
-            error.contains("one_auth") && error.contains("onepod status"),
-            "{error}"
-        );
+        assert!(error.contains("one_auth"), "{error}");
+        assert!(error.contains("onepod status"), "{error}");
         fs::create_dir_all(paths.auth_dir()).unwrap();
         fs::write(paths.one_auth(), "oneadmin:first:half\n").unwrap();
         assert_eq!(

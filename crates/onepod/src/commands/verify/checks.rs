@@ -81,7 +81,8 @@ impl Check {
                 Ok(format!("{} is user {}", user.name, user.id))
             }
             Self::Hosts => {
-                let (mut hosts, mut monitored) = (0, 0);
+                let mut hosts = 0;
+                let mut monitored = 0;
                 let add = |host: &Object| {
                     hosts += 1;
                     monitored += usize::from(host.parse(0) == Some(MONITORED));

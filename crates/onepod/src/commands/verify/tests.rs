@@ -182,7 +182,8 @@ async fn a_session_is_in_the_body_or_in_a_cookie() {
 async fn checks_only_the_given_services() {
     let address = serve(opennebula()).await;
     let report = report(only_api(args(address, 5)), PASSWORD).await;
-    assert!(report.passed() && report.0.len() == 3, "{report}");
+    assert!(report.passed(), "{report}");
+    assert!(report.0.len() == 3, "{report}");
 }
 
 #[tokio::test]
@@ -261,8 +262,6 @@ async fn fails_after_the_timeout() {
     let address = "127.0.0.1:1".parse().unwrap();
     let text = report(args(address, 1), PASSWORD).await.to_string();
     assert!(begin.elapsed() < Duration::from_secs(5), "{:?}", begin.elapsed());
-    assert!(
-        text.contains("refused") && text.contains("7 of 7 checks failed."),
-        "{text}"
-    );
+    assert!(text.contains("refused"), "{text}");
+    assert!(text.contains("7 of 7 checks failed."), "{text}");
 }

@@ -4,6 +4,15 @@ use onepod_database::federation::Membership;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
 
+/// The role in the settings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wanted {
+    NoRole,
+    Master,
+    /// With the zone id in the slave's link.
+    Slave(i32),
+}
+
 /// What a start does about the federation.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Decision {
@@ -15,38 +24,39 @@ pub(super) enum Decision {
     Follow,
 }
 
-/// `link` is the zone id in a slave's link. `others` are the names of the other zones in the database.
+/// `others` are the names of the other zones in the database.
 pub(super) fn decide(
-    is_master: bool,
-    link: Option<i32>,
+    wanted: Wanted,
     stored: Option<Membership>,
     others: &[String],
 ) -> Result<Decision, BoxError> {
     let Some(Membership { zone_id, is_slave }) = stored else {
-        return Ok(match link {
-            Some(_) => Decision::Join,
-            None if is_master => Decision::Lead(0),
-            None => Decision::Alone(None),
+        return Ok(match wanted {
+            Wanted::Slave(_) => Decision::Join,
+            Wanted::Master => Decision::Lead(0),
+            Wanted::NoRole => Decision::Alone(None),
         });
     };
-    match link {
-        Some(id) if id == zone_id && is_slave => Ok(Decision::Follow),
+    match wanted {
+        Wanted::Slave(id) if id == zone_id && is_slave => Ok(Decision::Follow),
         // The zone has left its federation, and its settings have not been changed yet.
-        Some(_) if zone_id != 0 && !is_slave && others.is_empty() => Ok(Decision::Alone(Some(zone_id))),
-        Some(_) if zone_id == 0 && others.is_empty() => Ok(Decision::Join),
-        Some(id) if id != zone_id => fail(format!(
+        Wanted::Slave(_) if zone_id != 0 && !is_slave && others.is_empty() => {
+            Ok(Decision::Alone(Some(zone_id)))
+        }
+        Wanted::Slave(_) if zone_id == 0 && others.is_empty() => Ok(Decision::Join),
+        Wanted::Slave(id) if id != zone_id => fail(format!(
             "the link is that of zone {id}, but this database is zone {zone_id} of a federation. Nothing was \
              changed. Use the role and the Secret of zone {zone_id}. If a restored master has forgotten this zone, \
              and has linked it as zone {id}, run `onezone delete {id}` there, and repeat `onepod zone link` with \
              `--id {zone_id}`"
         )),
-        None if is_slave => fail(format!(
+        Wanted::NoRole | Wanted::Master if is_slave => fail(format!(
             "this database is the slave {zone_id} of a federation, which cannot have a second master. Nothing was \
              changed. Set ONEPOD_ZONE_ROLE (federation.role of the chart) to slave. To make the zone a cloud of \
              its own, run `onepod zone leave` in it first"
         )),
-        None if is_master => Ok(Decision::Lead(zone_id)),
-        None if others.is_empty() => Ok(Decision::Alone(Some(zone_id).filter(|id| *id != 0))),
+        Wanted::Master => Ok(Decision::Lead(zone_id)),
+        Wanted::NoRole if others.is_empty() => Ok(Decision::Alone(Some(zone_id).filter(|id| *id != 0))),
         _ => fail(format!(
             "this database is the master of {}, which would miss all changes. Nothing was changed. Set \
              ONEPOD_ZONE_ROLE (federation.role of the chart) to master, and remove those zones first",
@@ -64,10 +74,10 @@ mod tests {
     #[test]
     fn a_database_changes_its_role_only_where_no_zone_is_left_behind() {
         let roles = [
-            (false, None),
-            (true, None),
-            (false, Some(100)),
-            (false, Some(101)),
+            Wanted::NoRole,
+            Wanted::Master,
+            Wanted::Slave(100),
+            Wanted::Slave(101),
         ];
         for (stored, others, expected) in [
             (
@@ -95,7 +105,7 @@ mod tests {
         ] {
             let stored = stored.map(|(zone_id, is_slave)| Membership { zone_id, is_slave });
             let others = vec!["other".to_owned(); others];
-            let found = roles.map(|(is_master, link)| decide(is_master, link, stored, &others).ok());
+            let found = roles.map(|wanted| decide(wanted, stored, &others).ok());
             assert_eq!(found, expected, "{stored:?} with {others:?}");
         }
     }
