@@ -24,9 +24,9 @@ const FIREEDGE_FILE: &str = "sunstone_auth";
 
 /// A file with the login of a service.
 struct AuthFile {
-name: String,
-/// `None` if the file is missing, or has the login of another user.
-secret: Option<Secret>,
+    name: String,
+    /// `None` if the file is missing, or has the login of another user.
+    secret: Option<Secret>,
 }
 
 impl Run<'_> {
@@ -140,7 +140,7 @@ impl Run<'_> {
             // The file of another user stays as it is.
             if login.is_some() || needed.contains(name.as_str()) {
                 let secret = login.map(|login| login.password().clone());
-files.push(AuthFile { name, secret });
+                files.push(AuthFile { name, secret });
             }
         }
         Ok(files)

@@ -125,10 +125,8 @@ async fn changes_a_rotated_password_in_the_database_and_then_in_the_file() {
     assert!(front.has_password("new"));
     assert!(outcome.restart.contains("onehem"), "{outcome:?}");
     let reported = format!("{outcome:?}");
-    assert!(
-        reported.contains("ONEADMIN_PASSWORD (environment)") && !reported.contains("new\""),
-        "{reported}"
-    );
+    assert!(reported.contains("ONEADMIN_PASSWORD (environment)"), "{reported}");
+    assert!(!reported.contains("new\""), "{reported}");
     assert_eq!(front.reconcile(&given).await.unwrap().calls, 1);
 }
 
@@ -153,7 +151,8 @@ async fn a_slave_of_a_federation_changes_no_user() {
         fs::write(front.paths.oned_conf(), "FEDERATION = [ MODE = \"slave\" ]\n").unwrap();
         let outcome = front.reconcile(given).await.unwrap();
         assert_eq!(outcome.notes.len(), notes, "{outcome:?}");
-        assert!(front.has_password("pw") && front.oned.state().serveradmin.has_password(SECRET));
+        assert!(front.has_password("pw"));
+        assert!(front.oned.state().serveradmin.has_password(SECRET));
         assert_eq!(front.text("oneflow_auth").contains(SECRET), has_secret);
     }
 }
@@ -162,7 +161,8 @@ async fn a_slave_of_a_federation_changes_no_user() {
 async fn accepts_a_password_that_was_changed_in_opennebula_first() {
     let front = Front::new("new").await.with_files("old");
     let outcome = front.reconcile(&[("ONEADMIN_PASSWORD", "new")]).await.unwrap();
-    assert!(outcome.calls == 1 && front.has_password("new"), "{outcome:?}");
+    assert!(outcome.calls == 1, "{outcome:?}");
+    assert!(front.has_password("new"), "{outcome:?}");
 }
 
 // The database has the new password, onepod was killed before the answer, and then the Secret changed again.
@@ -225,7 +225,8 @@ async fn explains_why_oned_rejects_the_passwords() {
         for part in parts {
             assert!(error.contains(part), "{part} is not in {error}");
         }
-        assert!(!error.contains("given") && !error.contains("kept"), "{error}");
+        assert!(!error.contains("given"), "{error}");
+        assert!(!error.contains("kept"), "{error}");
         assert_eq!(front.text("one_auth"), "oneadmin:kept\n");
     }
 }
@@ -247,10 +248,8 @@ async fn reports_users_that_it_does_not_change() {
         change(&mut front.oned.state());
         let given = [("ONEADMIN_PASSWORD", "new"), ("SERVERADMIN_SECRET", SECRET)];
         let outcome = front.reconcile(&given).await.unwrap();
-        assert!(
-            outcome.notes.len() == 1 && outcome.notes[0].contains(note),
-            "{outcome:?}"
-        );
+        assert!(outcome.notes.len() == 1, "{outcome:?}");
+        assert!(outcome.notes[0].contains(note), "{outcome:?}");
         let is_ignored = note.starts_with("ONEADMIN");
         assert!(
             front.has_password(if is_ignored { "old" } else { "new" }),
@@ -277,7 +276,8 @@ async fn writes_the_valid_secret_to_the_files_of_the_services() {
     assert_eq!(front.text("bob_auth"), "bob:mine\n");
     let sunstone_auth = fs::metadata(front.paths.auth_dir().join("sunstone_auth")).unwrap();
     assert_eq!(sunstone_auth.mode() & 0o777, 0o600);
-    assert!(outcome.restart.contains("oneflow") && outcome.restart.contains("onegate"));
+    assert!(outcome.restart.contains("oneflow"));
+    assert!(outcome.restart.contains("onegate"));
     // FireEdge reads its file for each login.
     assert!(!outcome.restart.contains("fireedge"), "{outcome:?}");
 }
@@ -293,7 +293,8 @@ async fn replaces_a_lost_secret_by_a_new_one_or_by_the_setting() {
         assert_eq!(outcome.calls, 2, "{outcome:?}");
         let line = front.text("sunstone_auth");
         let secret = line.strip_prefix("serveradmin:").unwrap().trim_end();
-        assert!(secret.len() == 64 && (given.is_empty() || secret == digits));
+        assert!(secret.len() == 64);
+        assert!(given.is_empty() || secret == digits);
         assert!(front.oned.state().serveradmin.has_password(secret));
         for name in ["oneflow_auth", "onegate_auth"] {
             assert_eq!(front.text(name), line, "{name}");
@@ -393,10 +394,8 @@ async fn reports_an_invalid_value_once_and_keeps_the_old_one() {
     }
     let errors = errors(&reconciler);
     assert_eq!(errors.len(), 1, "{errors:?}");
-    assert!(
-        errors[0].contains("ONEADMIN_PASSWORD") && !errors[0].contains("two words"),
-        "{errors:?}"
-    );
+    assert!(errors[0].contains("ONEADMIN_PASSWORD"), "{errors:?}");
+    assert!(!errors[0].contains("two words"), "{errors:?}");
     reconciler.run().await.unwrap();
     assert!(front.has_password("old"));
     mounted.put("ONEADMIN_PASSWORD", "good");
@@ -421,7 +420,8 @@ async fn tries_a_new_value_again_until_oned_answers() {
 #[tokio::test]
 async fn never_replaces_one_key_by_a_mounted_one() {
     let front = Front::new("pw").await.with_files("pw");
-    let (kept, other) = ("0f".repeat(32), "AB".repeat(32));
+    let kept = "0f".repeat(32);
+    let other = "AB".repeat(32);
     front.put("one_key", &kept);
     let mounted = Mounted::new(&[("ONE_KEY", &kept)]);
     let (reconciler, mut watch) = mounted.watched_by(&front);
@@ -429,10 +429,9 @@ async fn never_replaces_one_key_by_a_mounted_one() {
     watch.poll().await;
     watch.poll().await;
     let errors = errors(&reconciler);
-    assert!(
-        errors.len() == 1 && errors[0].contains("ONE_KEY") && !errors[0].contains("0f0f"),
-        "{errors:?}"
-    );
+    assert!(errors.len() == 1, "{errors:?}");
+    assert!(errors[0].contains("ONE_KEY"), "{errors:?}");
+    assert!(!errors[0].contains("0f0f"), "{errors:?}");
     assert_eq!(front.text("one_key"), kept);
 }
 

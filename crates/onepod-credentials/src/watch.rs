@@ -75,7 +75,7 @@ impl Group {
 }
 
 fn has_files(settings: &Settings) -> bool {
-!settings.secret_files().is_empty() || settings.external_auth().has_password_files()
+    !settings.secret_files().is_empty() || settings.external_auth().has_password_files()
 }
 
 /// Watches the files of the settings.
@@ -144,9 +144,9 @@ impl Watch {
                 Group::Logins => self.apply_logins().await,
             };
             if result.is_ok() {
-self.applied.insert(group, values);
-}
-self.report(Some(group), result);
+                self.applied.insert(group, values);
+            }
+            self.report(Some(group), result);
         }
     }
 

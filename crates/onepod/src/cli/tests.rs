@@ -123,7 +123,8 @@ fn validates_the_arguments_of_discover() {
         let error = given(service, "address", "2m").unwrap_err();
         assert!(error.contains("1 to 63 lower-case letters"), "{service}: {error}");
     }
-    assert!(given("", "address", "2m").is_err() && given("a", "address", "").is_err());
+    assert!(given("", "address", "2m").is_err());
+    assert!(given("a", "address", "").is_err());
     for (output, reason) in [("absent/address", "mount a volume there"), ("", "is a directory")] {
         let error = given("opennebula-monitord", output, "2m").unwrap_err();
         assert!(error.contains(reason), "{output}: {error}");
@@ -200,7 +201,8 @@ fn the_commands_and_the_status_of_the_releases_are_whole() {
     let mut status = parse(include_str!("../../tests/data/status.json"));
     status.extend(parse(include_str!("../../tests/data/status-optional.json")));
     let status: onepod_status::view::Status = serde_json::from_value(status.into()).unwrap();
-    let (status, root) = (serde_json::to_value(status).unwrap(), command());
+    let status = serde_json::to_value(status).unwrap();
+    let root = command();
     let has_command = |words: &str| {
         let found = words.split(' ').try_fold(&root, |command, word| {
             let mut flags = command.get_arguments().flat_map(|flag| {

@@ -17,7 +17,7 @@ use super::status::tables;
 use super::table::{Table, cell};
 use super::terminal::View;
 use super::tools::CommandTools;
-use super::{CommandResult, print};
+use super::{CommandResult, Failure, print};
 
 /// Arguments of `onepod drill`.
 #[derive(Debug, clap::Args)]
@@ -33,7 +33,11 @@ pub(crate) struct Args {
 pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let command = CommandTools::new(paths)?;
     if args.rehearsal {
-        return rehearse(&command, args.from.as_deref(), paths).await;
+        let source = match &args.from {
+            Some(directory) => Source::Copy(directory),
+            None => last_backup(&command, paths).await?,
+        };
+        return rehearse(source, &command, paths).await;
     }
     let result = drill::run(&command.settings, paths, &command.tools).await?;
     match result.problem {
@@ -48,51 +52,64 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     }
 }
 
-async fn rehearse(command: &CommandTools, from: Option<&Path>, paths: &Paths) -> CommandResult {
-    let board = StatusBoard::new();
-    let (settings, tools) = (&command.settings, &command.tools);
-    // The upgrade can name a new repository, and to list a bucket that does not exist would take 15 minutes. Other faults show when it is listed.
-    let is_new = async || {
-        let restic = Restic::new(configured(settings)?, paths, tools)?;
-        restic.create_if_missing().await
-    };
-    let backup = if from.is_some() || is_new().await.unwrap_or(false) {
-        None
-    } else {
-        drill::choose(settings, paths, tools).await?
-    };
-    let result = match from {
-        Some(from) => Box::pin(drill::try_copy(from, settings, paths, tools, &board)).await,
-        None => {
-            Box::pin(drill::try_backup(
-                backup.as_deref(),
-                settings,
-                paths,
-                tools,
-                &board,
-            ))
-            .await
+/// The data with which an upgrade is rehearsed.
+enum Source<'a> {
+    /// A directory with a dump and the files of a front-end.
+    Copy(&'a Path),
+    /// The id of the last backup.
+    Backup(String),
+    /// The repository has no backup of this cloud.
+    EmptyDatabase,
+}
+
+async fn last_backup(
+    CommandTools { settings, tools, .. }: &CommandTools,
+    paths: &Paths,
+) -> Result<Source<'static>, Failure> {
+    // The upgrade can name a new repository, and listing a bucket that does not exist would take 15 minutes.
+    // An error is ignored here, because the listing reports it.
+    if let Ok(backup) = configured(settings)
+        && let Ok(restic) = Restic::new(backup, paths, tools)
+    {
+        let is_new = restic.create_if_missing().await.unwrap_or(false);
+        if is_new {
+            return Ok(Source::EmptyDatabase);
         }
+    }
+    let backup = drill::choose(settings, paths, tools).await?;
+    Ok(backup.map_or(Source::EmptyDatabase, Source::Backup))
+}
+
+async fn rehearse(
+    source: Source<'_>,
+    CommandTools { settings, tools, .. }: &CommandTools,
+    paths: &Paths,
+) -> CommandResult {
+    let board = StatusBoard::new();
+    let try_backup = |id| Box::pin(drill::try_backup(id, settings, paths, tools, &board));
+    let result = match &source {
+        Source::Copy(from) => Box::pin(drill::try_copy(from, settings, paths, tools, &board)).await,
+        Source::Backup(id) => try_backup(Some(id.as_str())).await,
+        Source::EmptyDatabase => try_backup(None).await,
     };
     print(&report(&board.status()));
     if let Some(problem) = drill::problem(result) {
         return Err(format!("the upgrade would fail, and nothing was changed: {problem}").into());
     }
-    if from.is_none() && backup.is_none() {
-        print(
-            "WARNING: the repository has no backup of this cloud yet, so your data was not tried. The image and the values work with an \
+    let tried = match source {
+        Source::Copy(_) => "a copy",
+        Source::Backup(_) => "the last backup",
+        Source::EmptyDatabase => {
+            print(
+                "WARNING: the repository has no backup of this cloud yet, so your data was not tried. The image and the values work with an \
              empty database\n",
-        );
-        return Ok(ExitCode::SUCCESS);
-    }
+            );
+            return Ok(ExitCode::SUCCESS);
+        }
+    };
     let copy = objects::count(settings, paths).await?;
     print(&format!(
-        "the upgrade works with {} of the database, which has {} objects. The dump before a migration needs {} on the volume\n",
-        if from.is_some() {
-            "a copy"
-        } else {
-            "the last backup"
-        },
+        "the upgrade works with {tried} of the database, which has {} objects. The dump before a migration needs {} on the volume\n",
         copy.values().sum::<i64>(),
         format::bytes(size(&paths.dumps())?)
     ));
