@@ -6,8 +6,9 @@ use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 use onepod_settings::federation::LINK_USER;
 
+pub use super::document::attribute;
+pub use super::membership::Membership;
 use super::query::{self, QueryError};
-use super::tables::MEMBERSHIP;
 use super::zone;
 
 /// The tables that the master replicates to its slaves (7.0.2 to 7.4.0, `FEDERATED_TABLES` of `onedb`). The list
@@ -28,55 +29,6 @@ const HOLDER: &str = "ONEPOD_ZONE_HOLDER";
 
 /// The value of `logdb.fed_index` for a record that is not replicated to other zones.
 pub const NOT_SHARED: u64 = u64::MAX;
-
-/// Which zone a database is. VDCs and ACL rules name zones by id, so a database keeps its id for good: under
-/// another id, the rights that were given for another zone would apply to this one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Membership {
-    pub zone_id: i32,
-    pub is_slave: bool,
-}
-
-impl Membership {
-    /// `None` if onepod has never given the database a role.
-    pub async fn read(settings: &Settings, paths: &Paths) -> Result<Option<Self>, QueryError> {
-        if !query::tables(settings, paths)
-            .await?
-            .iter()
-            .any(|table| table == "system_attributes")
-        {
-            return Ok(None);
-        }
-        let query = format!("SELECT name, body FROM system_attributes WHERE name = '{MEMBERSHIP}'");
-        Ok(query::pairs(&query, settings, paths)
-            .await?
-            .pop()
-            .and_then(|(_, body)| {
-                Some(Self {
-                    zone_id: attribute(&body, "ID").parse().ok()?,
-                    is_slave: attribute(&body, "ROLE") == "slave",
-                })
-            }))
-    }
-
-    pub async fn write(self, settings: &Settings, paths: &Paths) -> Result<(), QueryError> {
-        query::execute(&[&self.statement()], settings, paths).await
-    }
-
-    /// The statement that stores the membership.
-    pub fn statement(self) -> String {
-        let (id, role) = (self.zone_id, if self.is_slave { "slave" } else { "master" });
-        format!(
-            "REPLACE INTO system_attributes (name, body) VALUES ('{MEMBERSHIP}', '<ZONE><ID>{id}</ID><ROLE>{role}\
-             </ROLE></ZONE>')"
-        )
-    }
-}
-
-/// The text of the first element with this name in one of oned's documents, or an empty text.
-pub fn attribute<'a>(document: &'a str, name: &str) -> &'a str {
-    zone::take(document, name).1
-}
 
 /// A zone in the database's copy of the zone pool.
 #[derive(Debug)]

@@ -5,7 +5,8 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use super::federation::Membership;
+use super::document::{put, take};
+use super::membership::Membership;
 use super::query::{self, QueryError};
 
 mod mark;
@@ -91,25 +92,6 @@ fn disabled(body: &str, attribute: &str, value: &str) -> Option<String> {
         return Some(body.to_owned());
     }
     put(&rest.replacen(ENABLED, DISABLED, 1), attribute, value).filter(|body| body.contains(DISABLED))
-}
-
-/// The document without an attribute, and the attribute's value.
-pub(crate) fn take<'a>(body: &'a str, attribute: &str) -> (String, &'a str) {
-    let found = body.split_once(&format!("<{attribute}>"));
-    match found.and_then(|(before, rest)| Some((before, rest.split_once(&format!("</{attribute}>"))?))) {
-        Some((before, (value, after))) => (
-            format!("{before}{after}"),
-            value.trim_start_matches("<![CDATA[").trim_end_matches("]]>"),
-        ),
-        None => (body.to_owned(), ""),
-    }
-}
-
-fn put(body: &str, attribute: &str, value: &str) -> Option<String> {
-    let (head, template) = body.split_once("<TEMPLATE>")?;
-    Some(format!(
-        "{head}<TEMPLATE><{attribute}><![CDATA[{value}]]></{attribute}>{template}"
-    ))
 }
 
 #[cfg(test)]

@@ -139,12 +139,11 @@ fn moves_service_files_aside_before_the_first_start() {
     volume.prepare(&[], &Oneadmin::Missing).unwrap();
     assert_eq!(volume.aside(), names);
     let left = volume.names();
-    assert!(left.len() == 2 && left[0] == "one_auth", "{left:?}");
+    assert!(left.len() == 2, "{left:?}");
+    assert!(left[0] == "one_auth", "{left:?}");
     let notes = volume.notes();
-    assert!(
-        notes.contains(&names.join(", ")) && notes.contains("stale-"),
-        "{notes}"
-    );
+    assert!(notes.contains(&names.join(", ")), "{notes}");
+    assert!(notes.contains("stale-"), "{notes}");
 }
 
 // The database knows the kept password; both are tried until it is certain which of them is valid.
@@ -179,10 +178,8 @@ fn replaces_a_lost_one_auth_only_by_a_known_password() {
     for oneadmin in in_use_or_unknown() {
         let volume = Volume::with(&[]);
         let error = volume.prepare(&[], &oneadmin).unwrap_err().to_string();
-        assert!(
-            error.contains("one_auth does not exist") && error.contains("Set ONEADMIN_PASSWORD"),
-            "{error}"
-        );
+        assert!(error.contains("one_auth does not exist"), "{error}");
+        assert!(error.contains("Set ONEADMIN_PASSWORD"), "{error}");
         assert_eq!(volume.names(), Vec::<String>::new());
         let given = [("ONEADMIN_PASSWORD", GIVEN), ("ONE_KEY", KEY)];
         volume.prepare(&given, &oneadmin).unwrap();
@@ -219,10 +216,8 @@ fn refuses_a_database_in_use_without_its_one_key() {
         let database = volume.root.paths.sqlite();
         fs::write(&database, "the database").unwrap();
         let error = volume.prepare(&[], &oneadmin).unwrap_err().to_string();
-        assert!(
-            error.contains("one_key does not exist") && error.contains("Set ONE_KEY to the old key"),
-            "{error}"
-        );
+        assert!(error.contains("one_key does not exist"), "{error}");
+        assert!(error.contains("Set ONE_KEY to the old key"), "{error}");
         assert_eq!(volume.text("one_key"), None);
         assert_eq!(fs::read_to_string(database).unwrap(), "the database");
     }
@@ -236,10 +231,8 @@ fn never_replaces_a_one_key_but_an_empty_one() {
         .unwrap();
     assert_eq!(volume.text("one_key").unwrap(), KEY);
     let notes = volume.notes();
-    assert!(
-        notes.contains("ONE_KEY (environment) differs from") && !notes.contains("0f0f"),
-        "{notes}"
-    );
+    assert!(notes.contains("ONE_KEY (environment) differs from"), "{notes}");
+    assert!(!notes.contains("0f0f"), "{notes}");
     let volume = Volume::with(&[("one_key", "\n")]);
     volume.prepare(&[("ONE_KEY", KEY)], &Oneadmin::Missing).unwrap();
     assert_eq!(volume.text("one_key").unwrap(), format!("{KEY}\n"));
@@ -248,7 +241,8 @@ fn never_replaces_a_one_key_but_an_empty_one() {
 
 #[test]
 fn a_new_fireedge_key_replaces_the_old_one() {
-    let (old, new) = ("O".repeat(32), "N".repeat(32));
+    let old = "O".repeat(32);
+    let new = "N".repeat(32);
     let volume = Volume::with(&[("fireedge_key", &old)]);
     for given in [&[("FIREEDGE_KEY", new.as_str())][..], &[]] {
         volume.prepare(given, &Oneadmin::Missing).unwrap();
