@@ -5,6 +5,7 @@
 {{- if or .Values.backup.repository .Values.backup.existingSecretKeys.repository }}yes{{ end -}}
 {{- end -}}
 
+{{/* The Secret with the repository's password and credentials. */}}
 {{- define "opennebula.backup.secretName" -}}
 {{- .Values.backup.existingSecret | default (printf "%s-backup" (include "opennebula.fullname" .)) -}}
 {{- end -}}
@@ -20,7 +21,7 @@
 {{- toYaml $files -}}
 {{- end -}}
 
-{{/* Variables of a container, as YAML: list. */}}
+{{/* The variables that lead a container to the repository, as YAML list. */}}
 {{- define "opennebula.backup.env" -}}
 {{- with .Values.backup.repository -}}
 - name: ONEPOD_BACKUP_REPOSITORY
@@ -52,6 +53,7 @@
 {{- end }}
 {{- end -}}
 
+{{/* The mounts of the repository's Secret, and of the repository's volume if there is one. */}}
 {{- define "opennebula.backup.mounts" -}}
 - name: backup-secret
   mountPath: /run/secrets/backup
@@ -62,6 +64,7 @@
 {{- end }}
 {{- end -}}
 
+{{/* The volumes for opennebula.backup.mounts. */}}
 {{- define "opennebula.backup.volumes" -}}
 - name: backup-secret
   projected:
@@ -76,7 +79,8 @@
 {{- define "opennebula.backup.port" -}}
 {{- $repository := .Values.backup.repository -}}
 {{- if and $repository (not (hasPrefix "/" $repository)) -}}
-{{- $port := ternary 22 (ternary 80 443 (contains "http://" $repository)) (hasPrefix "sftp:" $repository) -}}
+{{- $port := 443 -}}
+{{- if hasPrefix "sftp:" $repository }}{{ $port = 22 }}{{ else if contains "http://" $repository }}{{ $port = 80 }}{{ end -}}
 {{- with regexFind "//[^/]+:[0-9]+(/|$)" $repository }}{{ $port = splitList ":" . | last | trimSuffix "/" | int }}{{ end -}}
 {{- $port -}}
 {{- end -}}

@@ -1,7 +1,4 @@
-{{/*
-Ports and the syntax of addresses, for checks.yaml. A template called opennebula.checks.… prints one error per line, or nothing. Kubernetes or
-oned would reject the same values later, with messages that do not name the value.
-*/}}
+{{/* Checks of ports, which checks.yaml runs. Kubernetes or oned would reject the same values later, without naming the value. */}}
 
 {{/* Ports of the pod's processes, as YAML map from port to process. */}}
 {{- define "opennebula.podPorts" -}}
@@ -25,7 +22,7 @@ oned would reject the same values later, with messages that do not name the valu
 {{- $chosen := list (dict "port" $guacd "name" (ternary "the port of guacd" "config.fireedge.guacd.port" (eq $guacd 4822))) -}}
 {{- $monitord := dict "port" (int (include "opennebula.monitord.port" .)) "name" "monitord.port" -}}
 {{- /* The error names the later of two equal ports, so a port that the user has changed must come after a default. */ -}}
-{{- $chosen = ternary (prepend $chosen $monitord) (append $chosen $monitord) (eq (int .Values.monitord.port) 4124) -}}
+{{- if eq (int .Values.monitord.port) 4124 }}{{ $chosen = prepend $chosen $monitord }}{{ else }}{{ $chosen = append $chosen $monitord }}{{ end -}}
 {{- with include "opennebula.objectMetricsPort" . }}{{ $chosen = append $chosen (dict "port" (int .) "name" "metrics.opennebula.port") }}{{ end -}}
 {{- range include "opennebula.tpl" (dict "root" . "value" .Values.extraContainers) | fromYamlArray -}}
 {{- if kindIs "map" . -}}
@@ -64,7 +61,7 @@ hypervisors.sshPort is {{ int $port }}, which the Service for hypervisors uses f
 {{- end -}}
 {{- end -}}
 
-{{/* Node ports outside the cluster's range, and duplicates. */}}
+{{/* Node ports must be in the cluster's range, and differ from each other. */}}
 {{- define "opennebula.checks.nodePorts" -}}
 {{- $range := splitList "-" .Values.service.nodePortRange -}}
 {{- $chosen := list -}}
@@ -99,41 +96,5 @@ hypervisors.sshPort is {{ int $port }}, which the Service for hypervisors uses f
 {{ $name }} is {{ $key }}, like {{ . }}. Choose another node port.
 {{- end -}}
 {{- $_ := set $taken $key .name -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Not empty when a text is not a network in CIDR notation. Call with the text. */}}
-{{- define "opennebula.badNetwork" -}}
-{{- $parts := splitList "/" (toString .) -}}
-{{- $address := first $parts -}}
-{{- $bits := last $parts -}}
-{{- if or (ne (len $parts) 2) (not (regexMatch "^(0|[1-9][0-9]{0,2})$" $bits)) -}}
-bad
-{{- else if regexMatch "^(0|[1-9][0-9]{0,2})([.](0|[1-9][0-9]{0,2})){3}$" $address -}}
-{{- if gt (int $bits) 32 }}bad{{ end -}}
-{{- range splitList "." $address }}{{ if gt (int .) 255 }}bad{{ end }}{{ end -}}
-{{- else -}}
-{{- $groups := without (splitList ":" $address) "" | len -}}
-{{- $short := contains "::" $address -}}
-{{- if or (not (regexMatch "^[0-9a-fA-F:]+$" $address)) (not (contains ":" $address)) (gt (int $bits) 128) -}}
-bad
-{{- else if or (regexMatch "[0-9a-fA-F]{5}|:::|::.*::|^:[^:]|[^:]:$" $address) (and $short (gt $groups 7)) (and (not $short) (ne $groups 8)) -}}
-bad
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
-{{/* What is wrong with a host name for an Ingress; empty if nothing is. Call with the name. */}}
-{{- define "opennebula.hostProblem" -}}
-{{- if or (contains "/" .) (regexMatch "^[^:]*:[0-9]*$" .) -}}
-must be a host name without scheme, port and path. Use {{ regexReplaceAll "^[a-zA-Z]*://" . "" | regexFind "^[^/:]*" | quote }}
-{{- else if regexMatch "^[0-9]+([.][0-9]+){3}$|:" . -}}
-must be a host name, because Kubernetes accepts no IP addresses here
-{{- else if hasSuffix "." . -}}
-must not end with a dot. Use {{ trimSuffix "." . | quote }}
-{{- else if regexMatch "[^ -~]" . -}}
-must be written in ASCII, where international names begin with "xn--"
-{{- else if not (regexMatch "^([*][.])?[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$" .) -}}
-must be a host name in lower case, such as opennebula.example.org or *.example.org
 {{- end -}}
 {{- end -}}

@@ -1,10 +1,11 @@
 {{/* Database connection of the front-end. */}}
 
-{{/* Must match mariadb.name and mariadb.selectorLabels of the dependency. */}}
+{{/* The name of the dependency's objects. It must match mariadb.name. */}}
 {{- define "opennebula.mariadb.name" -}}
 {{- printf "%s-mariadb" (include "opennebula.shortened" (dict "name" (include "opennebula.releaseName" .) "most" 42)) -}}
 {{- end -}}
 
+{{/* The labels of the dependency's pod. They must match mariadb.selectorLabels. */}}
 {{- define "opennebula.mariadb.selectorLabels" -}}
 {{- $alias := include "opennebula.alias" . -}}
 app.kubernetes.io/name: {{ ternary (printf "%s-mariadb" (trunc 55 $alias)) "mariadb" (ne $alias "") | quote }}
@@ -16,6 +17,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- printf "%s-db" (include "opennebula.shortened" (dict "name" (include "opennebula.releaseName" .) "most" 42)) -}}
 {{- end -}}
 
+{{/* The Secret that the chart makes from externalDatabase.password. */}}
 {{- define "opennebula.externalDatabase.madeSecret" -}}
 {{- printf "%s-external-database" (include "opennebula.fullname" .) -}}
 {{- end -}}
@@ -90,7 +92,7 @@ files:
 {{- end -}}
 {{- end -}}
 
-{{/* Variables that name these files. */}}
+{{/* The variables that name the files below /run/secrets/database. */}}
 {{- define "opennebula.database.env" -}}
 {{- $variables := dict "password" "DB_PASSWORD_FILE" "ca.crt" "DB_TLS_CA_FILE" "tls.crt" "DB_TLS_CERT_FILE" "tls.key" "DB_TLS_KEY_FILE" -}}
 {{- range (include "opennebula.database" . | fromYaml).files }}

@@ -5,7 +5,7 @@ begins with this, NOTES.txt and the test included. The exceptions are in files/d
 values.yaml, under "cleared": lists, maps and optional keys of a Secret, which null empties.
 */}}
 {{- define "opennebula.defaults" -}}
-{{- /* All templates of a chart share their context, and this takes longer than most of them. */ -}}
+{{- /* Filling is slow. All templates of a chart share their context, so the first call does it for all. */ -}}
 {{- if not .defaultsAreFilled -}}
 {{- $_ := set . "defaultsAreFilled" true -}}
 {{- $file := .Files.Get "files/defaults.json" | fromJson -}}
@@ -14,16 +14,21 @@ values.yaml, under "cleared": lists, maps and optional keys of a Secret, which n
 {{- end -}}
 {{- end -}}
 
-{{/* Call with a dict: values, defaults, cleared, path (of the group, with a dot at its end). */}}
+{{/* Fills in the defaults of one group of values. Call with a dict: values, defaults, cleared, path (of the group, with a dot at its end). */}}
 {{- define "opennebula.fill" -}}
 {{- range $name, $default := .defaults -}}
 {{- $path := printf "%s%s" $.path $name -}}
 {{- $value := index $.values $name -}}
 {{- if and (kindIs "invalid" $value) (not (kindIs "invalid" $default)) -}}
-{{- $empty := ternary dict (ternary list "" (kindIs "slice" $default)) (kindIs "map" $default) -}}
-{{- $_ := set $.values $name (ternary $empty (deepCopy $default) (has $path $.cleared)) -}}
+{{- if not (has $path $.cleared) }}{{ $value = deepCopy $default -}}
+{{- else if kindIs "map" $default }}{{ $value = dict -}}
+{{- else if kindIs "slice" $default }}{{ $value = list -}}
+{{- else }}{{ $value = "" -}}
+{{- end -}}
+{{- $_ := set $.values $name $value -}}
 {{- else if and (kindIs "map" $default) (kindIs "map" $value) -}}
-{{- include (ternary "opennebula.dropNulls" "opennebula.fill" (has $path $.cleared)) (dict "values" $value "defaults" $default "cleared" $.cleared "path" (printf "%s." $path)) -}}
+{{- $group := dict "values" $value "defaults" $default "cleared" $.cleared "path" (printf "%s." $path) -}}
+{{- if has $path $.cleared }}{{ include "opennebula.dropNulls" $group }}{{ else }}{{ include "opennebula.fill" $group }}{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -40,7 +40,7 @@ port: {{ regexFind ":[0-9]+$" $authority | trimPrefix ":" | default (ternary "44
 {{- range $section, $values := .Values.config -}}
 {{- range $name, $value := $values -}}
 {{- $isAddress := and (kindIs "string" $value) (or (regexMatch "^(https?|tcp)://" $value) (eq $name "FEDERATION/MASTER_ONED_GRPC")) -}}
-{{- /* Guests and browsers connect to these. */ -}}
+{{- /* Guests and browsers connect to these three addresses; the front-end does not. */ -}}
 {{- if and $isAddress (not (has $name (list "ONEGATE_ENDPOINT" "ssl_server" "auth_redirect"))) -}}
 {{- with include "opennebula.server" $value }}
 - name: {{ printf "config.%s.%s" $section $name | quote }}
@@ -54,4 +54,31 @@ port: {{ regexFind ":[0-9]+$" $authority | trimPrefix ":" | default (ternary "44
 {{/* Not empty for a server that only networkPolicy.web opens: a rule for its name would open the whole web. Call with a dict: host, port. */}}
 {{- define "opennebula.isWebsite" -}}
 {{- if and (has (int .port) (list 80 443)) (not (regexMatch ":|^[0-9.]+$" .host)) }}yes{{ end -}}
+{{- end -}}
+
+{{/* The servers that the NetworkPolicy would block, because the values do not show their address or port. Each line has a server and its rule. */}}
+{{- define "opennebula.closedDestinations" -}}
+{{- $rule := "{to: [{ipBlock: {cidr: ADDRESS/32}}], ports: [{port: %v}]}" }}
+{{- $mode := dig "oned" "FEDERATION/MODE" "" .Values.config | toString | upper }}
+{{- if has $mode (list "MASTER" "SLAVE") }}
+the other zones of the federation{{ if eq $mode "SLAVE" }}, for the web interface{{ end }}: {{ printf $rule 2633 }}
+{{- end }}
+{{- range list
+      (dict "path" "/etc/one/auth/ldap_auth.conf" "servers" "the LDAP servers" "port" 636)
+      (dict "path" "/var/lib/one/.ssh/config" "servers" "other ports than 22" "port" 2222) }}
+{{- $file := get $.Values.files .path | default (get $.Values.files (dir .path)) }}
+{{- if and $file (not (hasKey $file "content")) }}
+{{ .servers }} in {{ .path }}, such as: {{ printf $rule .port }}
+{{- end }}
+{{- end }}
+{{- range include "opennebula.proxyVariables" . | fromYamlArray }}
+{{- if .valueFrom }}
+the proxy in {{ .name }}, such as: {{ printf $rule 3128 }}
+{{- end }}
+{{- end }}
+{{- range include "opennebula.destinations" . | fromYamlArray }}
+{{- if and (include "opennebula.isWebsite" .) (not (has "0.0.0.0/0" $.Values.networkPolicy.web)) }}
+{{ .host }} ({{ .name }}), unless it is in networkPolicy.web: {{ printf $rule .port }}
+{{- end }}
+{{- end }}
 {{- end -}}

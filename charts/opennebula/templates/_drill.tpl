@@ -20,7 +20,7 @@ spec:
     {{- if not (include "opennebula.backup.enabled" .) }}
     {{- include "opennebula.egress.database" . | nindent 4 }}
     {{- else }}
-    {{- /* 443 is that of the services that give a pod its identity. */}}
+    {{- /* 443 is the port of the services that give a pod its identity. */}}
     {{- include "opennebula.repository.egress" (dict "root" . "ports" (ternary (list 443) list (ne (include "opennebula.repository.usesIdentity" .) ""))) | trim | nindent 4 }}
     {{- end }}
 {{- end }}
@@ -36,10 +36,12 @@ name of the ConfigMap or Secret with overrides, if they matter. A rehearsal also
 {{- include "opennebula.jobPod" (merge $pod (include "opennebula.repository.identity" .root | fromYaml)) -}}
 {{- end -}}
 
+{{/* The pod of a drill, without what opennebula.jobPod adds. Call like opennebula.drill.pod. */}}
 {{- define "opennebula.drill.podSpec" -}}
 {{- $arguments := .arguments -}}
 {{- $config := .config -}}
-{{- $files := ternary (include "opennebula.files.access" (dict "root" .root "name" "rehearsal-files") | fromYaml) dict (not (empty .rehearsal)) -}}
+{{- $files := dict -}}
+{{- if .rehearsal }}{{ $files = include "opennebula.files.access" (dict "root" .root "name" "rehearsal-files") | fromYaml }}{{ end -}}
 {{- $isHook := .rehearsal -}}
 {{- with .root -}}
 {{- $oneKey := include "opennebula.oneKey" . | fromYaml -}}
@@ -50,7 +52,7 @@ name of the ConfigMap or Secret with overrides, if they matter. A rehearsal also
 {{- $access := and $hasBackups (include "opennebula.repository.access" . | fromYaml) -}}
 {{- $shared := ternary (splitList " " (include "opennebula.sharedFolders" .)) list .Values.persistence.shared.enabled -}}
 {{- with (.Values.global | default dict).imageRegistry }}{{ $image = printf "%s/%s" . (regexReplaceAll "^[^/]*[.:][^/]*/" $image "") }}{{ end -}}
-{{- /* The account of an upgrade that renames it does not exist yet. */}}
+{{- /* A hook avoids the front-end's account if it can: an upgrade may rename that account, which then does not exist yet. */}}
 {{- if and $hasBackups (or (not $isHook) (include "opennebula.repository.usesIdentity" .)) }}
 serviceAccountName: {{ include "opennebula.serviceAccountName" . | quote }}
 {{- end }}
@@ -112,8 +114,10 @@ initContainers:
           name: {{ include "opennebula.fullname" . | quote }}
     {{- end }}
     env:
-      {{- range ternary list (list "DB_BACKEND" "DB_HOST" "DB_PORT" "DB_NAME" "DB_USER" "DB_TLS") (not $isZone) }}
+      {{- if $isZone }}
+      {{- range list "DB_BACKEND" "DB_HOST" "DB_PORT" "DB_NAME" "DB_USER" "DB_TLS" }}
       - {name: {{ . }}, valueFrom: {configMapKeyRef: {name: {{ include "opennebula.fullname" $.root | quote }}, key: {{ . }}, optional: true}}}
+      {{- end }}
       {{- end }}
       {{- include "opennebula.database.env" . | trim | nindent 6 }}
     volumeMounts:

@@ -18,7 +18,7 @@ ONEPOD_OWN_VOLUME: "yes"
 {{- end }}
 {{- end }}
 ONEPOD_LOG_FORMAT: {{ .Values.log.format | quote }}
-{{- /* Earlier images refuse these two, so their defaults are left out. */}}
+{{- /* Earlier images refuse the next two variables, so their defaults are left out. */}}
 {{- if ne .Values.log.level "info" }}
 ONEPOD_LOG_LEVEL: {{ .Values.log.level | quote }}
 {{- end }}
@@ -36,13 +36,8 @@ ONEPOD_METRICS_VM_LABELS: {{ join "," . | quote }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- $disabled := list }}
-{{- if not .Values.oneflow.enabled }}{{ $disabled = append $disabled "oneflow" }}{{ end }}
-{{- if not .Values.onegate.enabled }}{{ $disabled = append $disabled "onegate" }}{{ end }}
-{{- if not .Values.oneform.enabled }}{{ $disabled = append $disabled "oneform" }}{{ end }}
-{{- if not .Values.fireedge.enabled }}{{ $disabled = concat $disabled (list "fireedge" "guacd") }}{{ end }}
-{{- with $disabled }}
-ONEPOD_DISABLE: {{ join "," . | quote }}
+{{- with include "opennebula.disabledServices" . }}
+ONEPOD_DISABLE: {{ quote . }}
 {{- end }}
 {{- if .Values.oneks.enabled }}
 ONEPOD_ENABLE: oneks
@@ -95,6 +90,16 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- end }}
 {{- end -}}
 
+{{/* The services that the values switch off, with commas between them. */}}
+{{- define "opennebula.disabledServices" -}}
+{{- $disabled := list }}
+{{- if not .Values.oneflow.enabled }}{{ $disabled = append $disabled "oneflow" }}{{ end }}
+{{- if not .Values.onegate.enabled }}{{ $disabled = append $disabled "onegate" }}{{ end }}
+{{- if not .Values.oneform.enabled }}{{ $disabled = append $disabled "oneform" }}{{ end }}
+{{- if not .Values.fireedge.enabled }}{{ $disabled = concat $disabled (list "fireedge" "guacd") }}{{ end }}
+{{- join "," $disabled }}
+{{- end -}}
+
 {{/* Overrides of OpenNebula's configuration as a file; empty without overrides. */}}
 {{- define "opennebula.configFile" -}}
 {{- $file := dict -}}
@@ -112,7 +117,12 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- range $name, $values := omit .Values.config "oned" "monitord" "rank" "sunstone" -}}
 {{- with $values }}{{ $_ := set $file $name . }}{{ end -}}
 {{- end -}}
-{{- /* Logins by LDAP and SAML. The file names the path of an LDAP password, and does not contain the password. */ -}}
+{{- with include "opennebula.auth" . | fromYaml }}{{ $_ := set $file "auth" . }}{{ end -}}
+{{- with $file }}{{ toYaml . }}{{ end -}}
+{{- end -}}
+
+{{/* The overrides for logins by LDAP and SAML, as YAML. They name the path of an LDAP password, and do not contain the password. */}}
+{{- define "opennebula.auth" -}}
 {{- $auth := dict -}}
 {{- with .Values.auth -}}
 {{- $servers := dict -}}
@@ -127,8 +137,7 @@ OPENNEBULA_MONITOR_ADDRESS: {{ . | quote }}
 {{- end -}}
 {{- if and $auth .default }}{{ $_ := set $auth "default" .default }}{{ end -}}
 {{- end -}}
-{{- with $auth }}{{ $_ := set $file "auth" . }}{{ end -}}
-{{- with $file }}{{ toYaml . }}{{ end -}}
+{{- toYaml $auth -}}
 {{- end -}}
 
 {{/* The Secrets with the passwords for LDAP, as a projected volume with a file for each server. Empty without passwords. */}}

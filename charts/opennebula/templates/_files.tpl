@@ -1,6 +1,6 @@
 {{/* The user's own files (files) for onepod, which copies them to their places: it reads a volume with the same paths. */}}
 
-{{/* Those with their content, as the data of a Secret, because a text may contain a password. Empty without any. */}}
+{{/* The files whose content is in the values, as the data of a Secret, because a text may contain a password. Empty without such files. */}}
 {{- define "opennebula.files.contents" -}}
 {{- $contents := dict -}}
 {{- range $path, $file := .Values.files -}}
@@ -10,12 +10,12 @@
 {{- with $contents }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
-{{/* The key of a file in this Secret. Keys cannot contain slashes. Call with the path. */}}
+{{/* The key of a file in opennebula.files.contents. Keys cannot contain slashes. Call with the path. */}}
 {{- define "opennebula.files.key" -}}
 {{- printf "%s-%s" (sha256sum . | trunc 8) (base .) -}}
 {{- end -}}
 
-{{/* This Secret, if there are texts. Call with a dict: root, name (its end), annotations. */}}
+{{/* The Secret with opennebula.files.contents, if there are any. Call with a dict: root, name (the end of the Secret's), annotations. */}}
 {{- define "opennebula.files.secret" -}}
 {{- with include "opennebula.files.contents" .root }}
 apiVersion: v1

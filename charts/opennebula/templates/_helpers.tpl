@@ -26,7 +26,7 @@ aliases in one release must not share an object, so every name has the alias in 
 {{- ternary (printf "%s-%s" .Release.Name $alias) .Release.Name (ne $alias "") -}}
 {{- end -}}
 
-{{/* At most 43 characters, because the longest derived name, …-monitord-node-30124, must fit into 63. */}}
+{{/* The prefix of the front-end's objects. It has at most 43 characters, because the longest name, …-monitord-node-30124, must fit into 63. */}}
 {{- define "opennebula.fullname" -}}
 {{- $name := include "opennebula.name" . -}}
 {{- $full := printf "%s-%s" .Release.Name $name -}}
@@ -38,6 +38,7 @@ aliases in one release must not share an object, so every name has the alias in 
 {{- include "opennebula.shortened" (dict "name" $full "most" 43) -}}
 {{- end -}}
 
+{{/* The value of the label app.kubernetes.io/name. */}}
 {{- define "opennebula.name" -}}
 {{- .Values.nameOverride | default .Chart.Name -}}
 {{- end -}}
@@ -54,7 +55,7 @@ app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
 app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 
-{{/* Call with a dict: root, component. */}}
+{{/* The standard labels of an object. Call with a dict: root, component. */}}
 {{- define "opennebula.labels" -}}
 {{ include "opennebula.componentLabels" . }}
 {{- with .root }}
@@ -90,15 +91,50 @@ a text whatever it contains. Only a template that indents its result is rendered
 {{- define "opennebula.tpl" -}}
 {{- $yaml := ternary .value (toYaml .value) (kindIs "string" .value) -}}
 {{- if and (contains "{{" $yaml) (not (kindIs "string" .value)) -}}
-{{- $json := "" -}}
-{{- range regexFindAll `"(\\.|[^"\\])*"|[^"]+` (toJson .value) -1 -}}
-{{- $isTemplate := and (contains "{{" .) (hasPrefix `"` .) (not (contains "indent " .)) -}}
-{{- $json = print $json (and $isTemplate (tpl (mustFromJson .) $.root | replace "{{" "{{`{{`}}" | toJson) | default .) -}}
-{{- end -}}
+{{- $json := include "opennebula.renderTexts" . -}}
 {{- $yaml = tpl (mustFromJson $json | toYaml) .root -}}
 {{- with (printf "value:%s" (nindent 2 $yaml) | fromYaml).Error }}{{ fail (printf "\n  The templates in %s do not give valid YAML: %s\n" (toJson $.value) .) }}{{ end -}}
 {{- else if contains "{{" $yaml }}{{ $yaml = tpl $yaml .root }}{{ end -}}
 {{- $yaml -}}
+{{- end -}}
+
+{{/*
+As JSON: a value with the templates in its keys and texts rendered. Braces in the results are escaped, because opennebula.tpl renders the whole value
+once more. Call with a dict: root, value.
+*/}}
+{{- define "opennebula.renderTexts" -}}
+{{- if kindIs "map" .value -}}
+{{- $map := dict -}}
+{{- range $key, $value := .value -}}
+{{- $key = include "opennebula.renderTexts" (dict "root" $.root "value" $key) | mustFromJson -}}
+{{- $_ := set $map $key (include "opennebula.renderTexts" (dict "root" $.root "value" $value) | mustFromJson) -}}
+{{- end -}}
+{{- toJson $map -}}
+{{- else if kindIs "slice" .value -}}
+{{- $list := list -}}
+{{- range .value }}{{ $list = append $list (include "opennebula.renderTexts" (dict "root" $.root "value" .) | mustFromJson) }}{{ end -}}
+{{- toJson $list -}}
+{{- else if and (kindIs "string" .value) (contains "{{" .value) (not (contains "indent " .value)) -}}
+{{- tpl .value .root | replace "{{" "{{`{{`}}" | toJson -}}
+{{- else -}}
+{{- toJson .value -}}
+{{- end -}}
+{{- end -}}
+
+{{/* As JSON: the rendered entries of a value such as extraEnv. checks.yaml reports entries that are not maps. Call with a dict: root, value. */}}
+{{- define "opennebula.variables" -}}
+{{- $variables := list -}}
+{{- range include "opennebula.tpl" . | fromYamlArray -}}
+{{- if kindIs "map" . }}{{ $variables = append $variables . }}{{ end -}}
+{{- end -}}
+{{- toJson $variables -}}
+{{- end -}}
+
+{{/* Not empty if a value such as extraEnv has a variable whose name matches a pattern. Call with a dict: root, value, pattern. */}}
+{{- define "opennebula.hasVariable" -}}
+{{- range include "opennebula.variables" . | fromJsonArray -}}
+{{- if regexMatch $.pattern (toString .name) }}yes{{ end -}}
+{{- end -}}
 {{- end -}}
 
 {{/*
@@ -129,32 +165,14 @@ enableServiceLinks: false
 {{- with (.Values.global | default dict).imagePullSecrets }}
 imagePullSecrets:
   {{- range . }}
-  - name: {{ ternary . (get (ternary dict . (kindIs "string" .)) "name") (kindIs "string" .) | quote }}
+  - name: {{ if kindIs "string" . }}{{ quote . }}{{ else }}{{ get . "name" | quote }}{{ end }}
   {{- end }}
 {{- end }}
-{{- /* "auto" is the architecture of the image, if it has only one. A tag that names no known line counts as the chart's line. */}}
-{{- $nodeSelector := deepCopy .Values.nodeSelector }}
-{{- if eq (get $nodeSelector "kubernetes.io/arch") "auto" }}
-{{- $lines := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJson }}
-{{- $line := "^[0-9]+\\.[0-9]+" }}
-{{- $architectures := get $lines (regexFind $line (toString .Values.image.tag)) | default (get $lines (regexFind $line .Chart.AppVersion)) }}
-{{- $_ := unset $nodeSelector "kubernetes.io/arch" }}
-{{- if eq (len $architectures) 1 }}{{ $_ = set $nodeSelector "kubernetes.io/arch" (first $architectures) }}{{ end }}
-{{- end }}
-{{- with $nodeSelector }}
+{{- with include "opennebula.nodeSelector" . | fromYaml }}
 nodeSelector:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- /* A standby takes over from a lost node within seconds. The short tolerations only let Kubernetes replace the lost pod earlier. */}}
-{{- $tolerations := .Values.tolerations }}
-{{- if include "opennebula.hasStandby" . }}
-{{- range $taint := list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
-{{- $isSet := false }}
-{{- range $.Values.tolerations }}{{ if has .key (list $taint nil "") }}{{ $isSet = true }}{{ end }}{{ end }}
-{{- if not $isSet }}{{ $tolerations = append $tolerations (dict "key" $taint "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 30) }}{{ end }}
-{{- end }}
-{{- end }}
-{{- with $tolerations }}
+{{- with include "opennebula.tolerations" . | fromYamlArray }}
 tolerations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -179,13 +197,44 @@ dnsConfig:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 securityContext:
-  {{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-  {{- /* 9869 is oneadmin in the vendor's packages. OpenShift assigns the ids by namespace, and would refuse these. */}}
-  {{- if not .Values.global.openshift.enabled }}
-  {{- $own = merge $own (dict "runAsUser" 9869 "runAsGroup" 9869 "fsGroup" 9869) }}
-  {{- end }}
-  {{- with include "opennebula.seLinuxLevel" . }}{{ $_ := set $own "seLinuxOptions" (dict "level" .) }}{{ end }}
-  {{- include "opennebula.overridden" (dict "own" $own "values" .Values.podSecurityContext) | nindent 2 }}
+  {{- include "opennebula.podSecurityContext" . | nindent 2 }}
+{{- end -}}
+
+{{/* The node selector. "auto" is the architecture of the image, if it has only one. A tag that names no known line counts as the chart's line. */}}
+{{- define "opennebula.nodeSelector" -}}
+{{- $nodeSelector := deepCopy .Values.nodeSelector }}
+{{- if eq (get $nodeSelector "kubernetes.io/arch") "auto" }}
+{{- $lines := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJson }}
+{{- $line := "^[0-9]+\\.[0-9]+" }}
+{{- $architectures := get $lines (regexFind $line (toString .Values.image.tag)) | default (get $lines (regexFind $line .Chart.AppVersion)) }}
+{{- $_ := unset $nodeSelector "kubernetes.io/arch" }}
+{{- if eq (len $architectures) 1 }}{{ $_ = set $nodeSelector "kubernetes.io/arch" (first $architectures) }}{{ end }}
+{{- end }}
+{{- toYaml $nodeSelector }}
+{{- end -}}
+
+{{/* The tolerations. A standby takes over from a lost node within seconds; the short tolerations only let Kubernetes replace the lost pod earlier. */}}
+{{- define "opennebula.tolerations" -}}
+{{- $tolerations := .Values.tolerations }}
+{{- if include "opennebula.hasStandby" . }}
+{{- range $taint := list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+{{- $isSet := false }}
+{{- range $.Values.tolerations }}{{ if has .key (list $taint nil "") }}{{ $isSet = true }}{{ end }}{{ end }}
+{{- if not $isSet }}{{ $tolerations = append $tolerations (dict "key" $taint "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 30) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- toYaml $tolerations }}
+{{- end -}}
+
+{{/* The restricted security context of a pod, with the user's changes. */}}
+{{- define "opennebula.podSecurityContext" -}}
+{{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- /* 9869 is oneadmin in the vendor's packages. OpenShift assigns the ids by namespace, and would refuse these. */}}
+{{- if not .Values.global.openshift.enabled }}
+{{- $own = merge $own (dict "runAsUser" 9869 "runAsGroup" 9869 "fsGroup" 9869) }}
+{{- end }}
+{{- with include "opennebula.seLinuxLevel" . }}{{ $_ := set $own "seLinuxOptions" (dict "level" .) }}{{ end }}
+{{- include "opennebula.overridden" (dict "own" $own "values" .Values.podSecurityContext) }}
 {{- end -}}
 
 {{/*
@@ -200,6 +249,7 @@ s0:c{{ mod $hash 512 }},c{{ add 512 (mod (div $hash 512) 512) }}
 {{- end -}}
 {{- end -}}
 
+{{/* The restricted security context of a container, with the user's changes. */}}
 {{- define "opennebula.containerSecurityContext" -}}
 {{- $own := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
 {{- include "opennebula.overridden" (dict "own" $own "values" .Values.securityContext) -}}
@@ -214,6 +264,7 @@ s0:c{{ mod $hash 512 }},c{{ add 512 (mod (div $hash 512) 512) }}
 {{- toYaml $all -}}
 {{- end -}}
 
+{{/* The ServiceAccount of the front-end's pods. */}}
 {{- define "opennebula.serviceAccountName" -}}
 {{- if .Values.serviceAccount.create -}}
 {{- .Values.serviceAccount.name | default (include "opennebula.fullname" .) -}}

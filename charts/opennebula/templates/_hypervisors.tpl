@@ -1,10 +1,11 @@
 {{/* The one Service and address through which hypervisors reach ssh, monitord and OneGate. */}}
 
-{{/* Type of this Service; empty without it. */}}
+{{/* The type of the Service for hypervisors; empty without that Service. */}}
 {{- define "opennebula.hypervisors.type" -}}
 {{- (.Values.service.hypervisors | default dict).type | default (ternary "" "NodePort" (empty .Values.hypervisors.address)) -}}
 {{- end -}}
 
+{{/* The port for ssh on the Services. */}}
 {{- define "opennebula.ssh.port" -}}
 {{- .Values.hypervisors.sshPort | default 22 | int -}}
 {{- end -}}
@@ -24,11 +25,27 @@
 {{- toYaml $ports -}}
 {{- end -}}
 
+{{/* As JSON list: the ports of the Service for hypervisors. */}}
+{{- define "opennebula.hypervisors.servicePorts" -}}
+{{- $type := include "opennebula.hypervisors.type" . -}}
+{{- $ports := list -}}
+{{- range $name, $port := include "opennebula.hypervisors.ports" $ | fromYaml -}}
+{{- $entry := dict "name" $name "port" (int $port) "targetPort" $name "protocol" "TCP" -}}
+{{- if eq $type "NodePort" }}{{ $_ := set $entry "nodePort" (int $port) }}{{ end -}}
+{{- $ports = append $ports $entry -}}
+{{- if eq $name "monitord" -}}
+{{- $ports = append $ports (merge (dict "name" "monitord-udp" "targetPort" (int $port) "protocol" "UDP") $entry) -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $ports -}}
+{{- end -}}
+
+{{/* The port on which monitord listens, and to which hypervisors send. */}}
 {{- define "opennebula.monitord.port" -}}
 {{- (include "opennebula.hypervisors.ports" . | fromYaml).monitord | int -}}
 {{- end -}}
 
-{{/* Whatever changes monitord's two ports is in the name: see service-monitord.yaml. */}}
+{{/* The name of the Service for hypervisors. Whatever changes monitord's two ports is in the name: see service-monitord.yaml. */}}
 {{- define "opennebula.hypervisors.serviceName" -}}
 {{- $port := include "opennebula.monitord.port" . -}}
 {{- include "opennebula.fullname" . }}-hypervisors

@@ -101,36 +101,57 @@ Helm stores the rendered hooks for later rollbacks, so only the event pre-upgrad
 {{- end -}}
 {{- end -}}
 
+{{/* The checks that compare the values with the cluster. Each prints one error per line, or nothing. */}}
 {{- define "opennebula.checks.installed" -}}
-{{- $fullname := include "opennebula.fullname" . -}}
-{{- $page := "docs/high-availability.md#from-one-front-end-to-several" -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $fullname -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "opennebula.fullname" .) -}}
+{{- include "opennebula.checks.installedVolumes" (dict "root" $ "spec" .spec) -}}
+{{- /* A parent chart or extraObjects may bring the missing object. */ -}}
+{{- if and $.Chart.IsRoot (not $.Values.extraObjects) -}}
+{{- include "opennebula.checks.installedClaims" $ -}}
+{{- include "opennebula.checks.installedAccounts" (dict "root" $ "spec" .spec) -}}
+{{- end -}}
+{{- end -}}
+{{- include "opennebula.checks.installedNodePorts" . -}}
+{{- include "opennebula.checks.installedAccessModes" . -}}
+{{- end -}}
+
+{{/* Another layout of volumes would leave the images behind. Call with a dict: root, spec (of the installed StatefulSet). */}}
+{{- define "opennebula.checks.installedVolumes" -}}
+{{- $fullname := include "opennebula.fullname" .root -}}
 {{- $volumes := list -}}
 {{- range .spec.template.spec.volumes }}{{ $volumes = append $volumes .name }}{{ end -}}
-{{- $accounts := list .spec.template.spec.serviceAccountName -}}
 {{- $wasShared := has "shared-data" $volumes -}}
 {{- $hadOwn := not (empty .spec.volumeClaimTemplates) -}}
-{{- $persistence := $.Values.persistence -}}
+{{- $persistence := .root.Values.persistence -}}
 {{- if or (ne $wasShared $persistence.shared.enabled) (ne $hadOwn (and $persistence.shared.enabled $persistence.enabled)) }}
-persistence.enabled is {{ $persistence.enabled }} and persistence.shared.enabled is {{ $persistence.shared.enabled }}, but StatefulSet {{ $fullname }} has other volumes, which stay where they are with the images on them. Copy what you need, delete the StatefulSet (kubectl --namespace {{ $.Release.Namespace }} delete statefulset {{ $fullname }}), which keeps its volumes, and repeat the upgrade: {{ $page }}
+persistence.enabled is {{ $persistence.enabled }} and persistence.shared.enabled is {{ $persistence.shared.enabled }}, but StatefulSet {{ $fullname }} has other volumes, which stay where they are with the images on them. Copy what you need, delete the StatefulSet (kubectl --namespace {{ .root.Release.Namespace }} delete statefulset {{ $fullname }}), which keeps its volumes, and repeat the upgrade: docs/high-availability.md#from-one-front-end-to-several
 {{- end -}}
-{{- /* Other objects of the release may be what is missing. */ -}}
-{{- if and $.Chart.IsRoot (not $.Values.extraObjects) -}}
+{{- end -}}
+
+{{/* The claims that the values name must exist. */}}
+{{- define "opennebula.checks.installedClaims" -}}
+{{- $persistence := .Values.persistence -}}
 {{- range $name, $claim := dict "persistence.existingClaim" $persistence.existingClaim "persistence.shared.existingClaim" $persistence.shared.existingClaim -}}
 {{- if and $claim (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim)) }}
 {{ $name }} is {{ $claim | quote }}, but there is no such claim: the new pod would not start. Create it first, or correct the name.
 {{- end -}}
 {{- end -}}
-{{- $own := ternary "" $.Values.serviceAccount.name $.Values.serviceAccount.create -}}
-{{- range $name, $account := dict "serviceAccount.name" $own "jobs.serviceAccountName" $.Values.jobs.serviceAccountName -}}
-{{- if and $account (not (has $account $accounts)) (not (lookup "v1" "ServiceAccount" $.Release.Namespace $account)) }}
+{{- end -}}
+
+{{/* The ServiceAccounts that the values name must exist. Call with a dict: root, spec (of the installed StatefulSet). */}}
+{{- define "opennebula.checks.installedAccounts" -}}
+{{- $accounts := list .spec.template.spec.serviceAccountName -}}
+{{- $own := ternary "" $.root.Values.serviceAccount.name $.root.Values.serviceAccount.create -}}
+{{- range $name, $account := dict "serviceAccount.name" $own "jobs.serviceAccountName" $.root.Values.jobs.serviceAccountName -}}
+{{- if and $account (not (has $account $accounts)) (not (lookup "v1" "ServiceAccount" $.root.Release.Namespace $account)) }}
 {{ $name }} is {{ $account | quote }}, but there is no such ServiceAccount: new pods would not start. Create it first, or correct the name.
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- end -}}
+
+{{/* The node ports for hypervisors must be free, because Helm creates a new Service before it deletes the old one. */}}
+{{- define "opennebula.checks.installedNodePorts" -}}
 {{- if eq (include "opennebula.hypervisors.type" .) "NodePort" -}}
-{{- /* Helm creates a new Service before it deletes the old one. */ -}}
 {{- $own := include "opennebula.hypervisors.serviceName" . -}}
 {{- $wanted := include "opennebula.hypervisors.ports" . | fromYaml | values | toStrings -}}
 {{- range $service := (lookup "v1" "Service" .Release.Namespace "").items -}}
@@ -141,13 +162,17 @@ hypervisors.nodePorts needs {{ .nodePort }}, but Service {{ $service.metadata.na
 {{- end -}}
 {{- end -}}
 {{- end -}}
+{{- end -}}
+
+{{/* Kubernetes cannot change the access modes of a claim. */}}
+{{- define "opennebula.checks.installedAccessModes" -}}
 {{- if and .Values.persistence.enabled (not .Values.persistence.existingClaim) -}}
 {{- $name := include "opennebula.claimName" . -}}
 {{- $wanted := include "opennebula.accessModes" . | fromYamlArray | sortAlpha | join ", " -}}
 {{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name -}}
 {{- $found := .spec.accessModes | sortAlpha | join ", " -}}
 {{- if ne $found $wanted }}
-persistence.accessModes is {{ $wanted }}, but the claim {{ $name }} has {{ $found }}, which Kubernetes cannot change. Copy its files to another claim, and name that one in persistence.existingClaim: {{ $page }}
+persistence.accessModes is {{ $wanted }}, but the claim {{ $name }} has {{ $found }}, which Kubernetes cannot change. Copy its files to another claim, and name that one in persistence.existingClaim: docs/high-availability.md#from-one-front-end-to-several
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -44,3 +44,14 @@ helm.sh/hook: {{ .events }}
 helm.sh/hook-weight: {{ .weight | quote }}
 helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end -}}
+
+{{/* Annotations of a hook Job whose log Helm prints. Call with a dict: events, weight. */}}
+{{- define "opennebula.reportingHook" -}}
+{{ include "opennebula.hook" . }}
+helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
+{{- end -}}
+
+{{/* The events of a hook that runs before an installation, and before an upgrade that changes the workload. */}}
+{{- define "opennebula.installEvents" -}}
+pre-install{{ if not (include "opennebula.installed.isUnchanged" .) }},pre-upgrade{{ end }}
+{{- end -}}

@@ -13,7 +13,7 @@
 {{- end }}
 {{- end -}}
 
-{{/* To all addresses: name servers can be pods, nodes or link-local caches. */}}
+{{/* The rules for DNS. They allow all addresses, because name servers can be pods, nodes or link-local caches. */}}
 {{- define "opennebula.egress.dns" -}}
 - ports:
     - port: 53
@@ -33,7 +33,7 @@
 {{- end -}}
 
 {{/*
-To any address: no selector finds the API server, and policies see the port behind the Service's 443. 6443 is kubeadm's, k3s'
+The rule for the API server, to any address: no selector finds it, and policies see the port behind the Service's 443. 6443 is kubeadm's, k3s'
 and OpenShift's, 8443 minikube's, 16443 MicroK8s'.
 */}}
 {{- define "opennebula.egress.kubernetes" -}}
@@ -119,18 +119,14 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 {{- end }}
 {{- end -}}
 
+{{/* The rule for connections to networkPolicy.hypervisors. */}}
 {{- define "opennebula.egress.hypervisors" -}}
 {{- with .Values.networkPolicy.hypervisors }}
 # Hypervisors, and VMs that the web interface shows: ssh, RDP, VNC and SPICE.
 - to:
     {{- include "opennebula.peersWithoutMetadata" . | trim | nindent 4 }}
   ports:
-    {{- /* The user's ssh configuration in files may name other ports than 22. */}}
-    {{- $sshPorts := list 22 }}
-    {{- range regexFindAll "(?im)^\\s*(port[ \\t=]+|proxyjump.*:)[0-9]+" (dig "/var/lib/one/.ssh/config" "content" "" $.Values.files) -1 }}
-    {{- $sshPorts = append $sshPorts (regexFind "[0-9]+$" . | atoi) }}
-    {{- end }}
-    {{- range uniq $sshPorts }}
+    {{- range include "opennebula.sshPorts" $ | fromYamlArray }}
     - port: {{ . }}
       protocol: TCP
     {{- end }}
@@ -144,6 +140,16 @@ all blocks of at most 32 bits; longer blocks contain none of them but in fd00:ec
 {{- end }}
 {{- end -}}
 
+{{/* As YAML list: 22, and the ports that the user's ssh configuration in files names. */}}
+{{- define "opennebula.sshPorts" -}}
+{{- $sshPorts := list 22 }}
+{{- range regexFindAll "(?im)^\\s*(port[ \\t=]+|proxyjump.*:)[0-9]+" (dig "/var/lib/one/.ssh/config" "content" "" $.Values.files) -1 }}
+{{- $sshPorts = append $sshPorts (regexFind "[0-9]+$" . | atoi) }}
+{{- end }}
+{{- uniq $sshPorts | toYaml }}
+{{- end -}}
+
+{{/* The rule for connections to networkPolicy.web. */}}
 {{- define "opennebula.egress.web" -}}
 {{- with .Values.networkPolicy.web }}
 # Marketplaces, S3, the repository for backups, and other web addresses

@@ -3,6 +3,7 @@ The inputs of the preflight. They are derived from the rendered objects (_worklo
 the new front-end. With a list of its own, the Job would miss whatever is added to the StatefulSet later.
 */}}
 
+{{/* The name of the preflight's Job, and the prefix of its other objects. */}}
 {{- define "opennebula.preflight.name" -}}
 {{ include "opennebula.fullname" . }}-preflight
 {{- end -}}
@@ -18,7 +19,7 @@ the new front-end. With a list of its own, the Job would miss whatever is added 
 {{- end -}}
 {{- end -}}
 
-{{/* No Service, policy or anti-affinity that is meant for the release's pods matches these labels. */}}
+{{/* The labels of trial pods. No Service, policy or anti-affinity that is meant for the release's pods matches them. */}}
 {{- define "opennebula.preflight.trialLabels" -}}
 app.kubernetes.io/name: opennebula-trial
 app.kubernetes.io/instance: {{ include "opennebula.preflight.name" . }}
@@ -52,6 +53,7 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
 {{- end -}}
 {{- end -}}
 
+{{/* The values of all fields name and secretName, each after a blank. Call with a map or a list. */}}
 {{- define "opennebula.preflight.namesIn" -}}
 {{- range $field, $value := . -}}
 {{- if or (kindIs "map" $value) (kindIs "slice" $value) }}{{ include "opennebula.preflight.namesIn" $value }}
@@ -122,6 +124,7 @@ Returns, as JSON, the references that files/preflight.sh must find. Call with a 
 {{- define "opennebula.preflight.redirect" -}}
 {{- $copies := include "opennebula.preflight.copies" .root | fromJson -}}
 {{- $later := include "opennebula.preflight.later" .root | splitList " " -}}
+{{- /* The variables, volumes and projected sources that can refer to a Secret or a ConfigMap. */ -}}
 {{- $holders := list -}}
 {{- range concat .pod.containers (.pod.initContainers | default list) -}}
 {{- if kindIs "map" . -}}

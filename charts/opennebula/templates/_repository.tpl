@@ -23,34 +23,41 @@ the objects of the release exist, so Secrets and ConfigMaps of the user are opti
 {{- toYaml $metadata -}}
 {{- end -}}
 
-{{/* As YAML: env, envFrom, volumeMounts and volumes. onepod takes the variables for the repository from those with the prefix. */}}
+{{/* As YAML: the env, envFrom, volumeMounts and volumes of a Job that uses the repository. */}}
 {{- define "opennebula.repository.access" -}}
-{{- $user := dict -}}
-{{- range list "extraEnv" "extraEnvFrom" "extraVolumes" "extraVolumeMounts" -}}
-{{- $_ := set $user . (include "opennebula.tpl" (dict "root" $ "value" (get $.Values .)) | fromYamlArray) -}}
+{{ include "opennebula.repository.variables" . }}
+{{ include "opennebula.repository.files" . }}
 {{- end -}}
+
+{{/* As YAML: env and envFrom. The user's variables get the prefix FRONT_END_, and onepod takes only those for the repository from them. */}}
+{{- define "opennebula.repository.variables" -}}
 {{- $env := concat (include "opennebula.backup.env" . | fromYamlArray) (include "opennebula.site.env" . | fromYamlArray) -}}
-{{- range $user.extraEnv -}}
+{{- range include "opennebula.tpl" (dict "root" $ "value" $.Values.extraEnv) | fromYamlArray -}}
 {{- if and (kindIs "map" .) (not (hasKey (.valueFrom | default dict) "resourceFieldRef")) -}}
 {{- range pick (.valueFrom | default dict) "secretKeyRef" "configMapKeyRef" }}{{ $_ := set . "optional" true }}{{ end -}}
 {{- $env = append $env (set . "name" (ternary "TZ" (printf "FRONT_END_%v" .name) (eq (toString .name) "TZ"))) -}}
 {{- end -}}
 {{- end -}}
 {{- $envFrom := list -}}
-{{- range $user.extraEnvFrom -}}
+{{- range include "opennebula.tpl" (dict "root" $ "value" $.Values.extraEnvFrom) | fromYamlArray -}}
 {{- if kindIs "map" . -}}
 {{- range pick . "secretRef" "configMapRef" }}{{ $_ := set . "optional" true }}{{ end -}}
 {{- $envFrom = append $envFrom (set . "prefix" (printf "FRONT_END_%s" (.prefix | default ""))) -}}
 {{- end -}}
 {{- end -}}
+{{- dict "env" $env "envFrom" $envFrom | toYaml -}}
+{{- end -}}
+
+{{/* As YAML: volumeMounts and volumes. The user's tokens and certificates are included, but no storage, and nothing in OpenNebula's directories. */}}
+{{- define "opennebula.repository.files" -}}
 {{- $mounts := concat (include "opennebula.backup.mounts" . | fromYamlArray) (include "opennebula.site.mounts" . | fromYamlArray) -}}
 {{- $volumes := concat (include "opennebula.backup.volumes" . | fromYamlArray) (include "opennebula.site.volumes" . | fromYamlArray) -}}
-{{- /* Files with tokens and certificates; no storage, and nothing in OpenNebula's own directories. */ -}}
-{{- range $volume := $user.extraVolumes -}}
+{{- $extraMounts := include "opennebula.tpl" (dict "root" $ "value" $.Values.extraVolumeMounts) | fromYamlArray -}}
+{{- range $volume := include "opennebula.tpl" (dict "root" $ "value" $.Values.extraVolumes) | fromYamlArray -}}
 {{- if and (kindIs "map" $volume) (pick $volume "secret" "configMap" "projected") -}}
 {{- $name := printf "front-end-%v" $volume.name | trunc 63 | trimSuffix "-" -}}
 {{- $before := len $mounts -}}
-{{- range $user.extraVolumeMounts -}}
+{{- range $extraMounts -}}
 {{- if and (kindIs "map" .) (eq (toString .name) (toString $volume.name)) (not (regexMatch "^/(var/lib|etc|usr/lib|usr/share)/one(/|$)" (toString .mountPath))) -}}
 {{- $mounts = append $mounts (merge (dict "name" $name) .) -}}
 {{- end -}}
@@ -61,7 +68,7 @@ the objects of the release exist, so Secrets and ConfigMaps of the user are opti
 {{- if gt (len $mounts) $before }}{{ $volumes = append $volumes (merge (dict "name" $name) $volume) }}{{ end -}}
 {{- end -}}
 {{- end -}}
-{{- dict "env" $env "envFrom" $envFrom "volumeMounts" $mounts "volumes" $volumes | toYaml -}}
+{{- dict "volumeMounts" $mounts "volumes" $volumes | toYaml -}}
 {{- end -}}
 
 {{/*

@@ -73,12 +73,12 @@ The Secrets that the Secrets Job generates, as YAML map: name of the Secret, key
 {{- end -}}
 {{- end -}}
 
-{{/* Not empty if the Job has keys to make, or a request to restore to check before the front-end is touched. */}}
+{{/* Not empty if the Secrets Job has keys to make, or a request to restore to check before the front-end is touched. */}}
 {{- define "opennebula.hasSecretsJob" -}}
 {{- if or (include "opennebula.generatedSecrets" .) (and .Values.restore.snapshot .Values.secretsJob.hook) }}yes{{ end -}}
 {{- end -}}
 
-{{/* The Job's account. An account of the user has the identity for the repository, and exists before the hook; the chart's own does not. */}}
+{{/* The Secrets Job's account. A restore prefers the user's account, which has the identity for the repository and exists before the hook. */}}
 {{- define "opennebula.secretsAccount" -}}
 {{- $isOfUser := and (not .Values.serviceAccount.create) .Values.serviceAccount.name -}}
 {{- if .Values.jobs.serviceAccountName -}}
@@ -107,10 +107,10 @@ sources:
   {{- end }}
 {{- end -}}
 
-{{/* Hook annotations of the Job and its RBAC objects. Call with a dict: root, weight. */}}
+{{/* Hook annotations of the Secrets Job and its RBAC objects. Call with a dict: root, weight. */}}
 {{- define "opennebula.secretsHook" -}}
 {{- if .root.Values.secretsJob.hook -}}
-{{- $events := ternary "pre-install,pre-upgrade" "pre-install" (empty (include "opennebula.installed.isUnchanged" .root)) -}}
+{{- $events := include "opennebula.installEvents" .root -}}
 {{- include "opennebula.hook" (dict "events" $events "weight" .weight) -}}
 {{- end -}}
 {{- end -}}

@@ -89,9 +89,43 @@ spec:
     {{- end }}
 {{- end -}}
 
+{{/* As JSON list: the port for gRPC of the API's Service, if the release has gRPC. */}}
+{{- define "opennebula.api.grpcPorts" -}}
+{{- $ports := list -}}
+{{- if include "opennebula.hasGrpc" . -}}
+{{- /* The protocol tells gateways to use HTTP/2 without TLS. */ -}}
+{{- $grpc := dict "name" "grpc" "port" 2634 "targetPort" "grpc" "protocol" "TCP" "appProtocol" "kubernetes.io/h2c" -}}
+{{- if ne (include "opennebula.serviceType" (dict "root" . "name" "api")) "ClusterIP" -}}
+{{- with (.Values.service.api | default dict).grpcNodePort }}{{ $_ := set $grpc "nodePort" (int .) }}{{ end -}}
+{{- end -}}
+{{- $ports = append $ports $grpc -}}
+{{- end -}}
+{{- toJson $ports -}}
+{{- end -}}
+
+{{/* As JSON list: the TCP and the UDP port of monitord's Service. */}}
+{{- define "opennebula.monitord.servicePorts" -}}
+{{- $port := int (include "opennebula.monitord.port" .) -}}
+{{- $byNode := eq (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "NodePort" -}}
+{{- $ports := list -}}
+{{- range $protocol := list "TCP" "UDP" -}}
+{{- $entry := dict "name" (printf "monitord-%s" (lower $protocol)) "port" $port "targetPort" $port "protocol" $protocol -}}
+{{- if $byNode }}{{ $_ := set $entry "nodePort" $port }}{{ end -}}
+{{- $ports = append $ports $entry -}}
+{{- end -}}
+{{- toJson $ports -}}
+{{- end -}}
+
 {{/* Kind of a route of the Gateway API. Call with a dict: name (in the values), route. */}}
 {{- define "opennebula.routeKind" -}}
 {{- .route.kind | default (ternary "GRPCRoute" "HTTPRoute" (eq .name "grpc")) -}}
+{{- end -}}
+
+{{/* The Service and port behind a route. The Service of the API also has the port for gRPC. Call with a dict: root, name (in the values). */}}
+{{- define "opennebula.routeBackend" -}}
+{{- $ports := dict "fireedge" 2616 "api" 2633 "grpc" 2634 "oneflow" 2474 "onegate" 5030 -}}
+name: {{ include "opennebula.fullname" .root }}-{{ if eq .name "grpc" }}api{{ else }}{{ .name }}{{ end }}
+port: {{ get $ports .name }}
 {{- end -}}
 
 {{/*

@@ -1,5 +1,6 @@
 {{/* What programs need to reach the outside: the proxy and certificate authorities. For the containers that make web requests. */}}
 
+{{/* The variables for the proxy and for extraCAs. */}}
 {{- define "opennebula.site.env" -}}
 {{- with .Values.proxy.url }}
 - name: HTTP_PROXY
@@ -7,8 +8,11 @@
 - name: HTTPS_PROXY
   value: {{ . | quote }}
 {{- end }}
-{{- /* The proxy may be in extraEnv. The user's own list stays, and extraEnvFrom may have one. */}}
-{{- $hasOwn := or .Values.extraEnvFrom (regexMatch "(?i)no_proxy" (toJson (list .Values.extraEnv .Values.jobs.extraEnv))) }}
+{{- /* The proxy may be in extraEnv. The user's own NO_PROXY stays, and extraEnvFrom may contain that variable. */}}
+{{- $hasOwn := .Values.extraEnvFrom }}
+{{- range list .Values.extraEnv .Values.jobs.extraEnv }}
+{{- if include "opennebula.hasVariable" (dict "root" $ "value" . "pattern" "(?i)no_proxy") }}{{ $hasOwn = true }}{{ end }}
+{{- end }}
 {{- if or .Values.proxy.url (and .Values.proxy.exclude (not $hasOwn)) }}
 - name: NO_PROXY
   value: {{ concat (list ".svc" ".cluster.local") .Values.proxy.exclude | join "," | quote }}
@@ -19,6 +23,7 @@
 {{- end }}
 {{- end -}}
 
+{{/* The mount of extraCAs. */}}
 {{- define "opennebula.site.mounts" -}}
 {{- if .Values.extraCAs }}
 - name: extra-cas
@@ -27,6 +32,7 @@
 {{- end }}
 {{- end -}}
 
+{{/* The volume with one file for each entry of extraCAs. */}}
 {{- define "opennebula.site.volumes" -}}
 {{- if .Values.extraCAs }}
 - name: extra-cas

@@ -3,19 +3,30 @@ Gives values that have several spellings a single one, before any template reads
 wrote: Helm reads 077 as 63, and keeps 53 bits of a number.
 */}}
 {{- define "opennebula.respell" -}}
-{{- with .Values -}}
+{{- include "opennebula.respell.config" .Values -}}
+{{- include "opennebula.respell.auth" .Values -}}
+{{- include "opennebula.respell.restore" .Values -}}
+{{- include "opennebula.respell.schedules" .Values -}}
+{{- include "opennebula.respell.durations" .Values -}}
+{{- end -}}
+
+{{/* Flattens each section of config. Call with the values. */}}
+{{- define "opennebula.respell.config" -}}
 {{- if gt (len (toJson .config)) 262144 }}{{ fail "\n  config has more than 256 KiB, which is the limit. Use files for whole files.\n" }}{{ end -}}
 {{- range $section, $given := .config -}}
 {{- $flat := dict -}}
 {{- include "opennebula.flatten" (dict "section" $section "above" "" "given" $given "flat" $flat) -}}
-{{- $_ := set $.Values.config $section $flat -}}
+{{- $_ := set $.config $section $flat -}}
 {{- end -}}
 {{- /* Each of these numbers is a usual mask, and no usual mask with a zero in front is read as one of them. */ -}}
 {{- $umask := dig "oned" "DEFAULT_UMASK" "" .config -}}
 {{- if not (or (kindIs "string" $umask) (regexMatch "^([0-7]|77|1[13][37]|177)$" (toString $umask))) -}}
 {{- fail (printf "\n  config.oned.DEFAULT_UMASK is the number %v, which may not be what you wrote: YAML reads 077 as 63. Put it in quotes: \"077\".\n" $umask) -}}
 {{- end -}}
+{{- end -}}
 
+{{/* Removes the colons of Ruby's symbols from the keys of LDAP servers and SAML providers. Call with the values. */}}
+{{- define "opennebula.respell.auth" -}}
 {{- range $place, $entries := dict "auth.ldap.servers" .auth.ldap.servers "auth.saml.providers" .auth.saml.providers -}}
 {{- range $name, $entry := $entries -}}
 {{- $keys := dict -}}
@@ -25,17 +36,27 @@ wrote: Helm reads 077 as 63, and keeps 53 bits of a number.
 {{- $_ := set $entries $name $keys -}}
 {{- end -}}
 {{- end -}}
+{{- end -}}
 
+{{/* Turns the numbers in a request to restore into text. Call with the values. */}}
+{{- define "opennebula.respell.restore" -}}
 {{- if not (or (kindIs "string" .restore.snapshot) (and (ge (float64 .restore.snapshot) 1e7) (lt (float64 .restore.snapshot) 9e15))) -}}
 {{- fail (printf "\n  restore.snapshot is the number %v, which is not a whole id: YAML drops zeros in front. Put the id in quotes.\n" .restore.snapshot) -}}
 {{- end -}}
 {{- range $name, $value := pick .restore "snapshot" "token" "startEmpty" -}}
-{{- if and $value (has (kindOf $value) (list "float64" "int64")) }}{{ $_ := set $.Values.restore $name (printf "%.0f" (float64 $value)) }}{{ end -}}
+{{- if and $value (has (kindOf $value) (list "float64" "int64")) }}{{ $_ := set $.restore $name (printf "%.0f" (float64 $value)) }}{{ end -}}
+{{- end -}}
 {{- end -}}
 
+{{/* Leaves one blank between the fields of a schedule. Call with the values. */}}
+{{- define "opennebula.respell.schedules" -}}
 {{- range list .backup .backup.drill .mariadbOperator.backup -}}
 {{- $_ := set . "schedule" (regexReplaceAll "\\s+" (trim .schedule) " ") -}}
 {{- end -}}
+{{- end -}}
+
+{{/* Turns durations such as 1m30s into seconds. Call with the values. */}}
+{{- define "opennebula.respell.durations" -}}
 {{- range $name, $group := dict "interval" .metrics.opennebula "timeout" .upgrade.quiesce "hold" .upgrade.quiesce -}}
 {{- if kindIs "string" (get $group $name) -}}
 {{- $seconds := 0 -}}
@@ -43,7 +64,6 @@ wrote: Helm reads 077 as 63, and keeps 53 bits of a number.
 {{- $seconds = add $seconds (mul (regexFind "[0-9]+" . | atoi) (get (dict "s" 1 "m" 60 "h" 3600) (regexFind "[smh]" .))) -}}
 {{- end -}}
 {{- $_ := set $group $name $seconds -}}
-{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

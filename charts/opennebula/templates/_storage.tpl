@@ -6,6 +6,7 @@
 {{- .Values.persistence.existingClaim | default (ternary (printf "data-%s-0" $fullname) (printf "%s-data" $fullname) .Values.persistence.shared.enabled) -}}
 {{- end -}}
 
+{{/* The claim that all front-ends mount with persistence.shared. */}}
 {{- define "opennebula.sharedClaimName" -}}
 {{- .Values.persistence.shared.existingClaim | default (printf "%s-shared" (include "opennebula.fullname" .)) -}}
 {{- end -}}
@@ -23,4 +24,34 @@ datastores vms oneform oneks backups
 {{/* Not empty if a front-end cannot read what another one has written to /var/lib/one, except for the shared folders. */}}
 {{- define "opennebula.hasOwnFiles" -}}
 {{- if or .Values.persistence.shared.enabled (not .Values.persistence.enabled) }}yes{{ end -}}
+{{- end -}}
+
+{{/* The claims that the chart creates, as JSON list of {name, accessModes, size, storageClass, dataSource}. */}}
+{{- define "opennebula.volumeClaims" -}}
+{{- with .Values.persistence }}
+{{- $claims := list }}
+{{- if and .enabled (not .existingClaim) }}
+{{- $data := dict "accessModes" (include "opennebula.accessModes" $ | fromYamlArray) "size" (toString .size) "storageClass" .storageClass "dataSource" .dataSource }}
+{{- if .shared.enabled }}
+{{- range until (max 1 $.Values.replicas | int) }}
+{{- $claims = append $claims (merge (dict "name" (printf "data-%s-%d" (include "opennebula.fullname" $) .)) $data) }}
+{{- end }}
+{{- else }}
+{{- $claims = append $claims (merge (dict "name" (include "opennebula.claimName" $)) $data) }}
+{{- end }}
+{{- end }}
+{{- if and .shared.enabled (not .shared.existingClaim) }}
+{{- $claims = append $claims (dict "name" (include "opennebula.sharedClaimName" $) "accessModes" (list "ReadWriteMany") "size" (toString .shared.size) "storageClass" .shared.storageClass) }}
+{{- end }}
+{{- toJson $claims }}
+{{- end }}
+{{- end -}}
+
+{{/* As JSON: the annotations of a claim. With persistence.retain, neither Helm nor Argo CD deletes the claim. */}}
+{{- define "opennebula.claimAnnotations" -}}
+{{- $annotations := dict }}
+{{- if .Values.persistence.retain }}
+{{- $annotations = dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Delete=false,Prune=false" }}
+{{- end }}
+{{- merge $annotations (.Values.persistence.annotations | default dict) | toJson }}
 {{- end -}}

@@ -3,7 +3,7 @@ The workload is what the Jobs before an upgrade protect: the StatefulSets with t
 opennebula.installed.isUnchanged compares it with the cluster.
 */}}
 
-{{/* Sets .workload to the list of these objects. All templates of a chart share their context, so they are rendered once. */}}
+{{/* Sets .workload to the list of the workload's objects. All templates of a chart share their context, so the objects are rendered once. */}}
 {{- define "opennebula.workload.load" -}}
 {{- if not .workload -}}
 {{- $texts := list (printf "kind: StatefulSet\nmetadata: {name: %q}\n%s" (include "opennebula.fullname" .) (include "opennebula.frontEnd.spec" .)) -}}
@@ -26,7 +26,17 @@ opennebula.installed.isUnchanged compares it with the cluster.
 {{- end -}}
 {{- end -}}
 
-{{/* Of the workload and of the Jobs' switches. Objects that may contain a password count only by name, because it could be guessed from a checksum. */}}
+{{/* The field spec of the front-end's StatefulSet. */}}
+{{- define "opennebula.frontEnd.spec" -}}
+{{- $_ := set . "specOnly" true -}}
+{{- include (print .Template.BasePath "/statefulset.yaml") . | trim -}}
+{{- $_ = unset . "specOnly" -}}
+{{- end -}}
+
+{{/*
+The checksum of the workload and of the Jobs' switches. Objects that may contain a password count only by name, because the password could be guessed
+from a checksum.
+*/}}
 {{- define "opennebula.workload.checksum" -}}
 {{- include "opennebula.workload.load" . -}}
 {{- $parts := list .Chart.Version .Values.upgrade .Values.secretsJob.hook .Values.jobs.rbac (include "opennebula.generatedSecrets" .) -}}

@@ -2,9 +2,8 @@
 {{/* The preflight is a Job that runs before Helm changes anything: see docs/upgrading.md. _preflight.tpl derives its pod from the front-end's. */}}
 {{- if include "opennebula.preflight.scope" . }}
 {{- $name := include "opennebula.preflight.name" . }}
-{{- $events := ternary "pre-install,pre-upgrade" "pre-install" (empty (include "opennebula.installed.isUnchanged" .)) }}
+{{- $events := include "opennebula.installEvents" . }}
 {{- $hook := include "opennebula.hook" (dict "events" (print $events ",pre-rollback") "weight" "-5") | fromYaml }}
-{{- $metadata := dict "root" . "name" $name "component" "preflight" "annotations" $hook }}
 {{- $copies := include "opennebula.preflight.copies" . | fromJson }}
 {{- range $object := .workload }}
 {{- with get $copies (printf "%v/%v" .kind .metadata.name) }}
@@ -18,6 +17,7 @@ metadata:
 ---
 {{- end }}
 {{- end }}
+{{- $metadata := dict "root" . "name" $name "component" "preflight" "annotations" $hook }}
 {{- if .Values.jobs.rbac }}
 # What `onepod preflight` compares with the installed release.
 apiVersion: v1
@@ -103,8 +103,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   {{- /* The preflight runs before the Secrets Job, which generates and replaces keys. */}}
-  {{- $annotations := include "opennebula.hook" (dict "events" $events "weight" "-1") | fromYaml }}
-  {{- $_ := set $annotations "helm.sh/hook-output-log-policy" "hook-succeeded,hook-failed" }}
+  {{- $annotations := include "opennebula.reportingHook" (dict "events" $events "weight" "-1") | fromYaml }}
   {{- include "opennebula.metadata" (dict "root" $ "name" $job "component" "preflight" "annotations" $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0

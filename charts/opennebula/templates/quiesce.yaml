@@ -7,7 +7,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   {{- $events := ternary "pre-upgrade,pre-rollback" "pre-rollback" (empty (include "opennebula.installed.isUnchanged" .)) }}
-  {{- $annotations := dict "helm.sh/hook" $events "helm.sh/hook-weight" "10" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" "helm.sh/hook-output-log-policy" "hook-succeeded,hook-failed" }}
+  {{- $annotations := include "opennebula.reportingHook" (dict "events" $events "weight" "10") | fromYaml }}
   {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-quiesce" $fullname) "component" "verify" "annotations" $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0
@@ -15,65 +15,4 @@ spec:
   ttlSecondsAfterFinished: 86400
   template:
     {{- include "opennebula.jobPod" (dict "root" . "component" "verify" "labels" (dict "opennebula-job" "quiesce") "spec" (include "opennebula.quiesce.podSpec" .)) | nindent 4 }}
-{{- end }}
-
-{{- define "opennebula.quiesce.podSpec" -}}
-{{- $fullname := include "opennebula.fullname" . -}}
-{{- $password := include "opennebula.password" . | fromYaml -}}
-{{- $database := include "opennebula.database" . | fromYaml -}}
-{{- /* Maintenance and a restore over the database are the ways back from a newer schema. */ -}}
-{{- $asksDatabase := not (or .Values.maintenance.enabled .Values.restore.overwrite) }}
-containers:
-  - name: quiesce
-    args:
-      - quiesce
-      - --before-upgrade
-      - --api=http://{{ $fullname }}-api:2633/RPC2
-      - --timeout={{ int .Values.upgrade.quiesce.timeout }}
-      {{- if .Values.upgrade.quiesce.force }}
-      - --force
-      {{- end }}
-    env:
-      - name: ONEADMIN_PASSWORD_FILE
-        value: /run/secrets/opennebula/oneadmin-password
-      # Not an argument, which earlier images would reject.
-      - name: ONEPOD_QUIESCE_HOLD
-        value: {{ int .Values.upgrade.quiesce.hold | quote }}
-      {{- if $asksDatabase }}
-      {{- range $name, $value := pick (include "opennebula.environment" . | fromYaml) "DB_BACKEND" "DB_HOST" "DB_PORT" "DB_NAME" "DB_USER" "DB_TLS" }}
-      - name: {{ $name }}
-        value: {{ $value | quote }}
-      {{- end }}
-      {{- include "opennebula.database.env" . | trim | nindent 6 }}
-      {{- end }}
-    volumeMounts:
-      - name: secrets
-        mountPath: /run/secrets/opennebula
-        readOnly: true
-      {{- if $asksDatabase }}
-      - name: database-secret
-        mountPath: /run/secrets/database
-        readOnly: true
-      - name: tmp
-        mountPath: /tmp
-      {{- end }}
-volumes:
-  - name: secrets
-    secret:
-      secretName: {{ $password.secret | quote }}
-      # Argo CD runs this hook before the first installation too.
-      optional: true
-      defaultMode: 288
-      items:
-        - key: {{ $password.key | quote }}
-          path: oneadmin-password
-  {{- if $asksDatabase }}
-  - name: database-secret
-    projected:
-      {{- $projected := include "opennebula.projected" $database.files | fromYaml }}
-      {{- range $projected.sources }}{{ $_ := set .secret "optional" true }}{{ end }}
-      {{- toYaml $projected | nindent 6 }}
-  - name: tmp
-    emptyDir: {}
-  {{- end }}
 {{- end }}

@@ -33,13 +33,13 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- $annotations := include "opennebula.hook" (dict "events" "pre-upgrade" "weight" "5") | fromYaml }}
-  {{- /* Helm prints the report. */}}
-  {{- $_ := set $annotations "helm.sh/hook-output-log-policy" "hook-succeeded,hook-failed" }}
+  {{- $annotations := include "opennebula.reportingHook" (dict "events" "pre-upgrade" "weight" "5") | fromYaml }}
   {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-rehearsal" (include "opennebula.fullname" .)) "component" "drill" "annotations" $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0
   ttlSecondsAfterFinished: 86400
   template:
-    {{- include "opennebula.drill.pod" (dict "root" . "arguments" (ternary (list "drill" "--rehearsal") (list "drill" "--rehearsal" "--from=/import") (ne (include "opennebula.backup.enabled" .) "")) "config" $config "rehearsal" true) | nindent 4 }}
+    {{- $arguments := list "drill" "--rehearsal" }}
+    {{- if not (include "opennebula.backup.enabled" .) }}{{ $arguments = append $arguments "--from=/import" }}{{ end }}
+    {{- include "opennebula.drill.pod" (dict "root" . "arguments" $arguments "config" $config "rehearsal" true) | nindent 4 }}
 {{- end }}

@@ -1,17 +1,13 @@
 {{- include "opennebula.defaults" . -}}
 {{/* Routes of the Gateway API, one for each entry of `route` that is enabled. */}}
-{{- $ports := dict "fireedge" 2616 "api" 2633 "grpc" 2634 "oneflow" 2474 "onegate" 5030 -}}
 {{- range $name, $route := .Values.route }}
 {{- if $route.enabled }}
-{{- $kind := include "opennebula.routeKind" (dict "name" $name "route" $route) -}}
-{{- $fullname := printf "%s-%s" (include "opennebula.fullname" $) $name -}}
-{{- /* The Service of the API has both of its ports. */}}
-{{- $backend := dict "name" (ternary (printf "%s-api" (include "opennebula.fullname" $)) $fullname (eq $name "grpc")) "port" (get $ports $name) }}
+{{- $kind := include "opennebula.routeKind" (dict "name" $name "route" $route) }}
 ---
 apiVersion: {{ $route.apiVersion | default (ternary "gateway.networking.k8s.io/v1" "gateway.networking.k8s.io/v1alpha2" (ne $kind "TCPRoute")) | quote }}
 kind: {{ $kind }}
 metadata:
-  {{- include "opennebula.metadata" (dict "root" $ "name" $fullname "component" $name "labels" $route.labels "annotations" $route.annotations) | nindent 2 }}
+  {{- include "opennebula.metadata" (dict "root" $ "name" (printf "%s-%s" (include "opennebula.fullname" $) $name) "component" $name "labels" $route.labels "annotations" $route.annotations) | nindent 2 }}
 spec:
   parentRefs:
     {{- include "opennebula.tpl" (dict "root" $ "value" $route.parentRefs) | nindent 4 }}
@@ -26,7 +22,7 @@ spec:
     {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 4 }}
     {{- end }}
     - backendRefs:
-        - {{- toYaml $backend | nindent 10 }}
+        - {{- include "opennebula.routeBackend" (dict "root" $ "name" $name) | nindent 10 }}
       {{- if ne $kind "TCPRoute" }}
       {{- $everything := ternary list (list (dict "path" (dict "type" "PathPrefix" "value" "/"))) (eq $kind "GRPCRoute") }}
       {{- with $route.matches | default $everything }}

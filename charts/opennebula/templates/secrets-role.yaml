@@ -16,12 +16,7 @@ rules:
       {{- keys . | sortAlpha | toYaml | nindent 6 }}
     verbs: [get, patch]
   # They show whether a missing Secret has existed.
-  {{- $names := dict }}
-  {{- range include "opennebula.secrets.dependents" $ | trim | splitList " " }}
-  {{- $path := splitList "=" . | last }}
-  {{- $_ := set $names (dir $path) (append (get $names (dir $path) | default list) (base $path) | uniq) }}
-  {{- end }}
-  {{- range $resource, $list := $names }}
+  {{- range $resource, $list := include "opennebula.secrets.dependentNames" $ | fromJson }}
   - {apiGroups: [""], resources: [{{ $resource }}], resourceNames: {{ toJson $list }}, verbs: [get]}
   {{- end }}
 {{- end }}

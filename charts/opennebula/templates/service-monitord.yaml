@@ -4,12 +4,5 @@ TCP and UDP on one number, which oned tells the hypervisors: a node port has to 
 Helm 3 and `kubectl apply` match a Service's ports by number alone: when they change a list with one number twice, UDP
 is lost or gets another node port. So whatever changes the list is in the name, and such a change makes a new Service.
 */}}
-{{- $port := int (include "opennebula.monitord.port" .) -}}
-{{- $byNode := eq (include "opennebula.serviceType" (dict "root" . "name" "monitord")) "NodePort" -}}
-{{- $ports := list -}}
-{{- range $protocol := list "TCP" "UDP" -}}
-{{- $entry := dict "name" (printf "monitord-%s" (lower $protocol)) "port" $port "targetPort" $port "protocol" $protocol -}}
-{{- if $byNode }}{{ $_ := set $entry "nodePort" $port }}{{ end -}}
-{{- $ports = append $ports $entry -}}
-{{- end -}}
+{{- $ports := include "opennebula.monitord.servicePorts" . | fromJsonArray -}}
 {{ include "opennebula.service" (dict "root" . "name" "monitord" "fullname" (include "opennebula.monitord.serviceName" .) "ports" $ports) }}

@@ -1,46 +1,16 @@
 {{- include "opennebula.defaults" . -}}
+{{- /* The metadata has a checksum of the spec, so _workload.tpl first renders this file without the metadata. */ -}}
+{{- if not .specOnly -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- $annotations := dict "checksum/release" (include "opennebula.workload.checksum" .) }}
   {{- with .Values.upgrade.abandon }}{{ $_ := set $annotations "opennebula-abandoned" (toJson .) }}{{ end }}
   {{- include "opennebula.metadata" (dict "root" . "name" (include "opennebula.fullname" .) "component" "front-end" "annotations" $annotations) | nindent 2 }}
-{{ include "opennebula.frontEnd.spec" . }}
-
-{{- define "opennebula.frontEnd.spec" -}}
-{{- $fullname := include "opennebula.fullname" . -}}
-{{- $database := include "opennebula.database" . | fromYaml -}}
-{{- $overrides := include "opennebula.configFile" . -}}
-{{- $ownFiles := include "opennebula.files.access" (dict "root" . "name" "files") | fromYaml -}}
-{{- $cloud := include "opennebula.cloud.access" . | fromYaml -}}
-{{- $address := include "opennebula.address" . | fromYaml -}}
-{{- $hasStandby := not (empty (include "opennebula.hasStandby" .)) -}}
-{{- $shared := .Values.persistence.shared.enabled -}}
-{{- $hasOwnVolumes := and $shared .Values.persistence.enabled -}}
-
-{{- /* Whether a volume is mounted below /var/lib/one or /etc/one. The init container "layout" prepares such mounts. */ -}}
-{{- $innerMounts := $shared -}}
-{{- range include "opennebula.tpl" (dict "root" . "value" .Values.extraVolumeMounts) | fromYamlArray -}}
-{{- if and (kindIs "map" .) (regexMatch "^/+(var/+lib|etc)/+one/+[^/]" (toString .mountPath)) }}{{ $innerMounts = true }}{{ end -}}
-{{- end -}}
-
-{{- /* The files below /run/secrets/opennebula, each with the Secret and the key that it comes from. */ -}}
-{{- $secret := include "opennebula.secretName" . -}}
-{{- $keys := .Values.opennebula.existingSecretKeys -}}
-{{- $files := list (merge (dict "path" "oneadmin-password") (include "opennebula.password" . | fromYaml)) -}}
-{{- $oneKey := include "opennebula.oneKey" . | fromYaml -}}
-{{- if eq .Values.federation.role "slave" -}}
-{{- $files = append $files (dict "path" "link" "secret" (include "opennebula.federationSecret" .) "key" "link") -}}
-{{- end -}}
-{{- range $path, $key := dict "one-key" $oneKey.key "fireedge-key" $keys.fireedgeKey "serveradmin-secret" $keys.serveradminSecret -}}
-{{- if $key }}{{ $files = append $files (dict "path" $path "secret" (ternary $oneKey.secret $secret (eq $path "one-key")) "key" $key) }}{{ end -}}
-{{- end -}}
-{{- if .Values.ssh.existingSecret -}}
-{{- $files = append $files (dict "path" "ssh-private-key" "secret" .Values.ssh.existingSecret "key" .Values.ssh.existingSecretKeys.privateKey) -}}
-{{- else if $keys.sshPrivateKey -}}
-{{- $files = append $files (dict "path" "ssh-private-key" "secret" $secret "key" $keys.sshPrivateKey) -}}
-{{- end -}}
+{{- end }}
 spec:
+  {{- $fullname := include "opennebula.fullname" . }}
+  {{- $hasStandby := include "opennebula.hasStandby" . }}
   # One is active, by a lease in the database. In maintenance mode nothing keeps tools in two pods apart.
   replicas: {{ ternary (min 1 .Values.replicas) (int .Values.replicas) .Values.maintenance.enabled }}
   serviceName: {{ $fullname }}-headless
@@ -64,6 +34,7 @@ spec:
         {{- $labels := include "opennebula.tpl" (dict "root" . "value" .Values.podLabels) | fromYaml }}
         {{- merge (include "opennebula.selectorLabels" . | fromYaml) $labels (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
       annotations:
+        {{- $overrides := include "opennebula.configFile" . }}
         # Changed settings restart the pod, which only reads them when it starts.
         checksum/config: {{ printf "%s\n%s%s" (include "opennebula.environment" .) $overrides (include "opennebula.files.contents" .) | sha256sum }}
         {{- $annotations := include "opennebula.tpl" (dict "root" . "value" .Values.podAnnotations) | fromYaml }}
@@ -107,6 +78,9 @@ spec:
       {{- end }}
       # Running operations may use this time; an idle front-end stops in about 8 s.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      {{- $address := include "opennebula.address" . | fromYaml }}
+      {{- $shared := .Values.persistence.shared.enabled }}
+      {{- $innerMounts := include "opennebula.innerMounts" . }}
       {{- if or $innerMounts (eq $address.from "loadBalancer") .Values.extraInitContainers }}
       initContainers:
         {{- if $innerMounts }}
@@ -169,18 +143,16 @@ spec:
             {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 12 }}
             {{- end }}
           env:
-            {{- $variables := dict "oneadmin-password" "ONEADMIN_PASSWORD_FILE" "one-key" "ONE_KEY_FILE" "fireedge-key" "FIREEDGE_KEY_FILE" "serveradmin-secret" "SERVERADMIN_SECRET_FILE" "ssh-private-key" "SSH_PRIVATE_KEY_FILE" "link" "ONEPOD_ZONE_LINK_FILE" }}
-            {{- range $files }}
-            - name: {{ get $variables .path }}
+            {{- $secretFiles := include "opennebula.secretFiles" . | fromYamlArray }}
+            {{- range $secretFiles }}
+            - name: {{ .variable }}
               value: /run/secrets/opennebula/{{ .path }}
             {{- end }}
             {{- if .Values.ssh.knownHosts }}
             - name: SSH_KNOWN_HOSTS_FILE
               value: /run/config/ssh/known_hosts
             {{- end }}
-            {{- $uid := int64 (.Values.securityContext.runAsUser | default .Values.podSecurityContext.runAsUser | default 9869) }}
-            {{- $hasOwn := regexMatch "LD_PRELOAD|NSS_WRAPPER_" (toJson .Values.extraEnv) }}
-            {{- if and (ne $uid 9869) (not $hasOwn) (not .Values.maintenance.enabled) }}
+            {{- if include "opennebula.needsNssWrapper" . }}
             # For `kubectl exec`: ssh needs a name for the uid. onepod writes these files.
             - {name: LD_PRELOAD, value: libnss_wrapper.so}
             - {name: NSS_WRAPPER_PASSWD, value: /run/onepod/passwd}
@@ -215,6 +187,7 @@ spec:
             - name: ONEPOD_CONFIG
               value: /etc/onepod/config.yaml
             {{- end }}
+            {{- $ownFiles := include "opennebula.files.access" (dict "root" . "name" "files") | fromYaml }}
             {{- with $ownFiles.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -265,14 +238,14 @@ spec:
           {{- with .Values.probes.startup }}
           startupProbe:
             httpGet:
-              path: /startupz{{ ternary "?standbyok" "" $hasStandby }}
+              path: /startupz{{ if $hasStandby }}?standbyok{{ end }}
               port: health
             {{- toYaml . | nindent 12 }}
           {{- end }}
           {{- with .Values.probes.readiness }}
           readinessProbe:
             httpGet:
-              path: /readyz{{ ternary "?standbyok" "" $hasStandby }}
+              path: /readyz{{ if $hasStandby }}?standbyok{{ end }}
               port: health
             {{- toYaml . | nindent 12 }}
           {{- end }}
@@ -284,18 +257,9 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           {{- end }}
-          {{- with deepCopy .Values.resources }}
-          {{- /* Uploads are stored on the node's disk. Without that space in its resources, the kubelet could evict the pod during an upload. */}}
-          {{- if and $.Values.fireedge.enabled (not $.Values.uploads.volume) }}
-          {{- range $amounts := compact (list .requests .limits) }}
-          {{- if hasKey $amounts "ephemeral-storage" }}
-          {{- $bytes := add (include "opennebula.bytes" (get $amounts "ephemeral-storage")) (include "opennebula.bytes" $.Values.uploads.maxSize) }}
-          {{- $_ := set $amounts "ephemeral-storage" (printf "%dMi" (divf $bytes 1048576 | ceil | int64)) }}
-          {{- end }}
-          {{- end }}
-          {{- end }}
+          {{- if .Values.resources }}
           resources:
-            {{- toYaml . | nindent 12 }}
+            {{- include "opennebula.resources" . | nindent 12 }}
           {{- end }}
           securityContext:
             {{- include "opennebula.containerSecurityContext" . | nindent 12 }}
@@ -351,6 +315,7 @@ spec:
             {{- with $ownFiles.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+            {{- $cloud := include "opennebula.cloud.access" . | fromYaml }}
             {{- toYaml $cloud.volumeMounts | nindent 12 }}
             {{- with .Values.extraVolumeMounts }}
             {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 12 }}
@@ -377,6 +342,7 @@ spec:
         {{- include "opennebula.tpl" (dict "root" $ "value" .) | nindent 8 }}
         {{- end }}
       volumes:
+        {{- $hasOwnVolumes := and $shared .Values.persistence.enabled }}
         {{- if not $hasOwnVolumes }}
         - name: data
           {{- if .Values.persistence.enabled }}
@@ -404,10 +370,10 @@ spec:
           {{- .Values.uploads.volume | default (dict "emptyDir" dict) | toYaml | nindent 10 }}
         - name: secrets
           projected:
-            {{- include "opennebula.projected" $files | nindent 12 }}
+            {{- include "opennebula.projected" $secretFiles | nindent 12 }}
         - name: database-secret
           projected:
-            {{- include "opennebula.projected" $database.files | nindent 12 }}
+            {{- include "opennebula.projected" (include "opennebula.database" . | fromYaml).files | nindent 12 }}
         {{- if include "opennebula.backup.enabled" . }}
         {{- include "opennebula.backup.volumes" . | nindent 8 }}
         {{- end }}
@@ -468,12 +434,3 @@ spec:
           requests:
             storage: 1Gi
   {{- end }}
-{{- end }}
-
-{{- define "opennebula.auxiliaryContainer" -}}
-terminationMessagePolicy: FallbackToLogsOnError
-resources:
-  {{- toYaml .Values.secretsJob.resources | nindent 2 }}
-securityContext:
-  {{- include "opennebula.containerSecurityContext" . | nindent 2 }}
-{{- end }}

@@ -1,20 +1,9 @@
 {{- include "mariadb.defaults" . -}}
 {{/*
-Values that contradict each other. The schema accepts one word for .Values.architecture, so that nothing has to read it.
+This file renders no object. It refuses values that contradict each other.
+The schema accepts one word for .Values.architecture, so that nothing has to read it.
 */}}
-{{- if and .Values.persistence.existingClaim (not (include "mariadb.persistence" . | fromYaml).enabled) -}}
-{{- fail (printf "\n  mariadb.persistence.existingClaim is %q, but persistence is off: the claim would not be used. Enable persistence or remove the claim.\n" .Values.persistence.existingClaim) -}}
-{{- end -}}
-{{- if and .Values.metrics.podMonitor.enabled (not .Values.metrics.enabled) -}}
-{{- fail "\n  mariadb.metrics.podMonitor.enabled is true but mariadb.metrics.enabled is false: there is nothing to read from. Set mariadb.metrics.enabled=true as well, or switch podMonitor off.\n" -}}
-{{- end -}}
-{{- range $name, $image := dict "image" .Values.image "metrics.image" .Values.metrics.image -}}
-{{- if contains "://" ($image.registry | default "") -}}
-{{- fail (printf "\n  mariadb.%s.registry is %q: must be a host name, with a port or a path where there is one, and no scheme.\n" $name $image.registry) -}}
-{{- end -}}
-{{- end -}}
-{{- range include "mariadb.tpl" (dict "root" . "value" .Values.extraEnv) | fromYamlArray -}}
-{{- if and (kindIs "map" .) (regexMatch "(?i)PASSW|SECRET|TOKEN|CREDENTIAL|PRIVATE" (toString .name)) (not (regexMatch "(?i)_FILE$" (toString .name))) .value -}}
-{{- fail (printf "\n  mariadb.extraEnv has a password or the like in clear text, the value of %s. Put it into a Secret, and write valueFrom: {secretKeyRef: {name: …, key: …}} instead of value.\n" .name) -}}
-{{- end -}}
-{{- end -}}
+{{- include "mariadb.checks.storage" . -}}
+{{- include "mariadb.checks.metrics" . -}}
+{{- include "mariadb.checks.images" . -}}
+{{- include "mariadb.checks.secretValues" . -}}

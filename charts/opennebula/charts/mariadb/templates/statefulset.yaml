@@ -1,17 +1,6 @@
 {{- include "mariadb.defaults" . -}}
-{{- /* The Secret with the server's certificate, if it has one. opennebula.database of the parent chart must agree, or the front-end cannot connect. */ -}}
-{{- $certificate := "" -}}
-{{- if .Values.tls.enabled -}}
-{{- $certificate = .Values.tls.existingSecret | default (ternary (include "mariadb.name" .) "" (empty .Values.auth.existingSecret)) -}}
-{{- end -}}
-{{- $restricted := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
-{{- $securityContext := include "mariadb.overridden" (dict "own" $restricted "values" .Values.securityContext) -}}
 {{- $persistence := include "mariadb.persistence" . | fromYaml -}}
-{{- /* The proxy of a service mesh never becomes ready in a pod that may connect to nothing.
-A pod without a volume keeps the labels of earlier charts, because its replacement would lose the database. */ -}}
-{{- $optsOut := and $persistence.enabled .Values.networkPolicy.enabled (not .Values.networkPolicy.extraEgress) -}}
-{{- $meshLabels := ternary (dict "sidecar.istio.io/inject" "false" "istio.io/dataplane-mode" "none") dict $optsOut -}}
-{{- $meshAnnotations := ternary (dict "linkerd.io/inject" "disabled") dict $optsOut -}}
+{{- $certificate := include "mariadb.certificateSecret" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -31,11 +20,12 @@ spec:
       {{- include "mariadb.selectorLabels" . | nindent 6 }}
   template:
     metadata:
+      {{- $mesh := include "mariadb.meshOptOut" . | fromYaml }}
       labels:
         {{- $labels := include "mariadb.tpl" (dict "root" . "value" .Values.podLabels) | fromYaml }}
-        {{- merge (include "mariadb.selectorLabels" . | fromYaml) (dict "app.kubernetes.io/component" "database") $labels (.Values.commonLabels | default dict) $meshLabels | toYaml | nindent 8 }}
+        {{- merge (include "mariadb.selectorLabels" . | fromYaml) (dict "app.kubernetes.io/component" "database") $labels (.Values.commonLabels | default dict) ($mesh.labels | default dict) | toYaml | nindent 8 }}
       {{- $annotations := include "mariadb.tpl" (dict "root" . "value" .Values.podAnnotations) | fromYaml }}
-      {{- with merge $annotations (.Values.commonAnnotations | default dict) $meshAnnotations }}
+      {{- with merge $annotations (.Values.commonAnnotations | default dict) ($mesh.annotations | default dict) }}
       annotations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -49,14 +39,7 @@ spec:
         - name: {{ if kindIs "string" . }}{{ quote . }}{{ else }}{{ get . "name" | quote }}{{ end }}
         {{- end }}
       {{- end }}
-      {{- /* "auto" is the architecture of the front-end's default image, if that has only one. */}}
-      {{- $nodeSelector := deepCopy .Values.nodeSelector }}
-      {{- if eq (get $nodeSelector "kubernetes.io/arch") "auto" }}
-      {{- $architectures := index .Chart.Annotations "opennebula-kubernetes/architectures" | fromJsonArray }}
-      {{- $_ := unset $nodeSelector "kubernetes.io/arch" }}
-      {{- if eq (len $architectures) 1 }}{{ $_ = set $nodeSelector "kubernetes.io/arch" (first $architectures) }}{{ end }}
-      {{- end }}
-      {{- with $nodeSelector }}
+      {{- with include "mariadb.nodeSelector" . | fromYaml }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -84,12 +67,7 @@ spec:
       {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext:
-        {{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
-        {{- /* 999 is the mysql user of the official image. OpenShift assigns the ids by namespace, and would refuse these. */}}
-        {{- if not .Values.global.openshift.enabled }}
-        {{- $own = merge $own (dict "runAsUser" 999 "runAsGroup" 999 "fsGroup" 999) }}
-        {{- end }}
-        {{- include "mariadb.overridden" (dict "own" $own "values" .Values.podSecurityContext) | nindent 8 }}
+        {{- include "mariadb.podSecurityContext" . | nindent 8 }}
       {{- if .Values.metrics.enabled }}
       initContainers:
         # The exporter's login as a file instead of an environment variable.
@@ -111,7 +89,7 @@ spec:
           resources:
             {{- toYaml .Values.metrics.resources | nindent 12 }}
           securityContext:
-            {{- $securityContext | nindent 12 }}
+            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
           volumeMounts:
             - name: secrets
               mountPath: /run/secrets/mariadb
@@ -196,7 +174,7 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           securityContext:
-            {{- $securityContext | nindent 12 }}
+            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/mysql
@@ -235,7 +213,7 @@ spec:
           resources:
             {{- toYaml .Values.metrics.resources | nindent 12 }}
           securityContext:
-            {{- $securityContext | nindent 12 }}
+            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
           volumeMounts:
             - name: run
               mountPath: /run/mysqld
@@ -272,7 +250,7 @@ spec:
           resources:
             {{- toYaml .Values.metrics.resources | nindent 12 }}
           securityContext:
-            {{- $securityContext | nindent 12 }}
+            {{- include "mariadb.containerSecurityContext" . | nindent 12 }}
           volumeMounts:
             - name: metrics
               mountPath: /run/metrics
