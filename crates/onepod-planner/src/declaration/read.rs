@@ -245,18 +245,19 @@ impl Reader<'_> {
                 );
             }
             "password" => declared.password = self.text(path, value),
-            _ => {
-                let name = self.checked(path, scalar(value));
-                match key {
-                    "renamedFrom" => declared.renamed_from = name,
-                    "owner" => declared.owner = name,
-                    "group" => declared.group = name,
-                    "app" => declared.app = name,
-                    "marketplace" => declared.marketplace = name,
-                    "driver" => declared.driver = name,
-                    _ => declared.parents = name.map(|name| vec![name]),
-                }
+            "renamedFrom" => declared.renamed_from = self.checked(path, scalar(value)),
+            "owner" => declared.owner = self.checked(path, scalar(value)),
+            "group" => declared.group = self.checked(path, scalar(value)),
+            "app" => declared.app = self.checked(path, scalar(value)),
+            "marketplace" => declared.marketplace = self.checked(path, scalar(value)),
+            "driver" => declared.driver = self.checked(path, scalar(value)),
+            "cluster" | "datastore" => {
+                declared.parents = self.checked(path, scalar(value)).map(|name| vec![name])
             }
+            _ => self.refuse(
+                path,
+                "is in Kind::options, but Reader::option does not read it: report this bug",
+            ),
         }
     }
 
