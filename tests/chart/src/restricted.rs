@@ -8,7 +8,16 @@ use serde_json::Value;
 use crate::object::items;
 
 /// Kinds of volumes that the standard allows.
-const VOLUMES: &str = "configMap csi downwardAPI emptyDir ephemeral persistentVolumeClaim projected secret";
+const VOLUMES: [&str; 8] = [
+    "configMap",
+    "csi",
+    "downwardAPI",
+    "emptyDir",
+    "ephemeral",
+    "persistentVolumeClaim",
+    "projected",
+    "secret",
+];
 
 /// The violations in a pod's specification, one sentence each.
 #[must_use]
@@ -21,7 +30,7 @@ pub fn violations(pod: &Value) -> Vec<String> {
     }
     for volume in items(&pod["volumes"]) {
         for kind in volume.as_object().into_iter().flat_map(|fields| fields.keys()) {
-            if kind != "name" && !VOLUMES.split(' ').any(|allowed| allowed == kind) {
+            if kind != "name" && !VOLUMES.contains(&kind.as_str()) {
                 found.push(format!("volume {} is a {kind}", volume["name"]));
             }
         }
@@ -117,43 +126,28 @@ mod tests {
         })
     }
 
-    /// A change of the pod above, and a part of the violation.
-    const CHANGES: &str = r#"
-/hostNetwork = true => hostNetwork
-/volumes/0 = {"name": "data", "hostPath": {"path": "/"}} => hostPath
-/securityContext/runAsNonRoot = null => runAsNonRoot
-/securityContext/runAsUser = 0 => runAsUser
-/securityContext/seccompProfile = {"type": "Unconfined"} => seccomp
-/securityContext/sysctls = [] => sysctls
-/containers/0/securityContext/allowPrivilegeEscalation = null => allowPrivilegeEscalation
-/containers/0/securityContext/privileged = true => privileged
-/containers/0/securityContext/runAsNonRoot = false => runAsNonRoot
-/containers/0/securityContext/capabilities = {"drop": ["NET_RAW"]} => dropped
-/containers/0/securityContext/capabilities/add = ["NET_ADMIN"] => NET_ADMIN
-/containers/0/securityContext/procMount = "Unmasked" => procMount
-/containers/0/ports/0/hostPort = 80 => host
-/containers/0/startupProbe/httpGet/host = "10.0.0.1" => host
-/initContainers = [{"name": "i"}] => container "i"
-"#;
+    #[derive(serde::Deserialize)]
+    struct Case {
+        path: String,
+        value: Value,
+        violation: String,
+    }
 
     #[test]
     fn every_rule_is_checked() {
         assert_eq!(violations(&good()), Vec::<String>::new());
-        for change in CHANGES.trim().lines() {
-            let (path, rest) = change.split_once(" = ").unwrap();
-            let (value, word) = rest.split_once(" => ").unwrap();
-            let value: Value = serde_json::from_str(value).unwrap();
+        cases::check(include_str!("restricted/violations.yaml"), |case: Case| {
             let mut pod = good();
-            let (parent, field) = path.rsplit_once('/').unwrap();
+            let (parent, field) = case.path.rsplit_once('/').unwrap();
             match pod.pointer_mut(parent).unwrap() {
-                Value::Array(list) => list[field.parse::<usize>().unwrap()] = value,
-                parent => parent[field] = value,
+                Value::Array(list) => list[field.parse::<usize>().unwrap()] = case.value,
+                parent => parent[field] = case.value,
             }
             let found = violations(&pod);
             assert!(
-                found.iter().any(|sentence| sentence.contains(word)),
-                "{change}: {found:?}"
+                found.iter().any(|sentence| sentence.contains(&case.violation)),
+                "{found:?}"
             );
-        }
+        });
     }
 }

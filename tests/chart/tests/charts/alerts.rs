@@ -17,18 +17,18 @@ use crate::{text, yaml};
 
 /// Metrics of other exporters and their labels: kube-state-metrics, Prometheus itself, kubelet, and `mysqld_exporter` with
 /// `--collect.global_status` and `--collect.global_variables`.
-const FOREIGN_METRICS: &str = "
-kube_pod_info node
-kube_node_status_condition node condition status
-up
-kubelet_volume_stats_available_bytes persistentvolumeclaim
-kubelet_volume_stats_capacity_bytes persistentvolumeclaim
-kubelet_volume_stats_inodes persistentvolumeclaim
-kubelet_volume_stats_inodes_free persistentvolumeclaim
-mysql_up
-mysql_global_status_threads_connected
-mysql_global_variables_max_connections
-";
+const FOREIGN_METRICS: [(&str, &[&str]); 10] = [
+    ("kube_pod_info", &["node"]),
+    ("kube_node_status_condition", &["node", "condition", "status"]),
+    ("up", &[]),
+    ("kubelet_volume_stats_available_bytes", &["persistentvolumeclaim"]),
+    ("kubelet_volume_stats_capacity_bytes", &["persistentvolumeclaim"]),
+    ("kubelet_volume_stats_inodes", &["persistentvolumeclaim"]),
+    ("kubelet_volume_stats_inodes_free", &["persistentvolumeclaim"]),
+    ("mysql_up", &[]),
+    ("mysql_global_status_threads_connected", &[]),
+    ("mysql_global_variables_max_connections", &[]),
+];
 
 /// A metric of nodes, which are in no namespace.
 const CLUSTER_METRIC: &str = "kube_node_status_condition";
@@ -86,11 +86,11 @@ fn queries(file: &str) -> Vec<(String, String)> {
 
 /// The labels of every known metric, by its name.
 fn metrics() -> BTreeMap<String, Labels> {
-    let foreign = FOREIGN_METRICS.lines().filter_map(|line| {
-        let mut words = line.split(' ').map(str::to_owned);
-        Some((words.next().filter(|name| !name.is_empty())?, words.collect()))
+    let foreign = FOREIGN_METRICS.map(|(name, labels)| {
+        let labels: Labels = labels.iter().copied().map(str::to_owned).collect();
+        (name.to_owned(), labels)
     });
-    let mut found: BTreeMap<String, Labels> = foreign.collect();
+    let mut found = BTreeMap::from(foreign);
     for line in text("docs/metrics.md").lines() {
         let Some((series, rest)) = line.strip_prefix("| `").and_then(|row| row.split_once("` | ")) else {
             continue;

@@ -5,12 +5,14 @@
 //! ```yaml
 //! What the rule guards:
 //!   - values: {ingress: {enabled: true}}
-//!     Ingress/opennebula:          # the object must exist
-//!       /spec/rules/0/host: a.org  # the field must equal this value
-//!       /spec/tls: null            # the field must be absent
-//!       /spec contains: [a.org]    # the field must exist, and its JSON must contain each of these texts
-//!       /spec lacks: ['"b"']       # the field must exist, and its JSON must contain none of them
-//!     Backup/*: null               # no such object may exist; `*` is the rest of the name
+//!     objects:
+//!       Backup/*: null                 # no such object may exist; `*` is the rest of the name
+//!       Ingress/opennebula:            # the object must exist
+//!         equals:
+//!           /spec/rules/0/host: a.org
+//!           /spec/tls: null            # the field must be absent, and its parent must exist
+//!         contains: {/spec: [a.org]}   # the field must exist, and its JSON must contain each of these texts
+//!         lacks: {/spec: ['"b"']}      # the field must exist, and its JSON must contain none of them
 //! ```
 //!
 //! Paths are JSON pointers. In a list, a step that is not a number selects the item with that name. The text of `config.yaml` is read
@@ -19,9 +21,25 @@
 use std::collections::BTreeMap;
 
 use chart_tests::object::Object;
-use serde_json::{Map, Value};
+use serde::Deserialize;
+use serde_json::Value;
 
 use crate::{named, render};
+
+#[derive(Deserialize)]
+struct Case {
+    values: Value,
+    objects: BTreeMap<String, Option<Fields>>,
+}
+
+/// The expectations for one object, by the path of the field.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Fields {
+    equals: BTreeMap<String, Value>,
+    contains: BTreeMap<String, Vec<String>>,
+    lacks: BTreeMap<String, Vec<String>>,
+}
 
 #[test]
 fn values_of_the_network_reach_their_fields() {
@@ -53,47 +71,64 @@ fn values_of_a_federation_reach_their_fields() {
     check(include_str!("fields/federation.yaml"));
 }
 
-fn check(file: &str) {
-    let rules: BTreeMap<String, Vec<Map<String, Value>>> = serde_saphyr::from_str(file).unwrap();
-    for (rule, cases) in rules {
-        for mut case in cases {
-            let values = case.remove("values").unwrap();
-            let objects = render(&values);
-            for (pattern, fields) in case {
-                let place = format!("{rule}: with {values}, {pattern}");
-                let found: Vec<_> = objects
-                    .iter()
-                    .filter(|object| is_named(object, &pattern))
-                    .collect();
-                assert_eq!(
-                    found.is_empty(),
-                    fields.is_null(),
-                    "{place} names {} objects",
-                    found.len()
-                );
-                for object in found {
-                    for (key, expected) in fields.as_object().unwrap() {
-                        check_field(object.value(), key, expected, &format!("{place} at {key}"));
-                    }
-                }
-            }
+#[test]
+#[should_panic = "Service/opennebula-api at /sepc/nodePort: the parent /sepc is absent"]
+fn null_below_a_misspelt_parent_fails() {
+    check("rule: [{values: {}, objects: {Service/opennebula-api: {equals: {/sepc/nodePort: null}}}}]");
+}
+
+#[test]
+#[should_panic = "has the unknown field"]
+fn a_misspelt_comparison_fails() {
+    check("rule: [{values: {}, objects: {Service/opennebula-api: {equal: {/spec/type: ClusterIP}}}}]");
+}
+
+fn check(table: &str) {
+    cases::check(table, |rule: Vec<Case>| rule.iter().for_each(check_case));
+}
+
+fn check_case(case: &Case) {
+    let objects = render(&case.values);
+    for (pattern, fields) in &case.objects {
+        let place = format!("with {}, {pattern}", case.values);
+        let found: Vec<_> = objects
+            .iter()
+            .filter(|object| is_named(object, pattern))
+            .collect();
+        let Some(fields) = fields else {
+            assert!(found.is_empty(), "{place} must not exist");
+            continue;
+        };
+        assert!(!found.is_empty(), "{place} must exist");
+        for object in found {
+            check_fields(object.value(), fields, &place);
         }
     }
 }
 
-fn check_field(object: &Value, key: &str, expected: &Value, place: &str) {
-    let (path, verb) = key.split_once(' ').unwrap_or((key, "equals"));
-    let found = field(object, path);
-    match verb {
-        "equals" => assert_eq!(&found, expected, "{place}"),
-        "contains" | "lacks" => {
-            assert!(!found.is_null(), "{place}: the field is absent");
-            for text in expected.as_array().unwrap() {
-                let is_there = found.to_string().contains(text.as_str().unwrap());
-                assert_eq!(is_there, verb == "contains", "{place}: {text} in {found}");
-            }
+fn check_fields(object: &Value, fields: &Fields, place: &str) {
+    for (path, expected) in &fields.equals {
+        assert_eq!(&field(object, path, place), expected, "{place} at {path}");
+    }
+    let json_at = |path: &str| {
+        let found = field(object, path, place);
+        assert!(!found.is_null(), "{place} at {path}: the field is absent");
+        found.to_string()
+    };
+    for (path, texts) in &fields.contains {
+        let json = json_at(path);
+        for text in texts {
+            assert!(
+                json.contains(text),
+                "{place} at {path}: {text:?} is not in {json}"
+            );
         }
-        _ => panic!("{place}: unknown comparison"),
+    }
+    for (path, texts) in &fields.lacks {
+        let json = json_at(path);
+        for text in texts {
+            assert!(!json.contains(text), "{place} at {path}: {text:?} is in {json}");
+        }
     }
 }
 
@@ -105,14 +140,24 @@ fn is_named(object: &Object, pattern: &str) -> bool {
     }
 }
 
-fn field(object: &Value, path: &str) -> Value {
-    let steps = path.strip_prefix('/').unwrap().split_terminator('/');
-    steps.fold(object.clone(), |value, step| {
-        match (&value, step.parse::<usize>()) {
-            (Value::Array(_), Ok(index)) => value[index].clone(),
-            (Value::Array(_), Err(_)) => named(&value, step).clone(),
-            _ if step == "config.yaml" => serde_saphyr::from_str(value[step].as_str().unwrap()).unwrap(),
-            _ => value[step.replace("~1", "/")].clone(),
-        }
-    })
+/// The field at `path`, or null. Only the last step may be missing, so that a misspelt parent cannot pass for an absent field.
+fn field(object: &Value, path: &str, place: &str) -> Value {
+    let mut value = object.clone();
+    let mut parent = String::new();
+    for step in path.strip_prefix('/').unwrap().split_terminator('/') {
+        value = match &value {
+            Value::Array(_) => match step.parse::<usize>() {
+                Ok(index) => value[index].clone(),
+                Err(_) => named(&value, step).clone(),
+            },
+            Value::Object(_) if step == "config.yaml" => {
+                serde_saphyr::from_str(value[step].as_str().unwrap()).unwrap()
+            }
+            Value::Object(_) => value[step.replace("~1", "/")].clone(),
+            Value::Null => panic!("{place} at {path}: the parent {parent} is absent"),
+            _ => panic!("{place} at {path}: the parent {parent} is {value}, which has no fields"),
+        };
+        parent = format!("{parent}/{step}");
+    }
+    value
 }

@@ -30,11 +30,14 @@ fn wrong(flows: &[Flow], objects: &[Object], policies: &[Policy]) -> Vec<String>
 
 #[test]
 fn policies_decide_as_the_table_says() {
+    let mut failures = Vec::new();
     for Variant { title, values, flows } in variants() {
         let objects = render(&values);
-        let wrong = wrong(&flows, &objects, &policies(&objects));
-        assert!(wrong.is_empty(), "{title}, not true:\n{}", wrong.join("\n"));
+        for flow in wrong(&flows, &objects, &policies(&objects)) {
+            failures.push(format!("{title}: {flow}"));
+        }
     }
+    assert!(failures.is_empty(), "not true:\n{}", failures.join("\n"));
 }
 
 /// The policies without each policy, rule, port, peer and exception in turn, and with each policy, rule and list open to

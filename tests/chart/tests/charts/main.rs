@@ -106,14 +106,6 @@ fn refuses(values: &Value, words: &[impl AsRef<str>]) {
     }
 }
 
-/// The rows of a YAML table: values, and the texts that belong to them.
-fn rows(table: &str) -> Vec<(Value, Vec<String>)> {
-    let rows: Vec<Vec<Value>> = serde_saphyr::from_str(table).unwrap();
-    let text = |cell: Value| cell.as_str().unwrap().to_owned();
-    let split = |mut row: Vec<Value>| (row.remove(0), row.into_iter().map(text).collect());
-    rows.into_iter().map(split).collect()
-}
-
 fn find<'a>(objects: &'a [Object], kind: &str, name: &str) -> &'a Object {
     try_find(objects, kind, name).unwrap_or_else(|| panic!("no {kind} {name} in {:?}", names(objects)))
 }

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use chart_tests::helm;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::defaults::chart_with_fixed_versions;
@@ -21,9 +22,14 @@ fn the_default_notes() {
 
 #[test]
 fn the_notes_follow_the_values() {
-    for (values, words) in crate::rows(include_str!("notes.yaml")) {
+    #[derive(Deserialize)]
+    struct Case {
+        values: Value,
+        contains: Vec<String>,
+    }
+    cases::check(include_str!("notes.yaml"), |Case { values, contains }| {
         let notes = notes(&helm::opennebula(), &values);
-        for word in words {
+        for word in contains {
             assert!(
                 notes.contains(&word),
                 "with {values}, {word:?} is not in: {notes}"
@@ -36,5 +42,5 @@ fn the_notes_follow_the_values() {
             lines.all(|line| !command(&line) || line.contains(" --namespace ")),
             "{notes}"
         );
-    }
+    });
 }

@@ -1,28 +1,58 @@
 //! Values that Kubernetes, containerd or oned would refuse later, or that would not work: the chart refuses them.
 
-use std::thread;
-
 use chart_tests::helm::{self, Error};
-use serde_json::json;
+use serde::Deserialize;
+use serde_json::{Value, json};
 
-use crate::{HELMS, refuses, render, rows};
+use crate::{HELMS, refuses, render};
+
+#[derive(Deserialize)]
+struct Case {
+    values: Value,
+    /// Parts of the message, which names the value and says what to do. Without this field the chart must accept the values.
+    refused: Option<Vec<String>>,
+}
+
+fn check(table: &str) {
+    cases::check(table, |case: Case| match case.refused {
+        Some(words) => refuses(&case.values, &words),
+        None => drop(render(&case.values)),
+    });
+}
 
 #[test]
-fn invalid_values_are_refused_by_name() {
-    let rows = rows(include_str!("validation.yaml"));
-    thread::scope(|scope| {
-        for rows in rows.chunks(rows.len() / 4) {
-            scope.spawn(move || {
-                for (values, words) in rows {
-                    if words.is_empty() {
-                        render(values);
-                    } else {
-                        refuses(values, words);
-                    }
-                }
-            });
-        }
-    });
+fn invalid_names_and_types_are_refused() {
+    check(include_str!("validation/schema.yaml"));
+}
+
+#[test]
+fn invalid_settings_are_refused() {
+    check(include_str!("validation/settings.yaml"));
+}
+
+#[test]
+fn invalid_values_of_pods_are_refused() {
+    check(include_str!("validation/pods.yaml"));
+}
+
+#[test]
+fn invalid_ports_and_addresses_are_refused() {
+    check(include_str!("validation/network.yaml"));
+}
+
+#[test]
+fn invalid_databases_are_refused() {
+    check(include_str!("validation/database.yaml"));
+}
+
+#[test]
+fn invalid_credentials_are_refused() {
+    check(include_str!("validation/credentials.yaml"));
+}
+
+#[test]
+fn invalid_ingresses_and_routes_are_refused() {
+    check(include_str!("validation/ingress.yaml"));
 }
 
 #[test]

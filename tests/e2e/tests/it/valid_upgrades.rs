@@ -24,12 +24,12 @@ use limits::{FILLER, Room};
 
 /// The port of the API's Service on every node.
 const API: u16 = 30747;
+const TABLE: &str = include_str!("valid_upgrades.yaml");
 
-/// A row of `valid_upgrades.yaml`, whose header explains the fields.
+/// A case of `valid_upgrades.yaml`, whose header explains the fields.
 #[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 struct Case {
-    name: String,
     values: Value,
     rollback: bool,
     room: Room,
@@ -65,25 +65,18 @@ fn valid_upgrades() -> Result<()> {
             })?;
             let mut cases = Cases::default();
             let mut previous = None;
-            for case in read()? {
+            for (name, case) in cases::load::<Case>(TABLE) {
                 if case.fixture == Fixture::LateImage && std::env::var_os("TEST_WORKERS").is_none() {
-                    println!(
-                        "skipped: {}: {}: TEST_WORKERS is not set",
-                        cluster.namespace, case.name
-                    );
+                    println!("skipped: {}: {name}: TEST_WORKERS is not set", cluster.namespace);
                     continue;
                 }
-                cases.run(release, &case.name, |release, notes| {
+                cases.run(release, &name, |release, notes| {
                     case.run(release, notes, &mut previous)
                 });
             }
             cases.finish()
         })
     })
-}
-
-fn read() -> Result<Vec<Case>> {
-    Ok(serde_saphyr::from_str(include_str!("valid_upgrades.yaml"))?)
 }
 
 impl Case {
@@ -174,7 +167,7 @@ fn remove_nulls(values: &mut Value) {
 
 #[test]
 fn each_case_is_an_upgrade_or_a_rollback() {
-    for case in read().unwrap() {
-        assert_ne!(case.values.is_object(), case.rollback, "{}", case.name);
-    }
+    cases::check(TABLE, |case: Case| {
+        assert_ne!(case.values.is_object(), case.rollback);
+    });
 }

@@ -7,17 +7,23 @@
 # trial:    whether Helm's output must say that the trial "runs" or is "skipped".
 # refused:  the upgrade is a bad one, and is refused with these words.
 
-- {name: nothing changes, values: {}}
-- {name: service annotated, values: {service: {fireedge: {annotations: {team: cloud}}}}}
-- {name: service rolled back, rollback: true}
+nothing changes:
+  values: {}
+service annotated:
+  values: {service: {fireedge: {annotations: {team: cloud}}}}
+service rolled back:
+  rollback: true
 
-- name: cloud declared
+cloud declared:
   values: &cloud {cloud: {users: {alice: {password: {secretKeyRef: {name: opennebula-cloud, key: alice}}}}}}
-- {name: cloud rolled back, rollback: true}
-- {name: cloud declared again, values: *cloud}
-- {name: cloud removed, values: {cloud: null}}
+cloud rolled back:
+  rollback: true
+cloud declared again:
+  values: *cloud
+cloud removed:
+  values: {cloud: null}
 
-- name: uploads on an ephemeral volume
+uploads on an ephemeral volume:
   replaces: opennebula-0
   trial: skipped
   values:
@@ -25,29 +31,55 @@
       volume:
         ephemeral:
           volumeClaimTemplate: {spec: {storageClassName: e2e-slow, accessModes: [ReadWriteOnce], resources: {requests: {storage: 20Gi}}}}
-- {name: uploads unchanged, values: {}}
-- {name: uploads beside a change with room, room: enough, replaces: opennebula-0, trial: runs, values: {log: {format: json}}}
-- {name: uploads beside a rollback without room, replaces: opennebula-0, trial: skipped, rollback: true}
+uploads unchanged:
+  values: {}
+uploads beside a change with room:
+  room: enough
+  replaces: opennebula-0
+  trial: runs
+  values: {log: {format: json}}
+uploads beside a rollback without room:
+  replaces: opennebula-0
+  trial: skipped
+  rollback: true
 
-- {name: cpu as a fraction, replaces: opennebula-0, trial: skipped, values: {uploads: null, resources: {requests: {cpu: 0.5}}}}
-- {name: cpu unchanged, values: {}}
+cpu as a fraction:
+  replaces: opennebula-0
+  trial: skipped
+  values: {uploads: null, resources: {requests: {cpu: 0.5}}}
+cpu unchanged:
+  values: {}
 
-- {name: keys moved to a copy, fixture: copy-of-keys, replaces: opennebula-0, values: {resources: {requests: null}, opennebula: {existingSecret: copy}}}
-- {name: volume moved to a copy, fixture: copy-of-volume, replaces: opennebula-0, values: {persistence: {existingClaim: copy}}}
-- {name: volume moved back by a forgotten value, refused: has only a state from before, values: {persistence: {existingClaim: ""}}}
+keys moved to a copy:
+  fixture: copy-of-keys
+  replaces: opennebula-0
+  values: {resources: {requests: null}, opennebula: {existingSecret: copy}}
+volume moved to a copy:
+  fixture: copy-of-volume
+  replaces: opennebula-0
+  values: {persistence: {existingClaim: copy}}
+volume moved back by a forgotten value:
+  refused: has only a state from before
+  values: {persistence: {existingClaim: ""}}
 
-- {name: database option with room, room: enough, replaces: opennebula-mariadb-0, trial: runs, values: {mariadb: {options: {max-connections: 201}}}}
-- {name: database option rolled back without room, replaces: opennebula-mariadb-0, rollback: true}
+database option with room:
+  room: enough
+  replaces: opennebula-mariadb-0
+  trial: runs
+  values: {mariadb: {options: {max-connections: 201}}}
+database option rolled back without room:
+  replaces: opennebula-mariadb-0
+  rollback: true
 
-- name: bad driver argument with room
+bad driver argument with room:
   room: enough
   refused: Unable to start driver 'kvm'
   values: {config: {oned: {"VM_MAD[NAME=kvm]/ARGUMENTS": "--thread-count 30 -r 0 kvm"}}}
 
-- name: sidecar's ConfigMap
+sidecar's ConfigMap:
   values:
     extraObjects: [&settings {apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, data: {old: a}}]
-- name: sidecar reads a new key
+sidecar reads a new key:
   room: enough
   replaces: opennebula-0
   trial: runs
@@ -61,9 +93,13 @@
         env: [{name: NEW, valueFrom: {configMapKeyRef: {name: settings, key: new}}}]
         resources: {requests: {memory: 256Mi}}
         securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-- {name: sidecar under a full quota, room: full-quota, replaces: opennebula-0, trial: skipped, values: {podLabels: {team: cloud}}}
+sidecar under a full quota:
+  room: full-quota
+  replaces: opennebula-0
+  trial: skipped
+  values: {podLabels: {team: cloud}}
 
-- name: one failed pull
+one failed pull:
   room: enough
   fixture: late-image
   replaces: opennebula-0
@@ -72,7 +108,7 @@
     extraInitContainers: [{name: late, image: "127.0.0.1:9/late:1", command: ["true"], securityContext: *restricted}]
 
 # The rule exempts the pods of Jobs, because they have no other node here.
-- name: anti-affinity required
+anti-affinity required:
   room: enough
   replaces: opennebula-0
   values:
@@ -84,4 +120,7 @@
             labelSelector:
               matchLabels: {app.kubernetes.io/name: opennebula}
               matchExpressions: [{key: batch.kubernetes.io/job-name, operator: DoesNotExist}]
-- {name: anti-affinity beside a change, room: enough, replaces: opennebula-0, values: {podLabels: {team: platform}}}
+anti-affinity beside a change:
+  room: enough
+  replaces: opennebula-0
+  values: {podLabels: {team: platform}}

@@ -96,7 +96,7 @@ fn info(bed: &TestBed, kind: &str, name: &str) -> Result<String> {
 
 /// Fails unless the document of an object contains all of these parts.
 fn expect_info(bed: &TestBed, kind: &str, name: &str, parts: &[&str]) -> Result<()> {
-    expect(&info(bed, kind, name)?, parts)
+    expect(&info(bed, kind, name)?, parts).with_context(|| format!("{kind} {name}"))
 }
 
 /// What the web server for images does.
@@ -166,10 +166,47 @@ fn expect_cloud(bed: &TestBed, password: &str) -> Result<()> {
     // The group's ACL allows it.
     let own = call(&session, "one.template.allocate", &[Text("NAME = own")])?;
     bed.call("one.template.delete", &[Int(own.parse()?)])?;
-    for line in include_str!("declared/applied.txt").lines().skip(1) {
-        let columns: Vec<_> = line.split(" | ").collect();
-        expect_info(bed, columns[0], columns[1], &columns[2..])?;
-    }
+    expect_info(
+        bed,
+        "group",
+        "developers",
+        &[
+            "<DEFAULT_VIEW><![CDATA[user]]>",
+            "<GROUP_ADMIN_VIEWS><![CDATA[groupadmin]]>",
+        ],
+    )?;
+    expect_info(
+        bed,
+        "host",
+        "kvm-1",
+        &["<CLUSTER>east</CLUSTER>", "<RACK><![CDATA[a1]]>"],
+    )?;
+    expect_info(
+        bed,
+        "datastore",
+        "pictures",
+        &[
+            "<UNAME>alice</UNAME>",
+            "<GROUP_M>1</GROUP_M>",
+            "<OTHER_U>1</OTHER_U>",
+        ],
+    )?;
+    expect_info(
+        bed,
+        "image",
+        "system",
+        &["<STATE>1</STATE>", "<DATASTORE>pictures</DATASTORE>"],
+    )?;
+    expect_info(
+        bed,
+        "template",
+        "small",
+        &[
+            "<MEMORY><![CDATA[1048576]]>",
+            "<IMAGE_UNAME><![CDATA[alice]]>",
+            "<NETWORK><![CDATA[YES]]>",
+        ],
+    )?;
     let network = info(bed, "vn", "guests")?;
     ensure!(network.matches("<AR>").count() == 4, "{network}");
     let quoted = "<![CDATA[a \"quote\", <b>&amp;</b> $x # ñ\nsecond line \\\" and a backslash\\]]>";

@@ -126,16 +126,44 @@ fn operations_end_before_a_stop(bed: &mut TestBed) -> Result<()> {
 /// stays the same or if OpenNebula does not run.
 #[fault]
 fn older_image_is_refused_before_the_upgrade(bed: &mut TestBed) -> Result<()> {
+    struct Case {
+        line: &'static str,
+        code: i32,
+        expected: &'static str,
+        is_quiesced: bool,
+    }
     let mut front_end = bed.start_with_data()?;
     let original = bed.image.read(SCHEMA)?;
-    for (line, code, expected, is_quiesced) in [
-        ("'7.", 0, "no migration is needed", false),
-        ("'6.", 1, "cannot be downgraded", false),
-        ("'8.", 0, "refuses changes", true),
-    ] {
+    let cases = [
+        Case {
+            line: "'7.",
+            code: 0,
+            expected: "no migration is needed",
+            is_quiesced: false,
+        },
+        Case {
+            line: "'6.",
+            code: 1,
+            expected: "cannot be downgraded",
+            is_quiesced: false,
+        },
+        Case {
+            line: "'8.",
+            code: 0,
+            expected: "refuses changes",
+            is_quiesced: true,
+        },
+    ];
+    for Case {
+        line,
+        code,
+        expected,
+        is_quiesced,
+    } in cases
+    {
         bed.image.write(SCHEMA, &original.replace("'7.", line), 0o644)?;
         let output = front_end.exec(&[], &["onepod", "quiesce", "--before-upgrade"])?;
-        output.expect_exit(code, &[expected])?;
+        output.expect_exit(code, &[expected]).context(line)?;
         ensure!(bed.check_writable().is_err() == is_quiesced, "{line}");
     }
     bed.image.write(SCHEMA, &original, 0o644)?;

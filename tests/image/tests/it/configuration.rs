@@ -91,11 +91,27 @@ fn each_deviation_is_named() {
     assert_eq!(text(check(&published, "7.2.0")), "");
     let version = "org.opencontainers.image.version is \"7.2.0\"";
     assert_eq!(text(check(&published, "7.2.1")), format!("Labels: {version}"));
-    for line in include_str!("configuration.txt").lines().skip(1) {
-        let columns: Vec<_> = line.split(" | ").collect();
-        let [part, value, finding] = columns[..].try_into().unwrap();
+    for (part, value, finding) in [
+        ("User", json!("root"), r#"User: "root", not "9869:9869""#),
+        ("StopSignal", json!(null), r#"StopSignal: null, not "SIGTERM""#),
+        (
+            "Entrypoint",
+            json!(["sh"]),
+            r#"Entrypoint: ["sh"], not ["/usr/local/bin/onepod"]"#,
+        ),
+        ("Cmd", json!(["check"]), r#"Cmd: ["check"], not ["run"]"#),
+        ("WorkingDir", json!("/"), r#"WorkingDir: "/", not "/var/lib/one""#),
+        ("Healthcheck", json!({"Test": ["NONE"]}), r#"Healthcheck: """#),
+        ("ExposedPorts", json!({}), "ExposedPorts: none"),
+        ("Env", json!(["PATH=/bin", "LANG=C"]), "Env: HOME is missing"),
+        (
+            "Env",
+            json!(["PATH=/", "HOME=/", "LANG=C", "db_password=abc"]),
+            "Env: db_password is a secret",
+        ),
+    ] {
         let mut config = published.clone();
-        config[part] = serde_json::from_str(value).unwrap();
-        assert_eq!(text(check(&config, "7.2.0")), finding);
+        config[part] = value;
+        assert_eq!(text(check(&config, "7.2.0")), finding, "{part}");
     }
 }

@@ -94,11 +94,35 @@ fn by_content(entry: &Entry, read: impl FnOnce() -> Vec<u8>) -> Option<&'static 
 
 #[test]
 fn files_are_judged_by_their_path() {
-    for line in include_str!("excluded_files.txt").lines().skip(1) {
-        let (path, kind) = line
-            .split_once(" => ")
-            .map_or((line, None), |(path, kind)| (path, Some(kind)));
-        assert_eq!(by_path(&Entry::new(path, Kind::File, 10)), kind, "{path}");
+    for (path, kind) in [
+        ("/var/lib/apt/lists/x_InRelease", "package lists"),
+        ("/var/cache/apt/pkgcache.bin", "caches"),
+        ("/var/log/dpkg.log", "logs"),
+        ("/usr/share/doc/ruby/changelog.gz", "documentation"),
+        ("/usr/share/man/man1/ruby.1.gz", "documentation"),
+        ("/usr/include/zmq.h", "headers"),
+        ("/var/lib/dpkg/info/linux-libc-dev:amd64.list", "headers"),
+        ("/etc/ssh/ssh_host_rsa_key", "host keys"),
+        ("/root/.wget-hsts", "temporary files"),
+        ("/tmp/x", "temporary files"),
+        ("/usr/share/onepod/data/.one/sunstone_auth", "credentials"),
+        ("/var/lib/one/.ssh/id_ed25519.pub", "credentials"),
+        (
+            "/etc/apt/sources.list.d/opennebula.list",
+            "the vendor's repository",
+        ),
+    ] {
+        assert_eq!(by_path(&Entry::new(path, Kind::File, 10)), Some(kind), "{path}");
+    }
+    for path in [
+        "/usr/share/doc/ruby/copyright",
+        "/etc/ssh/ssh_config",
+        "/root/.profile",
+        "/usr/share/onepod/etc/auth/ldap_auth.conf",
+        "/usr/lib/ruby/basic_auth",
+        "/etc/apt/sources.list",
+    ] {
+        assert_eq!(by_path(&Entry::new(path, Kind::File, 10)), None, "{path}");
     }
     for (path, kind) in [
         ("/var/log/one", None),

@@ -22,27 +22,56 @@ fn oneform_creates_no_machines(standalone: &mut Standalone) -> Result<()> {
 }
 
 fn send_requests(container: &Container) -> Result<()> {
-    for line in include_str!("oneform.txt").lines().skip(1) {
-        let columns: Vec<_> = line.split('|').map(str::trim).collect();
-        let [method, path, body, status] = columns[..].try_into()?;
-        let url = format!("http://127.0.0.1:13013/api/v1/provisions{path}");
-        let curl = [
-            "curl",
-            "--silent",
-            "--noproxy",
-            "*",
-            "--write-out",
-            " %{http_code}",
-            "--request",
-            method,
-            "--json",
-            body,
-            &url,
-        ];
-        let answer = container.run(&curl)?;
-        let is_explained = status != "405" || answer.contains("docs/oneform.md");
-        let is_expected = answer.ends_with(&format!(" {status}")) && is_explained;
-        ensure!(is_expected, "{method} {url} {body}: {answer}");
+    for (method, path, body) in [
+        (
+            "POST",
+            "",
+            r#"{"driver": "onprem", "deployment_type": "ssh_cluster", "provider_id": 0}"#,
+        ),
+        ("POST", "/7/scale", r#"{"direction": "up", "nodes": 1}"#),
+        ("POST", "/7/scale", "["),
+        ("POST", "/7/retry", "{}"),
+    ] {
+        let answer = request(container, method, path, body)?;
+        ensure!(
+            answer.ends_with(" 405"),
+            "{method} {path} {body} must get 405: {answer}"
+        );
+        ensure!(
+            answer.contains("docs/oneform.md"),
+            "{method} {path} {body} is refused without the reason: {answer}"
+        );
+    }
+    for (method, path, body) in [
+        ("POST", "/7/scale", r#"{"direction": "down", "nodes": 1}"#),
+        ("POST", "/7/undeploy", "{}"),
+        ("DELETE", "/7", ""),
+        ("GET", "", ""),
+    ] {
+        let answer = request(container, method, path, body)?;
+        ensure!(
+            answer.ends_with(" 401"),
+            "{method} {path} {body} must get 401: {answer}"
+        );
     }
     Ok(())
+}
+
+/// The body and the status of the answer. `path` is below `/provisions`.
+fn request(container: &Container, method: &str, path: &str, body: &str) -> Result<String> {
+    let url = format!("http://127.0.0.1:13013/api/v1/provisions{path}");
+    let curl = [
+        "curl",
+        "--silent",
+        "--noproxy",
+        "*",
+        "--write-out",
+        " %{http_code}",
+        "--request",
+        method,
+        "--json",
+        body,
+        &url,
+    ];
+    container.run(&curl)
 }

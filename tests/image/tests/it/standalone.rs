@@ -126,13 +126,22 @@ fn parse_login(output: &str) -> Option<(&str, &str)> {
 }
 
 /// The services of every release.
-const ALWAYS: &str = "ssh-agent sshd oned onehem oneflow onegate guacd fireedge";
+const ALWAYS: [&str; 8] = [
+    "ssh-agent",
+    "sshd",
+    "oned",
+    "onehem",
+    "oneflow",
+    "onegate",
+    "guacd",
+    "fireedge",
+];
 
 /// Services that are not as they must be. `OneKS` is disabled by default, see services.toml.
 fn unready(services: &[Service], line: Line) -> Vec<String> {
     let since = [("oneform", GRPC_AND_ONEFORM), ("oneks", ONEKS)];
     let later = since.into_iter().filter(|(_, first)| line >= *first);
-    let required: Vec<&str> = ALWAYS.split(' ').chain(later.map(|(name, _)| name)).collect();
+    let required: Vec<&str> = ALWAYS.into_iter().chain(later.map(|(name, _)| name)).collect();
     let missing = required
         .iter()
         .filter(|name| !services.iter().any(|service| service.name == **name));
@@ -162,7 +171,7 @@ fn a_login_has_a_user_and_a_password() {
 #[test]
 fn each_release_has_its_services() {
     let check = |line, changed: &[(&str, &str)]| {
-        let ready = ALWAYS.split(' ').map(|name| (name, "ready"));
+        let ready = ALWAYS.into_iter().map(|name| (name, "ready"));
         let ready = ready.filter(|(name, _)| !changed.iter().any(|(other, _)| other == name));
         let all = ready
             .chain(changed.iter().copied())

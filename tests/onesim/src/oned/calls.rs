@@ -241,28 +241,65 @@ mod tests {
 
     #[test]
     fn parameters_are_logged_in_the_format_of_the_release() {
+        struct Case<'a> {
+            release: &'a str,
+            method: &'a str,
+            parameters: &'a [Value],
+            expected: &'a str,
+        }
         let all = [0.into(), true.into(), "A".repeat(30).into()];
         let (long, short) = (
             format!(", 0, true, \"{}...\"", "A".repeat(20)),
             format!("0, 1, {}...", "A".repeat(11)),
         );
-        for (release, method, parameters, expected) in [
-            ("7.0.2", "one.user.info", &[Value::Int(-1)][..], ", -1"),
-            ("7.4.0", "one.user.info", &[Value::Int(-1)], "-1"),
-            ("7.0.2", "one.x", &all, &long),
-            ("7.2.0", "one.x", &all, &short),
-            (
-                "7.4.0",
-                "one.user.passwd",
-                &[0.into(), "secret".into()],
-                "0, ****",
-            ),
-        ] {
+        let cases = [
+            Case {
+                release: "7.0.2",
+                method: "one.user.info",
+                parameters: &[Value::Int(-1)],
+                expected: ", -1",
+            },
+            Case {
+                release: "7.4.0",
+                method: "one.user.info",
+                parameters: &[Value::Int(-1)],
+                expected: "-1",
+            },
+            Case {
+                release: "7.0.2",
+                method: "one.x",
+                parameters: &all,
+                expected: &long,
+            },
+            Case {
+                release: "7.2.0",
+                method: "one.x",
+                parameters: &all,
+                expected: &short,
+            },
+            Case {
+                release: "7.4.0",
+                method: "one.user.passwd",
+                parameters: &[0.into(), "secret".into()],
+                expected: "0, ****",
+            },
+        ];
+        for Case {
+            release,
+            method,
+            parameters,
+            expected,
+        } in cases
+        {
             let call = Call {
                 method: method.to_owned(),
                 parameters: [&["oneadmin:x".into()], parameters].concat(),
             };
-            assert_eq!(logged_parameters(&Release::new(release), &call), expected);
+            assert_eq!(
+                logged_parameters(&Release::new(release), &call),
+                expected,
+                "{method} of {release}"
+            );
         }
     }
 }

@@ -19,7 +19,18 @@ use support::process;
 const TIMEOUT: Duration = Duration::from_secs(90);
 pub(crate) const PASSWORD: &str = "secret";
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_onesim");
-const MADS: &str = "onemonitord one_hm one_vmm_exec one_vmm_dummy one_tm one_auth_mad one_datastore one_market one_ipam one_sched";
+const MADS: [&str; 10] = [
+    "onemonitord",
+    "one_hm",
+    "one_vmm_exec",
+    "one_vmm_dummy",
+    "one_tm",
+    "one_auth_mad",
+    "one_datastore",
+    "one_market",
+    "one_ipam",
+    "one_sched",
+];
 
 /// The dummy drivers of oned.conf and monitord.conf.
 pub(crate) const DUMMY_HYPERVISOR: &str = "VM_MAD = [ NAME = \"dummy\", SUNSTONE_NAME = \"Testing\", EXECUTABLE = \"one_vmm_dummy\", TYPE = \"xml\" ]\n";
@@ -96,7 +107,7 @@ impl FrontEnd {
         for inside in ["etc", "var/.one", "var/lock", "lib/mads"] {
             fs::create_dir_all(front.path(inside)).unwrap();
         }
-        for mad in MADS.split(' ') {
+        for mad in MADS {
             symlink(PROGRAM, front.path("lib/mads").join(mad)).unwrap();
         }
         front.configure("DB = [ BACKEND = \"sqlite\" ]");

@@ -21,6 +21,37 @@ const NAMES: [&str; 11] = [
     "opennebula-tools",
 ];
 
+/// Commands of the vendor's units, files that the image needs, and files over which a user may mount its own, as `dpkg-deb -c` lists them.
+const PACKAGED_PATHS: [&str; 27] = [
+    "./usr/bin/oned -> /usr/lib/onesim/onesim",
+    "./usr/bin/onedb -> /usr/lib/onesim/onesim",
+    "./usr/bin/oneuser -> /usr/lib/onesim/onesim",
+    "./usr/lib/one/onehem/onehem-server.rb",
+    "./usr/lib/one/oneflow/oneflow-server.rb",
+    "./usr/lib/one/onegate/onegate-server.rb",
+    "./usr/lib/one/fireedge/dist/index.js",
+    "./usr/share/one/guacd/sbin/guacd -> /usr/lib/onesim/onesim",
+    "./usr/lib/one/sh/override/ssh",
+    "./usr/lib/one/sh/ssh-socks-cleaner",
+    "./usr/share/one/ssh/config",
+    "./etc/one/oned.conf",
+    "./etc/one/monitord.conf",
+    "./etc/one/fireedge-server.conf",
+    "./etc/one/guacd",
+    "./var/lib/one/remotes/VERSION",
+    "./usr/lib/onesim/time-scale",
+    "./etc/one/auth/ldap_auth.conf",
+    "./etc/one/auth/certificates/",
+    "./etc/one/hm/hmrc",
+    "./etc/one/vmm_exec/vmm_execrc",
+    "./etc/one/cli/oneuser.yaml",
+    "./etc/one/fireedge/sunstone/views/sunstone-views.yaml",
+    "./etc/one/fireedge/sunstone/views/admin/vm-tab.yaml",
+    "./var/lib/one/remotes/etc/vmm/kvm/kvmrc",
+    "./var/lib/one/remotes/hooks/raft/vip.sh",
+    "./var/lib/one/remotes/tm/ssh/clone",
+];
+
 fn run(program: &str, arguments: &[&str]) -> (i32, String) {
     outcome(Command::new(program).args(arguments))
 }
@@ -85,10 +116,7 @@ fn the_repository_is_signed_and_has_the_vendors_names_and_paths() {
     let depends = index.lines().filter(|line| line.starts_with("Depends: "));
     assert!(!depends.collect::<String>().contains("opennebula-migration"));
 
-    for path in include_str!("packaged_paths.txt")
-        .lines()
-        .filter(|line| !line.starts_with('#'))
-    {
+    for path in PACKAGED_PATHS {
         let count = all.lines().filter(|entry| entry.ends_with(path)).count();
         assert_eq!(count, 1, "{path:?} in\n{all}");
     }

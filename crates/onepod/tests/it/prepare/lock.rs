@@ -355,25 +355,43 @@ async fn a_volume_has_one_front_end_at_a_time() {
 
 #[tokio::test]
 async fn refuses_a_database_before_anything_is_changed() {
+    struct Case<'a> {
+        statements: &'a [String],
+        class: &'a str,
+        schema: Option<&'a str>,
+        parts: &'a [&'a str],
+    }
     let (server, settings) = server().await;
     let foreign = ["wp_posts", "wp_users"].map(|table| format!("CREATE TABLE {table} (id INT)"));
     let mut unversioned = in_use("7.0.0");
     unversioned.truncate(8);
-    for (statements, class, schema, parts) in [
-        (
-            &in_use("7.4.0")[..],
-            "newer",
-            Some("7.4.0"),
-            &["schema 7.4.0", "needs schema 7.0.0", "restore a dump"][..],
-        ),
-        (&foreign, "foreign", None, &["wp_posts, wp_users", "DB_NAME"]),
-        (
-            &unversioned,
-            "unversioned",
-            None,
-            &["db_versioning", "restore a dump"],
-        ),
-    ] {
+    let cases = [
+        Case {
+            statements: &in_use("7.4.0"),
+            class: "newer",
+            schema: Some("7.4.0"),
+            parts: &["schema 7.4.0", "needs schema 7.0.0", "restore a dump"],
+        },
+        Case {
+            statements: &foreign,
+            class: "foreign",
+            schema: None,
+            parts: &["wp_posts, wp_users", "DB_NAME"],
+        },
+        Case {
+            statements: &unversioned,
+            class: "unversioned",
+            schema: None,
+            parts: &["db_versioning", "restore a dump"],
+        },
+    ];
+    for Case {
+        statements,
+        class,
+        schema,
+        parts,
+    } in cases
+    {
         server.recreate("one_test", "", statements).await;
         let (front, board) = (Front::new(), StatusBoard::new());
         let error = front.start(&settings, &board).await.unwrap_err().to_string();

@@ -1,34 +1,11 @@
 //! The rules of the specification, as the tables in `tests/`. The namespace `home` has the policies and the pods `server` and
 //! `client`; `foreigner` is a pod with the labels of `client` in another namespace, `outside` is 192.0.2.11.
 
+use serde::Deserialize;
 use serde_json::json;
 
+use super::Protocol::{Tcp, Udp};
 use super::*;
-
-/// The ports that `tests/ports.txt` tries with each rule.
-const PORT_SAMPLES: [(Protocol, u16); 7] = [
-    (Protocol::Tcp, 53),
-    (Protocol::Tcp, 54),
-    (Protocol::Tcp, 8079),
-    (Protocol::Tcp, 8080),
-    (Protocol::Tcp, 8081),
-    (Protocol::Udp, 53),
-    (Protocol::Udp, 8080),
-];
-
-/// The cells of a table, without comments.
-fn rows<const N: usize>(table: &str) -> impl Iterator<Item = [&str; N]> {
-    let rows = table
-        .lines()
-        .filter(|line| !line.is_empty() && !line.starts_with('#'));
-    rows.map(|row| {
-        row.split('|')
-            .map(str::trim)
-            .collect::<Vec<_>>()
-            .try_into()
-            .unwrap()
-    })
-}
 
 fn endpoint(name: &str) -> Endpoint {
     let (name, namespace) = match name {
@@ -48,54 +25,89 @@ fn endpoint(name: &str) -> Endpoint {
         namespace_labels: Labels::from([("kubernetes.io/metadata.name".to_owned(), namespace.to_owned())]),
         labels: Labels::from([("app".to_owned(), name.to_owned())]),
         address: POD_ADDRESS,
-        ports: vec![port("http", Protocol::Tcp, 8080), port("dns", Protocol::Udp, 53)],
+        ports: vec![port("http", Tcp, 8080), port("dns", Udp, 53)],
     })
 }
 
-fn verdict(specs: &str, from: &str, to: &str, (protocol, port): (Protocol, u16)) -> Verdict {
-    let specs: Vec<Value> = serde_saphyr::from_str(specs).unwrap();
+fn passes(specs: &[Value], from: &str, to: &str, protocol: Protocol, port: u16) -> bool {
     let policy = |spec: &Value| read(&json!({"metadata": {"namespace": "home"}, "spec": spec})).unwrap();
     let policies: Vec<_> = specs.iter().map(policy).collect();
-    decide(&policies, &endpoint(from), &endpoint(to), protocol, port)
+    decide(&policies, &endpoint(from), &endpoint(to), protocol, port) == Verdict::Passes
 }
 
 #[test]
 fn policies_decide_about_connections() {
-    for [policies, from, to, expected] in rows(include_str!("tests/connections.txt")) {
-        let verdict = verdict(policies, from, to, (Protocol::Tcp, 8080));
-        assert_eq!(format!("{verdict:?}"), expected, "{from} to {to} with {policies}");
+    #[derive(Deserialize)]
+    struct Case {
+        policies: Vec<Value>,
+        from: String,
+        to: String,
+        passes: bool,
     }
+    cases::check(include_str!("tests/connections.yaml"), |case: Case| {
+        assert_eq!(
+            passes(&case.policies, &case.from, &case.to, Tcp, 8080),
+            case.passes
+        );
+    });
 }
 
 #[test]
 fn rules_select_peers() {
-    for [peers, expected] in rows(include_str!("tests/peers.txt")) {
-        let policies = format!("[{{ingress: [{{from: {peers}}}]}}]");
-        let mut allowed = vec!["client", "foreigner", "outside"];
-        allowed.retain(|from| verdict(&policies, from, "server", (Protocol::Tcp, 8080)) == Verdict::Passes);
-        assert_eq!(allowed.join(" "), expected, "{peers}");
+    #[derive(Deserialize)]
+    struct Case {
+        peers: Value,
+        allowed: Vec<String>,
     }
+    cases::check(include_str!("tests/peers.yaml"), |case: Case| {
+        let policies = [json!({"ingress": [{"from": case.peers}]})];
+        let mut allowed = vec!["client", "foreigner", "outside"];
+        allowed.retain(|from| passes(&policies, from, "server", Tcp, 8080));
+        assert_eq!(allowed, case.allowed);
+    });
 }
 
 #[test]
 fn rules_open_ports() {
-    for [port, expected] in rows(include_str!("tests/ports.txt")) {
-        let policies = format!("[{{ingress: [{{ports: [{port}]}}]}}]");
-        let passes = |port: &&_| verdict(&policies, "outside", "server", **port) == Verdict::Passes;
-        let open = PORT_SAMPLES.iter().filter(passes);
-        let open: Vec<_> = open
-            .map(|(protocol, port)| format!("{protocol:?} {port}"))
-            .collect();
-        assert_eq!(open.join(", "), expected, "{port}");
+    let samples = [
+        (Tcp, 53),
+        (Tcp, 54),
+        (Tcp, 8079),
+        (Tcp, 8080),
+        (Tcp, 8081),
+        (Udp, 53),
+        (Udp, 8080),
+    ];
+    for (rule, expected) in [
+        (json!({"port": 8080}), vec![(Tcp, 8080)]),
+        (json!({"protocol": "UDP"}), vec![(Udp, 53), (Udp, 8080)]),
+        (
+            json!({"port": 54, "endPort": 8080}),
+            vec![(Tcp, 54), (Tcp, 8079), (Tcp, 8080)],
+        ),
+        (json!({"port": "http"}), vec![(Tcp, 8080)]),
+        (json!({"port": "http", "protocol": "UDP"}), vec![]),
+        (json!({"port": "dns", "protocol": "UDP"}), vec![(Udp, 53)]),
+        (json!({"port": "none"}), vec![]),
+    ] {
+        let policies = [json!({"ingress": [{"ports": [rule]}]})];
+        let mut open = samples.to_vec();
+        open.retain(|&(protocol, port)| passes(&policies, "outside", "server", protocol, port));
+        assert_eq!(open, expected, "{rule}");
     }
 }
 
 #[test]
 fn invalid_manifests_are_refused_with_the_name_of_the_policy() {
-    for [spec, word] in rows(include_str!("tests/invalid.txt")) {
-        let spec: Value = serde_saphyr::from_str(spec).unwrap();
-        let error = read(&json!({"metadata": {"name": "my-policy"}, "spec": spec})).unwrap_err();
-        let text = error.to_string();
-        assert!(text.contains("my-policy") && text.contains(word), "{text}");
+    #[derive(Deserialize)]
+    struct Case {
+        spec: Value,
+        error: String,
     }
+    cases::check(include_str!("tests/invalid.yaml"), |case: Case| {
+        let error = read(&json!({"metadata": {"name": "my-policy"}, "spec": case.spec})).unwrap_err();
+        let text = error.to_string();
+        assert!(text.contains("my-policy"), "{text}");
+        assert!(text.contains(&case.error), "{text}");
+    });
 }

@@ -2,58 +2,75 @@
 
 Annotations allow uploads and idle consoles on common controllers:
   - values: {ingress: {enabled: true}}
-    Ingress/opennebula:
-      /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-body-size: "0"
-      /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-read-timeout: "3600"
-      /metadata/annotations/nginx.org~1websocket-services: opennebula-fireedge
-      /metadata/annotations/haproxy.org~1timeout-server: 3600s
-      /metadata/annotations/projectcontour.io~1websocket-routes: /
-      /metadata/annotations/projectcontour.io~1response-timeout: 3600s
+    objects:
+      Ingress/opennebula:
+        equals:
+          /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-body-size: "0"
+          /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-read-timeout: "3600"
+          /metadata/annotations/nginx.org~1websocket-services: opennebula-fireedge
+          /metadata/annotations/haproxy.org~1timeout-server: 3600s
+          /metadata/annotations/projectcontour.io~1websocket-routes: /
+          /metadata/annotations/projectcontour.io~1response-timeout: 3600s
   - values:
       ingress:
         enabled: true
         bodySize: 10g
         timeoutSeconds: 60
         annotations: {nginx.ingress.kubernetes.io/proxy-read-timeout: "7", mine: x}
-    Ingress/opennebula:
-      /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-body-size: 10g
-      /metadata/annotations/haproxy-ingress.github.io~1proxy-body-size: 10g
-      /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-send-timeout: "60"
-      # Annotations of the user replace those of the chart.
-      /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-read-timeout: "7"
-      /metadata/annotations/mine: x
+    objects:
+      Ingress/opennebula:
+        equals:
+          /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-body-size: 10g
+          /metadata/annotations/haproxy-ingress.github.io~1proxy-body-size: 10g
+          /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-send-timeout: "60"
+          # Annotations of the user replace those of the chart.
+          /metadata/annotations/nginx.ingress.kubernetes.io~1proxy-read-timeout: "7"
+          /metadata/annotations/mine: x
   # Consoles need these two also with the timeouts of the controller.
   - values: {ingress: {enabled: true, bodySize: "", timeoutSeconds: 0}}
-    Ingress/opennebula:
-      /metadata/annotations: {nginx.org/websocket-services: opennebula-fireedge, projectcontour.io/websocket-routes: /}
+    objects:
+      Ingress/opennebula:
+        equals:
+          /metadata/annotations: {nginx.org/websocket-services: opennebula-fireedge, projectcontour.io/websocket-routes: /}
 
 cert-manager issues the certificate:
   - values: {ingress: {enabled: true, tls: {enabled: true, clusterIssuer: letsencrypt}}}
-    Ingress/opennebula:
-      /metadata/annotations/cert-manager.io~1cluster-issuer: letsencrypt
+    objects:
+      Ingress/opennebula:
+        equals:
+          /metadata/annotations/cert-manager.io~1cluster-issuer: letsencrypt
   - values: {ingress: {enabled: true, tls: {enabled: true, issuer: mine}}}
-    Ingress/opennebula:
-      /metadata/annotations/cert-manager.io~1issuer: mine
+    objects:
+      Ingress/opennebula:
+        equals:
+          /metadata/annotations/cert-manager.io~1issuer: mine
 
 Services share the certificate of the web interface without an issuer:
   - values: {ingress: {enabled: true, tls: {enabled: true, secretName: wildcard}, api: {hostname: api.example.org}}}
-    Ingress/opennebula:
-      /spec/tls/0/secretName: wildcard
-    Ingress/opennebula-api:
-      /spec/tls/0/secretName: wildcard
+    objects:
+      Ingress/opennebula:
+        equals:
+          /spec/tls/0/secretName: wildcard
+      Ingress/opennebula-api:
+        equals:
+          /spec/tls/0/secretName: wildcard
 
 The Ingress leads to the web interface by name:
   - values: {}
-    Ingress/*: null
+    objects:
+      Ingress/*: null
   - values: {ingress: {enabled: true, className: traefik, hostname: cloud.example.org, annotations: {a: b}, tls: {enabled: true}}}
-    Ingress/opennebula:
-      /metadata/annotations/a: b
-      /spec/ingressClassName: traefik
-      /spec/rules/0/host: cloud.example.org
-      /spec/rules/0/http/paths/0/backend/service: {name: opennebula-fireedge, port: {name: &webPort fireedge}}
-      /spec/tls: [{hosts: [cloud.example.org], secretName: opennebula-tls}]
-    Service/opennebula-fireedge:
-      /spec/ports/0/name: *webPort
+    objects:
+      Ingress/opennebula:
+        equals:
+          /metadata/annotations/a: b
+          /spec/ingressClassName: traefik
+          /spec/rules/0/host: cloud.example.org
+          /spec/rules/0/http/paths/0/backend/service: {name: opennebula-fireedge, port: {name: &webPort fireedge}}
+          /spec/tls: [{hosts: [cloud.example.org], secretName: opennebula-tls}]
+      Service/opennebula-fireedge:
+        equals:
+          /spec/ports/0/name: *webPort
   - values:
       ingress:
         enabled: true
@@ -61,19 +78,23 @@ The Ingress leads to the web interface by name:
         extraHosts: [cloud.example.net, one.example.org]
         tls: {enabled: true}
         extraTls: [{hosts: [cloud.example.net], secretName: net}]
-    Ingress/opennebula:
-      /spec/rules/0/host: cloud.example.org
-      /spec/rules/1/host: cloud.example.net
-      /spec/rules/2/host: one.example.org
-      /spec/rules/3: null
-      /spec/tls:
-        - {hosts: [cloud.example.org, one.example.org], secretName: opennebula-tls}
-        - {hosts: [cloud.example.net], secretName: net}
+    objects:
+      Ingress/opennebula:
+        equals:
+          /spec/rules/0/host: cloud.example.org
+          /spec/rules/1/host: cloud.example.net
+          /spec/rules/2/host: one.example.org
+          /spec/rules/3: null
+          /spec/tls:
+            - {hosts: [cloud.example.org, one.example.org], secretName: opennebula-tls}
+            - {hosts: [cloud.example.net], secretName: net}
   - values: {ingress: {enabled: true}}
-    Ingress/opennebula:
-      /spec/rules/0/host: opennebula.local
-      /spec/tls: null
-      /spec/ingressClassName: null
+    objects:
+      Ingress/opennebula:
+        equals:
+          /spec/rules/0/host: opennebula.local
+          /spec/tls: null
+          /spec/ingressClassName: null
 
 Services have addresses of both kinds where the cluster has them:
   - values:
@@ -82,11 +103,17 @@ Services have addresses of both kinds where the cluster has them:
         fireedge: {type: NodePort}
         oneflow: {ipFamilies: [IPv6]}
         onegate: {ipFamilyPolicy: SingleStack}
-    Service/opennebula-api: {/spec/ipFamilyPolicy: null}
-    Service/opennebula-fireedge: {/spec/ipFamilyPolicy: PreferDualStack}
-    Service/opennebula-monitord: {/spec/ipFamilyPolicy: PreferDualStack}
-    Service/opennebula-oneflow: {/spec/ipFamilyPolicy: null}
-    Service/opennebula-onegate: {/spec/ipFamilyPolicy: SingleStack}
+    objects:
+      Service/opennebula-api:
+        equals: {/spec/ipFamilyPolicy: null}
+      Service/opennebula-fireedge:
+        equals: {/spec/ipFamilyPolicy: PreferDualStack}
+      Service/opennebula-monitord:
+        equals: {/spec/ipFamilyPolicy: PreferDualStack}
+      Service/opennebula-oneflow:
+        equals: {/spec/ipFamilyPolicy: null}
+      Service/opennebula-onegate:
+        equals: {/spec/ipFamilyPolicy: SingleStack}
 
 A Service has the fields that load balancers need:
   - values:
@@ -101,97 +128,151 @@ A Service has the fields that load balancers need:
           ipFamilyPolicy: PreferDualStack
         fireedge: {type: NodePort, nodePort: 30616}
         oneflow: {clusterIP: 10.0.0.7, nodePort: 30247, externalTrafficPolicy: Local}
-    Service/opennebula-api:
-      /metadata/labels/a: b
-      /spec/loadBalancerClass: mine
-      /spec/loadBalancerIP: 192.0.2.7
-      /spec/loadBalancerSourceRanges: [192.0.2.0/24]
-      /spec/externalTrafficPolicy: Local
-      /spec/ipFamilyPolicy: PreferDualStack
-    Service/opennebula-fireedge:
-      /spec/ports/0/nodePort: 30616
-    Service/opennebula-oneflow:
-      /spec/clusterIP: 10.0.0.7
-      # Kubernetes refuses both with the type ClusterIP.
-      /spec/ports/0/nodePort: null
-      /spec/externalTrafficPolicy: null
+    objects:
+      Service/opennebula-api:
+        equals:
+          /metadata/labels/a: b
+          /spec/loadBalancerClass: mine
+          /spec/loadBalancerIP: 192.0.2.7
+          /spec/loadBalancerSourceRanges: [192.0.2.0/24]
+          /spec/externalTrafficPolicy: Local
+          /spec/ipFamilyPolicy: PreferDualStack
+      Service/opennebula-fireedge:
+        equals:
+          /spec/ports/0/nodePort: 30616
+      Service/opennebula-oneflow:
+        equals:
+          /spec/clusterIP: 10.0.0.7
+          # Kubernetes refuses both with the type ClusterIP.
+          /spec/ports/0/nodePort: null
+          /spec/externalTrafficPolicy: null
 
 The type of Services does not apply to monitord and ssh:
   - values: {service: {type: LoadBalancer, oneflow: {type: ClusterIP}, api: {annotations: {a: b}}}}
-    Service/opennebula-api: {/spec/type: LoadBalancer, /metadata/annotations: {a: b}}
-    Service/opennebula-fireedge: {/spec/type: LoadBalancer}
-    Service/opennebula-oneflow: {/spec/type: ClusterIP}
-    Service/opennebula-monitord: {/spec/type: ClusterIP}
-    Service/opennebula-ssh: {/spec/type: ClusterIP}
+    objects:
+      Service/opennebula-api:
+        equals: {/spec/type: LoadBalancer, /metadata/annotations: {a: b}}
+      Service/opennebula-fireedge:
+        equals: {/spec/type: LoadBalancer}
+      Service/opennebula-oneflow:
+        equals: {/spec/type: ClusterIP}
+      Service/opennebula-monitord:
+        equals: {/spec/type: ClusterIP}
+      Service/opennebula-ssh:
+        equals: {/spec/type: ClusterIP}
   - values: {service: {ssh: {type: LoadBalancer}}}
-    Service/opennebula-ssh:
-      /spec/type: LoadBalancer
-      /spec/ports: [{name: ssh, port: 22, targetPort: ssh, protocol: TCP}]
+    objects:
+      Service/opennebula-ssh:
+        equals:
+          /spec/type: LoadBalancer
+          /spec/ports: [{name: ssh, port: 22, targetPort: ssh, protocol: TCP}]
 
 # One address for both APIs, with every type of Service.
 The Service of the API has the port for gRPC:
   - values: {service: {api: {type: ClusterIP, grpcNodePort: 30634}}}
-    Service/opennebula-api: {/spec/ports/1/port: 2634, /spec/ports/1/targetPort: grpc, /spec/ports/1/nodePort: null}
+    objects:
+      Service/opennebula-api:
+        equals: {/spec/ports/1/port: 2634, /spec/ports/1/targetPort: grpc, /spec/ports/1/nodePort: null}
   - values: {service: {api: {type: NodePort, grpcNodePort: 30634}}}
-    Service/opennebula-api: {/spec/ports/1/port: 2634, /spec/ports/1/targetPort: grpc, /spec/ports/1/nodePort: 30634}
+    objects:
+      Service/opennebula-api:
+        equals: {/spec/ports/1/port: 2634, /spec/ports/1/targetPort: grpc, /spec/ports/1/nodePort: 30634}
   - values: {service: {api: {type: LoadBalancer, grpcNodePort: 30634}}}
-    Service/opennebula-api: {/spec/ports/1/port: 2634, /spec/ports/1/targetPort: grpc, /spec/ports/1/nodePort: 30634}
+    objects:
+      Service/opennebula-api:
+        equals: {/spec/ports/1/port: 2634, /spec/ports/1/targetPort: grpc, /spec/ports/1/nodePort: 30634}
 
 ssh reaches a pod that stops:
   - values: {hypervisors: {address: 192.0.2.1}}
-    Service/opennebula-hypervisors*: {/spec/publishNotReadyAddresses: true}
-    Service/opennebula-ssh: {/spec/publishNotReadyAddresses: true}
+    objects:
+      Service/opennebula-hypervisors*:
+        equals: {/spec/publishNotReadyAddresses: true}
+      Service/opennebula-ssh:
+        equals: {/spec/publishNotReadyAddresses: true}
 
 The default is a Service for metrics without objects of Prometheus Operator:
   - values: {}
-    ServiceMonitor/*: null
-    PodMonitor/*: null
-    PrometheusRule/*: null
-    ConfigMap/opennebula-dashboard: null
-    Service/opennebula-metrics: {/spec/type: ClusterIP, /spec/publishNotReadyAddresses: true}
+    objects:
+      ServiceMonitor/*: null
+      PodMonitor/*: null
+      PrometheusRule/*: null
+      ConfigMap/opennebula-dashboard: null
+      Service/opennebula-metrics:
+        equals: {/spec/type: ClusterIP, /spec/publishNotReadyAddresses: true}
   - values: {metrics: {enabled: false}}
-    Service/opennebula-metrics: null
+    objects:
+      Service/opennebula-metrics: null
 
 Services lead to the active pod, which a sidecar labels:
   - values: {replicas: 2, persistence: {accessModes: [ReadWriteMany]}, metrics: {enabled: true}}
-    Service/opennebula-api: {/spec/selector/opennebula-role: active}
-    Service/opennebula-fireedge: {/spec/selector/opennebula-role: active}
-    Service/opennebula-monitord: {/spec/selector/opennebula-role: active}
-    Service/opennebula-ssh: {/spec/selector/opennebula-role: active}
-    Service/opennebula-metrics: {/spec/selector/opennebula-role: null}
-    Service/opennebula-headless: {/spec/selector/opennebula-role: null}
-    Role/opennebula-route:
-      /rules/0: {apiGroups: [""], resources: [pods], resourceNames: [opennebula-0, opennebula-1], verbs: [get, patch]}
+    objects:
+      Service/opennebula-api:
+        equals: {/spec/selector/opennebula-role: active}
+      Service/opennebula-fireedge:
+        equals: {/spec/selector/opennebula-role: active}
+      Service/opennebula-monitord:
+        equals: {/spec/selector/opennebula-role: active}
+      Service/opennebula-ssh:
+        equals: {/spec/selector/opennebula-role: active}
+      Service/opennebula-metrics:
+        equals: {/spec/selector/opennebula-role: null}
+      Service/opennebula-headless:
+        equals: {/spec/selector/opennebula-role: null}
+      Role/opennebula-route:
+        equals:
+          /rules/0: {apiGroups: [""], resources: [pods], resourceNames: [opennebula-0, opennebula-1], verbs: [get, patch]}
   - values: {}
-    Role/opennebula-route: null
+    objects:
+      Role/opennebula-route: null
 
 Only the sidecar that labels the active pod has a token:
   - values: {replicas: 2, persistence: {accessModes: [ReadWriteMany]}, metrics: {enabled: true}}
-    StatefulSet/opennebula:
-      /spec/template/spec/containers/opennebula/volumeMounts lacks: [serviceaccount]
-      /spec/template/spec/containers/route/volumeMounts contains: [serviceaccount]
+    objects:
+      StatefulSet/opennebula:
+        contains:
+          /spec/template/spec/containers/route/volumeMounts: [serviceaccount]
+        lacks:
+          /spec/template/spec/containers/opennebula/volumeMounts: [serviceaccount]
 
 A release without gRPC has no port for it:
   - values: {image: {tag: "7.0.0"}}
-    Service/opennebula-api: {/spec/ports/0/name: api, /spec/ports/1: null}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: ["2634"]}
-    NetworkPolicy/opennebula: {/spec lacks: ["2634"]}
+    objects:
+      Service/opennebula-api:
+        equals: {/spec/ports/0/name: api, /spec/ports/1: null}
+      StatefulSet/opennebula:
+        lacks: {/spec/template/spec/containers/0/ports: ["2634"]}
+      NetworkPolicy/opennebula:
+        lacks: {/spec: ["2634"]}
 
 A disabled service has no objects and ports:
   - values: {oneflow: {enabled: false}}
-    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: oneflow}
-    Service/opennebula-oneflow: null
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: [oneflow]}
-    Pod/opennebula-verify: {/spec/containers/0/args lacks: [oneflow]}
+    objects:
+      ConfigMap/opennebula:
+        equals: {/data/ONEPOD_DISABLE: oneflow}
+      Service/opennebula-oneflow: null
+      StatefulSet/opennebula:
+        lacks: {/spec/template/spec/containers/0/ports: [oneflow]}
+      Pod/opennebula-verify:
+        lacks: {/spec/containers/0/args: [oneflow]}
   - values: {onegate: {enabled: false}}
-    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: onegate}
-    Service/opennebula-onegate: null
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: [onegate]}
-    Pod/opennebula-verify: {/spec/containers/0/args lacks: [onegate]}
+    objects:
+      ConfigMap/opennebula:
+        equals: {/data/ONEPOD_DISABLE: onegate}
+      Service/opennebula-onegate: null
+      StatefulSet/opennebula:
+        lacks: {/spec/template/spec/containers/0/ports: [onegate]}
+      Pod/opennebula-verify:
+        lacks: {/spec/containers/0/args: [onegate]}
   - values: {fireedge: {enabled: false}}
-    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: "fireedge,guacd"}
-    Service/opennebula-fireedge: null
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/ports lacks: [fireedge]}
-    Pod/opennebula-verify: {/spec/containers/0/args lacks: [fireedge]}
+    objects:
+      ConfigMap/opennebula:
+        equals: {/data/ONEPOD_DISABLE: "fireedge,guacd"}
+      Service/opennebula-fireedge: null
+      StatefulSet/opennebula:
+        lacks: {/spec/template/spec/containers/0/ports: [fireedge]}
+      Pod/opennebula-verify:
+        lacks: {/spec/containers/0/args: [fireedge]}
   - values: {}
-    ConfigMap/opennebula: {/data/ONEPOD_DISABLE: null}
+    objects:
+      ConfigMap/opennebula:
+        equals: {/data/ONEPOD_DISABLE: null}

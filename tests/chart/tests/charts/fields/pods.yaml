@@ -2,56 +2,75 @@
 
 Probes never kill a start that waits or migrates:
   - values: {}
-    StatefulSet/opennebula:
-      /spec/replicas: 1
-      # The largest number that Kubernetes accepts: more seconds than any migration needs.
-      /spec/template/spec/containers/0/startupProbe/failureThreshold: 2147483647
-      /spec/template/spec/containers/0/startupProbe/httpGet/path: /startupz
-      /spec/template/spec/containers/0/readinessProbe/httpGet/path: /readyz
-      /spec/template/spec/containers/0/livenessProbe/httpGet/path: /livez
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/replicas: 1
+          # The largest number that Kubernetes accepts: more seconds than any migration needs.
+          /spec/template/spec/containers/0/startupProbe/failureThreshold: 2147483647
+          /spec/template/spec/containers/0/startupProbe/httpGet/path: /startupz
+          /spec/template/spec/containers/0/readinessProbe/httpGet/path: /readyz
+          /spec/template/spec/containers/0/livenessProbe/httpGet/path: /livez
 
 Probes are merged with the defaults:
   - values: {probes: {liveness: {periodSeconds: 60}}}
-    StatefulSet/opennebula:
-      /spec/template/spec/containers/0/livenessProbe/periodSeconds: 60
-      /spec/template/spec/containers/0/livenessProbe/failureThreshold: 6
-      /spec/template/spec/containers/0/livenessProbe/httpGet: {path: /livez, port: health}
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/containers/0/livenessProbe/periodSeconds: 60
+          /spec/template/spec/containers/0/livenessProbe/failureThreshold: 6
+          /spec/template/spec/containers/0/livenessProbe/httpGet: {path: /livez, port: health}
 
 Security contexts are merged with the defaults:
   - values:
       podSecurityContext: {fsGroup: 5, supplementalGroups: [7]}
       securityContext: {capabilities: {add: [NET_BIND_SERVICE]}}
-    StatefulSet/opennebula:
-      /spec/template/spec/securityContext/fsGroup: 5
-      /spec/template/spec/securityContext/supplementalGroups: [7]
-      /spec/template/spec/securityContext/runAsUser: 9869
-      /spec/template/spec/containers/0/securityContext/capabilities: {add: [NET_BIND_SERVICE], drop: [ALL]}
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/securityContext/fsGroup: 5
+          /spec/template/spec/securityContext/supplementalGroups: [7]
+          /spec/template/spec/securityContext/runAsUser: 9869
+          /spec/template/spec/containers/0/securityContext/capabilities: {add: [NET_BIND_SERVICE], drop: [ALL]}
 
 A digest replaces the tag:
   - values:
       image: &image {tag: ignored, digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000"}
       mariadb: {image: *image}
-    StatefulSet/opennebula:
-      /spec/template/spec/containers/0/image: docker.io/pablodelarco/opennebula@sha256:0000000000000000000000000000000000000000000000000000000000000000
-    StatefulSet/opennebula-mariadb:
-      /spec/template/spec/containers/0/image: docker.io/library/mariadb@sha256:0000000000000000000000000000000000000000000000000000000000000000
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/containers/0/image: docker.io/pablodelarco/opennebula@sha256:0000000000000000000000000000000000000000000000000000000000000000
+      StatefulSet/opennebula-mariadb:
+        equals:
+          /spec/template/spec/containers/0/image: docker.io/library/mariadb@sha256:0000000000000000000000000000000000000000000000000000000000000000
 
 An existing ServiceAccount is used:
   - values: {serviceAccount: {}}
-    StatefulSet/opennebula: {/spec/template/spec/serviceAccountName: opennebula}
-    ServiceAccount/opennebula: {}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/serviceAccountName: opennebula}
+      ServiceAccount/opennebula: {}
   - values: {serviceAccount: {create: false}}
-    StatefulSet/opennebula: {/spec/template/spec/serviceAccountName: default}
-    ServiceAccount/default: null
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/serviceAccountName: default}
+      ServiceAccount/default: null
   - values: {serviceAccount: {create: false, name: mine}}
-    StatefulSet/opennebula: {/spec/template/spec/serviceAccountName: mine}
-    ServiceAccount/mine: null
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/serviceAccountName: mine}
+      ServiceAccount/mine: null
 
 Additions are lists or text with templates:
   - values: {extraEnv: [{name: A, value: "{{ .Release.Name }}"}]}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/env/A/value: opennebula}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/containers/0/env/A/value: opennebula}
   - values: {extraEnv: "- {name: A, value: {{ .Release.Name }}}"}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/env/A/value: opennebula}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/containers/0/env/A/value: opennebula}
   - values:
       extraInitContainers: [{name: beside, image: "{{ .Chart.Name }}"}]
       extraContainers: [{name: beside, image: "{{ .Chart.Name }}"}]
@@ -65,71 +84,97 @@ Additions are lists or text with templates:
           metadata:
             name: {{ .Release.Name }}-text
         - {apiVersion: v1, kind: ConfigMap, metadata: {name: "{{ .Release.Name }}-map"}}
-    ConfigMap/opennebula-text: {}
-    ConfigMap/opennebula-map: {}
-    StatefulSet/opennebula:
-      /spec/template/spec/initContainers: [{name: beside, image: opennebula}]
-      /spec/template/spec/containers/1/name: beside
-      /spec/template/spec/volumes/more/emptyDir: {}
-      /spec/template/spec/containers/0/volumeMounts/more/mountPath: /more
-      /spec/template/spec/containers/0/envFrom/1/secretRef/name: more
+    objects:
+      ConfigMap/opennebula-text: {}
+      ConfigMap/opennebula-map: {}
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/initContainers: [{name: beside, image: opennebula}]
+          /spec/template/spec/containers/1/name: beside
+          /spec/template/spec/volumes/more/emptyDir: {}
+          /spec/template/spec/containers/0/volumeMounts/more/mountPath: /more
+          /spec/template/spec/containers/0/envFrom/1/secretRef/name: more
 
 Several front-ends are spread, and lost ones are given up early:
   - values: &two {replicas: 2, persistence: {accessModes: [ReadWriteMany]}}
-    StatefulSet/opennebula:
-      /spec/template/spec/tolerations/0/key: node.kubernetes.io/not-ready
-      /spec/template/spec/tolerations/0/tolerationSeconds: 30
-      /spec/template/spec/tolerations/1/key: node.kubernetes.io/unreachable
-      /spec/template/spec/tolerations/1/tolerationSeconds: 30
-      /spec/template/spec/tolerations/2: null
-      /spec/template/spec/topologySpreadConstraints/0/whenUnsatisfiable: ScheduleAnyway
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/tolerations/0/key: node.kubernetes.io/not-ready
+          /spec/template/spec/tolerations/0/tolerationSeconds: 30
+          /spec/template/spec/tolerations/1/key: node.kubernetes.io/unreachable
+          /spec/template/spec/tolerations/1/tolerationSeconds: 30
+          /spec/template/spec/tolerations/2: null
+          /spec/template/spec/topologySpreadConstraints/0/whenUnsatisfiable: ScheduleAnyway
   - values:
       <<: *two
       tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists, tolerationSeconds: 7}]
-    StatefulSet/opennebula:
-      /spec/template/spec/tolerations/0/key: node.kubernetes.io/unreachable
-      /spec/template/spec/tolerations/0/tolerationSeconds: 7
-      /spec/template/spec/tolerations/1/key: node.kubernetes.io/not-ready
-      /spec/template/spec/tolerations/1/tolerationSeconds: 30
-      /spec/template/spec/tolerations/2: null
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/tolerations/0/key: node.kubernetes.io/unreachable
+          /spec/template/spec/tolerations/0/tolerationSeconds: 7
+          /spec/template/spec/tolerations/1/key: node.kubernetes.io/not-ready
+          /spec/template/spec/tolerations/1/tolerationSeconds: 30
+          /spec/template/spec/tolerations/2: null
   - values:
       <<: *two
       tolerations: [{operator: Exists}]
-    StatefulSet/opennebula:
-      /spec/template/spec/tolerations: [{operator: Exists}]
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/tolerations: [{operator: Exists}]
   - values:
       <<: *two
       topologySpreadConstraints: &ownSpread [{maxSkew: 2, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]
-    StatefulSet/opennebula:
-      /spec/template/spec/topologySpreadConstraints: *ownSpread
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/topologySpreadConstraints: *ownSpread
   - values: {replicas: 1, persistence: {accessModes: [ReadWriteMany]}}
-    StatefulSet/opennebula:
-      /spec/template/spec/tolerations/0: null
-      /spec/template/spec/topologySpreadConstraints: null
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/tolerations/0: null
+          /spec/template/spec/topologySpreadConstraints: null
 
 Nothing keeps tools in two pods apart, so maintenance has one:
   - values: {replicas: 2, maintenance: {enabled: false}, persistence: {accessModes: [ReadWriteMany]}}
-    StatefulSet/opennebula: {/spec/replicas: 2}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/replicas: 2}
   - values: {replicas: 2, maintenance: {enabled: true}, persistence: {accessModes: [ReadWriteMany]}}
-    StatefulSet/opennebula: {/spec/replicas: 1}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/replicas: 1}
   - values: {replicas: 0, maintenance: {enabled: false}, persistence: {accessModes: [ReadWriteMany]}}
-    StatefulSet/opennebula: {/spec/replicas: 0}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/replicas: 0}
   - values: {replicas: 0, maintenance: {enabled: true}, persistence: {accessModes: [ReadWriteMany]}}
-    StatefulSet/opennebula: {/spec/replicas: 0}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/replicas: 0}
 
 A restore keeps the user's memory limit:
   - values:
       backup: &backup {repository: "s3:https://s3.example.org/b", existingSecret: b}
       restore: {snapshot: latest}
       secretsJob: {resources: {limits: {cpu: 1, memory: 2Gi}}}
-    Job/opennebula-secrets-*: {/spec/template/spec/containers/0/resources/limits/memory: 2Gi}
+    objects:
+      Job/opennebula-secrets-*:
+        equals: {/spec/template/spec/containers/0/resources/limits/memory: 2Gi}
   - values: {backup: *backup, restore: {snapshot: latest}, secretsJob: {resources: {}}}
-    Job/opennebula-secrets-*: {/spec/template/spec/containers/0/resources/limits/memory: 1Gi}
+    objects:
+      Job/opennebula-secrets-*:
+        equals: {/spec/template/spec/containers/0/resources/limits/memory: 1Gi}
 
 A release with its own Secrets can do without Roles:
   - values: {jobs: {rbac: false}, opennebula: {existingSecret: mine}, mariadb: {auth: {existingSecret: mine}}}
-    Role/*: null
-    Job/opennebula-preflight: {/spec/template/spec/automountServiceAccountToken: false}
+    objects:
+      Role/*: null
+      Job/opennebula-preflight:
+        equals: {/spec/template/spec/automountServiceAccountToken: false}
 
 The preflight requires what nothing in the release makes:
   - values:
@@ -141,77 +186,109 @@ The preflight requires what nothing in the release makes:
         - {name: of-the-store, valueFrom: {secretKeyRef: {name: of-the-store, key: k, optional: false}}}
       extraObjects:
         - {apiVersion: external-secrets.io/v1, kind: ExternalSecret, metadata: {name: a}, spec: {target: {name: of-the-store}}}
-    Job/opennebula-preflight:
-      /spec/template/spec/containers/0/args:
-        - the key k of Secret mine
-        - the key ssh-privatekey of Secret key
-        - ConfigMap directory
+    objects:
+      Job/opennebula-preflight:
+        equals:
+          /spec/template/spec/containers/0/args:
+            - the key k of Secret mine
+            - the key ssh-privatekey of Secret key
+            - ConfigMap directory
 
 The preflight does not refuse a driver that it cannot see:
   - values: {extraVolumes: [{name: mine, emptyDir: {}}], extraVolumeMounts: [{name: mine, mountPath: /usr/lib/one/mads/mine}]}
-    Job/opennebula-preflight: &data-only {/spec/template/spec/containers/0/env/PREFLIGHT_OPTIONS/value: --data-only}
+    objects:
+      Job/opennebula-preflight: &data-only
+        equals: {/spec/template/spec/containers/0/env/PREFLIGHT_OPTIONS/value: --data-only}
   - values: {extraVolumes: [{name: mine, emptyDir: {}}], extraVolumeMounts: [{name: mine, mountPath: /opt/mine}]}
-    Job/opennebula-preflight: {}
+    objects:
+      Job/opennebula-preflight: {}
 
 The preflight does not stand in the way of a stop or a repair:
   - values: {maintenance: {enabled: true}}
-    Job/opennebula-preflight: *data-only
+    objects:
+      Job/opennebula-preflight: *data-only
   - values: {replicas: 0}
-    Job/opennebula-preflight: *data-only
+    objects:
+      Job/opennebula-preflight: *data-only
   - values: {upgrade: {preflight: false}}
-    Job/opennebula-preflight: null
+    objects:
+      Job/opennebula-preflight: null
   - values: {secretsJob: {hook: false}}
-    Job/opennebula-preflight: null
+    objects:
+      Job/opennebula-preflight: null
 
 The anti-affinity follows the preset:
   - values: {}
-    StatefulSet/opennebula:
-      /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/0/podAffinityTerm/topologyKey: kubernetes.io/hostname
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/0/podAffinityTerm/topologyKey: kubernetes.io/hostname
   - values: {podAntiAffinityPreset: hard}
-    StatefulSet/opennebula:
-      /spec/template/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0/topologyKey: kubernetes.io/hostname
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0/topologyKey: kubernetes.io/hostname
   - values: {podAntiAffinityPreset: ""}
-    StatefulSet/opennebula: {/spec/template/spec/affinity: null}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/affinity: null}
   - values: {affinity: {podAffinity: {}}}
-    StatefulSet/opennebula: {/spec/template/spec/affinity: {podAffinity: {}}}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/affinity: {podAffinity: {}}}
 
 A disruption budget can forbid drains, or be left out:
   - values: {podDisruptionBudget: {maxUnavailable: 0}}
-    PodDisruptionBudget/opennebula: {/spec/maxUnavailable: 0}
+    objects:
+      PodDisruptionBudget/opennebula:
+        equals: {/spec/maxUnavailable: 0}
   - values: {podDisruptionBudget: {enabled: false}, mariadb: {podDisruptionBudget: {enabled: false}}}
-    PodDisruptionBudget/*: null
+    objects:
+      PodDisruptionBudget/*: null
 
 In maintenance no service runs and the pod is not ready:
   - values: {maintenance: {enabled: true}}
-    StatefulSet/opennebula:
-      /spec/template/spec/containers/0/command contains: [sleep infinity, "trap 'exit 0' TERM", onepod render]
-      /spec/template/spec/containers/0/readinessProbe/exec/command: [/usr/bin/false]
-      /spec/template/spec/containers/0/livenessProbe: null
-      /spec/template/spec/containers/0/startupProbe: null
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/containers/0/readinessProbe/exec/command: [/usr/bin/false]
+          /spec/template/spec/containers/0/livenessProbe: null
+          /spec/template/spec/containers/0/startupProbe: null
+        contains:
+          /spec/template/spec/containers/0/command: [sleep infinity, "trap 'exit 0' TERM", onepod render]
   - values: {}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/command: null}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/containers/0/command: null}
 
 # Kubernetes would create the directories of such a mount as root.
 Directories of mounts inside volumes are created by an init container:
   - values:
       extraVolumes: [{name: x, emptyDir: {}}]
       extraVolumeMounts: [{name: x, mountPath: /srv/other}, {name: x, mountPath: /var/lib/one/datastores/100}]
-    StatefulSet/opennebula: &layout
-      /spec/template/spec/initContainers/0/name: layout
-      /spec/template/spec/initContainers/0/args: [layout]
-      /spec/template/spec/initContainers/0/volumeMounts: [{name: data, mountPath: /var/lib/one}, {name: etc, mountPath: /etc/one}]
-      /spec/template/spec/initContainers/0/securityContext/readOnlyRootFilesystem: true
-      /spec/template/spec/initContainers/1: null
+    objects:
+      StatefulSet/opennebula: &layout
+        equals:
+          /spec/template/spec/initContainers/0/name: layout
+          /spec/template/spec/initContainers/0/args: [layout]
+          /spec/template/spec/initContainers/0/volumeMounts: [{name: data, mountPath: /var/lib/one}, {name: etc, mountPath: /etc/one}]
+          /spec/template/spec/initContainers/0/securityContext/readOnlyRootFilesystem: true
+          /spec/template/spec/initContainers/1: null
   - values:
       extraVolumes: [{name: x, emptyDir: {}}]
       extraVolumeMounts: [{name: x, mountPath: /srv/other}, {name: x, mountPath: /etc/one/auth/ldap_auth.conf}]
-    StatefulSet/opennebula: *layout
+    objects:
+      StatefulSet/opennebula: *layout
   - values:
       extraVolumes: [{name: x, emptyDir: {}}]
       extraVolumeMounts: [{name: x, mountPath: /srv/other}, {name: x, mountPath: /var/lib/onedata}]
-    StatefulSet/opennebula: {/spec/template/spec/initContainers: null}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/initContainers: null}
   - values: {extraVolumes: [{name: x, emptyDir: {}}], extraVolumeMounts: []}
-    StatefulSet/opennebula: {/spec/template/spec/initContainers: null}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/initContainers: null}
 
 Null disables a probe and is the default elsewhere:
   - values:
@@ -222,7 +299,10 @@ Null disables a probe and is the default elsewhere:
       service: {api: null, type: null}
       persistence: {accessMode: null, annotations: null}
       image: {registry: null}
-    StatefulSet/opennebula:
-      /spec/template/spec/containers/0/livenessProbe: null
-      /spec/template/spec/containers/0/readinessProbe/httpGet/path: /readyz
-      /spec/template/spec/containers/0/image contains: ['"docker.io/pablodelarco/']
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/containers/0/livenessProbe: null
+          /spec/template/spec/containers/0/readinessProbe/httpGet/path: /readyz
+        contains:
+          /spec/template/spec/containers/0/image: ['"docker.io/pablodelarco/']

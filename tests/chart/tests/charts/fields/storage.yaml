@@ -3,63 +3,93 @@
 # Claims of a StatefulSet's template could not be changed, and Helm would delete a claim with the release.
 Volume claims can grow and survive the release:
   - values: {persistence: {size: 40Gi}}
-    StatefulSet/opennebula:
-      /spec/volumeClaimTemplates: null
-      /spec/template/spec/volumes/data/persistentVolumeClaim/claimName: opennebula-data
-    StatefulSet/opennebula-mariadb:
-      /spec/volumeClaimTemplates: null
-      /spec/template/spec/volumes/data/persistentVolumeClaim/claimName: opennebula-mariadb-data
-    PersistentVolumeClaim/opennebula-data:
-      /metadata/annotations/helm.sh~1resource-policy: keep
-      /spec/resources/requests/storage: 40Gi
-    PersistentVolumeClaim/opennebula-mariadb-data:
-      /metadata/annotations/helm.sh~1resource-policy: keep
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/volumeClaimTemplates: null
+          /spec/template/spec/volumes/data/persistentVolumeClaim/claimName: opennebula-data
+      StatefulSet/opennebula-mariadb:
+        equals:
+          /spec/volumeClaimTemplates: null
+          /spec/template/spec/volumes/data/persistentVolumeClaim/claimName: opennebula-mariadb-data
+      PersistentVolumeClaim/opennebula-data:
+        equals:
+          /metadata/annotations/helm.sh~1resource-policy: keep
+          /spec/resources/requests/storage: 40Gi
+      PersistentVolumeClaim/opennebula-mariadb-data:
+        equals:
+          /metadata/annotations/helm.sh~1resource-policy: keep
   - values: {persistence: {retain: false}, mariadb: {persistence: {retain: false}}}
-    PersistentVolumeClaim/*: {/metadata/annotations: null}
+    objects:
+      PersistentVolumeClaim/*:
+        equals: {/metadata/annotations: null}
 
 The storage class of a volume replaces the global one:
   - values: {global: {storageClass: slow}, persistence: {storageClass: fast}}
-    PersistentVolumeClaim/opennebula-data: {/spec/storageClassName: fast}
-    PersistentVolumeClaim/opennebula-mariadb-data: {/spec/storageClassName: slow}
+    objects:
+      PersistentVolumeClaim/opennebula-data:
+        equals: {/spec/storageClassName: fast}
+      PersistentVolumeClaim/opennebula-mariadb-data:
+        equals: {/spec/storageClassName: slow}
   - values: {}
-    PersistentVolumeClaim/opennebula-data: {/spec/storageClassName: null}
+    objects:
+      PersistentVolumeClaim/opennebula-data:
+        equals: {/spec/storageClassName: null}
   # A dash disables dynamic provisioning.
   - values: {persistence: {storageClass: "-"}}
-    PersistentVolumeClaim/opennebula-data: {/spec/storageClassName: ""}
+    objects:
+      PersistentVolumeClaim/opennebula-data:
+        equals: {/spec/storageClassName: ""}
 
 Existing claims are used:
   - values: {persistence: {existingClaim: mine}, mariadb: {persistence: {existingClaim: mine-too}}}
-    PersistentVolumeClaim/*: null
-    StatefulSet/opennebula: {/spec/template/spec/volumes/data/persistentVolumeClaim/claimName: mine}
-    StatefulSet/opennebula-mariadb: {/spec/template/spec/volumes/data/persistentVolumeClaim/claimName: mine-too}
+    objects:
+      PersistentVolumeClaim/*: null
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/volumes/data/persistentVolumeClaim/claimName: mine}
+      StatefulSet/opennebula-mariadb:
+        equals: {/spec/template/spec/volumes/data/persistentVolumeClaim/claimName: mine-too}
 
 # A file is on the node's disk while it is uploaded: without a request for the space the pod would be evicted.
 The front-end requests the space of an upload:
   - values: {}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/resources/requests/ephemeral-storage: 10496Mi}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/containers/0/resources/requests/ephemeral-storage: 10496Mi}
   - values: {uploads: {maxSize: 2Gi}}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/resources/requests/ephemeral-storage: 2304Mi}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/containers/0/resources/requests/ephemeral-storage: 2304Mi}
   - values: {fireedge: {enabled: false}}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/resources/requests/ephemeral-storage: 256Mi}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/containers/0/resources/requests/ephemeral-storage: 256Mi}
   - values: {resources: {limits: {ephemeral-storage: 1Gi}}}
-    StatefulSet/opennebula: {/spec/template/spec/containers/0/resources/limits/ephemeral-storage: 11264Mi}
+    objects:
+      StatefulSet/opennebula:
+        equals: {/spec/template/spec/containers/0/resources/limits/ephemeral-storage: 11264Mi}
 
 The front-end connects to the server of the release:
   - values: {mariadb: {auth: {database: one, username: nebula}}}
-    ConfigMap/opennebula:
-      /data/DB_BACKEND: mysql
-      /data/DB_HOST: opennebula-mariadb
-      /data/DB_NAME: one
-      /data/DB_USER: nebula
-    StatefulSet/opennebula-mariadb:
-      /spec/template/spec/containers/0/env/MARIADB_DATABASE/value: one
-      /spec/template/spec/containers/0/env/MARIADB_USER/value: nebula
+    objects:
+      ConfigMap/opennebula:
+        equals:
+          /data/DB_BACKEND: mysql
+          /data/DB_HOST: opennebula-mariadb
+          /data/DB_NAME: one
+          /data/DB_USER: nebula
+      StatefulSet/opennebula-mariadb:
+        equals:
+          /spec/template/spec/containers/0/env/MARIADB_DATABASE/value: one
+          /spec/template/spec/containers/0/env/MARIADB_USER/value: nebula
 
 The exporter logs in with a file:
   - values: {mariadb: {metrics: {enabled: true}}}
-    StatefulSet/opennebula-mariadb:
-      /spec/template/spec/containers/metrics/env: null
-      /spec/template/spec/volumes/metrics/emptyDir/medium: Memory
+    objects:
+      StatefulSet/opennebula-mariadb:
+        equals:
+          /spec/template/spec/containers/metrics/env: null
+          /spec/template/spec/volumes/metrics/emptyDir/medium: Memory
 
 A single server of mariadb-operator is not a cluster, and its spec can be changed:
   - values:
@@ -69,40 +99,52 @@ A single server of mariadb-operator is not a cluster, and its spec can be change
         replicas: 1
         existingSecret: mine
         spec: {metrics: {enabled: true}, username: oneadmin, storage: {size: 1Gi}}
-    MariaDB/opennebula-db:
-      /spec/galera: null
-      /spec/metrics/enabled: true
-      /spec/storage/size: 1Gi
-      /spec/passwordSecretKeyRef/name: mine
-    ConfigMap/opennebula: {/data/DB_HOST: opennebula-db}
-    Backup/*: null
-    User/*: null
+    objects:
+      MariaDB/opennebula-db:
+        equals:
+          /spec/galera: null
+          /spec/metrics/enabled: true
+          /spec/storage/size: 1Gi
+          /spec/passwordSecretKeyRef/name: mine
+      ConfigMap/opennebula:
+        equals: {/data/DB_HOST: opennebula-db}
+      Backup/*: null
+      User/*: null
 
 Uploads to a volume need no space on the node:
   - values: {uploads: {maxSize: 50G, volume: {nfs: &uploads {server: nfs.example.org, path: /uploads}}}}
-    StatefulSet/opennebula:
-      /spec/template/spec/volumes/var-tmp/nfs: *uploads
-      /spec/template/spec/containers/0/resources/requests/ephemeral-storage: 256Mi
-    ConfigMap/opennebula-overrides: {/data/config.yaml/sunstone/max_upload_file_size: 50000000000}
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/volumes/var-tmp/nfs: *uploads
+          /spec/template/spec/containers/0/resources/requests/ephemeral-storage: 256Mi
+      ConfigMap/opennebula-overrides:
+        equals: {/data/config.yaml/sunstone/max_upload_file_size: 50000000000}
 
 A shared volume has the datastores, also without a volume for each front-end:
   - values: {persistence: {enabled: false, shared: {enabled: true, existingClaim: images}}}
-    StatefulSet/opennebula:
-      /spec/volumeClaimTemplates: null
-      /spec/template/spec/volumes/data/emptyDir: {}
-      /spec/template/spec/volumes/shared-data/persistentVolumeClaim/claimName: images
-      /spec/template/spec/containers/0/volumeMounts contains:
-        - '{"mountPath":"/var/lib/one/datastores","name":"shared-data","subPath":"datastores"}'
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/volumeClaimTemplates: null
+          /spec/template/spec/volumes/data/emptyDir: {}
+          /spec/template/spec/volumes/shared-data/persistentVolumeClaim/claimName: images
+        contains:
+          /spec/template/spec/containers/0/volumeMounts:
+            - '{"mountPath":"/var/lib/one/datastores","name":"shared-data","subPath":"datastores"}'
 
 The server has the options that OpenNebula needs and those of the user:
   - values: {mariadb: {options: {innodb-buffer-pool-size: 1073741824, max-connections: 400, skip-name-resolve: null}}}
-    StatefulSet/opennebula-mariadb:
-      /spec/template/spec/containers/0/args contains:
-        - '"--transaction-isolation=READ-COMMITTED"'
-        - '"--character-set-server=utf8mb4"'
-        - '"--max-connections=400"'
-        - '"--innodb-buffer-pool-size=1073741824"'
-      /spec/template/spec/containers/0/args lacks: [skip-name-resolve]
+    objects:
+      StatefulSet/opennebula-mariadb:
+        contains:
+          /spec/template/spec/containers/0/args:
+            - '"--transaction-isolation=READ-COMMITTED"'
+            - '"--character-set-server=utf8mb4"'
+            - '"--max-connections=400"'
+            - '"--innodb-buffer-pool-size=1073741824"'
+        lacks:
+          /spec/template/spec/containers/0/args: [skip-name-resolve]
 
 The front-end connects to an external server:
   - values:
@@ -114,15 +156,19 @@ The front-end connects to an external server:
         username: nebula
         existingSecret: db
         existingSecretKeys: {password: pw}
-    "*": {/metadata/name lacks: [mariadb]}
-    ConfigMap/opennebula:
-      /data/DB_HOST: db.example.org
-      /data/DB_PORT: "3307"
-      /data/DB_NAME: one
-      /data/DB_USER: nebula
-      /data/DB_TLS: null
-    StatefulSet/opennebula:
-      /spec/template/spec/volumes/database-secret/projected/sources: [{secret: {name: db, items: [{key: pw, path: password}]}}]
+    objects:
+      "*":
+        lacks: {/metadata/name: [mariadb]}
+      ConfigMap/opennebula:
+        equals:
+          /data/DB_HOST: db.example.org
+          /data/DB_PORT: "3307"
+          /data/DB_NAME: one
+          /data/DB_USER: nebula
+          /data/DB_TLS: null
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/volumes/database-secret/projected/sources: [{secret: {name: db, items: [{key: pw, path: password}]}}]
 
 The connection to an external server is encrypted with certificates of the user:
   - values:
@@ -131,53 +177,68 @@ The connection to an external server is encrypted with certificates of the user:
         <<: *external
         tls: {mode: verify, caSecret: company, caSecretKeys: {certificate: root.pem}, clientSecret: nebula-tls}
       upgrade: {rehearse: true}
-    ConfigMap/opennebula: {/data/DB_TLS: verify}
-    StatefulSet/opennebula:
-      /spec/template/spec/volumes/database-secret/projected/sources: &certificates
-        - secret: {name: company, items: [{key: root.pem, path: ca.crt}]}
-        - secret: {name: db, items: [{key: pw, path: password}]}
-        - secret: {name: nebula-tls, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
-      /spec/template/spec/containers/0/env/DB_TLS_CA_FILE/value: /run/secrets/database/ca.crt
-      /spec/template/spec/containers/0/env/DB_TLS_CERT_FILE/value: /run/secrets/database/tls.crt
-      /spec/template/spec/containers/0/env/DB_TLS_KEY_FILE/value: /run/secrets/database/tls.key
-    # The pod that takes a dump before an upgrade needs the same files.
-    Job/opennebula-rehearsal:
-      /spec/template/spec/volumes/database-secret/projected/sources: *certificates
-      /spec/template/spec/initContainers/dump/env/DB_TLS_CA_FILE/value: /run/secrets/database/ca.crt
-      /spec/template/spec/initContainers/dump/env/DB_TLS_CERT_FILE/value: /run/secrets/database/tls.crt
-      /spec/template/spec/initContainers/dump/env/DB_TLS_KEY_FILE/value: /run/secrets/database/tls.key
+    objects:
+      ConfigMap/opennebula:
+        equals: {/data/DB_TLS: verify}
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/volumes/database-secret/projected/sources: &certificates
+            - secret: {name: company, items: [{key: root.pem, path: ca.crt}]}
+            - secret: {name: db, items: [{key: pw, path: password}]}
+            - secret: {name: nebula-tls, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
+          /spec/template/spec/containers/0/env/DB_TLS_CA_FILE/value: /run/secrets/database/ca.crt
+          /spec/template/spec/containers/0/env/DB_TLS_CERT_FILE/value: /run/secrets/database/tls.crt
+          /spec/template/spec/containers/0/env/DB_TLS_KEY_FILE/value: /run/secrets/database/tls.key
+      # The pod that takes a dump before an upgrade needs the same files.
+      Job/opennebula-rehearsal:
+        equals:
+          /spec/template/spec/volumes/database-secret/projected/sources: *certificates
+          /spec/template/spec/initContainers/dump/env/DB_TLS_CA_FILE/value: /run/secrets/database/ca.crt
+          /spec/template/spec/initContainers/dump/env/DB_TLS_CERT_FILE/value: /run/secrets/database/tls.crt
+          /spec/template/spec/initContainers/dump/env/DB_TLS_KEY_FILE/value: /run/secrets/database/tls.key
 
 mariadb-operator runs a Galera cluster with Secrets of the Job:
   - values:
       mariadb: {enabled: false}
       mariadbOperator: {enabled: true, backup: {enabled: true}, storage: {size: 20Gi, storageClass: fast}}
-    "*": {/metadata/name lacks: [opennebula-mariadb]}
-    MariaDB/opennebula-db:
-      /apiVersion: k8s.mariadb.com/v1alpha1
-      /spec/replicas: 3
-      /spec/galera/enabled: true
-      /spec/storage: {size: 20Gi, storageClassName: fast}
-      /spec/myCnf contains: ['transaction-isolation=READ-COMMITTED\n']
-      /spec/rootPasswordSecretKeyRef: {name: opennebula-db, key: root-password}
-      /spec/username: null
-      /spec/database: null
-    Database/opennebula-db: {/spec/name: opennebula, /spec/characterSet: utf8mb4, /spec/cleanupPolicy: Skip}
-    User/opennebula-db:
-      /spec/name: oneadmin
-      /spec/passwordSecretKeyRef: {name: opennebula-db, key: password}
-      # The user needs at least 200.
-      /spec/maxUserConnections: 1000
-      /spec/cleanupPolicy: Skip
-    Grant/opennebula-db: {/spec/username: oneadmin, /spec/database: opennebula, /spec/cleanupPolicy: Skip}
-    Backup/opennebula-db:
-      /spec/mariaDbRef/name: opennebula-db
-      /spec/storage/persistentVolumeClaim/storageClassName: fast
-    Role/opennebula-secrets: {/rules/1/resourceNames contains: ['"opennebula-db"']}
-    ConfigMap/opennebula:
-      # Galera supports writes to several servers, OpenNebula does not.
-      /data/DB_HOST: opennebula-db-primary
-      /data/DB_TLS: verify
-    StatefulSet/opennebula:
-      /spec/template/spec/volumes/database-secret/projected/sources:
-        - secret: {name: opennebula-db, items: [{key: password, path: password}]}
-        - secret: {name: opennebula-db-ca-bundle, items: [{key: ca.crt, path: ca.crt}]}
+    objects:
+      "*":
+        lacks: {/metadata/name: [opennebula-mariadb]}
+      MariaDB/opennebula-db:
+        equals:
+          /apiVersion: k8s.mariadb.com/v1alpha1
+          /spec/replicas: 3
+          /spec/galera/enabled: true
+          /spec/storage: {size: 20Gi, storageClassName: fast}
+          /spec/rootPasswordSecretKeyRef: {name: opennebula-db, key: root-password}
+          /spec/username: null
+          /spec/database: null
+        contains:
+          /spec/myCnf: ['transaction-isolation=READ-COMMITTED\n']
+      Database/opennebula-db:
+        equals: {/spec/name: opennebula, /spec/characterSet: utf8mb4, /spec/cleanupPolicy: Skip}
+      User/opennebula-db:
+        equals:
+          /spec/name: oneadmin
+          /spec/passwordSecretKeyRef: {name: opennebula-db, key: password}
+          # The user needs at least 200.
+          /spec/maxUserConnections: 1000
+          /spec/cleanupPolicy: Skip
+      Grant/opennebula-db:
+        equals: {/spec/username: oneadmin, /spec/database: opennebula, /spec/cleanupPolicy: Skip}
+      Backup/opennebula-db:
+        equals:
+          /spec/mariaDbRef/name: opennebula-db
+          /spec/storage/persistentVolumeClaim/storageClassName: fast
+      Role/opennebula-secrets:
+        contains: {/rules/1/resourceNames: ['"opennebula-db"']}
+      ConfigMap/opennebula:
+        equals:
+          # Galera supports writes to several servers, OpenNebula does not.
+          /data/DB_HOST: opennebula-db-primary
+          /data/DB_TLS: verify
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/volumes/database-secret/projected/sources:
+            - secret: {name: opennebula-db, items: [{key: password, path: password}]}
+            - secret: {name: opennebula-db-ca-bundle, items: [{key: ca.crt, path: ca.crt}]}

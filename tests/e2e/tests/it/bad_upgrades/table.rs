@@ -13,11 +13,10 @@ use crate::expect::{expect_failure, expect_words};
 use crate::release::Release;
 use crate::shell::Shell;
 
-/// A row of `bad_upgrades.yaml`, whose header explains the fields.
+/// A case of `bad_upgrades.yaml`, whose header explains the fields.
 #[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 struct Case {
-    name: String,
     given: Option<Value>,
     values: Value,
     words: Vec<String>,
@@ -45,14 +44,14 @@ pub(super) enum Length {
 /// Installs a release with backups, and runs the cases on it.
 pub(super) fn run(release: &mut Release, port: u16, length: Length) -> Result<Cases> {
     release.step("install", |release| install(release, port))?;
-    let mut table = read()?;
-    table.retain(|case| is_selected(&case.name));
-    table.retain(|case| length == Length::Long || !case.long);
-    table.retain(|case| data::has_volume(release) || !case.volume);
+    let mut table = read();
+    table.retain(|(name, _)| is_selected(name));
+    table.retain(|(_, case)| length == Length::Long || !case.long);
+    table.retain(|(_, case)| data::has_volume(release) || !case.volume);
     let mut cases = Cases::default();
-    for case in &table {
+    for (name, case) in &table {
         let mut is_broken = false;
-        cases.run(release, &case.name, |release, notes| {
+        cases.run(release, name, |release, notes| {
             case.run(release, notes)
                 .inspect_err(|_| is_broken = data::check(release).is_err())
         });
@@ -66,15 +65,15 @@ pub(super) fn run(release: &mut Release, port: u16, length: Length) -> Result<Ca
     Ok(cases)
 }
 
-fn read() -> Result<Vec<Case>> {
-    let mut table: Vec<Case> = serde_saphyr::from_str(include_str!("../bad_upgrades.yaml"))?;
-    table.push(Case {
-        name: "huge declaration".to_owned(),
+fn read() -> Vec<(String, Case)> {
+    let mut table = cases::load(include_str!("../bad_upgrades.yaml"));
+    let huge = Case {
         values: json!({"cloud": {"users": {"many": {"SSH_PUBLIC_KEY": support::random::word(250_000)}}}}),
         words: vec!["Helm cannot store".to_owned()],
         ..Case::default()
-    });
-    Ok(table)
+    };
+    table.push(("huge declaration".to_owned(), huge));
+    table
 }
 
 fn install(release: &mut Release, port: u16) -> Result<()> {
@@ -210,7 +209,7 @@ fn keys(release: &Release) -> Result<BTreeSet<Vec<u8>>> {
 #[test]
 fn each_case_has_a_name_of_its_own() {
     let mut names = BTreeSet::from([String::new()]);
-    for case in read().unwrap() {
-        assert!(names.insert(case.name), "{}", case.values);
+    for (name, case) in read() {
+        assert!(names.insert(name), "{}", case.values);
     }
 }

@@ -117,13 +117,43 @@ fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
     expect(&front_end.run(&verify)?, &["a clone applies nothing"])
 }
 
+const REFUSED_CHANGES: &str = include_str!("refused.yaml");
+
+#[derive(serde::Deserialize)]
+struct RefusedChange {
+    replace: String,
+    with: String,
+    exit_code: i32,
+    output: String,
+}
+
+/// Returns the failures instead of panicking, so that the test bed adds the logs and redacts the secrets.
 fn refused_changes_write_nothing(bed: &mut TestBed, front_end: &Container) -> Result<()> {
-    for line in include_str!("refused.txt").lines().skip(1) {
-        let columns: Vec<_> = line.split(" | ").collect();
-        let [from, to, code, message] = columns[..].try_into()?;
-        let run = by_hand(bed, front_end, "apply", &CLOUD.replace(from, to), code.parse()?)?;
-        expect(&run.output, &[message])?;
-        ensure!(run.writes().is_empty(), "{run:#?}");
+    let mut failures = Vec::new();
+    for (name, change) in cases::load(REFUSED_CHANGES) {
+        if let Err(error) = expect_refused(bed, front_end, &change) {
+            failures.push(format!("case {name:?}: {error:#}"));
+        }
     }
+    ensure!(failures.is_empty(), "{}", failures.join("\n\n"));
     Ok(())
+}
+
+fn expect_refused(bed: &mut TestBed, front_end: &Container, change: &RefusedChange) -> Result<()> {
+    let cloud = CLOUD.replace(&change.replace, &change.with);
+    let run = by_hand(bed, front_end, "apply", &cloud, change.exit_code)?;
+    expect(&run.output, &[&change.output])?;
+    ensure!(run.writes().is_empty(), "{run:#?}");
+    Ok(())
+}
+
+#[test]
+fn each_refused_change_alters_the_declaration() {
+    cases::check(REFUSED_CHANGES, |change: RefusedChange| {
+        assert!(
+            CLOUD.contains(&change.replace),
+            "{:?} is not in cloud.yaml",
+            change.replace
+        );
+    });
 }
