@@ -3,6 +3,7 @@
 //!
 //! Nothing here needs a cluster; `tests/e2e` does.
 
+mod compat;
 pub mod examples;
 pub mod flows;
 pub mod helm;
