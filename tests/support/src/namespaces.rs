@@ -2,7 +2,7 @@
 
 use std::any::type_name;
 use std::fs::{self, File};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -14,6 +14,9 @@ use crate::wait;
 
 /// Tells a test binary which of its tests runs inside of its namespaces.
 const INSIDE: &str = "TEST_INSIDE_NAMESPACES";
+/// Where a test sees its folder. The path of a Unix socket has at most 107 bytes, so it must contain neither the checkout's path nor
+/// the test's name.
+const MOUNT_POINT: &str = "TEST_MOUNT_POINT";
 /// When this is set, what a test wrote stays in its folder.
 const KEEP: &str = "TEST_KEEP_FILES";
 /// How the names of one test's control groups begin. They are visible to the whole machine, and so to the other tests.
@@ -34,11 +37,14 @@ pub fn isolated<T: Copy>(
     let name = path.split_once("::").map_or(path, |(_, name)| name);
     let dir = Path::new(folder).join(name.replace("::", "-"));
     if std::env::var(INSIDE).is_ok_and(|inside| inside == name) {
-        if std::env::var_os(KEEP).is_none() {
-            mount_memory(&dir, "size=3g,mode=755")?;
+        let mount_point = PathBuf::from(std::env::var(MOUNT_POINT).context(MOUNT_POINT)?);
+        if std::env::var_os(KEEP).is_some() {
+            process::run_line("mount --bind", &[&dir, &mount_point])?;
+        } else {
+            mount_memory(&mount_point, "size=3g,mode=755")?;
         }
         loopback()?;
-        return body(&dir);
+        return body(&mount_point);
     }
     ensure!(
         is_privileged(),
@@ -49,11 +55,13 @@ pub fn isolated<T: Copy>(
     }
     fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
     let log = dir.with_extension("log");
+    let mount_point = tempfile::TempDir::with_prefix_in("onepod-test-", "/tmp")?;
     let mut command = command();
     command
         .arg(std::env::current_exe()?)
         .args(["--exact", name, "--include-ignored", "--nocapture"])
-        .env(INSIDE, name);
+        .env(INSIDE, name)
+        .env(MOUNT_POINT, mount_point.path());
     let code = run(&mut command, &log, timeout);
     print(&fs::read_to_string(&log)?);
     ensure!(

@@ -130,7 +130,7 @@ fn checksum(bed: &TestBed) -> Result<String> {
 }
 
 #[fault]
-fn a_client_of_nsenter_reaches_the_server(bed: &mut TestBed) -> Result<()> {
+fn a_client_from_outside_of_the_pid_namespace_reaches_the_server(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_services()?;
     let mut client = Command::new("nsenter");
     client.args(["--pid", "--mount", "--target", &front_end.pid()?.to_string()]);
