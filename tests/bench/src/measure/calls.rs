@@ -121,7 +121,7 @@ fn summary(tables: &[Table]) -> Result<Table> {
     let worst = ratios
         .iter()
         .zip(&TASKS)
-        .min_by(|one, other| one.0.total_cmp(other.0));
+        .min_by(|(one, _), (other, _)| one.total_cmp(other));
     let (worst_ratio, worst_task) = worst.context("no tasks")?;
     Ok(Table {
         title: "A tenant's calls".to_owned(),

@@ -175,11 +175,34 @@ fn message(kind: &str, host: u32, text: &str) -> Result<String> {
 
 /// Repeats each row of the monitoring history for every period of the hours before it.
 pub(super) fn fill_history(bed: &TestBed, hours: u32) -> Result<()> {
+    struct History {
+        table: &'static str,
+        id: &'static str,
+        time: &'static str,
+        period: u32,
+    }
     const OBJECTS_AT_ONCE: u32 = 100;
-    for (table, id, time, period) in [
-        ("vm_monitoring", "vmid", "last_poll", 30),
-        ("host_monitoring", "hid", "last_mon_time", 120),
-    ] {
+    let histories = [
+        History {
+            table: "vm_monitoring",
+            id: "vmid",
+            time: "last_poll",
+            period: 30,
+        },
+        History {
+            table: "host_monitoring",
+            id: "hid",
+            time: "last_mon_time",
+            period: 120,
+        },
+    ];
+    for History {
+        table,
+        id,
+        time,
+        period,
+    } in histories
+    {
         let objects: u32 = bed
             .database
             .query(&format!("SELECT MAX({id}) + 1 FROM opennebula.{table}"))?

@@ -251,14 +251,14 @@ impl Costs {
     fn during<T>(container: &Container, work: impl FnOnce() -> T) -> Result<(Self, T)> {
         let pid = container.pid()?;
         let oned = container.pid_of(&container.service("oned")?)?;
-        let now = || (cpu_seconds(pid), cpu_seconds(oned));
-        let (start, before) = (Instant::now(), now());
+        let start = Instant::now();
+        let pid_1_before = cpu_seconds(pid);
+        let oned_before = cpu_seconds(oned);
         let result = work();
-        let (seconds, after) = (start.elapsed().as_secs_f64(), now());
         let costs = Self {
-            seconds,
-            pid_1: after.0 - before.0,
-            oned: after.1 - before.1,
+            seconds: start.elapsed().as_secs_f64(),
+            pid_1: cpu_seconds(pid) - pid_1_before,
+            oned: cpu_seconds(oned) - oned_before,
         };
         Ok((costs, result))
     }

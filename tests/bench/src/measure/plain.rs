@@ -17,9 +17,25 @@ const RUNS: usize = 5;
 const SETTLE_TIME: Duration = Duration::from_secs(2);
 const DRIVERS: &str = "OPENNEBULA_HYPERVISOR_DRIVERS";
 
-const PLAIN: (&str, &str) = ("plain oned", "plain");
-const DEFAULT: (&str, &str) = ("onepod", "default");
-const KVM: (&str, &str) = ("onepod, only KVM", "kvm");
+#[derive(Clone, Copy, PartialEq)]
+struct Variant {
+    title: &'static str,
+    /// Ends the names of the variant's figures.
+    suffix: &'static str,
+}
+
+const PLAIN: Variant = Variant {
+    title: "plain oned",
+    suffix: "plain",
+};
+const DEFAULT: Variant = Variant {
+    title: "onepod",
+    suffix: "default",
+};
+const KVM: Variant = Variant {
+    title: "onepod, only KVM",
+    suffix: "kvm",
+};
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     let Some(rootfs) = &bench.real_rootfs else {
@@ -28,9 +44,9 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     };
     let figures = isolated("plain", rootfs, bench)?;
     let line = |program: &str, name: &str| Line::of_sample(program, figures.get(name));
-    let lines = |name: &str, setups: &[(&str, &str)]| {
-        let of = |(program, setup): &(&str, &str)| line(program, &format!("{name}-{setup}"));
-        setups.iter().map(of).collect()
+    let lines = |name: &str, variants: &[Variant]| {
+        let of = |variant: &Variant| line(variant.title, &format!("{name}-{}", variant.suffix));
+        variants.iter().map(of).collect()
     };
     let table = |title: &str, method: &str, unit, goal: Option<&str>, lines| Table {
         title: format!("Beside plain oned: {title}"),
@@ -82,20 +98,20 @@ pub(crate) fn compare(args: &Args) -> Result<()> {
     first.stop()?;
     for _ in 0..RUNS {
         // Plain oned gets the files of the run before it, with all drivers.
-        for (_, setup) in [KVM, DEFAULT, PLAIN] {
-            run(&mut front_end, setup)?;
+        for variant in [KVM, DEFAULT, PLAIN] {
+            run(&mut front_end, variant)?;
         }
     }
     fail_over(&mut front_end)
 }
 
-fn run(front_end: &mut FrontEnd, setup: &str) -> Result<()> {
-    let record = |name: &str, value| figure(&format!("{name}-{setup}"), value);
+fn run(front_end: &mut FrontEnd, variant: Variant) -> Result<()> {
+    let record = |name: &str, value| figure(&format!("{name}-{}", variant.suffix), value);
     front_end
         .bed
         .pod
-        .set(DRIVERS, if setup == KVM.1 { "kvm" } else { "" });
-    let is_plain = setup == PLAIN.1;
+        .set(DRIVERS, if variant == KVM { "kvm" } else { "" });
+    let is_plain = variant == PLAIN;
     // A machine starts programs faster right after other work, so each start follows the same rest.
     pause(SETTLE_TIME);
     let (mut container, seconds) = if is_plain {

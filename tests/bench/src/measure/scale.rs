@@ -21,26 +21,117 @@ use crate::usage::{cost_of_process, cpu_seconds, cpu_seconds_of_family, mebibyte
 pub(crate) const VENDORS_VMS: u32 = 20_000;
 const TIMEOUT: Duration = Duration::from_mins(10);
 
-/// Name of the figure, title, unit and method.
-#[rustfmt::skip]
-const TABLES: [(&str, &str, &str, &str); 17] = [
-    ("stored", "monitoring data that is stored in time", "%", "Hosts report each guest once in 30 s, by UDP; the rows at the end of this period."),
-    ("cores", "processor time of the pod while hosts report", "cores", "Over the same period, with the calls of the next three tables; without MariaDB."),
-    ("server", "processor time of the database while hosts report", "cores", "Over the same period, with a full history: 12 hours, and 2 at the largest size."),
-    ("call", "one.vm.info", "ms", "99 in 100 of 300 calls take less."),
-    ("page", "the last page of the virtual machines", "ms", "200 of them, by `one.vmpool.info`; median of 5."),
-    ("hosts", "the list of all hosts", "ms", "`one.hostpool.info`; median of 5."),
-    ("latest", "the latest monitoring data of all virtual machines", "ms", "`one.vmpool.monitoring` with a full history, as OneFlow calls it every 90 s; median of 5."),
-    ("exporter", "a reading of the exporter", "s", "From a ready API to the first complete metrics."),
-    ("memory", "memory of the pod", "MiB", "PSS of all processes, after these calls."),
-    ("onepod", "memory of PID 1", "MiB", "Its largest resident set, with the exporter."),
-    ("database", "the database without monitoring data", "MiB", "Tables and indexes."),
-    ("history", "the full monitoring history", "MiB", "With its indexes. Its rows were inserted in the order of their keys, so their pages are fuller than those of a real history."),
-    ("row", "a virtual machine's row of monitoring data", "bytes", "With its indexes."),
-    ("backup", "a backup", "s", "`onepod backup now`, into a repository in memory, without the monitoring history."),
-    ("handover", "a planned handover", "s", "From SIGTERM to the standby's first write."),
-    ("start", "a start", "s", "From runc's start to the first call that succeeds."),
-    ("drill", "a drill", "s", "It restores the backup, runs `onedb fsck` and starts oned."),
+struct Measurement {
+    /// The name under which the figure is recorded.
+    name: &'static str,
+    title: &'static str,
+    unit: &'static str,
+    method: &'static str,
+}
+
+const MEASUREMENTS: [Measurement; 17] = [
+    Measurement {
+        name: "stored",
+        title: "monitoring data that is stored in time",
+        unit: "%",
+        method: "Hosts report each guest once in 30 s, by UDP; the rows at the end of this period.",
+    },
+    Measurement {
+        name: "cores",
+        title: "processor time of the pod while hosts report",
+        unit: "cores",
+        method: "Over the same period, with the calls of the next three tables; without MariaDB.",
+    },
+    Measurement {
+        name: "server",
+        title: "processor time of the database while hosts report",
+        unit: "cores",
+        method: "Over the same period, with a full history: 12 hours, and 2 at the largest size.",
+    },
+    Measurement {
+        name: "call",
+        title: "one.vm.info",
+        unit: "ms",
+        method: "99 in 100 of 300 calls take less.",
+    },
+    Measurement {
+        name: "page",
+        title: "the last page of the virtual machines",
+        unit: "ms",
+        method: "200 of them, by `one.vmpool.info`; median of 5.",
+    },
+    Measurement {
+        name: "hosts",
+        title: "the list of all hosts",
+        unit: "ms",
+        method: "`one.hostpool.info`; median of 5.",
+    },
+    Measurement {
+        name: "latest",
+        title: "the latest monitoring data of all virtual machines",
+        unit: "ms",
+        method: "`one.vmpool.monitoring` with a full history, as OneFlow calls it every 90 s; median of 5.",
+    },
+    Measurement {
+        name: "exporter",
+        title: "a reading of the exporter",
+        unit: "s",
+        method: "From a ready API to the first complete metrics.",
+    },
+    Measurement {
+        name: "memory",
+        title: "memory of the pod",
+        unit: "MiB",
+        method: "PSS of all processes, after these calls.",
+    },
+    Measurement {
+        name: "onepod",
+        title: "memory of PID 1",
+        unit: "MiB",
+        method: "Its largest resident set, with the exporter.",
+    },
+    Measurement {
+        name: "database",
+        title: "the database without monitoring data",
+        unit: "MiB",
+        method: "Tables and indexes.",
+    },
+    Measurement {
+        name: "history",
+        title: "the full monitoring history",
+        unit: "MiB",
+        method: "With its indexes. Its rows were inserted in the order of their keys, so their pages are fuller than those of a real history.",
+    },
+    Measurement {
+        name: "row",
+        title: "a virtual machine's row of monitoring data",
+        unit: "bytes",
+        method: "With its indexes.",
+    },
+    Measurement {
+        name: "backup",
+        title: "a backup",
+        unit: "s",
+        method: "`onepod backup now`, into a repository in memory, without the monitoring history.",
+    },
+    Measurement {
+        name: "handover",
+        title: "a planned handover",
+        unit: "s",
+        method: "From SIGTERM to the standby's first write.",
+    },
+    Measurement {
+        name: "start",
+        title: "a start",
+        unit: "s",
+        method: "From runc's start to the first call that succeeds.",
+    },
+    Measurement {
+        name: "drill",
+        title: "a drill",
+        unit: "s",
+        method: "It restores the backup, runs `onedb fsck` and starts oned.",
+    },
 ];
 
 fn sizes(largest: u32) -> impl Iterator<Item = u32> {
@@ -54,7 +145,13 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         return Ok(Vec::new());
     };
     let figures = isolated("scale", rootfs, bench)?;
-    let table = |(name, title, unit, method): (&str, &str, &'static str, &str)| {
+    let table = |measurement: Measurement| {
+        let Measurement {
+            name,
+            title,
+            unit,
+            method,
+        } = measurement;
         let line = |vms: u32| {
             let of = |name: &str| median(figures.get(&format!("{name}-{vms}")).map_or(&[], Vec::as_slice));
             let remark = (name == "memory").then(|| {
@@ -74,7 +171,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             lines: sizes(bench.vms).map(line).collect(),
         }
     };
-    Ok(TABLES.map(table).into())
+    Ok(MEASUREMENTS.map(table).into())
 }
 
 /// Runs in the namespaces, and records figures.

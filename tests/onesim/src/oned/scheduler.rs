@@ -166,21 +166,26 @@ fn place(oned: &Oned, scheduler: &mut Scheduler) -> Result<(), DbError> {
             continue;
         };
         match choose(oned, &vm)? {
-            Ok((host, datastore)) => {
+            Placement::Found { host, datastore } => {
                 let name = host.text_at("NAME").to_owned();
                 let lcm = deploy(oned, vm, host, &datastore)?;
                 let text = format!("[VM {oid}] New state is ACTIVE, LCM state {lcm}, on {name}");
                 oned.log.info("VM", &text);
             }
-            Err(why) => refuse(oned, vm, why)?,
+            Placement::Refused(why) => refuse(oned, vm, why)?,
         }
     }
     Ok(())
 }
 
+enum Placement {
+    Found { host: Element, datastore: Element },
+    Refused(&'static str),
+}
+
 /// A system datastore and a monitored host in one of its clusters, or which of them is missing. Of the requirements only `ID=N` for the
 /// datastore is simulated.
-fn choose(oned: &Oned, vm: &Element) -> Result<Result<(Element, Element), &'static str>, DbError> {
+fn choose(oned: &Oned, vm: &Element) -> Result<Placement, DbError> {
     let required = vm.text_at("USER_TEMPLATE/SCHED_DS_REQUIREMENTS");
     let required = required.strip_prefix("ID=");
     let datastore = oned.store.all(DATASTORE)?.into_iter().find(|datastore| {
@@ -190,15 +195,18 @@ fn choose(oned: &Oned, vm: &Element) -> Result<Result<(Element, Element), &'stat
             && required.is_none_or(|id| datastore.text_at("ID") == id)
     });
     let Some(datastore) = datastore else {
-        return Ok(Err("Cannot dispatch VM: No system datastores found"));
+        return Ok(Placement::Refused(
+            "Cannot dispatch VM: No system datastores found",
+        ));
     };
     let mut hosts = oned.store.all(HOST)?.into_iter();
     let clusters = datastore.items("CLUSTERS");
     let is_near = |host: &Element| clusters.iter().any(|id| id.text == host.text_at("CLUSTER_ID"));
     let host = hosts.find(|host| host.text_at("STATE") == "2" && is_near(host));
-    Ok(host
-        .map(|host| (host, datastore))
-        .ok_or("Cannot dispatch VM: No hosts found"))
+    Ok(match host {
+        Some(host) => Placement::Found { host, datastore },
+        None => Placement::Refused("Cannot dispatch VM: No hosts found"),
+    })
 }
 
 fn refuse(oned: &Oned, mut vm: Element, why: &str) -> Result<(), DbError> {
