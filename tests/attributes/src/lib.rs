@@ -49,7 +49,9 @@ fn test(function: ItemFn, cfg: &Tokens, reason: &str, runner: &Tokens) -> TokenS
     let ItemFn {
         attrs, sig, block, ..
     } = function;
-    let (name, fixture, result) = (sig.ident, sig.inputs, sig.output);
+    let name = sig.ident;
+    let fixture = sig.inputs;
+    let result = sig.output;
     let body = if fixture.is_empty() {
         quote!(#block)
     } else {

@@ -47,7 +47,8 @@ impl Running {
 
     /// Starts onepod for the text of a `services.toml`. Returns when all services are ready, with its endpoint.
     pub(crate) fn supervise(onepod: &Path, root: &Path, services: &str) -> Result<(Self, SocketAddr)> {
-        let (file, listen) = (root.join("services.toml"), free_address()?);
+        let file = root.join("services.toml");
+        let listen = free_address()?;
         std::fs::write(&file, services)?;
         let mut command = Command::new(onepod);
         command.args(["supervise", "--services"]).arg(file);

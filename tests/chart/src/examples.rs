@@ -16,7 +16,8 @@ pub fn documented() -> io::Result<Vec<(String, [String; 2])>> {
         if path.extension().is_none_or(|extension| extension != "md") {
             continue;
         }
-        let (page, mut first) = (fs::read_to_string(&path)?, None);
+        let page = fs::read_to_string(&path)?;
+        let mut first = None;
         for block in page
             .split("```yaml\n")
             .skip(1)

@@ -144,7 +144,8 @@ impl<S: Service> Shared<S> {
     }
 
     fn create(&self, client: usize, slot: usize) {
-        let (name, call) = (word(16), self.history.now());
+        let name = word(16);
+        let call = self.history.now();
         // This driver stores a password as it is given.
         let arguments = [
             Value::Text(&name),
@@ -175,7 +176,8 @@ impl<S: Service> Shared<S> {
     /// Returns whether the client knows the outcome.
     fn write(&self, client: usize, object: String) -> bool {
         // oned prints a limit with six digits.
-        let (value, call) = (rand::random_range(1..1_000_000).to_string(), self.history.now());
+        let value = rand::random_range(1..1_000_000).to_string();
+        let call = self.history.now();
         let id = Value::Int(object.parse().unwrap_or(-1));
         let outcome = match Register::of(&object) {
             Register::Attribute => self.ask(

@@ -19,7 +19,8 @@ pub(crate) struct Dns {
 impl Dns {
     /// It runs as long as the namespaces of this process.
     pub(crate) fn start() -> Result<Self> {
-        let (socket, dns) = (UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 53))?, Self::default());
+        let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 53))?;
+        let dns = Self::default();
         let loses = Arc::clone(&dns.loses);
         thread::spawn(move || {
             let mut buffer = [0; 512];

@@ -278,7 +278,8 @@ impl FrontEnd {
             sidecar: None,
             generation: 0,
         };
-        let (own, gateway) = (front_end.address.to_string(), front_end.gateway().to_string());
+        let own = front_end.address.to_string();
+        let gateway = front_end.gateway().to_string();
         let listen = front_end.health().to_string();
         front_end.pod.join_network(name, &own, &gateway)?;
         front_end.pod.write_hosts(&own, &gateway)?;

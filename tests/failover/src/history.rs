@@ -104,7 +104,8 @@ fn the_gap_is_between_writes_that_were_acknowledged() {
         (6, Some(7), Operation::Read),
         (8, Some(10), Operation::Write),
     ] {
-        let (object, value) = ("7".to_owned(), "a".to_owned());
+        let object = "7".to_owned();
+        let value = "a".to_owned();
         history.add(Record {
             client: 1,
             object,

@@ -253,7 +253,8 @@ impl Service for Zone {
     /// Servers execute all changes in one order. Once each has a last one, nothing is on its way any more.
     fn settled(&self) -> Result<Vec<SocketAddr>> {
         let last = until("a last change", TIMEOUT, || {
-            let (name, password) = (word(16), word(16));
+            let name = word(16);
+            let password = word(16);
             let user = new_user(&name, &password);
             let address = self.address().context("no server leads")?;
             call_at(address, &self.session, "one.user.allocate", &user)?;

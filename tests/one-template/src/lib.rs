@@ -126,7 +126,9 @@ pub fn read(text: &str) -> Result<Template, SyntaxError> {
 
 fn scan(text: &[u8]) -> (Vec<Token>, usize) {
     let mut tokens = Vec::new();
-    let (mut at, mut skipped, mut rules) = (0, 0, &INITIAL[..]);
+    let mut at = 0;
+    let mut skipped = 0;
+    let mut rules = &INITIAL[..];
     while at < text.len() {
         let mut best = (Kind::Nothing, 0);
         for (kind, rule) in rules {

@@ -165,12 +165,15 @@ fn run(client: &Client, tool: &str, command: &str, arguments: &Arguments<'_>) ->
                 let missing = "Drivers are mandatory to create a host: -i, -v";
                 arguments.option(names).map(Value::from).ok_or(missing)
             };
-            let (im, vmm) = (driver(&["-i", "--im"])?, driver(&["-v", "--vm"])?);
+            let im = driver(&["-i", "--im"])?;
+            let vmm = driver(&["-v", "--vm"])?;
             client.call("host.allocate", &[arguments.at(0)?.into(), im, vmm, (-1).into()])
         }
         ("onevm", "create") => {
             let option = |name: &str| arguments.option(&[name]).unwrap_or_default();
-            let (name, cpu, memory) = (option("--name"), option("--cpu"), option("--memory"));
+            let name = option("--name");
+            let cpu = option("--cpu");
+            let memory = option("--memory");
             let template = format!("NAME = \"{name}\"\nCPU = {cpu}\nMEMORY = {memory}\n");
             client.call("vm.allocate", &[template.into(), false.into()])
         }
@@ -190,7 +193,8 @@ fn run(client: &Client, tool: &str, command: &str, arguments: &Arguments<'_>) ->
             client.call("datastore.allocate", &[template.into(), (-1).into()])
         }
         ("onetemplate", "instantiate") => {
-            let (given, pool) = (arguments.at(0)?, client.call("templatepool.info", &[])?);
+            let given = arguments.at(0)?;
+            let pool = client.call("templatepool.info", &[])?;
             let templates = xml::parse(&pool).unwrap_or_default().children;
             let is_given =
                 |template: &&xml::Element| ["ID", "NAME"].iter().any(|key| template.text_at(key) == given);

@@ -77,10 +77,8 @@ pub(crate) fn hook_manager(arguments: &[String]) -> u8 {
 /// `guacd -f -b ADDRESS -l PORT`
 #[expect(clippy::print_stderr, reason = "the daemon's log in the foreground")]
 pub(crate) fn guacd(arguments: &[String]) -> u8 {
-    let (address, port) = (
-        option(arguments, "-b", "127.0.0.1"),
-        option(arguments, "-l", "4822"),
-    );
+    let address = option(arguments, "-b", "127.0.0.1");
+    let port = option(arguments, "-l", "4822");
     let id = std::process::id();
     match bind(&address, &port) {
         Ok(listener) => {

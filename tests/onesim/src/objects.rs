@@ -189,7 +189,8 @@ pub(crate) fn datastore(oid: i64, owner: &Owner, name: &str, base: &str, templat
 
 /// A host before its first monitoring.
 pub(crate) fn host(oid: i64, name: &str, im: &str, vmm: &str) -> Element {
-    let (im, vmm) = (cdata(im), cdata(vmm));
+    let im = cdata(im);
+    let vmm = cdata(vmm);
     element(&format!(
         "<HOST><ID>{oid}</ID><NAME>{}</NAME><STATE>0</STATE><PREV_STATE>0</PREV_STATE><IM_MAD>{im}</IM_MAD>\
          <VM_MAD>{vmm}</VM_MAD><CLUSTER_ID>0</CLUSTER_ID><CLUSTER>default</CLUSTER><HOST_SHARE><MEM_USAGE>0</MEM_USAGE>\
@@ -343,7 +344,8 @@ pub(crate) fn network(oid: i64, owner: &Owner, name: &str, ranges: &[AddressRang
     /// `PoolObjectSQL::VM`, in front of the id of a virtual machine with a lease.
     const LEASED_BY_VM: i64 = 0x10_0000_0000;
     let used: usize = ranges.iter().map(|range| range.leases.len()).sum();
-    let (bridge, empty) = (cdata(&format!("br{oid}")), cdata(""));
+    let bridge = cdata(&format!("br{oid}"));
+    let empty = cdata("");
     let mut pool = String::new();
     for (id, range) in ranges.iter().enumerate() {
         let leases = range.leases.iter().enumerate();

@@ -211,7 +211,8 @@ fn datastore(oid: i64, number: i64, owner: &Owner, config: &Config, images: &mut
     template.set("DS_MAD", datastore_driver);
     template.set("TM_MAD", transfer_driver);
     add_driver_attributes(&mut template, config);
-    let (name, base) = (format!("datastore-{oid}"), config.get("DATASTORE_LOCATION"));
+    let name = format!("datastore-{oid}");
+    let base = config.get("DATASTORE_LOCATION");
     let mut body = objects::datastore(oid, owner, &name, base, &template);
     let total = 1_048_576 * (1 + number % 8);
     let percent = if number % 10 == 3 {
@@ -307,7 +308,8 @@ impl Network {
 
     /// Gives the next address to a virtual machine, and returns its interface.
     fn lease(&mut self, vm: i64, nic: i64) -> String {
-        let (oid, index) = (self.oid, self.leases.len());
+        let oid = self.oid;
+        let index = self.leases.len();
         self.leases.push(vm);
         format!(
             "NIC = [ AR_ID = 0, BRIDGE = \"br{oid}\", BRIDGE_TYPE = linux, CLUSTER_ID = 0, IP = \"{}\", MAC = \"{}\", MODEL = virtio, \
@@ -367,7 +369,8 @@ impl Cloud {
             _ => (3, 3, true, true),
         };
         let size = number % 4;
-        let (cpu, memory_mb) = (50 << size, 2048 << size);
+        let cpu = 50 << size;
+        let memory_mb = 2048 << size;
         let mut template = format!(
             "CPU = {}\nVCPU = {}\nMEMORY = {memory_mb}\nTEMPLATE_ID = {size}\nOS = [ ARCH = x86_64 ]\n\
              GRAPHICS = [ LISTEN = \"0.0.0.0\", PORT = {}, TYPE = VNC ]\nLABELS = \"team-{}\"\n{CONTEXT}",

@@ -63,7 +63,8 @@ pub fn cloud(front_end: &Container, arguments: &str, kill: Kill) -> Result<Run> 
         let Some(method) = method.filter(|_| request.contains("</methodCall>")) else {
             continue;
         };
-        let (oned, headers) = (([127, 0, 0, 1], 2633).into(), [("Content-Type", "text/xml")]);
+        let oned = ([127, 0, 0, 1], 2633).into();
+        let headers = [("Content-Type", "text/xml")];
         let answer = http::send_within(Duration::from_mins(2), oned, "POST", "/RPC2", &headers, &request)?
             .success()?;
         calls.push(method.to_owned());
@@ -86,7 +87,8 @@ fn is_write(method: &str) -> bool {
 }
 
 fn body(client: &TcpStream) -> Result<String> {
-    let (mut reader, mut length) = (BufReader::new(client), 0);
+    let mut reader = BufReader::new(client);
+    let mut length = 0;
     for line in reader.by_ref().lines() {
         let line = line?.to_ascii_lowercase();
         if line.is_empty() {

@@ -89,7 +89,9 @@ impl Container {
             dir.join("config.json"),
             pod.oci_config(image.root(), &id).to_string(),
         )?;
-        let (output_file, pid_file, state) = (dir.join("output"), dir.join("pid"), pod.path("runc"));
+        let output_file = dir.join("output");
+        let pid_file = dir.join("pid");
+        let state = pod.path("runc");
         let output = File::create(&output_file)?;
         let listen = pod
             .environment

@@ -118,7 +118,8 @@ fn exchange(timeout: Duration, request: Request<&str>) -> Result<Answer> {
     for (name, value) in response.headers() {
         write!(head, "{name}: {}\r\n", value.to_str()?)?;
     }
-    let (status, mut body) = (response.status().as_u16(), Vec::new());
+    let status = response.status().as_u16();
+    let mut body = Vec::new();
     response.into_body().into_reader().read_to_end(&mut body)?;
     let body = String::from_utf8_lossy(&body).into_owned();
     Ok(Answer { status, head, body })

@@ -116,7 +116,8 @@ impl Image {
 
     /// Puts a script in the place of a program, which is `PROGRAM.image` until [`Self::restore_program`].
     pub fn replace_program(&self, path: &str, script: &str) -> Result<()> {
-        let (program, original) = (self.root.join(path), self.root.join(format!("{path}.image")));
+        let program = self.root.join(path);
+        let original = self.root.join(format!("{path}.image"));
         // The original may be a link that leads nowhere outside of the container.
         if fs::symlink_metadata(&original).is_err() {
             fs::rename(program, original).with_context(|| path.to_owned())?;

@@ -27,7 +27,8 @@ pub fn template(dir: &Path) -> Result<()> {
     fs::create_dir_all(dir).with_context(|| dir.display().to_string())?;
     let lock = File::create(dir.join("lock"))?;
     lock.lock()?;
-    let (unfinished, data) = (dir.join("unfinished"), dir.join("data"));
+    let unfinished = dir.join("unfinished");
+    let data = dir.join("data");
     if data.exists() {
         return Ok(());
     }
@@ -126,7 +127,8 @@ impl Database {
     /// Kills the server, and gives its data a file system of so many MiB.
     pub fn move_to_own_disk(&mut self, mebibytes: u32) -> Result<()> {
         self.kill();
-        let (data, copy) = (self.dir.join("data"), self.dir.join("copy"));
+        let data = self.dir.join("data");
+        let copy = self.dir.join("copy");
         fs::rename(&data, &copy)?;
         fs::create_dir(&data)?;
         namespaces::mount_memory(&data, &format!("size={mebibytes}m,mode=777"))?;

@@ -260,7 +260,8 @@ mod tests {
     #[test]
     fn a_session_is_a_cookie_or_a_token() {
         let read = |head: &str, body: &str| {
-            let (head, body) = (head.to_owned(), body.to_owned());
+            let head = head.to_owned();
+            let body = body.to_owned();
             session(&Answer {
                 status: 200,
                 head,

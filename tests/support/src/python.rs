@@ -23,7 +23,8 @@ pub fn environment(folder: &Path, requirements: &Path) -> Result<PathBuf> {
     fs::create_dir_all(folder)?;
     let lock = File::create(folder.join("lock"))?;
     lock.lock()?;
-    let (environment, complete) = (folder.join("venv"), folder.join("requirements.txt"));
+    let environment = folder.join("venv");
+    let complete = folder.join("requirements.txt");
     let programs = environment.join("bin");
     let wanted = fs::read_to_string(requirements)?;
     if fs::read_to_string(&complete).is_ok_and(|found| found == wanted) {

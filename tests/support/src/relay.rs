@@ -35,7 +35,8 @@ pub fn delayed(server: SocketAddr, delay: Duration) -> Result<SocketAddr> {
     };
     thread::spawn(move || -> Result<()> {
         loop {
-            let (client, server) = (listener.accept()?.0, TcpStream::connect(server)?);
+            let client = listener.accept()?.0;
+            let server = TcpStream::connect(server)?;
             for (from, to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
                 thread::spawn(move || copy(from, to));
             }

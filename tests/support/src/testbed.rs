@@ -48,7 +48,8 @@ impl TestBed {
         let database = Database::start_new(&dir.join("mariadb"), template)?;
         // The vendor's own tool fails with a space in the password; the front-end must not. Half of it is a secret too.
         let halves = [word(14), word(14)];
-        let (oneadmin, password) = (word(24), halves.join(" #%&/+=?"));
+        let oneadmin = word(24);
+        let password = halves.join(" #%&/+=?");
         database.grant(&password)?;
         let secret = BTreeMap::from([
             ("oneadmin-password".to_owned(), oneadmin.clone()),

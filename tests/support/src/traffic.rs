@@ -26,7 +26,8 @@ impl Recording {
         let ended = Arc::new(AtomicBool::new(false));
         let stop = Arc::clone(&ended);
         let thread = thread::spawn(move || {
-            let (mut recorded, mut packet) = (Vec::new(), vec![0; 1 << 17]);
+            let mut recorded = Vec::new();
+            let mut packet = vec![0; 1 << 17];
             while !stop.load(Ordering::Relaxed) {
                 if let Ok((length, _)) = recv(&packets, &mut packet[..], RecvFlags::empty()) {
                     recorded.extend(payload(&packet[..length], port).unwrap_or_default());

@@ -82,7 +82,8 @@ fn the_page_loads_without_errors() {
     });
     let url = format!("http://{}/status", pod.listen);
     let opened = browser.open(&url, &["--dump-dom"]);
-    let (dom, console) = (opened.stdout, opened.stderr);
+    let dom = opened.stdout;
+    let console = opened.stderr;
     let parts = [
         "<h1>OpenNebula of unknown version <span class=\"pill good\">ready</span></h1>",
         "<th scope=\"row\">first<span class=\"tag\">essential</span></th>",

@@ -119,7 +119,8 @@ fn a_service_is_restarted_and_waited_for_and_its_failure_told() {
         )
         .started();
     let pid = |name: &str| pod.service(name)["pid"].as_u64().unwrap();
-    let (first, second) = (pid("first"), pid("second"));
+    let first = pid("first");
+    let second = pid("second");
     let (code, text) = control(&pod, &["restart", "first"]);
     assert_eq!(code, 0, "{text}");
     assert!(
@@ -274,12 +275,14 @@ fn however_many_ask_for_health_the_services_are_not_asked_more_often() {
         let count = text.lines().find_map(|line| line.strip_prefix(series));
         count.unwrap().parse().unwrap()
     };
-    let (began, before) = (Instant::now(), probes());
+    let began = Instant::now();
+    let before = probes();
     for _ in 0..300 {
         assert_eq!(pod.get("/readyz").unwrap().0, 200);
     }
     // Once in 4 s when it is essential and ready, and one may have been on its way.
-    let (made, own) = (probes() - before, began.elapsed().as_secs_f64() / 4.0 + 2.0);
+    let made = probes() - before;
+    let own = began.elapsed().as_secs_f64() / 4.0 + 2.0;
     assert!(made <= own, "{made} probes, {own} at most");
     pod.stop_cleanly();
 }
@@ -293,10 +296,12 @@ struct Flood {
 
 impl Flood {
     fn start(address: SocketAddr, connections: usize) -> Self {
-        let (stop, opened) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
+        let stop = Arc::new(AtomicBool::new(false));
+        let opened = Arc::new(AtomicUsize::new(0));
         let threads = (0..2)
             .map(|_| {
-                let (stop, opened) = (Arc::clone(&stop), Arc::clone(&opened));
+                let stop = Arc::clone(&stop);
+                let opened = Arc::clone(&opened);
                 std::thread::spawn(move || {
                     let mut open: VecDeque<TcpStream> = VecDeque::new();
                     while !stop.load(Ordering::Relaxed) {
@@ -350,7 +355,8 @@ fn probes_are_answered_at_once_under_a_flood_of_silent_connections() {
         times.push(asked.elapsed());
     }
     times.sort_unstable();
-    let (median, late) = (times[times.len() / 2], times[times.len() * 99 / 100]);
+    let median = times[times.len() / 2];
+    let late = times[times.len() * 99 / 100];
     let opened = flood.opened.load(Ordering::Relaxed);
     println!("{opened} silent connections; answers: median {median:?}, 99 of 100 within {late:?}");
     assert!(
@@ -372,7 +378,8 @@ fn whoever_asks_for_pages_holds_up_no_probe() {
     let stop = Arc::new(AtomicBool::new(false));
     let askers: Vec<_> = (0..4)
         .map(|_| {
-            let (stop, address) = (Arc::clone(&stop), pod.listen);
+            let stop = Arc::clone(&stop);
+            let address = pod.listen;
             std::thread::spawn(move || {
                 while !stop.load(Ordering::Relaxed) {
                     let _ = crate::pod::get(address, "/metrics");

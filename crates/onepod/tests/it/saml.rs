@@ -53,7 +53,8 @@ fn authenticate(request: &str) -> Result<String, String> {
     let script = "install script driver && cat request | ruby program";
     let output = run(Command::new("sh").args(["-c", script]).current_dir(dir.path()));
     let received = fs::read_to_string(path("received"));
-    let (code, errors) = (output.code, output.stderr);
+    let code = output.code;
+    let errors = output.stderr;
     assert_eq!(code, if received.is_ok() { DRIVER_CODE } else { 1 }, "{errors}");
     received.map_err(|_| errors)
 }

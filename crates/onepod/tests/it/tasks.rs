@@ -69,7 +69,8 @@ fn timers_run_unless_there_is_nothing_to_do() {
         let directory = services.directory().join(name).display().to_string();
         format!("schedule = {{ every_seconds = 1 }}\nonly_if_not_empty = \"{directory}\"")
     };
-    let (empty, full) = (only("empty"), only("full"));
+    let empty = only("empty");
+    let full = only("full");
     let mut pod = services
         .good("a", "essential = true")
         .short("timers", "works", "echo run >> works; echo tidied", &full)

@@ -164,7 +164,8 @@ pub(crate) fn back_up(args: &Args) -> Result<()> {
 /// Adds virtual machines until the dump has this size in MB.
 fn fill(bed: &TestBed, from: u32, to: u32) -> Result<()> {
     // Each size has its own range of ids, because a restore makes oned continue after the highest id.
-    let (first, last) = (to * 1_000_000 + 1, to * 1_000_000 + (to - from) * 100);
+    let first = to * 1_000_000 + 1;
+    let last = to * 1_000_000 + (to - from) * 100;
     let statement = format!(
         "USE opennebula; SET group_concat_max_len = 100000; {FILL} seq_{first}_to_{last}, (SELECT seq AS part FROM seq_1_to_155) AS parts GROUP BY seq"
     );
@@ -227,10 +228,12 @@ fn calls_during<T>(bed: &TestBed, work: impl FnOnce() -> T) -> (Vec<f64>, T) {
 
 /// The largest resident memory of restic and of PID 1 during `work`, in kB.
 fn peaks_during(container: &Container, work: impl FnOnce() -> Result<()>) -> Result<(f64, f64)> {
-    let (pid, done) = (container.pid()?, AtomicBool::new(false));
+    let pid = container.pid()?;
+    let done = AtomicBool::new(false);
     thread::scope(|scope| {
         let watcher = scope.spawn(|| {
-            let (mut restic, mut onepod) = (0.0_f64, 0.0_f64);
+            let mut restic = 0.0_f64;
+            let mut onepod = 0.0_f64;
             while !done.load(Ordering::Relaxed) {
                 onepod = onepod.max(cost_of_process(pid).rss_kb);
                 for child in family(pid) {

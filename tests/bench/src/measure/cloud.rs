@@ -140,7 +140,8 @@ impl Cloud {
     /// Sends what the hosts report in one period, as they do: by UDP, and each at its own time.
     pub(super) fn report(&self) -> Result<()> {
         let socket = UdpSocket::bind("127.0.0.1:0")?;
-        let (usage, start) = (BASE64_STANDARD.encode(VM_USAGE), Instant::now());
+        let usage = BASE64_STANDARD.encode(VM_USAGE);
+        let start = Instant::now();
         for host in 0..self.hosts {
             let mut vms = String::new();
             for id in host * VMS_PER_HOST..self.vms.min((host + 1) * VMS_PER_HOST) {
@@ -166,10 +167,8 @@ impl Cloud {
 fn message(kind: &str, host: u32, text: &str) -> Result<String> {
     let mut packed = ZlibEncoder::new(Vec::new(), Compression::fast());
     packed.write_all(text.as_bytes())?;
-    let (payload, now) = (
-        BASE64_STANDARD.encode(packed.finish()?),
-        SystemTime::UNIX_EPOCH.elapsed()?,
-    );
+    let payload = BASE64_STANDARD.encode(packed.finish()?);
+    let now = SystemTime::UNIX_EPOCH.elapsed()?;
     Ok(format!("{kind} SUCCESS {host} {} {payload}", now.as_secs()))
 }
 

@@ -90,7 +90,8 @@ pub(crate) fn apply(args: &Args) -> Result<()> {
     let (mut container, _) = front_end.start()?;
     container.wait_started()?;
     let bed = &front_end.bed;
-    let (file, root) = (bed.pod.volume().join("cloud.yaml"), bed.pod.path("root-of-pass"));
+    let file = bed.pod.volume().join("cloud.yaml");
+    let root = bed.pod.path("root-of-pass");
     fs::create_dir_all(root.join("run/onepod"))?;
     // Outside of the container, where its resources can be measured.
     let pass = || {

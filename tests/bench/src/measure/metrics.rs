@@ -356,7 +356,8 @@ fn read_by_peer(
     idle: &Costs,
     report: &impl Fn(&str, f64),
 ) -> Result<()> {
-    let (address, auth) = (free_address()?, front_end.bed.pod.path("peer_auth"));
+    let address = free_address()?;
+    let auth = front_end.bed.pod.path("peer_auth");
     fs::write(&auth, front_end.bed.session())?;
     let mut command = Command::new(python);
     command

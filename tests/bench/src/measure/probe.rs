@@ -51,8 +51,10 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             .arg(format!("http://{}/RPC2", pod.oned.address));
         command
     };
-    let (exec_run, ruby_run) = (cost_of_run(RUNS, exec)?, cost_of_run(RUNS, ruby)?);
-    let (exec_memory, ruby_memory) = (max_memory_kb(&exec())?, max_memory_kb(&ruby())?);
+    let exec_run = cost_of_run(RUNS, exec)?;
+    let ruby_run = cost_of_run(RUNS, ruby)?;
+    let exec_memory = max_memory_kb(&exec())?;
+    let ruby_memory = max_memory_kb(&ruby())?;
     Ok(vec![
         Table {
             title: "A probe of the API's health: time".to_owned(),
@@ -138,7 +140,8 @@ impl Pod {
 
     /// Probes many times; returns the milliseconds of each, and the calls of oned in one interval.
     fn probe(&self) -> Result<(Vec<f64>, f64)> {
-        let (before, start) = (self.oned.calls(), Instant::now());
+        let before = self.oned.calls();
+        let start = Instant::now();
         let mut times = Vec::with_capacity(PROBES);
         for _ in 0..PROBES {
             let sent = Instant::now();

@@ -252,10 +252,8 @@ fn monitor(
     record: &impl Fn(&str, f64),
 ) -> Result<()> {
     let start = SystemTime::UNIX_EPOCH.elapsed()?.as_secs();
-    let (server, cpu) = (
-        cpu_seconds(bed.database.pid()?),
-        cpu_seconds_of_family(container.pid()?),
-    );
+    let server = cpu_seconds(bed.database.pid()?);
+    let cpu = cpu_seconds_of_family(container.pid()?);
     thread::scope(|scope| {
         let hosts = scope.spawn(|| cloud.report());
         calls(bed, vms, record)?;

@@ -25,7 +25,8 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
 fn tables(figures: &BTreeMap<String, Vec<f64>>) -> Vec<Table> {
     let of = |name: &str| figures.get(name).map(|sample| median(sample)).unwrap_or_default();
     let pair = |title: &str, name: &str, goal: &str| {
-        let (ours, alone) = (of(&format!("{name}-onepod")), of(&format!("{name}-alone")));
+        let ours = of(&format!("{name}-onepod"));
+        let alone = of(&format!("{name}-alone"));
         Table {
             title: title.to_owned(),
             method: format!(

@@ -335,7 +335,8 @@ fn the_dashboards_are_valid() {
         let ids: BTreeSet<_> = panels.iter().map(|panel| panel["id"].as_u64().unwrap()).collect();
         assert_eq!(ids.len(), panels.len(), "{file}: two panels have one id");
         for panel in panels {
-            let (title, position) = (&panel["title"], &panel["gridPos"]);
+            let title = &panel["title"];
+            let position = &panel["gridPos"];
             let right = position["x"].as_u64().unwrap() + position["w"].as_u64().unwrap();
             assert!(right <= 24, "{file}: {title} is wider than the page");
             let source = panel["type"] == "row" || panel["datasource"]["uid"] == "${datasource}";

@@ -40,7 +40,8 @@ fn jobs_have_the_identity_and_environment_of_the_front_end() {
         "extraVolumeMounts": [{"name": "token", "mountPath": "/token"}, {"name": "nfs", "mountPath": "/nfs"}],
     })));
     for pod in readers(&objects) {
-        let (labels, spec) = (&pod["metadata"]["labels"], &pod["spec"]);
+        let labels = &pod["metadata"]["labels"];
+        let spec = &pod["spec"];
         assert!(
             labels["azure.workload.identity/use"] == "true" && labels["team"].is_null(),
             "{labels}"

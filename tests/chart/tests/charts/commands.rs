@@ -44,7 +44,8 @@ fn commands() -> Vec<(String, String)> {
     }
     let mut found = Vec::new();
     for page in pages {
-        let (mut in_shell, mut in_block) = (false, false);
+        let mut in_shell = false;
+        let mut in_block = false;
         let mut line = String::new();
         for part in text(&page)
             .lines()
@@ -76,7 +77,10 @@ fn commands() -> Vec<(String, String)> {
 /// The programs of a line with their words, split as a shell does, as far as these pages need it.
 fn programs(line: &str) -> Vec<Vec<String>> {
     let mut programs = vec![Vec::new()];
-    let (mut word, mut quote, mut depth, mut quoted) = (String::new(), None, 0, false);
+    let mut word = String::new();
+    let mut quote = None;
+    let mut depth = 0;
+    let mut quoted = false;
     for letter in line.chars().chain([' ']) {
         match (quote, letter) {
             (Some(end), letter) if letter == end => quote = None,
@@ -164,7 +168,8 @@ fn error(line: &str, name: &str, words: &[String], existing: &[String]) -> Optio
 #[test]
 fn documented_commands_work() {
     let existing = names(&render(&json!({})));
-    let (mut errors, mut rendered) = (Vec::new(), BTreeSet::new());
+    let mut errors = Vec::new();
+    let mut rendered = BTreeSet::new();
     for (page, line) in commands() {
         for program in programs(&line) {
             let mut words = program.into_iter().skip_while(|word| is_in(KEYWORDS, word));

@@ -76,7 +76,8 @@ fn names_are_valid_and_consistent_for_every_length_of_the_release_name() {
     let values = json!({
         "service": {"monitord": {"type": "NodePort"}}, "monitord": {"port": 30124}, "config": {"oned": {"X": 1}},
     });
-    let (long, dashes) = ("a".repeat(53), "ends-in-a-dash-where-it-is-cut-off-here---x");
+    let long = "a".repeat(53);
+    let dashes = "ends-in-a-dash-where-it-is-cut-off-here---x";
     for release in ["x", "opennebula", "my-opennebula-test", &long, dashes] {
         let objects = objects(&manifests(release, &values));
         for name in objects.iter().map(Object::name) {

@@ -83,13 +83,12 @@ fn check(values: &Value, known: &[&str]) {
     }
     assert_eq!(refusals(&manifests, &installed, &installed), [""; 0]);
 
-    let (mut refused, mut failures) = (Vec::new(), Vec::new());
+    let mut refused = Vec::new();
+    let mut failures = Vec::new();
     for (change, new) in changes.iter().zip(&upgrades) {
         let Some(new) = new else { continue };
-        let (losses, refusals) = (
-            places::losses(&installed, new),
-            refusals(&manifests, &installed, new),
-        );
+        let losses = places::losses(&installed, new);
+        let refusals = refusals(&manifests, &installed, new);
         if !refusals.is_empty() {
             refused.push(change.name.as_str());
         }

@@ -10,7 +10,8 @@ fn the_interfaces_of_the_releases_are_whole() {
     let schemas =
         ["charts/opennebula", "charts/mariadb"].map(|chart| yaml(format!("{chart}/values.schema.json")));
     // onepod's tests compare these two pages with its code.
-    let (settings, metrics) = (text("docs/configuration.md"), text("docs/metrics.md"));
+    let settings = text("docs/configuration.md");
+    let metrics = text("docs/metrics.md");
     let alerts = text("charts/opennebula/files/alerts.yaml");
     let variants = [
         json!({}),

@@ -77,7 +77,8 @@ fn a_service_with_two_protocols_on_one_port_never_changes_its_ports() {
 
 #[test]
 fn oneks_starts_only_when_it_is_enabled_and_opens_no_port() {
-    let (off, on) = (render(&json!({})), render(&json!({"oneks": {"enabled": true}})));
+    let off = render(&json!({}));
+    let on = render(&json!({"oneks": {"enabled": true}}));
     assert!(settings(&off)["ONEPOD_ENABLE"].is_null());
     assert_eq!(settings(&on)["ONEPOD_ENABLE"], "oneks");
     assert_eq!(names(&off), names(&on));

@@ -14,10 +14,8 @@ const CHARTS: [&str; 2] = ["charts/opennebula", "charts/opennebula/charts/mariad
 
 /// Packages the chart into a folder.
 pub(crate) fn package(helm: &Helm, folder: &Path) {
-    let (chart, folder) = (
-        helm::opennebula().display().to_string(),
-        folder.display().to_string(),
-    );
+    let chart = helm::opennebula().display().to_string();
+    let folder = folder.display().to_string();
     helm.run(&["package", &chart, "--destination", &folder]).unwrap();
 }
 

@@ -39,7 +39,8 @@ fn every_pod_passes_the_restricted_standard() {
 #[test]
 fn every_root_file_system_is_read_only_and_only_pods_with_a_role_have_a_token() {
     for object in &*PODS {
-        let (name, pod) = (object.name(), object.pod().unwrap());
+        let name = object.name();
+        let pod = object.pod().unwrap();
         for container in object.containers() {
             assert_eq!(
                 container["securityContext"]["readOnlyRootFilesystem"], true,
@@ -88,7 +89,8 @@ fn every_pod_requires_a_node_that_can_run_its_image() {
     ] {
         let objects = crate::objects(&crate::manifests_of(chart.path(), "opennebula", &values));
         for object in objects.iter().filter(|object| object.pod().is_some()) {
-            let (name, selector) = (object.name(), &object.pod().unwrap()["nodeSelector"]);
+            let name = object.name();
+            let selector = &object.pod().unwrap()["nodeSelector"];
             let expected = if name.ends_with("-mariadb") {
                 database
             } else {
@@ -198,10 +200,8 @@ fn a_new_version_of_the_chart_alone_restarts_no_pod() {
 
 #[test]
 fn every_job_is_configurable_alike() {
-    let (aliases, zone) = (
-        json!([{"ip": "192.0.2.1", "hostnames": ["a"]}]),
-        json!([{"name": "TZ", "value": "UTC"}]),
-    );
+    let aliases = json!([{"ip": "192.0.2.1", "hostnames": ["a"]}]);
+    let zone = json!([{"name": "TZ", "value": "UTC"}]);
     let objects = render(&json!({
         "jobs": {"podAnnotations": {"a": "1"}, "podLabels": {"b": "2"}, "serviceAccountName": "mine", "extraEnv": zone},
         "commonAnnotations": {"linkerd.io/inject": "disabled"}, "hostAliases": aliases, "extraEnv": zone,
@@ -223,7 +223,8 @@ fn every_job_is_configurable_alike() {
             .map(|path| job.at(path))
             .find(|found| found.is_object())
             .unwrap();
-        let (annotations, pod) = (&metadata["annotations"], job.pod().unwrap());
+        let annotations = &metadata["annotations"];
+        let pod = job.pod().unwrap();
         assert_eq!(
             json!([
                 annotations["a"],

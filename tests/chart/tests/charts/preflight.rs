@@ -97,7 +97,8 @@ fn no_other_job_gets_the_settings_of_a_zone() {
             "federation": {"role": "slave"}, "backup": {"repository": repository}, "upgrade": {"rehearse": true},
         }));
         for object in objects.iter().filter(|object| object.pod().is_some()) {
-            let (name, pod) = (object.name(), object.pod().unwrap().to_string());
+            let name = object.name();
+            let pod = object.pod().unwrap().to_string();
             let is_zone = pod.contains("ONEPOD_ZONE_") || pod.contains("configMapRef");
             let must_be_zone = name == "opennebula" || name.contains("preflight");
             assert_eq!(is_zone, must_be_zone, "{name}");

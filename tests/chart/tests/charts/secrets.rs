@@ -403,7 +403,8 @@ pub(crate) fn files(pod: &Value, name: &str) -> Vec<String> {
             .or(secret["secretName"].as_str())
             .unwrap_or_default();
         for item in items(&secret["items"]) {
-            let (key, path) = (item["key"].as_str().unwrap(), item["path"].as_str().unwrap());
+            let key = item["key"].as_str().unwrap();
+            let path = item["path"].as_str().unwrap();
             files.push(format!("{name}/{key}={path}"));
         }
     }

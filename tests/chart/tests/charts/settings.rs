@@ -126,7 +126,8 @@ fn directories_and_images_are_mounted() {
 #[test]
 fn a_changed_cloud_restarts_no_pod() {
     let with = |rack| render(&json!({"cloud": {"hosts": {"a": {"RACK": rack}}}}));
-    let (before, after) = (with("1"), with("2"));
+    let before = with("1");
+    let after = with("2");
     let template = |objects| find(objects, "StatefulSet", "opennebula").at("/spec/template");
     assert_eq!(template(&before), template(&after));
     let file = |objects| find(objects, "Secret", "opennebula-declared").text("/data/cloud.yaml");

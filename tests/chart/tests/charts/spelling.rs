@@ -9,10 +9,8 @@ use crate::{HELMS, RELEASE, manifests_of_one_helm, objects, overrides, refuses};
 fn render_text(values: &str) -> Result<String, helm::Error> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, values).unwrap();
-    let (chart, file) = (
-        helm::opennebula().display().to_string(),
-        file.path().display().to_string(),
-    );
+    let chart = helm::opennebula().display().to_string();
+    let file = file.path().display().to_string();
     HELMS[0].run(&[
         "template",
         RELEASE,

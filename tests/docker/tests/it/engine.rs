@@ -106,7 +106,8 @@ pub(crate) fn log_in(printed: &str) -> Result<String> {
         line.map(str::trim)
             .with_context(|| format!("no {name} in: {printed}"))
     };
-    let (user, password) = (value("user ")?, value("password ")?);
+    let user = value("user ")?;
+    let password = value("password ")?;
     opennebula::login(user, password)?;
     Ok(format!("{user}:{password}"))
 }

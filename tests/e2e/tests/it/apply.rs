@@ -29,7 +29,8 @@ fn parameters() -> PatchParams {
 }
 
 fn send(cluster: &Cluster, manifests: &str, parameters: &PatchParams) -> Result<BTreeSet<String>> {
-    let (mut unknown, mut refusals) = (BTreeSet::new(), Vec::new());
+    let mut unknown = BTreeSet::new();
+    let mut refusals = Vec::new();
     for object in &object::parse(manifests).context("Helm's output is not valid YAML")? {
         match cluster.wait(apply_one(
             cluster.client(),

@@ -95,7 +95,8 @@ fn install_and_back_up(release: &mut Release, storage: &Storage) -> Result<()> {
 fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
     release.values = json!({"backup": {"include": ["datastores"]}});
     install_and_back_up(release, storage)?;
-    let (before, original) = (secrets(release)?, release.status()?["installation"]["id"].clone());
+    let before = secrets(release)?;
+    let original = release.status()?["installation"]["id"].clone();
     let mut shell = Shell::new(release)?;
     shell.write("values.yaml", &release.values.to_string())?;
     release.step("a clone", |release| {
@@ -108,7 +109,8 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
         });
         shell.namespace.clone_from(&release.cluster.namespace);
         clone.delete_namespace()?;
-        let (output, key) = (output?, before[2].split(' ').nth(1).context("no key")?);
+        let output = output?;
+        let key = before[2].split(' ').nth(1).context("no key")?;
         ensure!(output.contains("a clone from backup") && !output.contains(key), "{output}");
         Ok(())
     })?;

@@ -121,7 +121,8 @@ fn without_room(release: &mut Release, replicas: u32) -> Result<()> {
 
 /// The pod is not ready meanwhile, and clients must not wait much longer than the stall for its Service to return.
 fn stall(release: &mut Release) -> Result<()> {
-    let (before, writer) = (release.running()?, Writer::start(release, API)?);
+    let before = release.running()?;
+    let writer = Writer::start(release, API)?;
     release.sql("FLUSH TABLES WITH READ LOCK; DO SLEEP(20)")?;
     println!("{}", writer.finish()?);
     release.expect_undisturbed(&before)

@@ -263,7 +263,8 @@ impl Cluster {
         until("all pods ready", READY_TIMEOUT, || {
             // It returns at the first one that is not ready, because each list takes the API server's time.
             for set in self.list::<StatefulSet>()? {
-                let (name, status) = (set.name_any(), set.status.unwrap_or_default());
+                let name = set.name_any();
+                let status = set.status.unwrap_or_default();
                 let wanted = set.spec.replicas.unwrap_or(1);
                 let rolled_out = status.update_revision == status.current_revision
                     || status.updated_replicas == Some(wanted);
@@ -274,7 +275,8 @@ impl Cluster {
                 );
             }
             for deployment in self.list::<Deployment>()? {
-                let (name, status) = (deployment.name_any(), deployment.status.unwrap_or_default());
+                let name = deployment.name_any();
+                let status = deployment.status.unwrap_or_default();
                 let wanted = deployment.spec.replicas.unwrap_or(1);
                 ensure!(
                     status.observed_generation == deployment.metadata.generation
@@ -380,7 +382,8 @@ impl Cluster {
                 .api::<Pod>()
                 .exec(pod, command.iter().copied(), &parameters)
                 .await?;
-            let (mut stdout, mut stderr) = (String::new(), String::new());
+            let mut stdout = String::new();
+            let mut stderr = String::new();
             if let Some(mut stream) = process.stdout() {
                 stream.read_to_string(&mut stdout).await?;
             }

@@ -98,7 +98,8 @@ fn zones_over_tls() -> Result<()> {
 
 fn link_over_tls(main: &mut Release, slave: &mut Release) -> Result<()> {
     const HEADING: &str = "## Link zones over TLS";
-    let (authority, stranger) = (Authority::new()?, Authority::new()?);
+    let authority = Authority::new()?;
+    let stranger = Authority::new()?;
     let hosts = ["main", &slave.cluster.namespace].map(|zone| format!("{zone}.e2e.test"));
     for (zone, host, trusted) in [(&*main, &hosts[0], &authority), (&*slave, &hosts[1], &stranger)] {
         let issued = authority.issue(host)?;

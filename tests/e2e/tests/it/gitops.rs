@@ -62,7 +62,8 @@ fn pruned_secrets(release: &mut Release) -> Result<()> {
     let nulls = json!({"nodeSelector": {"kubernetes.io/arch": null}, "resources": {"requests": {"cpu": null}}, "log": {"level": null}});
     release.step("install", |release| release.install(&nulls))?;
     release.step("no new keys", |release| {
-        let (before, shell) = (secret_data(&release.cluster.secrets()?), Shell::new(release)?);
+        let before = secret_data(&release.cluster.secrets()?);
+        let shell = Shell::new(release)?;
         let pod = release.front_end()?;
         shell.run("kubectl --namespace it delete secret --selector app.kubernetes.io/instance=opennebula")?;
         release.refuses(

@@ -113,8 +113,10 @@ fn in_browser(release: &mut Release, certificate: &Certificate) -> Result<()> {
 
 fn log_in(release: &Release, browser: &Browser) -> Result<()> {
     // The fields have names until 7.2 and none in 7.4.
-    let (user, password) = ("form input[type=text]", "form input[type=password]");
-    let (button, main_layout) = ("[data-cy=login-button]", "[data-cy=main-layout]");
+    let user = "form input[type=text]";
+    let password = "form input[type=password]";
+    let button = "[data-cy=login-button]";
+    let main_layout = "[data-cy=main-layout]";
     let url = format!("https://{HOSTNAME}/");
     browser.open_page(&url)?;
     browser.type_into(user, "oneadmin")?;

@@ -20,7 +20,8 @@ use crate::shell::{Shell, blocks};
 )]
 fn kustomize() -> Result<()> {
     let page = blocks(include_str!("../../../../docs/gitops.md"), "## Kustomize")?;
-    let (documented, command) = (&page[0].1, &page[1].1);
+    let documented = &page[0].1;
+    let command = &page[1].1;
     let with_hooks = "namespace: opennebula\nhelmCharts: [{name: opennebula, releaseName: opennebula}]\n";
     for file in [with_hooks, documented] {
         scenario(kustomize, |release| {

@@ -151,7 +151,8 @@ fn measure(release: &Release, nodes: &Nodes, failure: Failure) -> Result<Outage>
         pause(STEADY_TIME);
     }
     let before = release.running()?;
-    let (old, writer) = (before.pod.name_any(), Writer::start(release, API)?);
+    let old = before.pod.name_any();
+    let writer = Writer::start(release, API)?;
     writer.wait_for(WRITES)?;
     failure.begin(release, nodes, &before.pod)?;
     let taken_over = (failure != Failure::ApiServerStopped).then(|| {

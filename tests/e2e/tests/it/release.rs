@@ -351,7 +351,8 @@ impl Release {
     /// Host and VM must still exist, and the VM must be active.
     pub(crate) fn check_vm(&self) -> Result<()> {
         let Vm { host, vm, .. } = self.vm.as_ref().context("no VM was created")?;
-        let (host, vm) = (host.to_string(), vm.to_string());
+        let host = host.to_string();
+        let vm = vm.to_string();
         self.pyone::<Value>(&["known", "--name", DUMMY, "--host", &host, "--vm", &vm])
             .map(drop)
     }
@@ -390,10 +391,8 @@ impl Release {
         let mut events = self.cluster.list::<Event>().unwrap_or_default();
         events.sort_by_key(|event| event.metadata.creation_timestamp.as_ref().map(|time| time.0));
         for event in events.iter().rev().take(25).rev() {
-            let (object, message) = (
-                &event.involved_object,
-                event.message.as_deref().unwrap_or_default(),
-            );
+            let object = &event.involved_object;
+            let message = event.message.as_deref().unwrap_or_default();
             let _ = writeln!(
                 text,
                 "event: {}: {message}",

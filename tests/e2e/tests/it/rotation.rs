@@ -16,10 +16,8 @@ const ROTATION_TIMEOUT: Duration = Duration::from_mins(5);
 /// The new password works, the old one does not, and pod, container and oned are the same. The chart's own password returns in the
 /// same way.
 pub(crate) fn steps(release: &mut Release) -> Result<()> {
-    let (old, new) = (
-        release.cluster.secret(PASSWORD.0, PASSWORD.1)?,
-        "AnotherPasswordOfOneadmin7",
-    );
+    let old = release.cluster.secret(PASSWORD.0, PASSWORD.1)?;
+    let new = "AnotherPasswordOfOneadmin7";
     release.step("another password", |release| rotate(release, &old, new))?;
     release.step("the first one again", |release| rotate(release, new, &old))?;
     release.step("no readable secrets", expect_no_leaks)

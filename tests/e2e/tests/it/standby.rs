@@ -88,7 +88,8 @@ fn two_front_ends(release: &mut Release) -> Result<()> {
                 role_ref,
                 subjects,
             } = access;
-            let (labels, annotations) = (metadata.labels, metadata.annotations);
+            let labels = metadata.labels;
+            let annotations = metadata.annotations;
             release.cluster.create::<RoleBinding>(json!({
                 "metadata": {"name": metadata.name, "labels": labels, "annotations": annotations},
                 "roleRef": role_ref, "subjects": subjects,
@@ -129,7 +130,8 @@ fn two_front_ends(release: &mut Release) -> Result<()> {
 fn hand_over(release: &mut Release) -> Result<()> {
     let agent = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
     expect_datagrams(release, &agent)?;
-    let (old, writer) = (release.active()?, Writer::start(release, API)?);
+    let old = release.active()?;
+    let writer = Writer::start(release, API)?;
     release.cluster.delete::<Pod>(&old)?;
     until("another active front-end", Duration::from_mins(1), || {
         // It keeps the entry of connection tracking from expiring.

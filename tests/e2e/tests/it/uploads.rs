@@ -47,7 +47,8 @@ fn long_uploads() -> Result<()> {
             hostnames.push(ROUTE_HOSTNAME);
             wait_for_page(release.ingress, ROUTE_HOSTNAME)
         })?;
-        let (pod, pid) = (release.front_end()?, fireedge_pid(release)?);
+        let pod = release.front_end()?;
+        let pid = fireedge_pid(release)?;
         release.step("twenty cancelled uploads, and a complete one", |release| {
             cancelled(release)
         })?;

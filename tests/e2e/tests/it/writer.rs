@@ -65,9 +65,12 @@ impl Writer {
         })?;
         let stop = Arc::new(AtomicBool::new(false));
         let count = Arc::new(AtomicU32::new(0));
-        let (stopped, counted) = (Arc::clone(&stop), Arc::clone(&count));
+        let stopped = Arc::clone(&stop);
+        let counted = Arc::clone(&count);
         let thread = thread::spawn(move || {
-            let (mut accepted, mut pauses, mut failed) = (Vec::new(), Vec::new(), 0);
+            let mut accepted = Vec::new();
+            let mut pauses = Vec::new();
+            let mut failed = 0;
             let mut last = Instant::now();
             for number in 0.. {
                 let answer = write(api, &session, number);

@@ -56,7 +56,8 @@ fn only_own_expired_backups_are_removed(bed: &mut TestBed) -> Result<()> {
 fn a_successor_adopts_backups(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
     let mut front_end = bed.start_with_data()?;
-    let (original, first) = (installation(&front_end)?, back_up(&front_end)?);
+    let original = installation(&front_end)?;
+    let first = back_up(&front_end)?;
     front_end.stop()?;
 
     let mut front_end = restore_after_loss(bed)?;

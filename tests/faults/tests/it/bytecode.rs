@@ -21,7 +21,8 @@ fn replaced_files_win(bed: &mut TestBed) -> Result<()> {
     let path = found.strip_prefix("true /").with_context(|| found.clone())?;
 
     // Size and time stay the same.
-    let (old, file) = (bed.image.read(path)?, bed.image.root().join(path));
+    let old = bed.image.read(path)?;
+    let file = bed.image.root().join(path);
     let modified = fs::metadata(&file)?.modified()?;
     let new = "print 'replaced' #";
     fs::write(&file, new.to_owned() + &" ".repeat(old.len() - new.len()))?;

@@ -25,7 +25,8 @@ fn changes_of_a_login_count_at_the_next_call(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
     let id = bed.call("one.user.allocate", &new_user("alice", "0"))?.parse()?;
     for round in 0..20 {
-        let (old, new) = (round.to_string(), (round + 1).to_string());
+        let old = round.to_string();
+        let new = (round + 1).to_string();
         log_in(&old)?;
         bed.call("one.user.passwd", &[Int(id), Text(&new)])?;
         ensure!(log_in(&old).is_err(), "the old password works");

@@ -97,7 +97,8 @@ fn expect_clock(front_end: &Container, seconds: i64) -> Result<()> {
 
 /// The timer with an interval of 2 s runs, and not in a burst.
 fn expect_interval_timer(bed: &TestBed) -> Result<()> {
-    let (began, before) = (Instant::now(), lines(bed, "interval"));
+    let began = Instant::now();
+    let before = lines(bed, "interval");
     let runs = until("three runs of the timer", JUMP_TIMEOUT, || {
         let runs = lines(bed, "interval") - before;
         ensure!(runs >= 3, "it ran {runs} times");

@@ -18,7 +18,8 @@ pub(crate) const ROTATION_TIMEOUT: Duration = Duration::from_secs(30);
 #[fault]
 fn oneadmin_password_is_rotated(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
-    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let init = front_end.pid()?;
+    let oned = front_end.service("oned")?;
     let old = rotate_oneadmin(bed)?;
     expect_only_new_password(bed, &old)?;
     wait_for_file(bed, "one_auth", &format!("oneadmin:{}", bed.oneadmin))?;
@@ -73,7 +74,8 @@ pub(crate) fn expect_undisturbed(front_end: &mut Container, init: u32, oned: &Se
 fn oneadmin_password_changed_by_hand(bed: &mut TestBed) -> Result<()> {
     let reason = ["oned", "one_auth", "ONEADMIN_PASSWORD"];
     let mut front_end = bed.start_with_data()?;
-    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let init = front_end.pid()?;
+    let oned = front_end.service("oned")?;
     change_by_hand(bed)?;
     front_end.wait_unready(&reason)?;
     front_end.expect_alive()?;
@@ -109,7 +111,8 @@ fn change_by_hand(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn serveradmin_secret_is_rotated(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
-    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let init = front_end.pid()?;
+    let oned = front_end.service("oned")?;
     let new = hexadecimal(64);
     bed.pod.set_secret("serveradmin-secret", Some(&new))?;
     bed.learn_secrets();

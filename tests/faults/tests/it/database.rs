@@ -70,7 +70,8 @@ fn frozen_server(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn wrong_password(bed: &mut TestBed) -> Result<()> {
     bed.create_stopped()?;
-    let (right, wrong) = (word(24), word(24));
+    let right = word(24);
+    let wrong = word(24);
     bed.secrets.add("right password", &right);
     bed.secrets.add("wrong password", &wrong);
     bed.database.grant(&right)?;

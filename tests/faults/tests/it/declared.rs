@@ -115,7 +115,8 @@ impl WebServer {
 
     /// On the loopback interface of the test's own namespace. It ends with the test's process.
     fn start() -> Result<Self> {
-        let (server, listener) = (Self::default(), TcpListener::bind("127.0.0.1:8099")?);
+        let server = Self::default();
+        let listener = TcpListener::bind("127.0.0.1:8099")?;
         let mode = Arc::clone(&server.0);
         thread::spawn(move || {
             let mut stalled = Vec::new();
@@ -227,7 +228,8 @@ fn follows_its_file(bed: &mut TestBed) -> Result<()> {
     );
 
     // An operator's changes.
-    let (host, template) = (id(bed, "host", "kvm-1")?, id(bed, "template", "small")?);
+    let host = id(bed, "host", "kvm-1")?;
+    let template = id(bed, "template", "small")?;
     bed.call("one.host.status", &[Int(host), Int(1)])?;
     bed.call(
         "one.host.update",

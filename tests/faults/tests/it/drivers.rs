@@ -38,7 +38,9 @@ fn ruby_has_temporary_files_and_utf8(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn only_finished_uploads_are_removed(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
-    let (finished, running, own) = ("a".repeat(32), "b".repeat(32), "own.img");
+    let finished = "a".repeat(32);
+    let running = "b".repeat(32);
+    let own = "own.img";
     shell(
         &front_end,
         &format!("cd /var/tmp; truncate --size 1M {finished} {running} {own}"),

@@ -59,7 +59,8 @@ fn sql_is_unreadable_on_the_network(bed: &mut TestBed) -> Result<()> {
 /// authority and a new certificate without a restart.
 #[fault]
 fn certificates_are_checked_and_replaced(bed: &mut TestBed) -> Result<()> {
-    let (old, new) = (Authority::new()?, Authority::new()?);
+    let old = Authority::new()?;
+    let new = Authority::new()?;
     bed.database.set_certificate(&old.issue(HOST)?)?;
     bed.database.restart()?;
     bed.pod.trust(&new.certificate)?;
@@ -73,7 +74,8 @@ fn certificates_are_checked_and_replaced(bed: &mut TestBed) -> Result<()> {
     front_end.wait_started()?;
     bed.create_data()?;
 
-    let (oned, third) = (front_end.service("oned")?, Authority::new()?);
+    let oned = front_end.service("oned")?;
+    let third = Authority::new()?;
     bed.pod.set_certificates(&[("ca.crt", &third.certificate)])?;
     bed.database.set_certificate(&third.issue(HOST)?)?;
     // All connections are new afterwards.

@@ -41,7 +41,8 @@ fn expect_failure(zone: &Zone, arguments: &[&str], words: &str) -> Result<()> {
 
 /// Starts a new master and joins a new slave.
 fn master_and_slave(bed: &TestBed) -> Result<(Zone, Zone)> {
-    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let mut main = Zone::new(bed, "main", 1)?;
+    let mut edge = Zone::new(bed, "edge", 2)?;
     main.make_master();
     main.start(bed)?;
     edge.make_slave(&main.link(&edge)?)?;
@@ -53,7 +54,8 @@ fn master_and_slave(bed: &TestBed) -> Result<(Zone, Zone)> {
 #[fault(with_zones)]
 fn join_and_leave(bed: &mut TestBed) -> Result<()> {
     let admin = bed.session();
-    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let mut main = Zone::new(bed, "main", 1)?;
+    let mut edge = Zone::new(bed, "edge", 2)?;
     edge.pod.set_secret("one-key", Some(&"ab".repeat(32)))?;
     for zone in [&mut main, &mut edge] {
         zone.start(bed)?;
@@ -135,13 +137,15 @@ fn join_and_leave(bed: &mut TestBed) -> Result<()> {
 /// A federation that was set up by the vendor's procedure gets the roles, and its slave cannot become a master.
 #[fault(with_zones)]
 fn set_up_by_hand(bed: &mut TestBed) -> Result<()> {
-    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let mut main = Zone::new(bed, "main", 1)?;
+    let mut edge = Zone::new(bed, "edge", 2)?;
     let admin = bed.session();
     let endpoint = |zone: &Zone| format!("ENDPOINT = \"{}\"", zone.address());
     for zone in [&mut main, &mut edge] {
         zone.start(bed)?;
     }
-    let (own, other) = (endpoint(&main), format!("NAME = edge\n{}", endpoint(&edge)));
+    let own = endpoint(&main);
+    let other = format!("NAME = edge\n{}", endpoint(&edge));
     main.call(&admin, "one.zone.update", &[Int(0), Text(&own), Int(0)])?;
     main.configure("FEDERATION/MODE: MASTER,")?;
     main.start(bed)?;
@@ -186,11 +190,13 @@ fn passwords(bed: &mut TestBed) -> Result<()> {
         .success()?;
     edge.make_slave(&main.link(&edge)?)?;
     for is_connected in [true, false] {
-        let (before, password) = (edge.container()?.service("oned")?, word(24));
+        let before = edge.container()?.service("oned")?;
+        let password = word(24);
         edge.set_connected(is_connected)?;
         main.pod.set_secret("serveradmin-secret", Some(&word(40)))?;
         main.pod.set_secret("oneadmin-password", Some(&password))?;
-        let (admin, user) = (format!("oneadmin:{password}"), word(8));
+        let admin = format!("oneadmin:{password}");
+        let user = word(8);
         main.add_user(&admin, &user)?;
         edge.set_connected(true)?;
         until("a new oned", TIMEOUT, || {
@@ -225,7 +231,8 @@ fn passwords(bed: &mut TestBed) -> Result<()> {
 #[fault(with_zones)]
 fn failed_adoption_is_reported(bed: &mut TestBed) -> Result<()> {
     let (mut main, edge) = master_and_slave(bed)?;
-    let (slave, file) = (edge.container()?, "/etc/one/oned.conf");
+    let slave = edge.container()?;
+    let file = "/etc/one/oned.conf";
     let oned = slave.service("oned")?;
     slave.run(&["sh", "-c", &format!("mv {file} /tmp && mkdir {file}")])?;
     main.pod.set_secret("oneadmin-password", Some(&word(24)))?;
@@ -258,7 +265,8 @@ fn failed_comparison(bed: &mut TestBed) -> Result<()> {
 fn standby(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_STANDBY", "yes");
     let (mut main, mut edge) = master_and_slave(bed)?;
-    let (standby, password) = (edge.start_standby(bed)?, word(24));
+    let standby = edge.start_standby(bed)?;
+    let password = word(24);
     main.pod.set_secret("oneadmin-password", Some(&password))?;
     main.add_user(&format!("oneadmin:{password}"), "alice")?;
     edge.expect_tables_of(&main, bed)?;
@@ -355,7 +363,8 @@ fn with_writer(
     admin: &str,
     work: impl FnOnce(&mut Zone) -> Result<()>,
 ) -> Result<Vec<String>> {
-    let (is_over, api) = (AtomicBool::new(false), main.api);
+    let is_over = AtomicBool::new(false);
+    let api = main.api;
     thread::scope(|scope| {
         let writer = scope.spawn(|| {
             let mut names = Vec::new();
@@ -378,7 +387,8 @@ fn with_writer(
 fn partition(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_STANDBY", "yes");
     let (mut main, edge) = master_and_slave(bed)?;
-    let (admin, mut far) = (bed.session(), Zone::new(bed, "far", 3)?);
+    let admin = bed.session();
+    let mut far = Zone::new(bed, "far", 3)?;
     let standby = main.start_standby(bed)?;
     let acknowledged = with_writer(&mut main, &admin, |main| {
         far.make_slave(&main.link(&far)?)?;
@@ -426,7 +436,9 @@ fn partition(bed: &mut TestBed) -> Result<()> {
 #[fault(with_zones)]
 fn kills(bed: &mut TestBed) -> Result<()> {
     let (mut main, mut edge) = master_and_slave(bed)?;
-    let (admin, api, database) = (bed.session(), main.api, &bed.database);
+    let admin = bed.session();
+    let api = main.api;
+    let database = &bed.database;
     let wait_for_row = |query| {
         until(query, TIMEOUT, || {
             database.query(query)?.chars().next().context("no row")
@@ -489,7 +501,8 @@ fn lost_changes(bed: &mut TestBed) -> Result<()> {
         ))?;
         let report = edge.expect_state("edge", &["diverged"])?.to_string();
         ensure!(report.contains("user_pool, group_pool"), "{report}");
-        let (oned, began) = (edge.container()?.service("oned")?, Instant::now());
+        let oned = edge.container()?.service("oned")?;
+        let began = Instant::now();
         let sync = |_: &mut Zone| edge.onepod(&["zone", "sync"])?.success().map(drop);
         with_writer(&mut main, &admin, sync)?;
         let took = began.elapsed();
@@ -516,11 +529,13 @@ fn lost_changes(bed: &mut TestBed) -> Result<()> {
 /// The master's log is purged while the slave is away, and the master is restored from a backup without the link.
 #[fault(with_zones)]
 fn forgetful_master(bed: &mut TestBed) -> Result<()> {
-    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let mut main = Zone::new(bed, "main", 1)?;
+    let mut edge = Zone::new(bed, "edge", 2)?;
     main.make_master();
     main.configure("RAFT/LOG_RETENTION: 5, RAFT/LOG_PURGE_TIMEOUT: 1,")?;
     main.start(bed)?;
-    let (admin, backup) = (bed.session(), backup::back_up(main.container()?)?);
+    let admin = bed.session();
+    let backup = backup::back_up(main.container()?)?;
     edge.make_slave(&main.link(&edge)?)?;
     edge.start(bed)?;
     edge.stop()?;

@@ -99,7 +99,8 @@ impl Hypervisor {
             fs::metadata(&of_front_end)?.uid() == ONEADMIN,
             "the key does not belong to oneadmin"
         );
-        let (key, known_hosts) = (dir.join("key"), dir.join("known_hosts"));
+        let key = dir.join("key");
+        let known_hosts = dir.join("known_hosts");
         fs::copy(&of_front_end, &key)?;
         fs::write(
             &known_hosts,

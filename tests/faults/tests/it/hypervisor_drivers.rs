@@ -66,7 +66,8 @@ fn remotes_move_in_7_6(bed: &mut TestBed) -> Result<()> {
         ))
     };
     let old = client("/tmp/old", id)?;
-    let (current, of_another_host) = (client(DIRECTORY, id)?, client("/tmp/old", "999")?);
+    let current = client(DIRECTORY, id)?;
+    let of_another_host = client("/tmp/old", "999")?;
 
     let packaged = bed.image.read(PACKAGED)?;
     bed.image

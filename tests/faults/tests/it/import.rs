@@ -153,7 +153,8 @@ fn unusable_import_changes_nothing(bed: &mut TestBed) -> Result<()> {
     expect_refused(&latin_dump, &["latin1", "Nothing was changed"])?;
     expect_refused(&no_dump, &["no dump", "onedb backup"])?;
     expect_refused(&outside_link, &["/etc/shadow", "put the file itself"])?;
-    let (key, other_key) = ("var/lib/one/.one/one_key", "0".repeat(64));
+    let key = "var/lib/one/.one/one_key";
+    let other_key = "0".repeat(64);
     for (file, text, words) in [
         (key, "", ["one_key", "empty"]),
         (key, &other_key, ["one_key decrypts only", "another OpenNebula"]),

@@ -10,7 +10,8 @@ use crate::prelude::*;
 #[fault]
 fn fireedge_key_is_rotated(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
-    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let init = front_end.pid()?;
+    let oned = front_end.service("oned")?;
     let before = front_end.service("fireedge")?;
     let session = login("oneadmin", &bed.oneadmin)?;
     ensure!(session_status(&session)? == 200, "a new session is refused");
@@ -34,12 +35,14 @@ fn fireedge_key_is_rotated(bed: &mut TestBed) -> Result<()> {
 /// Files, agent and SSH server follow the Secret. The old key is moved aside, and the log says that it still opens the front-end.
 #[fault]
 fn ssh_key_is_rotated(bed: &mut TestBed) -> Result<()> {
-    let (old, new) = (Key::create(bed, "old")?, Key::create(bed, "new")?);
+    let old = Key::create(bed, "old")?;
+    let new = Key::create(bed, "new")?;
     bed.pod
         .set("SSH_PRIVATE_KEY_FILE", "/run/secrets/opennebula/ssh-private-key");
     old.put_into_secret(bed)?;
     let mut front_end = bed.start_with_data()?;
-    let (init, oned) = (front_end.pid()?, front_end.service("oned")?);
+    let init = front_end.pid()?;
+    let oned = front_end.service("oned")?;
     wait_for_agent(&front_end, &old)?;
 
     new.put_into_secret(bed)?;

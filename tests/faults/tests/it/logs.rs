@@ -96,7 +96,8 @@ fn stuck_reader_blocks_nothing(bed: &mut TestBed) -> Result<()> {
     ensure!(dropped > 10_000, "only {dropped} lines were counted as lost");
 
     let reader = thread::spawn(move || {
-        let (mut noise, mut losses) = (0_u64, 0_u64);
+        let mut noise = 0_u64;
+        let mut losses = 0_u64;
         for line in BufReader::new(stdout).lines().map_while(Result::ok) {
             noise += u64::from(line.contains("noise line "));
             losses += u64::from(line.contains("lost") || line.contains("dropped"));

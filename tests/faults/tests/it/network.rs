@@ -96,7 +96,8 @@ fn expect_reachable(bed: &TestBed, front_end: &mut Container, pod: &str) -> Resu
         TcpStream::connect(at(2634)).context("gRPC")?;
     }
     let hypervisor = Hypervisor::new(bed, pod)?;
-    let (file, copy) = (hypervisor.dir.join("image"), bed.pod.volume().join("copied"));
+    let file = hypervisor.dir.join("image");
+    let copy = bed.pod.volume().join("copied");
     fs::write(&file, pod)?;
     let login = if ip.is_ipv6() {
         format!("[{pod}]")

@@ -16,7 +16,9 @@ fn allocate(session: &str) -> Result<i64> {
 #[fault]
 fn a_locked_counter_is_not_reset(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
-    let (oned, session, database) = (front_end.service("oned")?, bed.session(), &bed.database);
+    let oned = front_end.service("oned")?;
+    let session = bed.session();
+    let database = &bed.database;
     let before = allocate(&session)?;
     database.query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 0.5; KILL USER oneadmin")?;
     let next = thread::scope(|scope| {
@@ -59,7 +61,8 @@ fn an_insert_whose_answer_is_lost_succeeds_once(bed: &mut TestBed) -> Result<()>
             .try_for_each(|client| lose_one_answer(client?, &of_relay))
     });
     let front_end = bed.start_with_data()?;
-    let (oned, before) = (front_end.service("oned")?, allocate(&bed.session())?);
+    let oned = front_end.service("oned")?;
+    let before = allocate(&bed.session())?;
 
     is_armed.store(true, Ordering::Relaxed);
     let ids = [allocate(&bed.session())?, allocate(&bed.session())?];
@@ -74,7 +77,8 @@ fn an_insert_whose_answer_is_lost_succeeds_once(bed: &mut TestBed) -> Result<()>
 fn restarts_under_allocations(bed: &mut TestBed) -> Result<()> {
     const CLIENTS: usize = 4;
     let front_end = bed.start_with_data()?;
-    let (oned, session) = (front_end.service("oned")?, bed.session());
+    let oned = front_end.service("oned")?;
+    let session = bed.session();
     // A commit takes as long as on a disk, so that the end of the server falls between a commit and its answer.
     let slow_commits = [
         "--log-bin=binlog",
@@ -82,7 +86,8 @@ fn restarts_under_allocations(bed: &mut TestBed) -> Result<()> {
         "--binlog-commit-wait-usec=10000",
     ];
     bed.database.options.extend(slow_commits.map(str::to_owned));
-    let (allocated, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
+    let allocated = AtomicUsize::new(0);
+    let is_over = AtomicBool::new(false);
     let client = || {
         while !is_over.load(Ordering::Relaxed) {
             allocate(&session).inspect_err(|_| is_over.store(true, Ordering::Relaxed))?;
@@ -122,8 +127,10 @@ fn restarts_under_allocations(bed: &mut TestBed) -> Result<()> {
 fn lose_one_answer(mut client: TcpStream, is_armed: &Arc<AtomicBool>) -> io::Result<()> {
     const INSERT: &[u8] = b"INSERT INTO vm_pool";
     let mut server = TcpStream::connect("127.0.0.1:3306")?;
-    let (mut from_server, mut to_client) = (server.try_clone()?, client.try_clone()?);
-    let (is_armed, is_lost) = (Arc::clone(is_armed), Arc::new(AtomicBool::new(false)));
+    let mut from_server = server.try_clone()?;
+    let mut to_client = client.try_clone()?;
+    let is_armed = Arc::clone(is_armed);
+    let is_lost = Arc::new(AtomicBool::new(false));
     let loses = Arc::clone(&is_lost);
     server.set_nodelay(true).and(client.set_nodelay(true))?;
     thread::spawn(move || {

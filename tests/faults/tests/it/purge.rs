@@ -15,7 +15,8 @@ pub(crate) fn add_finished(bed: &TestBed, name: &str, time: &str) -> Result<()> 
             "{column} = REGEXP_REPLACE(REPLACE({column}, '<ETIME>0<', CONCAT('<ETIME>', {time}, '<')), '<STATE>[0-9]+<', '<STATE>6<')"
         )
     };
-    let (body, short_body) = (ended("body"), ended("short_body"));
+    let body = ended("body");
+    let short_body = ended("short_body");
     let statements = format!(
         "USE opennebula; UPDATE vm_pool SET state = 6, {body}, {short_body} WHERE oid = {id};
          INSERT INTO history VALUES ({id}, 0, '<HISTORY/>', 1, 2)"

@@ -18,7 +18,8 @@ fn wait_held(front_end: &Container, is_held: bool) -> Result<()> {
 
 /// Sends a write, lets `end` end a fault, and expects that the write is acknowledged and stored.
 fn write_until(bed: &mut TestBed, value: &str, end: impl FnOnce(&mut TestBed) -> Result<()>) -> Result<()> {
-    let (session, sent) = (bed.session(), value.to_owned());
+    let session = bed.session();
+    let sent = value.to_owned();
     let writer = thread::spawn(move || update(&session, &sent));
     end(bed)?;
     writer.join().map_err(|_| anyhow!("the writer panicked"))??;
@@ -147,7 +148,8 @@ fn a_write_waits_for_space_on_the_database_disk(bed: &mut TestBed) -> Result<()>
     let front_end = bed.start_with_data()?;
     let oned = front_end.service("oned")?;
 
-    let (session, value) = (bed.session(), "large".repeat(100_000));
+    let session = bed.session();
+    let value = "large".repeat(100_000);
     thread::scope(|scope| {
         let mut writer = None;
         bed.database.with_full_disk(|| {
@@ -195,7 +197,8 @@ fn a_write_in_doubt_is_not_repeated(bed: &mut TestBed) -> Result<()> {
     bed.query(
             "CREATE TRIGGER opennebula.slow BEFORE UPDATE ON opennebula.user_pool FOR EACH ROW SET @slept = SLEEP(600)",
         )?;
-    let (session, api) = (bed.session(), format!("{POD}:2633").parse()?);
+    let session = bed.session();
+    let api = format!("{POD}:2633").parse()?;
     let template = [Int(0), Text("IN_DOUBT=1"), Int(1)];
     let writer = thread::spawn(move || call_at(api, &session, "one.user.update", &template));
     until("the write at the server", TIMEOUT, || {

@@ -28,7 +28,8 @@ struct User {
 
 impl User {
     fn create(bed: &TestBed) -> Result<Self> {
-        let (name, password) = (word(12), word(16));
+        let name = word(12);
+        let password = word(16);
         bed.call("one.user.allocate", &opennebula::new_user(&name, &password))?;
         let session = opennebula::login(&name, &password)?;
         Ok(Self { name, session })

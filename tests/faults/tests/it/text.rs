@@ -13,7 +13,8 @@ const TEXT: &str = "Grüße Ё 雲";
 /// text matches it, and the page's statements repair both.
 #[fault]
 fn text_keeps_its_meaning(bed: &mut TestBed) -> Result<()> {
-    let (once, twice) = ("body", "CONVERT(body USING latin1)");
+    let once = "body";
+    let twice = "CONVERT(body USING latin1)";
     configure(bed)?;
     let mut front_end = bed.start_with_data()?;
     write(bed)?;

@@ -124,10 +124,8 @@ fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
         "echo '{service}' >/tmp/shop && oneflow-template create /tmp/shop && oneflow-template instantiate shop"
     );
     let created = front_end.run(&["sh", "-c", &script])?;
-    let (id, session) = (
-        created.split_whitespace().last().unwrap_or_default(),
-        bed.session(),
-    );
+    let id = created.split_whitespace().last().unwrap_or_default();
+    let session = bed.session();
     let chown = format!("oneflow chown {id} 0 0");
     let wait_for_vm = |id| {
         until("the machine", Duration::from_secs(20), || {

@@ -29,7 +29,8 @@ struct Tenant((&'static str, String));
 
 impl Tenant {
     fn create(bed: &TestBed) -> Result<Self> {
-        let (name, password) = (word(8), word(16));
+        let name = word(8);
+        let password = word(16);
         bed.call("one.user.allocate", &opennebula::new_user(&name, &password))?;
         opennebula::login(&name, &password).map(Self)
     }
@@ -73,7 +74,8 @@ fn wait_for_usage(bed: &TestBed, mebibytes: impl RangeBounds<u64>, after: &str) 
 #[fault]
 fn failed_uploads_give_their_space_back(bed: &mut TestBed) -> Result<()> {
     let mut front_end = start(bed)?;
-    let (fireedge, tenant) = (front_end.service("fireedge")?, Tenant::create(bed)?);
+    let fireedge = front_end.service("fireedge")?;
+    let tenant = Tenant::create(bed)?;
     for _ in 0..20 {
         drop(tenant.partial_upload(bed)?);
         wait_for_usage(bed, ..1, "a cancelled upload")?;
@@ -203,7 +205,8 @@ fn sunstone_leaves_no_file_of_a_refused_image(bed: &mut TestBed) -> Result<()> {
     const MISSING_DATASTORE: i32 = 99;
     let front_end = start(bed)?;
     let tenant = Tenant::create(bed)?;
-    let (script, sunstone) = (tenant.headers(&[]), tenant.headers(&[SUNSTONE]));
+    let script = tenant.headers(&[]);
+    let sunstone = tenant.headers(&[SUNSTONE]);
     let upload = |client, size| Upload::start(FIREEDGE.into(), client, size)?.stored_path();
     let allocate = |client, path: &str, datastore: i32| {
         let body = json!({"template": format!("NAME = disk\nPATH = \"{path}\""), "datastore": datastore});

@@ -37,7 +37,8 @@ fn oned_alone_acknowledges_a_failed_write(bed: &mut TestBed) -> Result<()> {
 fn a_write_waits_for_a_read_only_database(bed: &mut TestBed) -> Result<()> {
     bed.encrypt_database()?;
     let mut front_end = bed.start_with_data()?;
-    let (oned, session) = (front_end.service("oned")?, bed.session());
+    let oned = front_end.service("oned")?;
+    let session = bed.session();
     bed.query("SET GLOBAL read_only = ON")?;
     let writer = thread::spawn(move || update(&session, "delayed"));
     front_end.wait_output("cannot renew the lease")?;

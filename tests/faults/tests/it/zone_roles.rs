@@ -165,7 +165,8 @@ fn only_a_zone_locks_out_earlier_images(bed: &mut TestBed) -> Result<()> {
 /// The proxy has no master behind it, so a slave that accepts the certificate gets no answer.
 #[fault]
 fn a_slave_verifies_its_masters_certificate(bed: &mut TestBed) -> Result<()> {
-    let (authority, api) = (Authority::new()?, ([127, 0, 0, 1], 2633).into());
+    let authority = Authority::new()?;
+    let api = ([127, 0, 0, 1], 2633).into();
     tls_proxy::trust(&mut bed.pod, &authority.certificate)?;
     bed.pod.set("ONEPOD_ZONE_ROLE", "slave");
     bed.pod.set(

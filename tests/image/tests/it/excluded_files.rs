@@ -44,7 +44,8 @@ fn is_below(entry: &Entry, folders: &[&str]) -> bool {
 }
 
 fn by_path(entry: &Entry) -> Option<&'static str> {
-    let (name, below) = (entry.name(), |folder| is_below(entry, &[folder]));
+    let name = entry.name();
+    let below = |folder| is_below(entry, &[folder]);
     let credential = name == "one_key" || name.ends_with("_auth") || name.starts_with("id_");
     // Ubuntu's base image keeps `changelog.Debian.*` of its own packages.
     let documentation = name != "copyright" && !name.starts_with("changelog.Debian.");
@@ -80,7 +81,8 @@ fn by_path(entry: &Entry) -> Option<&'static str> {
 }
 
 fn by_content(entry: &Entry, read: impl FnOnce() -> Vec<u8>) -> Option<&'static str> {
-    let (private, apt) = (is_below(entry, &PRIVATE), is_below(entry, &APT));
+    let private = is_below(entry, &PRIVATE);
+    let apt = is_below(entry, &APT);
     if entry.kind != Kind::File || entry.size > MAX_KEY_SIZE || !(private || apt) {
         return None;
     }

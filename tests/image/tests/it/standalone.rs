@@ -58,7 +58,8 @@ pub(crate) fn run<T: Copy>(
 
 impl Standalone {
     fn new(dir: &Path, unpacked: Unpacked, identity: Identity) -> Result<Self> {
-        let (command, environment) = (command(&unpacked.config), environment(&unpacked.config));
+        let command = command(&unpacked.config);
+        let environment = environment(&unpacked.config);
         let mut pod = Pod::without_settings(&dir.join("opennebula"), identity, command, environment)?;
         pod.timeouts = TIMEOUTS;
         Ok(Self {

@@ -248,10 +248,8 @@ mod tests {
             expected: &'a str,
         }
         let all = [0.into(), true.into(), "A".repeat(30).into()];
-        let (long, short) = (
-            format!(", 0, true, \"{}...\"", "A".repeat(20)),
-            format!("0, 1, {}...", "A".repeat(11)),
-        );
+        let long = format!(", 0, true, \"{}...\"", "A".repeat(20));
+        let short = format!("0, 1, {}...", "A".repeat(11));
         let cases = [
             Case {
                 release: "7.0.2",

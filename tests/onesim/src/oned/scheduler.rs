@@ -135,7 +135,8 @@ pub(crate) fn monitor_datastore(oned: &Oned, mut datastore: Element) -> Result<(
     }
     set_space(&mut datastore);
     oned.store.update(DATASTORE, &datastore)?;
-    let (oid, name) = (datastore.text_at("ID"), datastore.text_at("NAME"));
+    let oid = datastore.text_at("ID");
+    let name = datastore.text_at("NAME");
     oned.log.info(
         "ImM",
         &format!("Datastore {name} ({oid}) successfully monitored."),

@@ -14,7 +14,8 @@ pub(crate) fn bind(address: &str, port: &str) -> io::Result<TcpListener> {
 
 /// Serves in the background until [`close`].
 pub(crate) fn serve(oned: &Arc<Oned>, listener: &Arc<TcpListener>) {
-    let (oned, listener) = (Arc::clone(oned), Arc::clone(listener));
+    let oned = Arc::clone(oned);
+    let listener = Arc::clone(listener);
     let is_open = |accepted: &io::Result<TcpStream>| !matches!(accepted, Err(error) if error.kind() == io::ErrorKind::InvalidInput);
     std::thread::spawn(move || {
         for stream in listener.incoming().take_while(is_open).flatten() {

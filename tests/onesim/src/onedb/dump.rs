@@ -92,7 +92,8 @@ impl Backend {
                 Ok(format!("Sqlite database backup restored in {place}\n"))
             }
             Self::Mysql(address, password) => {
-                let (server, name) = (&address.server, &address.name);
+                let server = &address.server;
+                let name = &address.name;
                 let user = self
                     .connect()?
                     .value("SELECT oid FROM user_pool WHERE oid = 0", &[]);

@@ -14,7 +14,8 @@ use crate::oned::existing_database;
 use crate::place::Place;
 
 pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
-    let (db, period) = (connect()?, period(arguments)?);
+    let db = connect()?;
+    let period = period(arguments)?;
     let mut output = String::new();
     for row in db.query("SELECT oid, short_body FROM vm_pool WHERE state = 6", &[])? {
         let [id, body] = &row[..] else {
@@ -34,7 +35,8 @@ pub(super) fn done(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
 
 /// The last two records of a virtual machine stay. The real one also numbers them again.
 pub(super) fn history(arguments: &Arguments<'_>) -> Result<(String, u8), String> {
-    let (db, period) = (connect()?, period(arguments)?);
+    let db = connect()?;
+    let period = period(arguments)?;
     let old = format!(
         "SELECT vid, seq FROM history h JOIN vm_pool ON oid = vid WHERE state <> 6 AND h.stime >= {} AND h.etime BETWEEN 1 AND {}
          AND seq + 2 <= (SELECT MAX(seq) FROM history WHERE vid = h.vid)",

@@ -4,7 +4,8 @@ use crate::front_end::{FrontEnd, PASSWORD};
 
 /// The texts of all elements of this name.
 fn texts<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
-    let (open, close) = (format!("&lt;{name}&gt;"), format!("&lt;/{name}&gt;"));
+    let open = format!("&lt;{name}&gt;");
+    let close = format!("&lt;/{name}&gt;");
     let elements = xml.split(&open).skip(1);
     elements.map(|rest| rest.split(&close).next().unwrap()).collect()
 }

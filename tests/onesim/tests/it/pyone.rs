@@ -17,10 +17,8 @@ fn pyone_brings_a_vm_to_running() {
     // 2 s, long enough to see the VM pending.
     front.configure("SCHED_MAX_WND_TIME = 100");
     let _oned = front.up();
-    let (endpoint, session) = (
-        format!("http://127.0.0.1:{}/RPC2", front.port),
-        format!("oneadmin:{PASSWORD}"),
-    );
+    let endpoint = format!("http://127.0.0.1:{}/RPC2", front.port);
+    let session = format!("oneadmin:{PASSWORD}");
     let mut scenario = Command::new(programs.join("python"));
     scenario.args(["-c", include_str!("scenario.py"), &endpoint, &session]);
     process::run(&mut scenario).unwrap();

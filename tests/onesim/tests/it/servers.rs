@@ -264,7 +264,8 @@ fn fireedge_logs_in_only_with_the_right_secret() {
         let front = FrontEnd::of_release(release);
         let _oned = front.up();
         // After the first login, FireEdge calls the zone's address.
-        let (api, admin) = (front.port, format!("oneadmin:{PASSWORD}"));
+        let api = front.port;
+        let admin = format!("oneadmin:{PASSWORD}");
         let address = format!("<string>ENDPOINT = \"http://127.0.0.1:{api}/RPC2\"</string>");
         front.call("one.zone.update", &admin, &["<i4>0</i4>", &address, "<i4>1</i4>"]);
         let (port, mut fireedge) = serve(&front, "fireedge");

@@ -30,7 +30,8 @@ impl ProcessWatcher {
         let scanner: Arc<Mutex<Scanner>> = Arc::default();
         let stop = Arc::new(AtomicBool::new(false));
         let thread = std::thread::spawn({
-            let (scanner, stop) = (Arc::clone(&scanner), Arc::clone(&stop));
+            let scanner = Arc::clone(&scanner);
+            let stop = Arc::clone(&stop);
             move || {
                 while !stop.load(Ordering::Relaxed) {
                     scanner.lock().unwrap_or_else(PoisonError::into_inner).scan();
@@ -106,7 +107,8 @@ struct ProcFile {
 
 impl ProcFile {
     fn read(pid: u32, name: &str) -> Option<Self> {
-        let (mut file, mut content) = (File::open(format!("/proc/{pid}/{name}")).ok()?, Vec::new());
+        let mut file = File::open(format!("/proc/{pid}/{name}")).ok()?;
+        let mut content = Vec::new();
         file.read_to_end(&mut content).ok()?;
         Some(Self { file, content })
     }

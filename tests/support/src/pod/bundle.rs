@@ -71,7 +71,8 @@ impl Pod {
             .to_vec();
         let network = self.network.map(|name| format!("/run/netns/{name}"));
         namespaces.extend(network.map(|path| json!({"type": "network", "path": path})));
-        let (user, group) = (self.identity.user, self.identity.group);
+        let user = self.identity.user;
+        let group = self.identity.group;
         let groups = [&[group], self.groups.as_slice()].concat();
         json!({
             "ociVersion": "1.0.2",

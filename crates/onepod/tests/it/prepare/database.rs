@@ -73,7 +73,9 @@ async fn gives_an_empty_database_the_character_set_that_oned_needs() {
 
 #[tokio::test]
 async fn waits_for_the_server_the_password_and_the_privileges() {
-    let (server, front, board) = (Server::install(), Front::new(), StatusBoard::new());
+    let server = Server::install();
+    let front = Front::new();
+    let board = StatusBoard::new();
     let file = front.dir.path().join("password");
     fs::write(&file, "not-this-one\n").unwrap();
     let settings = settle(&[
@@ -121,7 +123,8 @@ async fn waits_for_the_server_the_password_and_the_privileges() {
 #[tokio::test]
 async fn starts_only_its_own_interrupted_bootstrap_again() {
     let server = Server::with_user(PASSWORD).await;
-    let (front, pairs) = (Front::new(), server.settings());
+    let front = Front::new();
+    let pairs = server.settings();
     // A failed bootstrap leaves tables without users, and files on the volume.
     let begun = [
         "CREATE TABLE system_attributes (name VARCHAR(128))",
@@ -169,7 +172,8 @@ async fn starts_only_its_own_interrupted_bootstrap_again() {
 #[tokio::test]
 async fn keeps_the_credentials_of_a_database_in_use() {
     let server = Server::with_user(PASSWORD).await;
-    let (front, pairs) = (Front::new(), server.settings());
+    let front = Front::new();
+    let pairs = server.settings();
     server.recreate("one_test", "", &in_use("7.0.0")).await;
     front.volume(".one/one_auth", "oneadmin:kept\n");
     front.volume(".one/one_key", &"0f".repeat(32));
@@ -180,7 +184,8 @@ async fn keeps_the_credentials_of_a_database_in_use() {
     assert!(front.exists(".one/sunstone_auth"));
 
     // The volume is lost, and the database is not: generated secrets would be wrong.
-    let (lost, key) = (Front::new(), "0f".repeat(32));
+    let lost = Front::new();
+    let key = "0f".repeat(32);
     let mut given = pairs.to_vec();
     for (missing, setting) in [
         ("one_auth does not exist", ("ONEADMIN_PASSWORD", "kept")),
@@ -217,19 +222,23 @@ async fn no_authentication_plugin_leads_to_a_start_without_the_lease() {
             .concat(),
         )
     };
-    let (front, board) = (Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let board = StatusBoard::new();
     let prepared = front.start(&of("modern"), &board).await.unwrap();
     assert!(prepared.database.lease_state().is_some());
 
     // PAM knows no such user.
-    let (front, board, settings) = (Front::new(), StatusBoard::new(), of("pam"));
+    let front = Front::new();
+    let board = StatusBoard::new();
+    let settings = of("pam");
     let rejection = waits(&board, &["wrong user or password"]);
     front.waiting(&settings, &board, rejection).await;
 }
 
 #[tokio::test]
 async fn names_an_unknown_host_and_can_be_stopped() {
-    let (front, board) = (Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let board = StatusBoard::new();
     let settings = settle(&[
         ("DB_BACKEND", "mysql"),
         ("DB_HOST", "database.invalid"),
@@ -245,7 +254,8 @@ async fn names_an_unknown_host_and_can_be_stopped() {
 
 #[tokio::test]
 async fn recognises_a_server_that_is_not_mariadb() {
-    let (front, board) = (Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let board = StatusBoard::new();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port().to_string();
     let settings = settle(&[
@@ -267,7 +277,8 @@ async fn recognises_a_server_that_is_not_mariadb() {
 #[tokio::test]
 async fn refuses_a_server_that_allows_too_few_connections() {
     let server = Server::with_user(PASSWORD).await;
-    let (front, pairs) = (Front::new(), server.settings());
+    let front = Front::new();
+    let pairs = server.settings();
     server.administer(&["SET GLOBAL max_connections = 42"]).await;
     let error = front.prepare(&pairs).await.unwrap_err().to_string();
     let parts = [

@@ -70,13 +70,15 @@ impl Proxy {
         let target = format!("127.0.0.1:{}", server.port);
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
-                let (mut state, target) = (state.clone(), target.clone());
+                let mut state = state.clone();
+                let target = target.clone();
                 tokio::spawn(async move {
                     let _ = state.wait_for(|frozen| !frozen).await;
                     let Ok(server) = TcpStream::connect(target).await else {
                         return;
                     };
-                    let (client, server) = (client.into_split(), server.into_split());
+                    let client = client.into_split();
+                    let server = server.into_split();
                     tokio::join!(
                         forward(client.0, server.1, state.clone()),
                         forward(server.0, client.1, state)
@@ -103,7 +105,8 @@ async fn forward(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, mut frozen: wa
 #[tokio::test]
 async fn a_second_front_end_names_the_first_and_takes_over_at_once() {
     let (server, settings) = server().await;
-    let (first, second) = (Front::new(), Front::new());
+    let first = Front::new();
+    let second = Front::new();
     let board = StatusBoard::new();
     let holder = first.start(&with_long_lease(&server), &board).await.unwrap();
     assert_eq!(lock(&board), Some(DatabaseLock::Held));
@@ -134,7 +137,8 @@ async fn a_second_front_end_names_the_first_and_takes_over_at_once() {
 #[tokio::test]
 async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
     let (server, settings) = server().await;
-    let (front, other) = (Front::new(), Front::new());
+    let front = Front::new();
+    let other = Front::new();
     // Dropping it releases the lock of the volume but not the lease, like a SIGKILL.
     drop(front.started(&with_long_lease(&server)).await);
     let began = Instant::now();
@@ -160,7 +164,9 @@ async fn after_a_kill_only_another_volume_waits_until_the_lease_expires() {
 #[tokio::test]
 async fn a_killed_connection_of_the_holder_lets_nobody_in() {
     let (server, settings) = server().await;
-    let (front, second, board) = (Front::new(), Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let second = Front::new();
+    let board = StatusBoard::new();
     let first = front.start(&settings, &board).await.unwrap();
     let holder = "SELECT IS_USED_LOCK(CONCAT('onepod.one_test.', LEFT(SHA2('one_test', 256), 12)))";
     let connection: Vec<u64> = server.query(holder).await;
@@ -187,7 +193,8 @@ async fn a_killed_connection_of_the_holder_lets_nobody_in() {
 #[tokio::test]
 async fn a_holder_without_network_stops_writing_before_another_one_begins() {
     let (server, settings) = server().await;
-    let (front, second) = (Front::new(), Front::new());
+    let front = Front::new();
+    let second = Front::new();
     let proxy = Proxy::start(&server).await;
     let through_proxy = self::settings(&server, &[("DB_PORT", &proxy.port)]);
     let first = front.started(&through_proxy).await;
@@ -224,7 +231,9 @@ async fn a_holder_without_network_stops_writing_before_another_one_begins() {
 #[tokio::test]
 async fn a_dump_that_locks_the_tables_does_not_end_the_lease() {
     let (server, settings) = server().await;
-    let (front, second, board) = (Front::new(), Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let second = Front::new();
+    let board = StatusBoard::new();
     let first = front.started(&settings).await;
     let mut dump = server.connect().await.unwrap();
     dump.query_drop("LOCK TABLES one_test.onepod_lease READ")
@@ -243,7 +252,8 @@ async fn a_dump_that_locks_the_tables_does_not_end_the_lease() {
 #[tokio::test]
 async fn waits_for_active_sessions_of_other_clients() {
     let (server, settings) = server().await;
-    let (front, board) = (Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let board = StatusBoard::new();
     // A front-end that does not know the lease, such as one on a machine.
     let foreign = Conn::new(login_over_tcp(&server)).await.unwrap();
     let story = async {
@@ -259,7 +269,8 @@ async fn waits_for_active_sessions_of_other_clients() {
 #[tokio::test]
 async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
     let (server, settings) = server().await;
-    let (front, second) = (Front::new(), Front::new());
+    let front = Front::new();
+    let second = Front::new();
     let proxy = Proxy::start(&server).await;
     let changed = [("DB_PORT", proxy.port.as_str()), ("ONEPOD_LEASE_DURATION", "5")];
     let _first = front.started(&self::settings(&server, &changed)).await;
@@ -279,7 +290,8 @@ async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
 #[tokio::test]
 async fn the_lease_is_renewed_while_the_main_thread_is_blocked() {
     let (server, _) = server().await;
-    let (front, settings) = (Front::new(), settings(&server, &[("ONEPOD_LEASE_DURATION", "5")]));
+    let front = Front::new();
+    let settings = settings(&server, &[("ONEPOD_LEASE_DURATION", "5")]);
     let _prepared = front.started(&settings).await;
     // As a read of a stalled volume does.
     std::thread::scope(|scope| {
@@ -303,7 +315,8 @@ async fn waits_for_the_privilege_to_create_the_lease() {
     server
         .administer(&["REVOKE CREATE ON one_test.* FROM one@'%'"])
         .await;
-    let (front, board) = (Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let board = StatusBoard::new();
     let story = async {
         waits(&board, &["GRANT ALL"]).await;
         server.administer(&["GRANT ALL ON one_test.* TO one@'%'"]).await;
@@ -315,8 +328,10 @@ async fn waits_for_the_privilege_to_create_the_lease() {
 #[tokio::test]
 async fn the_holder_keeps_its_lease_when_the_server_restarts() {
     let (server, settings) = server().await;
-    let (front, second) = (Front::new(), Front::new());
-    let (first_board, board) = (StatusBoard::new(), StatusBoard::new());
+    let front = Front::new();
+    let second = Front::new();
+    let first_board = StatusBoard::new();
+    let board = StatusBoard::new();
     let first = front.start(&settings, &first_board).await.unwrap();
     let becomes = async |state| {
         let what = format!("the lock of the first is {state:?}");
@@ -337,7 +352,8 @@ async fn the_holder_keeps_its_lease_when_the_server_restarts() {
 
 #[tokio::test]
 async fn a_volume_has_one_front_end_at_a_time() {
-    let (front, settings) = (Front::new(), settle(&[]));
+    let front = Front::new();
+    let settings = settle(&[]);
     let holder = front.started(&settings).await;
     let board = StatusBoard::new();
     let story = async {
@@ -393,7 +409,8 @@ async fn refuses_a_database_before_anything_is_changed() {
     } in cases
     {
         server.recreate("one_test", "", statements).await;
-        let (front, board) = (Front::new(), StatusBoard::new());
+        let front = Front::new();
+        let board = StatusBoard::new();
         let error = front.start(&settings, &board).await.unwrap_err().to_string();
         assert_contains(&error, &[&["one_test"][..], parts].concat());
         assert!(!error.contains(PASSWORD));
@@ -408,7 +425,8 @@ async fn refuses_a_database_before_anything_is_changed() {
 async fn waits_with_an_empty_database_under_a_used_volume() {
     let (server, _) = server().await;
     server.recreate("one_test", "", &in_use("7.0.0")).await;
-    let (front, board) = (Front::new(), StatusBoard::new());
+    let front = Front::new();
+    let board = StatusBoard::new();
     front.volume(".one/one_auth", "oneadmin:kept\n");
     front.volume(".one/sunstone_auth", "serveradmin:s\n");
     let settings = settings(&server, &[("DB_NAME", "other")]);

@@ -50,7 +50,8 @@ fn pod(front: &Front, mounts: &[Mount<'_>], arguments: &str) -> (Command, std::n
     }
     for (source, target) in mounts {
         let target = Path::new(target);
-        let (parent, target) = (target.parent().unwrap().display(), target.display());
+        let parent = target.parent().unwrap().display();
+        let target = target.display();
         let create = if front.dir.path().join(source).is_dir() {
             format!("mkdir -p {target}")
         } else {

@@ -139,10 +139,8 @@ impl Spec {
             .flatten()
             .map(|rule| Rule::new(rule.to, rule.ports));
         // The API server also validates rules of a direction that is not among the types.
-        let (ingress, egress) = (
-            ingress.collect::<Result<_, _>>()?,
-            egress.collect::<Result<_, _>>()?,
-        );
+        let ingress = ingress.collect::<Result<_, _>>()?;
+        let egress = egress.collect::<Result<_, _>>()?;
         self.pod_selector.validate()?;
         Ok(Policy {
             namespace,
@@ -155,7 +153,8 @@ impl Spec {
 
 impl Rule {
     fn new(peers: Option<Vec<Peer>>, ports: Option<Vec<PortRange>>) -> Result<Self, String> {
-        let (peers, ports) = (peers.unwrap_or_default(), ports.unwrap_or_default());
+        let peers = peers.unwrap_or_default();
+        let ports = ports.unwrap_or_default();
         peers.iter().try_for_each(Peer::validate)?;
         ports.iter().try_for_each(PortRange::validate)?;
         Ok(Self { peers, ports })

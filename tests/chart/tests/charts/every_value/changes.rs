@@ -92,7 +92,8 @@ fn leaves<'a>(path: &[&'a str], schema: &'a Value) -> Vec<(Vec<&'a str>, &'a Val
 }
 
 fn alternatives(name: &str, schema: &Value, current: &Value, manifests: &[Object]) -> Vec<Value> {
-    let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
+    let mut compiler = Compiler::new();
+    let mut schemas = Schemas::new();
     compiler.set_default_draft(Draft::V7);
     compiler
         .add_resource("file:///value.json", schema.clone())

@@ -22,7 +22,8 @@ pub(super) fn wait_for_guest(release: &Release, name: &str) -> Result<Value> {
         GUEST_TIMEOUT,
         || {
             let vm = show(release, "vm", name)?;
-            let (state, attributes) = (&vm["LCM_STATE"], &vm["USER_TEMPLATE"]);
+            let state = &vm["LCM_STATE"];
+            let attributes = &vm["USER_TEMPLATE"];
             ensure!(attributes["ERROR"].is_null(), GiveUp(attributes.to_string()));
             ensure!(
                 state == "3" && attributes["READY"] == "YES",

@@ -38,7 +38,8 @@ struct Fault {
 fn join_add_check() -> Result<()> {
     scenario(join_add_check, |release| {
         let hosts = Hosts::start(release, NETWORK)?;
-        let (first, second) = (&hosts.first, &hosts.second);
+        let first = &hosts.first;
+        let second = &hosts.second;
         let shell = &Shell::new(release)?;
         release.step("a load balancer gets its address late", |release| {
             late_address(release, shell, first)
@@ -201,7 +202,8 @@ fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
 
 /// Neither keeps `add` from succeeding.
 fn warnings(shell: &Shell, hosts: &Hosts) -> Result<()> {
-    let (first, second) = (&hosts.first, &hosts.second);
+    let first = &hosts.first;
+    let second = &hosts.second;
     first.run("sed -i.good /kvm-2/d /etc/hosts")?;
     first.run("sed -i.good '1i account optional pam_exec.so /bin/sleep 1' /etc/pam.d/sshd")?;
     let output = onepod_host(shell, &format!("add {}", first.address))?.success()?;

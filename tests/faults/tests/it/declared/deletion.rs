@@ -25,7 +25,8 @@ fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
         &[Int(network), Text("LEASES = [IP = 192.0.2.107]")],
     )?;
     let vm = allocate_vm(&bed.session(), "CPU = 1\nMEMORY = 64")?;
-    let (host, datastore) = (id(bed, "host", "kvm-1")?, id(bed, "datastore", "scratch")?);
+    let host = id(bed, "host", "kvm-1")?;
+    let datastore = id(bed, "datastore", "scratch")?;
     bed.call(
         "one.vm.deploy",
         &[Int(vm), Int(host), Bool(false), Int(datastore)],

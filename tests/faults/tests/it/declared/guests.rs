@@ -65,7 +65,8 @@ fn a_tightened_network(bed: &mut TestBed) -> Result<()> {
     }
     let (front_end, alice) = start_with_team(bed)?;
     apply(bed, &front_end, &with_network("640", "null", "null"))?;
-    let (plain, with_own) = (create_guest(&alice, "")?, create_guest(&alice, "100")?);
+    let plain = create_guest(&alice, "")?;
+    let with_own = create_guest(&alice, "100")?;
     for vm in [plain, with_own] {
         deploy(bed, vm)?;
     }

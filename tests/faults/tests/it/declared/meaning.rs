@@ -13,7 +13,8 @@ mod edits;
 
 /// The texts between `<name>` and `</name>`, without CDATA.
 pub(super) fn texts<'a>(xml: &'a str, name: &str) -> Vec<&'a str> {
-    let (start, end) = (format!("<{name}>"), format!("</{name}>"));
+    let start = format!("<{name}>");
+    let end = format!("</{name}>");
     let inner = xml
         .split(&start)
         .skip(1)
@@ -45,9 +46,11 @@ fn random_edits(bed: &mut TestBed) -> Result<()> {
         by_hand(bed, &front_end, "plan", &export, 0)?;
 
         let pool = bed.call("one.vnpool.info", &[Int(-2), Int(-1), Int(-1)])?;
-        let (mut addresses, mut sizes) = (BTreeSet::new(), BTreeMap::new());
+        let mut addresses = BTreeSet::new();
+        let mut sizes = BTreeMap::new();
         for network in texts(&pool, "VNET") {
-            let (name, ranges) = (texts(network, "NAME").concat(), texts(network, "AR"));
+            let name = texts(network, "NAME").concat();
+            let ranges = texts(network, "AR");
             for first in ranges.iter().flat_map(|range| texts(range, "IP")) {
                 let first = first.parse::<std::net::Ipv4Addr>()?.to_bits();
                 ensure!(

@@ -38,7 +38,8 @@ fn two_tenants(bed: &mut TestBed) -> Result<()> {
         return Ok(());
     }
 
-    let (alice, web) = (format!("alice:{password}"), id(bed, "template", "web")?);
+    let alice = format!("alice:{password}");
+    let web = id(bed, "template", "web")?;
     let instantiate = |user: &str, extra| {
         let arguments = [Int(web), Text(""), Bool(false), Text(extra)];
         call(user, "one.template.instantiate", &arguments)

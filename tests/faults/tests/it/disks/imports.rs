@@ -46,7 +46,8 @@ fn outcome(bed: &TestBed, id: i64) -> Result<String> {
 
 /// Makes the volume an ext4 file system of 1 GiB, whose reserve is 48 MiB.
 fn mount_ext4(bed: &TestBed) -> Result<PathBuf> {
-    let (disk, volume) = (bed.pod.path("disk"), bed.pod.volume());
+    let disk = bed.pod.path("disk");
+    let volume = bed.pod.volume();
     fs::File::create(&disk)?.set_len(1 << 30)?;
     process::run_line("mkfs.ext4 -q -E root_owner=9869:9869", &[&disk])?;
     process::run_line("mount -o loop", &[&disk, &volume])?;
@@ -131,7 +132,8 @@ fn import_too_much(bed: &TestBed) -> Result<i64> {
     let ids = thread::scope(|scope| {
         let session = bed.session();
         let imports = ["a", "b", "c", "d"].map(|name| {
-            let (session, template) = (session.clone(), format!("NAME = {name}\nPATH = /var/tmp/disk"));
+            let session = session.clone();
+            let template = format!("NAME = {name}\nPATH = /var/tmp/disk");
             scope.spawn(move || {
                 support::opennebula::call(&session, "one.image.allocate", &[Text(&template), Int(1)])
             })

@@ -107,7 +107,8 @@ fn a_restored_master_skips_the_ids_of_lost_users(bed: &mut TestBed) -> Result<()
 #[fault(with_zones)]
 fn a_forgotten_zone_keeps_its_id(bed: &mut TestBed) -> Result<()> {
     let mut main = Zone::new(bed, "main", 1)?;
-    let (edge, far) = (Zone::new(bed, "edge", 2)?, Zone::new(bed, "far", 3)?);
+    let edge = Zone::new(bed, "edge", 2)?;
+    let far = Zone::new(bed, "far", 3)?;
     main.make_master();
     main.start(bed)?;
     let backup = main.back_up()?;
@@ -333,7 +334,8 @@ fn a_killed_sync_opens_no_other_account(bed: &mut TestBed) -> Result<()> {
 /// A cloud must delete its users before it can join, but their objects stay.
 #[fault(with_zones)]
 fn a_join_gives_no_object_to_another_owner(bed: &mut TestBed) -> Result<()> {
-    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let mut main = Zone::new(bed, "main", 1)?;
+    let mut edge = Zone::new(bed, "edge", 2)?;
     let admin = bed.session();
     main.make_master();
     main.start(bed)?;

@@ -176,7 +176,8 @@ fn with_tenant(cloud: String, name: &str, quota: usize) -> String {
 impl<'a> Series<'a> {
     fn start(bed: &'a TestBed, seed: u64) -> Result<Self> {
         let (main, edge) = tls::zones(bed, &Authority::new()?)?;
-        let (mut master, mut slave) = (Site::new(main)?, Site::new(edge)?);
+        let mut master = Site::new(main)?;
+        let mut slave = Site::new(edge)?;
         let declared = vec![User::new("alice", "developers", "services"), User::analyst("bob")];
         master.zone.start(bed)?;
         master.apply()?;

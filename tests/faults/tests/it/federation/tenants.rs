@@ -49,7 +49,8 @@ fn expect_refusal<T: std::fmt::Debug>(answer: &Result<T>, words: &str) -> Result
 #[fault(with_zones)]
 fn same_cloud_twice(bed: &mut TestBed) -> Result<()> {
     let cloud = example().replace("VMS: 5", "VMS: 2");
-    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let mut main = Zone::new(bed, "main", 1)?;
+    let mut edge = Zone::new(bed, "edge", 2)?;
     declare(&mut main, &cloud)?;
     declare(&mut edge, "cloud: {}")?;
     main.make_master();

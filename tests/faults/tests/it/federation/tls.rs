@@ -13,7 +13,8 @@ use crate::fault;
 
 /// A master and its future slave. Neither has started.
 pub(super) fn zones(bed: &TestBed, authority: &Authority) -> Result<(Zone, Zone)> {
-    let (mut main, mut edge) = (Zone::new(bed, "main", 1)?, Zone::new(bed, "edge", 2)?);
+    let mut main = Zone::new(bed, "main", 1)?;
+    let mut edge = Zone::new(bed, "edge", 2)?;
     main.use_tls(authority)?;
     edge.use_tls(authority)?;
     main.make_master();
@@ -22,7 +23,8 @@ pub(super) fn zones(bed: &TestBed, authority: &Authority) -> Result<(Zone, Zone)
 
 #[fault(with_zones)]
 fn certificates_are_verified_and_renewed(bed: &mut TestBed) -> Result<()> {
-    let (authority, next) = (Authority::new()?, Authority::new()?);
+    let authority = Authority::new()?;
+    let next = Authority::new()?;
     let (mut main, mut edge) = zones(bed, &authority)?;
     let admin = bed.session();
     let host = edge.api.ip().to_string();

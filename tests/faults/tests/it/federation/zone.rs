@@ -252,10 +252,8 @@ impl Zone {
 
     /// A login to FireEdge also needs the secret of serveradmin.
     pub(super) fn expect_web_login(&self, user: &str, password: &str) -> Result<()> {
-        let (fireedge, body) = (
-            SocketAddr::new(self.api.ip(), 2616),
-            json!({"user": user, "token": password}),
-        );
+        let fireedge = SocketAddr::new(self.api.ip(), 2616);
+        let body = json!({"user": user, "token": password});
         until("a login to FireEdge", TIMEOUT, || {
             http::post_json(fireedge, "/fireedge/api/auth", &[], &body.to_string())?
                 .success()
@@ -291,7 +289,8 @@ impl Zone {
 
     pub(super) fn expect_tables_of(&self, master: &Self, bed: &TestBed) -> Result<()> {
         until(&format!("the master's tables in {}", self.name), TIMEOUT, || {
-            let (own, wanted) = (self.shared_tables(bed)?, master.shared_tables(bed)?);
+            let own = self.shared_tables(bed)?;
+            let wanted = master.shared_tables(bed)?;
             ensure!(own == wanted, "{own}differs from\n{wanted}");
             Ok(())
         })

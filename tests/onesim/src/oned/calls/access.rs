@@ -59,7 +59,8 @@ fn rules(vdc: &Element) -> Vec<[i64; 2]> {
 
 /// Two VDCs share the ACL of an equal grant, and the first one that loses the grant deletes it.
 pub(in crate::oned) fn update_rules(store: &Store, before: &Element, after: &Element) -> Result<(), DbError> {
-    let (old, new) = (rules(before), rules(after));
+    let old = rules(before);
+    let new = rules(after);
     for [user, resource] in old.iter().filter(|rule| !new.contains(rule)) {
         store.db.run(
             &format!("DELETE FROM acl WHERE userset = {user} AND resource = {resource}"),

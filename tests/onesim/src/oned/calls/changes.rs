@@ -97,10 +97,8 @@ fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
 
 /// Merging replaces all attributes of a name, and an empty vector removes them.
 fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
-    let (mut body, mut new) = (
-        context.object(kind, context.int(1)?)?,
-        context.template(2)?.to_xml("TEMPLATE"),
-    );
+    let mut body = context.object(kind, context.int(1)?)?;
+    let mut new = context.template(2)?.to_xml("TEMPLATE");
     if context.int(3)? == 1 {
         let mut kept = body.items("TEMPLATE").to_vec();
         kept.retain(|attribute| new.child(&attribute.name).is_none());
@@ -122,7 +120,8 @@ fn update(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
 }
 
 fn delete(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
-    let (oid, body) = (context.int(1)?, context.object(kind, context.int(1)?)?);
+    let oid = context.int(1)?;
+    let body = context.object(kind, context.int(1)?)?;
     // What oned 7.4.0 refuses. It deletes a user with possessions, and an image that a template names.
     let has = |list: &str| !body.items(list).is_empty();
     let is_member = |user: &Element| user.items("GROUPS").iter().any(|id| id.text == oid.to_string());
@@ -197,10 +196,8 @@ pub(super) fn set_member(
 
 /// The user leaves the primary group that it had.
 pub(super) fn set_primary_group(context: &Context<'_>, user: i64, group: i64) -> Result<(), Failure> {
-    let (old, name) = (
-        context.object(USER, user)?.number_at("GID").unwrap_or(1),
-        context.object(GROUP, group)?,
-    );
+    let old = context.object(USER, user)?.number_at("GID").unwrap_or(1);
+    let name = context.object(GROUP, group)?;
     set_member(context, USER, user, ("GROUPS", old), Member::Out)?;
     set_member(context, USER, user, ("GROUPS", group), Member::In)?;
     edit(context, USER, user, |body| {

@@ -21,8 +21,10 @@ const ERROR: i64 = 5;
 pub(crate) type Downloads = Mutex<Vec<(i64, JoinHandle<Result<(), String>>)>>;
 
 pub(super) fn allocate(context: &Context<'_>) -> Outcome {
-    let (mut template, datastore) = (context.template(1)?, context.object(DATASTORE, context.int(2)?)?);
-    let (name, path) = (template.take("NAME"), template.take("PATH"));
+    let mut template = context.template(1)?;
+    let datastore = context.object(DATASTORE, context.int(2)?)?;
+    let name = template.take("NAME");
+    let path = template.take("PATH");
     context.check_name(IMAGE, &name)?;
     let is_url = path.starts_with("http://");
     if is_url {

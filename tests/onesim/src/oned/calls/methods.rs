@@ -84,7 +84,8 @@ fn info(context: &Context<'_>, kind: Kind) -> Outcome {
 /// This column of the objects of a pool, as the table has it. The parameters behind the filter are a range of ids, or with a negative
 /// end the first object and the size of a page (7.0.2, `PoolSQL::dump`).
 fn pool(context: &Context<'_>, kind: Kind, column: &str, condition: Option<String>) -> Outcome {
-    let (start, end) = (context.int(2).unwrap_or(-1), context.int(3).unwrap_or(-1));
+    let start = context.int(2).unwrap_or(-1);
+    let end = context.int(3).unwrap_or(-1);
     let mut conditions = Vec::from_iter(condition);
     let mut limit = String::new();
     if end < -1 {
@@ -117,7 +118,8 @@ const DONE: i64 = 6;
 
 /// Only ends virtual machines.
 fn act_on_vm(context: &Context<'_>) -> Outcome {
-    let (action, oid) = (context.text(1)?, context.int(2)?);
+    let action = context.text(1)?;
+    let oid = context.int(2)?;
     if action != "terminate-hard" {
         let text = format!("the action {action} is not simulated");
         return Err(Failure::new(code::XML_RPC_API, text));
@@ -132,7 +134,8 @@ fn recover_vm(context: &Context<'_>) -> Outcome {
     const PROLOG: i64 = 1;
     const BOOT: i64 = 2;
     const RUNNING: i64 = 3;
-    let (oid, operation) = (context.int(1)?, context.int(2)?);
+    let oid = context.int(1)?;
+    let operation = context.int(2)?;
     let mut vm = context.object(VM, oid)?;
     let state = vm.number_at("LCM_STATE").unwrap_or(0);
     if operation == 0 || ![PROLOG, BOOT].contains(&state) {
@@ -145,7 +148,8 @@ fn recover_vm(context: &Context<'_>) -> Outcome {
 }
 
 fn enable_zone(context: &Context<'_>) -> Outcome {
-    let (oid, state) = (context.int(1)?, i64::from(!context.flag(2)));
+    let oid = context.int(1)?;
+    let state = i64::from(!context.flag(2));
     changes::edit(context, ZONE, oid, |zone| zone.set("STATE", state))?;
     Ok(oid.into())
 }
@@ -208,7 +212,8 @@ fn stored_password(password: &str, driver: &str) -> Result<String, String> {
 }
 
 fn allocate_user(context: &Context<'_>) -> Outcome {
-    let (name, driver) = (context.text(1)?, context.text(3)?);
+    let name = context.text(1)?;
+    let driver = context.text(3)?;
     context.check_name(USER, name)?;
     let stored = stored_password(context.text(2)?, driver)
         .map_err(|refusal| Failure::internal(format!("{refusal}.")))?;
@@ -229,7 +234,9 @@ fn allocate_user(context: &Context<'_>) -> Outcome {
 }
 
 fn allocate_host(context: &Context<'_>) -> Outcome {
-    let (name, im, vmm) = (context.text(1)?, context.text(2)?, context.text(3)?);
+    let name = context.text(1)?;
+    let im = context.text(2)?;
+    let vmm = context.text(3)?;
     // src/host/HostPool.cc: the address of a host is a name or an IPv4 address.
     if let Some(wrong) = name
         .chars()
@@ -280,10 +287,8 @@ fn allocate_datastore(context: &Context<'_>) -> Outcome {
 }
 
 fn deploy_vm(context: &Context<'_>) -> Outcome {
-    let (vm, host) = (
-        context.object(VM, context.int(1)?)?,
-        context.object(HOST, context.int(2)?)?,
-    );
+    let vm = context.object(VM, context.int(1)?)?;
+    let host = context.object(HOST, context.int(2)?)?;
     let driver = host.text_at("VM_MAD");
     if context.oned.config.named("VM_MAD", driver, "NAME").is_none() {
         return Err(Failure::internal(format!("Cannot find vmm driver: {driver}")));

@@ -9,7 +9,8 @@ use crate::xml::Element;
 
 pub(super) fn allocate(context: &Context<'_>) -> Outcome {
     let mut template = context.template(1)?;
-    let (name, is_automatic) = (template.take("NAME"), template.take("AUTOMATIC_VLAN_ID") == "YES");
+    let name = template.take("NAME");
+    let is_automatic = template.take("AUTOMATIC_VLAN_ID") == "YES";
     context.check_name(NETWORK, &name)?;
     if template.get("VN_MAD").is_none() {
         return Err(Failure::internal("No VN_MAD in template for Virtual Network."));
@@ -116,7 +117,8 @@ pub(super) fn hold(context: &Context<'_>, member: Member) -> Outcome {
                 .map(|first| address - first)
                 .filter(|index| indexes.contains(index))
             {
-                let (lease, all) = (format!(" {index} {HELD}"), range.text_at("ALLOCATED"));
+                let lease = format!(" {index} {HELD}");
+                let all = range.text_at("ALLOCATED");
                 let all = if member == Member::In {
                     format!("{all}{lease}")
                 } else {
