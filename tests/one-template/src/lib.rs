@@ -333,7 +333,8 @@ mod tests {
     #[test]
     fn the_end_of_cdata_cuts_the_file_without_an_error() {
         let template = read("A = 1\nX = \"a]]>b\"\nB = 2\n").unwrap();
-        assert!(template.cut && template.attributes.len() == 1);
+        assert!(template.cut);
+        assert!(template.attributes.len() == 1);
     }
 
     #[test]

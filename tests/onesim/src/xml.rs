@@ -193,6 +193,7 @@ mod tests {
     fn reads_entities_and_refuses_invalid_documents() {
         let document = parse("<?xml version=\"1.0\"?>\n<a x=\"1\"><b>1 &lt; 2 &#65;</b></a>").unwrap();
         assert_eq!(document.text_at("b"), "1 < 2 A");
-        assert!(parse("<a><b></a>").is_none() && parse("not xml").is_none());
+        assert!(parse("<a><b></a>").is_none());
+        assert!(parse("not xml").is_none());
     }
 }

@@ -103,11 +103,8 @@ fn the_page_loads_without_errors() {
         .collect();
     assert!(errors.is_empty(), "{errors:?}");
     let screenshot = browser.screenshot(&url, (1100, 1200));
-    assert!(
-        screenshot.starts_with(b"\x89PNG") && screenshot.len() > 20_000,
-        "{} bytes",
-        screenshot.len()
-    );
+    assert!(screenshot.starts_with(b"\x89PNG"), "{} bytes", screenshot.len());
+    assert!(screenshot.len() > 20_000, "{} bytes", screenshot.len());
     pod.stop_cleanly();
 }
 

@@ -68,10 +68,8 @@ fn service_that_does_not_stop_is_killed_after_its_timeout() {
     let took = asked.elapsed();
     assert_eq!(code, 0);
     // The default is 10 s.
-    assert!(
-        took >= Duration::from_secs(1) && took < Duration::from_secs(9),
-        "{took:?}\n{output}"
-    );
+    assert!(took >= Duration::from_secs(1), "{took:?}\n{output}");
+    assert!(took < Duration::from_secs(9), "{took:?}\n{output}");
     assert!(output.contains("deaf: did not stop in time, killed"), "{output}");
     assert!(
         pod.text("events").ends_with("stop a\n"),
@@ -99,10 +97,9 @@ fn failing_essential_service_ends_the_pod_with_a_message() {
         ),
         "{message}"
     );
-    assert!(
-        message.contains("\nfirst words") && message.contains("\nlast words") && message.len() < 3_000,
-        "{message}"
-    );
+    assert!(message.contains("\nfirst words"), "{message}");
+    assert!(message.contains("\nlast words"), "{message}");
+    assert!(message.len() < 3_000, "{message}");
     assert_eq!(output.matches("bad: exit code 7 after").count(), 5, "{output}");
     assert!(
         pod.text("events").ends_with("stop a\n"),
@@ -128,10 +125,8 @@ fn termination_message_has_the_error_and_not_the_printed_configuration() {
                 && line.contains("its last line: Error bootstrapping database.")),
         "{message}"
     );
-    assert!(
-        message.contains("\nError bootstrapping database.") && !message.contains("KEY_"),
-        "{message}"
-    );
+    assert!(message.contains("\nError bootstrapping database."), "{message}");
+    assert!(!message.contains("KEY_"), "{message}");
     assert_contains(&output, &["ERROR oned  Error bootstrapping database."]);
 }
 

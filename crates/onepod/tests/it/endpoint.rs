@@ -50,7 +50,8 @@ fn verbs_ask_the_running_pod() {
     // The image's health check must not pass before all services have started.
     assert_eq!(ask(&pod, &["probe", "ready", "startup"]).0, 1);
     let (code, text) = ask(&pod, &["probe", "startup"]);
-    assert!(code == 1 && text.starts_with("slow: starting: "), "{code} {text}");
+    assert!(code == 1, "{code} {text}");
+    assert!(text.starts_with("slow: starting: "), "{code} {text}");
     fs::write(pod.path("go"), "").unwrap();
     pod.until_ok("/startupz");
     let (code, table) = ask(&pod, &["status"]);
@@ -127,24 +128,24 @@ fn a_service_is_restarted_and_waited_for_and_its_failure_told() {
         text.contains(&format!(
             "first: stopped (pid {first}) and started (pid {})",
             pid("first")
-        )) && text.contains("first: ready again after "),
+        )),
         "{text}"
     );
+    assert!(text.contains("first: ready again after "), "{text}");
     // What comes after it is left alone, and nothing counts as a failure.
     assert_eq!(pid("second"), second);
     assert_eq!(pod.service("first")["state"], "ready");
 
     fs::write(pod.path("broken"), "").unwrap();
     let (code, text) = control(&pod, &["restart", "fragile"]);
-    assert!(
-        code == 1 && text.contains("fragile: not ready after") && text.contains("it is broken"),
-        "{code} {text}"
-    );
+    assert!(code == 1, "{code} {text}");
+    assert!(text.contains("fragile: not ready after"), "{code} {text}");
+    assert!(text.contains("it is broken"), "{code} {text}");
     let (code, text) = control(&pod, &["restart", "fist"]);
+    assert!(code == 64, "{code} {text}");
+    assert!(text.contains("did you mean first?"), "{code} {text}");
     assert!(
-        code == 64
-            && text.contains("did you mean first?")
-            && text.contains("known names: first, fragile, second"),
+        text.contains("known names: first, fragile, second"),
         "{code} {text}"
     );
     pod.stop_cleanly();
@@ -232,14 +233,15 @@ fn logs_are_shown_by_service_and_followed() {
         .collect();
     assert_eq!(messages, ["first", "second"], "{text}");
     let (_, text) = control(&pod, &["logs", "--lines", "1", "talker"]);
-    assert!(text.ends_with("second\n") && text.lines().count() == 1, "{text}");
+    assert!(text.ends_with("second\n"), "{text}");
+    assert!(text.lines().count() == 1, "{text}");
     let (code, text) = control(&pod, &["logs", "quiet"]);
-    assert!(code == 0 && text.contains("`onepod logs onepod`"), "{text}");
+    assert!(code == 0, "{text}");
+    assert!(text.contains("`onepod logs onepod`"), "{text}");
     let (_, all) = control(&pod, &["logs"]);
-    assert!(
-        all.contains("second\n") && all.contains("quiet: ready after") && !all.contains("third"),
-        "{all}"
-    );
+    assert!(all.contains("second\n"), "{all}");
+    assert!(all.contains("quiet: ready after"), "{all}");
+    assert!(!all.contains("third"), "{all}");
 
     let root = pod.path("").display().to_string();
     let mut follower = verb(
@@ -254,10 +256,10 @@ fn logs_are_shown_by_service_and_followed() {
     assert!(!shown().contains("first"), "{}", shown());
 
     let (code, text) = control(&pod, &["logs", "taker"]);
+    assert!(code == 64, "{code} {text}");
+    assert!(text.contains("did you mean talker?"), "{code} {text}");
     assert!(
-        code == 64
-            && text.contains("did you mean talker?")
-            && text.contains("known names: onepod, quiet, talker"),
+        text.contains("known names: onepod, quiet, talker"),
         "{code} {text}"
     );
     pod.stop_cleanly();
@@ -359,10 +361,8 @@ fn probes_are_answered_at_once_under_a_flood_of_silent_connections() {
     let late = times[times.len() * 99 / 100];
     let opened = flood.opened.load(Ordering::Relaxed);
     println!("{opened} silent connections; answers: median {median:?}, 99 of 100 within {late:?}");
-    assert!(
-        median < Duration::from_millis(100) && late < Duration::from_secs(1),
-        "{median:?} {late:?}"
-    );
+    assert!(median < Duration::from_millis(100), "{median:?} {late:?}");
+    assert!(late < Duration::from_secs(1), "{median:?} {late:?}");
     // Pages are for when there is room; PID 1's own work goes on.
     assert_eq!(control(&pod, &["status"]).0, 0);
     drop(flood);

@@ -34,7 +34,8 @@ fn a_reader_that_stops_blocks_no_service_and_learns_how_many_lines_it_lost() {
     });
     let dropped: u64 = reports.map(|count| count.parse::<u64>().unwrap()).sum();
     println!("{received} lines received, {dropped} reported as dropped");
-    assert!(received > 0 && (LINES..=LINES + 20).contains(&(received + dropped)));
+    assert!(received > 0);
+    assert!((LINES..=LINES + 20).contains(&(received + dropped)));
     assert!(
         output.contains("all services stopped"),
         "the stream continues after the gap"
@@ -247,10 +248,8 @@ fn secrets_that_a_service_prints_are_replaced_everywhere() {
     });
     // Over the network there are no lines of services at all.
     let answers = ["/status", "/readyz", "/startupz"].map(|path| pod.get(path).unwrap().1);
-    assert!(
-        answers[0].contains("exit code 3") && !answers.concat().contains("gave up"),
-        "{answers:?}"
-    );
+    assert!(answers[0].contains("exit code 3"), "{answers:?}");
+    assert!(!answers.concat().contains("gave up"), "{answers:?}");
     pod.until_output("password (secret)");
     let (_, output) = pod.stop();
     assert!(output.contains("as oneadmin:(secret)"), "{output}");

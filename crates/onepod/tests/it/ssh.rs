@@ -288,8 +288,9 @@ fn the_host_key_survives_a_restart_and_a_changed_one_is_rejected() {
         machine.set("SSH_KNOWN_HOSTS", &format!("[127.0.0.1]:2222 {public}"));
         let pod = machine.start();
         let output = pod.run(&login);
+        assert!(output.code == 255, "{kind}: {output:?}");
         assert!(
-            output.code == 255 && output.stderr.contains("REMOTE HOST IDENTIFICATION HAS CHANGED"),
+            output.stderr.contains("REMOTE HOST IDENTIFICATION HAS CHANGED"),
             "{kind}: {output:?}"
         );
         pod.stop();

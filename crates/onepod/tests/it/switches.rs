@@ -16,8 +16,9 @@ fn service_that_is_off_by_default_says_how_to_enable_it() {
     assert_eq!(pod.service("extra")["state"], "off");
     assert_eq!(pod.lines("events"), ["start a"]);
     let (code, text) = control(&pod, &["restart", "extra"]);
+    assert!(code != 0, "{code} {text}");
     assert!(
-        code != 0 && text.contains("extra is off by default; ONEPOD_ENABLE switches it on"),
+        text.contains("extra is off by default; ONEPOD_ENABLE switches it on"),
         "{code} {text}"
     );
     let (_, output) = pod.stop();

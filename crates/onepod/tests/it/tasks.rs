@@ -94,10 +94,8 @@ fn timers_run_unless_there_is_nothing_to_do() {
         .find(|timer| timer["name"] == "fails")
         .unwrap()
         .clone();
-    assert!(
-        fails["failures"].as_u64().unwrap() >= 1 && fails["next"].is_string(),
-        "{fails}"
-    );
+    assert!(fails["failures"].as_u64().unwrap() >= 1, "{fails}");
+    assert!(fails["next"].is_string(), "{fails}");
     pod.until_ok("/readyz");
     let output = pod.stop_cleanly();
     assert_contains(&output, &["WARN", "fails: exit code 4 after"]);

@@ -108,7 +108,8 @@ pub(crate) fn apply(args: &Args) -> Result<()> {
         fs::write(&file, declaration(hosts))?;
         support::process::run(&mut pass())?;
         let second = calls::cloud(&container, "apply --file /var/lib/one/cloud.yaml", Kill::Never)?;
-        ensure!(second.code == 0 && second.writes().is_empty(), "{second:?}");
+        ensure!(second.code == 0, "wrong exit code: {second:?}");
+        ensure!(second.writes().is_empty(), "unexpected writes: {second:?}");
         figure(
             &format!("calls-{hosts}"),
             u32::try_from(second.calls.len())?.into(),

@@ -53,10 +53,8 @@ pub(crate) fn alerts() -> BTreeMap<String, Value> {
         .collect();
     let name = |rule: &Value| rule["alert"].as_str().unwrap().to_owned();
     let named: BTreeMap<_, _> = rules.iter().map(|rule| (name(rule), (*rule).clone())).collect();
-    assert!(
-        !named.is_empty() && named.len() == rules.len(),
-        "two alerts have one name"
-    );
+    assert!(!named.is_empty(), "two alerts have one name");
+    assert!(named.len() == rules.len(), "two alerts have one name");
     named
 }
 
@@ -267,10 +265,8 @@ fn every_alert_names_the_place_and_the_next_step() {
         );
         let annotation = |name: &str| rule["annotations"][name].as_str().unwrap_or_default();
         let summary = annotation("summary");
-        assert!(
-            !summary.is_empty() && !summary.ends_with('.'),
-            "{name}: {summary}"
-        );
+        assert!(!summary.is_empty(), "{name}: {summary}");
+        assert!(!summary.ends_with('.'), "{name}: {summary}");
         let text = [summary, annotation("description")].concat();
         for (part, words) in [
             ("the namespace", ["$labels.namespace", "NAMESPACE"]),

@@ -42,10 +42,8 @@ fn jobs_have_the_identity_and_environment_of_the_front_end() {
     for pod in readers(&objects) {
         let labels = &pod["metadata"]["labels"];
         let spec = &pod["spec"];
-        assert!(
-            labels["azure.workload.identity/use"] == "true" && labels["team"].is_null(),
-            "{labels}"
-        );
+        assert!(labels["azure.workload.identity/use"] == "true", "{labels}");
+        assert!(labels["team"].is_null(), "{labels}");
         let account = find(
             &objects,
             "ServiceAccount",

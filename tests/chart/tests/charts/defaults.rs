@@ -81,7 +81,8 @@ fn names_are_valid_and_consistent_for_every_length_of_the_release_name() {
     for release in ["x", "opennebula", "my-opennebula-test", &long, dashes] {
         let objects = objects(&manifests(release, &values));
         for name in objects.iter().map(Object::name) {
-            assert!(name.len() <= 63 && !name.ends_with('-'), "{name}");
+            assert!(name.len() <= 63, "{name}");
+            assert!(!name.ends_with('-'), "{name}");
         }
         let mut hosts = of_kind(&objects, "ConfigMap").map(|object| object.text("/data/DB_HOST"));
         let host = hosts.find(|host| !host.is_empty()).unwrap();

@@ -154,7 +154,8 @@ fn alerts_cover_the_volumes_and_databases_that_exist() {
     assert!(!has(monitored(json!({})), "DatabaseDown"), "the exporter is off");
     let mut external = monitored(crate::database::external());
     external["persistence"] = json!({"enabled": false});
-    assert!(!has(external.clone(), "OpenNebulaVolume") && !has(external, "DatabaseDown"));
+    assert!(!has(external.clone(), "OpenNebulaVolume"));
+    assert!(!has(external, "DatabaseDown"));
 
     let mut several = monitored(json!({"persistence": {"accessModes": ["ReadWriteMany"]}}));
     assert!(!has(several.clone(), "Standby"));

@@ -191,10 +191,8 @@ fn a_new_version_of_the_chart_alone_restarts_no_pod() {
     let version = chart["version"].as_str().unwrap();
     for set in of_kind(&render(&json!({})), "StatefulSet") {
         let template = set.at("/spec/template").to_string();
-        assert!(
-            !template.contains("helm.sh/chart") && !template.contains(version),
-            "{template}"
-        );
+        assert!(!template.contains("helm.sh/chart"), "{template}");
+        assert!(!template.contains(version), "{template}");
     }
 }
 

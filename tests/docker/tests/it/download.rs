@@ -57,9 +57,10 @@ pub(crate) fn stop_during_import(
         "docker inspect --format '{{{{.State.ExitCode}}}}' {container}"
     ))?;
     let log = engine.sh(&format!("docker logs {container} 2>&1"))?;
+    ensure!(code.trim() == "0", "exit code {code}");
     ensure!(
-        code.trim() == "0" && !log.contains("did not stop in time"),
-        "exit code {code}"
+        !log.contains("did not stop in time"),
+        "unexpected `did not stop in time`: exit code {code}"
     );
     Ok(id.parse()?)
 }

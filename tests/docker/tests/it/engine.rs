@@ -62,8 +62,13 @@ impl Engine {
         let output = self.output(script)?;
         let text = output.text();
         ensure!(
-            output.code != 0 && words.iter().all(|word| text.contains(word)),
-            "`{script}` must fail with {words:?}, and ended with {}: {text}",
+            output.code != 0,
+            "the command succeeded: `{script}` must fail with {words:?}, and ended with {}: {text}",
+            output.code
+        );
+        ensure!(
+            words.iter().all(|word| text.contains(word)),
+            "the words are missing: `{script}` must fail with {words:?}, and ended with {}: {text}",
             output.code
         );
         Ok(text)

@@ -111,7 +111,8 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
         clone.delete_namespace()?;
         let output = output?;
         let key = before[2].split(' ').nth(1).context("no key")?;
-        ensure!(output.contains("a clone from backup") && !output.contains(key), "{output}");
+        ensure!(output.contains("a clone from backup"), "no `a clone from backup`: {output}");
+        ensure!(!output.contains(key), "the key is readable: {output}");
         Ok(())
     })?;
     release.step("a new installation of two front-ends waits", |release| {
@@ -131,9 +132,10 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
         until("the reason in both pods", READY_TIMEOUT, || {
             for pod in ["opennebula-0", "opennebula-1"] {
                 let answer = release.cluster.request(pod, 8080, "/readyz?standbyok", &[])?;
+                ensure!(answer.status == 503, "the status is not 503: {}", answer.body);
                 ensure!(
-                    answer.status == 503 && answer.body.contains("and restore.overwrite=opennebula"),
-                    "{}",
+                    answer.body.contains("and restore.overwrite=opennebula"),
+                    "no `and restore.overwrite=opennebula`: {}",
                     answer.body
                 );
             }

@@ -101,8 +101,13 @@ fn testable_flows() -> Result<Vec<Flow>> {
         .filter(|flow| flow.verdict == Verdict::Refused)
         .count();
     ensure!(
-        refused >= 5 && flows.len() - refused >= 5,
-        "{} flows, {refused} of them refused",
+        refused >= 5,
+        "too few refused flows: {} flows, {refused} of them refused",
+        flows.len()
+    );
+    ensure!(
+        flows.len() - refused >= 5,
+        "too few allowed flows: {} flows, {refused} of them refused",
         flows.len()
     );
     Ok(flows)

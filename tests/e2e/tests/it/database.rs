@@ -43,10 +43,8 @@ fn wrong_password(release: &mut Release) -> Result<()> {
         ensure!(logs.contains("DB_PASSWORD"), "not there");
         Ok(logs)
     })?;
-    ensure!(
-        !reason.contains(wrong) && !log.contains(wrong),
-        "the password is readable"
-    );
+    ensure!(!reason.contains(wrong), "the password is readable in the reason");
+    ensure!(!log.contains(wrong), "the password is readable in the log");
     expect_no_leaks(release)?;
     set(release, &right)?;
     release.cluster.refresh_volumes(FRONT_END)?;
@@ -117,8 +115,14 @@ fn restart_unready(release: &Release, text: &str) -> Result<(Pod, String)> {
         }
         let answer = release.cluster.request(FRONT_END, HEALTH_PORT, "/readyz", &[])?;
         ensure!(
-            answer.status == 503 && answer.body.contains(text),
-            "{} {}",
+            answer.status == 503,
+            "the status is not 503: {} {}",
+            answer.status,
+            answer.body
+        );
+        ensure!(
+            answer.body.contains(text),
+            "no {text:?}: {} {}",
             answer.status,
             answer.body
         );

@@ -80,7 +80,8 @@ fn with_slaves(main: &Release, edge: &mut Release, far: &mut Release) -> Result<
 fn expect_one_slave(main: &Release) -> Result<()> {
     until("one slave, in sync", TIMEOUT, || {
         let zones = main.status()?["zones"].take();
-        ensure!(zones[0]["state"] == "in-sync" && zones[1].is_null(), "{zones}");
+        ensure!(zones[0]["state"] == "in-sync", "the zone is not in sync: {zones}");
+        ensure!(zones[1].is_null(), "more than one zone: {zones}");
         Ok(())
     })
 }

@@ -93,9 +93,10 @@ pub(crate) fn helm_test(release: &mut Release) -> Result<()> {
 
 fn add_drivers(release: &mut Release) -> Result<()> {
     let mut drivers = release.hypervisors()?;
+    ensure!(!drivers.is_empty(), "oned has the drivers {drivers:?}");
     ensure!(
-        !drivers.is_empty() && !drivers.iter().any(|name| name == DUMMY),
-        "oned has the drivers {drivers:?}"
+        !drivers.iter().any(|name| name == DUMMY),
+        "a dummy driver is enabled: oned has the drivers {drivers:?}"
     );
     release.replace_pod(|release| release.upgrade(&demo::values()?))?;
     drivers.push(DUMMY.to_owned());
@@ -202,10 +203,10 @@ fn uninstall(release: &mut Release) -> Result<()> {
         Ok(())
     })?;
     let after = kept()?;
-    ensure!(
-        after == before && !after.0.is_empty() && !after.1.is_empty(),
-        "kept: {after:?}, before: {before:?}"
-    );
+    ensure!(after == before, "kept: {after:?}, before: {before:?}");
+    let (claims, secrets) = after;
+    ensure!(!claims.is_empty(), "no claim is kept");
+    ensure!(!secrets.is_empty(), "no Secret is kept");
     Ok(())
 }
 

@@ -81,9 +81,10 @@ fn copied_namespace() -> Result<()> {
             let list = backup("list")?;
             let rows = list.lines().filter(|line| line.contains("/opennebula"));
             let installations: BTreeSet<_> = rows.filter_map(|row| row.split_whitespace().nth(5)).collect();
+            ensure!(installations.len() == 2, "not two installations: {list}");
             ensure!(
-                installations.len() == 2 && list.contains("e2e-copy/opennebula"),
-                "{list}"
+                list.contains("e2e-copy/opennebula"),
+                "no `e2e-copy/opennebula`: {list}"
             );
             Ok(())
         });

@@ -411,10 +411,8 @@ impl Release {
 }
 
 pub(crate) fn expect_oneadmin(login: &Value) -> Result<()> {
-    ensure!(
-        login["id"] == 0 && login["name"] == "oneadmin",
-        "logged in as {login}"
-    );
+    ensure!(login["id"] == 0, "wrong id: logged in as {login}");
+    ensure!(login["name"] == "oneadmin", "wrong name: logged in as {login}");
     Ok(())
 }
 

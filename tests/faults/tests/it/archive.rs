@@ -44,9 +44,10 @@ fn only_own_expired_backups_are_removed(bed: &mut TestBed) -> Result<()> {
     for id in [&first, &second, &third].into_iter().chain(&foreign) {
         ensure!(list.contains(id), "{id} was removed:\n{list}");
     }
+    ensure!(!list.contains(&expired), "the expired backup is kept: {list}");
     ensure!(
-        !list.contains(&expired) && list.matches("manual").count() == 3,
-        "{list}"
+        list.matches("manual").count() == 3,
+        "not three manual backups: {list}"
     );
     front_end.stop()
 }
@@ -179,9 +180,10 @@ fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_again()?;
     let installation = &front_end.status()?["installation"];
     ensure!(
-        installation["restored_from"] == original && installation["clone"] == false,
-        "{installation}"
+        installation["restored_from"] == original,
+        "restored from another installation: {installation}"
     );
+    ensure!(installation["clone"] == false, "it is a clone: {installation}");
     front_end.stop()
 }
 

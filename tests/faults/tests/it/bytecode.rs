@@ -48,9 +48,10 @@ fn oned_never_waits_for_the_scheduler(bed: &mut TestBed) -> Result<()> {
     let front_end = bed.start_with_data()?;
     let script = r#"ruby -e "$0" | timeout 60 ruby -e "$1" /usr/lib/one/mads/one_sched.rb"#;
     let received = front_end.run(&["sh", "-c", script, ONED, DRIVER])?;
+    ensure!(received.ends_with("PLACE 8 FINALIZE 0"), "wrong end: {received}");
     ensure!(
-        received.ends_with("PLACE 8 FINALIZE 0") && received.matches("PLACE").count() < 9,
-        "{received}"
+        received.matches("PLACE").count() < 9,
+        "no request was dropped: {received}"
     );
     Ok(())
 }

@@ -222,10 +222,8 @@ fn follows_its_file(bed: &mut TestBed) -> Result<()> {
     wait_for(&front_end, "in-sync")?;
     expect_cloud(bed, &password)?;
     let second = by_hand(bed, &front_end, "apply", CLOUD, 0)?;
-    ensure!(
-        second.writes().is_empty() && second.calls.len() <= 20,
-        "{second:#?}"
-    );
+    ensure!(second.writes().is_empty(), "unexpected writes: {second:#?}");
+    ensure!(second.calls.len() <= 20, "too many calls: {second:#?}");
 
     // An operator's changes.
     let host = id(bed, "host", "kvm-1")?;
@@ -306,7 +304,8 @@ fn kills_and_an_export(bed: &mut TestBed) -> Result<()> {
         if run.code == 0 {
             break;
         }
-        ensure!(run.code == 137 && writes.len() < 100, "{run:#?} after {writes:?}");
+        ensure!(run.code == 137, "wrong exit code: {run:#?} after {writes:?}");
+        ensure!(writes.len() < 100, "too many writes: {run:#?} after {writes:?}");
         writes.extend(run.writes().into_iter().cloned());
     }
     let count = |end: &str| writes.iter().filter(|method| method.ends_with(end)).count();

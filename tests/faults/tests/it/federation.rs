@@ -31,11 +31,8 @@ fn with_zones<T: Copy>(test: T, body: impl FnOnce(&mut TestBed) -> Result<()>) -
 
 fn expect_failure(zone: &Zone, arguments: &[&str], words: &str) -> Result<()> {
     let output = zone.onepod(arguments)?;
-    ensure!(
-        output.code != 0 && output.stderr.contains(words),
-        "{}",
-        output.text()
-    );
+    ensure!(output.code != 0, "the command succeeded: {}", output.text());
+    ensure!(output.stderr.contains(words), "no {words:?}: {}", output.text());
     Ok(())
 }
 
@@ -297,11 +294,8 @@ fn backups(bed: &mut TestBed) -> Result<()> {
     edge.expect_state("edge", &["diverged"])?;
     main.expect_state("edge", &["diverged"])?;
     let synced = edge.onepod(&["zone", "sync"])?;
-    ensure!(
-        synced.code == 0 && synced.stderr.contains("(lost)"),
-        "{}",
-        synced.text()
-    );
+    ensure!(synced.code == 0, "wrong exit code: {}", synced.text());
+    ensure!(synced.stderr.contains("(lost)"), "no `(lost)`: {}", synced.text());
     println!("{}", synced.text());
     ensure!(
         main.add_user(&admin, "new")? > lost,

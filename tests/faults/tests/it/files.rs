@@ -89,9 +89,10 @@ fn services_get_variables_and_authorities(bed: &mut TestBed) -> Result<()> {
     );
     let read = || front_end.run(&["cat", bundle]);
     let found = read()?;
+    ensure!(found.contains(&first), "the certificate is missing: {found}");
     ensure!(
-        found.contains(&first) && found.matches("BEGIN").count() > 1,
-        "{found}"
+        found.matches("BEGIN").count() > 1,
+        "no other certificates: {found}"
     );
     fs::write(&file, &second)?;
     until("the new certificate", RELOAD_TIMEOUT, || {

@@ -75,7 +75,8 @@ fn a_start_without_new_connections_gives_way(bed: &mut TestBed) -> Result<()> {
     let mut first = bed.start()?;
     first.wait_output("is active; this front-end takes over")?;
     expect_holder(bed, &bed.pod, WITHOUT_CONNECTIONS)?;
-    ensure!(shut_out.wait()? == 1 && shut_out.output().contains("gives way to pod"));
+    ensure!(shut_out.wait()? == 1);
+    ensure!(shut_out.output().contains("gives way to pod"));
     first.wait_started()?;
     bed.check_data()
 }

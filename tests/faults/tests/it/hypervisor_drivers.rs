@@ -25,10 +25,8 @@ fn only_selected_start(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
     ensure!(loaded(bed)? == ["kvm"]);
     let monitord = fs::read_to_string(bed.pod.path("etc/monitord.conf"))?;
-    ensure!(
-        monitord.contains("90 kvm") && !monitord.contains("90 lxc"),
-        "{monitord}"
-    );
+    ensure!(monitord.contains("90 kvm"), "no `90 kvm`: {monitord}");
+    ensure!(!monitord.contains("90 lxc"), "unexpected `90 lxc`: {monitord}");
     // Nothing monitors it.
     bed.call(
         "one.host.allocate",

@@ -72,8 +72,12 @@ fn move_in(bed: &mut TestBed, backend: &str) -> Result<()> {
     let mut machine = start_with_archive(bed, &archive)?;
     let values = import(&machine, ARCHIVE, &[])?.success()?;
     ensure!(
-        values.starts_with("config:\n  oned:\n") && values.contains("    \"MANAGER_TIMER\": \"47\"\n"),
-        "the values are {values}"
+        values.starts_with("config:\n  oned:\n"),
+        "wrong start: the values are {values}"
+    );
+    ensure!(
+        values.contains("    \"MANAGER_TIMER\": \"47\"\n"),
+        "no MANAGER_TIMER: the values are {values}"
     );
     machine.stop()?;
     let charsets = bed.query(CHARSETS)?;
@@ -112,9 +116,12 @@ fn leave_machine(bed: &mut TestBed) -> Result<PathBuf> {
     machine.run(&["sh", "-exc", commands])?;
     let calls = fs::read_to_string(bed.pod.path("tmp/systemctl"))?;
     ensure!(
-        calls.contains("disable opennebula.service opennebula-showback.timer\n")
-            && calls.contains("stop opennebula*\n"),
-        "a reboot would start the old front-end: {calls}"
+        calls.contains("disable opennebula.service opennebula-showback.timer\n"),
+        "not disabled: a reboot would start the old front-end: {calls}"
+    );
+    ensure!(
+        calls.contains("stop opennebula*\n"),
+        "not stopped: a reboot would start the old front-end: {calls}"
     );
     let archive = bed.pod.path("opennebula.tar.gz");
     fs::copy(bed.pod.path("var-tmp/opennebula.tar.gz"), &archive)?;

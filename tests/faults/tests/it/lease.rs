@@ -55,8 +55,14 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
     let mut standby = start_standby(bed, &mut second)?;
     let status = standby.status()?;
     ensure!(
-        status["role"] == "standby" && status["lease"]["pod"] == bed.pod.hostname.as_str(),
-        "{} {}",
+        status["role"] == "standby",
+        "wrong role: {} {}",
+        status["role"],
+        status["lease"]
+    );
+    ensure!(
+        status["lease"]["pod"] == bed.pod.hostname.as_str(),
+        "wrong holder: {} {}",
         status["role"],
         status["lease"]
     );
@@ -93,10 +99,11 @@ fn a_damaged_lease_leaves_one_front_end_active(bed: &mut TestBed) -> Result<()> 
     let status = standby.status()?;
     let takeover = status["lease"]["takeover"].as_object().context("no takeover")?;
     ensure!(
-        takeover["reason"] == "expired" && status["role"] == "active",
-        "{}",
+        takeover["reason"] == "expired",
+        "wrong reason: {}",
         status["lease"]
     );
+    ensure!(status["role"] == "active", "wrong role: {}", status["lease"]);
     Ok(())
 }
 
@@ -232,7 +239,11 @@ fn an_old_session_cannot_write_after_a_freeze(bed: &mut TestBed) -> Result<()> {
     })?;
     frozen.wait()?;
     let rows = bed.query("SELECT id FROM opennebula.late")?;
-    ensure!(client.is_err() && rows.is_empty(), "the old session has written");
+    ensure!(
+        client.is_err(),
+        "the client succeeded: the old session has written"
+    );
+    ensure!(rows.is_empty(), "the row exists: the old session has written");
     Ok(())
 }
 

@@ -93,8 +93,12 @@ fn journey(bed: &mut TestBed, plugin: &str, tls: &str) -> Result<()> {
         &["mysql", "-u", "oneadmin", "-e", "DO 1"],
     )?;
     ensure!(
-        wrong.code != 0 && wrong.text().contains("ERROR"),
-        "a wrong password is accepted"
+        wrong.code != 0,
+        "the command succeeded: a wrong password is accepted"
+    );
+    ensure!(
+        wrong.text().contains("ERROR"),
+        "no `ERROR`: a wrong password is accepted"
     );
     backup::back_up(&front_end)?;
     front_end.stop()?;

@@ -25,9 +25,10 @@ fn stop_waits_for_operations_with_sshd_up(bed: &mut TestBed) -> Result<()> {
     let (_, after) = output
         .split_once("all operations have finished")
         .unwrap_or_default();
+    ensure!(after.contains("sshd: stopping"), "no `sshd: stopping`: {output}");
     ensure!(
-        after.contains("sshd: stopping") && !after.contains("did not stop in time"),
-        "{output}"
+        !after.contains("did not stop in time"),
+        "unexpected `did not stop in time`: {output}"
     );
     Ok(())
 }
@@ -41,11 +42,14 @@ fn operation_outlasts_the_grace_period(bed: &mut TestBed) -> Result<()> {
     front_end.stop()?;
     let output = front_end.output();
     ensure!(
-        output.contains("oned: cannot wait longer")
-            && !output.contains("did not stop in time")
-            && !output.contains(SKIPPED),
-        "{output}"
+        output.contains("oned: cannot wait longer"),
+        "no `oned: cannot wait longer`: {output}"
     );
+    ensure!(
+        !output.contains("did not stop in time"),
+        "unexpected `did not stop in time`: {output}"
+    );
+    ensure!(!output.contains(SKIPPED), "unexpected {SKIPPED:?}: {output}");
 
     bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
     let mut front_end = bed.start_again()?;
@@ -112,9 +116,7 @@ fn a_slave_is_not_killed(bed: &mut TestBed) -> Result<()> {
     front_end.wait_ready()?;
     front_end.stop()?;
     let output = front_end.output();
-    ensure!(
-        output.contains("oned: stopping") && !output.contains(SKIPPED),
-        "{output}"
-    );
+    ensure!(output.contains("oned: stopping"), "no `oned: stopping`: {output}");
+    ensure!(!output.contains(SKIPPED), "unexpected {SKIPPED:?}: {output}");
     Ok(())
 }

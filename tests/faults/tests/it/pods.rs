@@ -128,8 +128,12 @@ fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     bed.check_database()?;
     ensure!(standby.get("/readyz")?.status == 200, "it is not active");
     ensure!(
-        fs::read(shared.join("spec.erb"))? == b"packaged" && shared.join(".onepod.replaced").is_dir(),
-        "the shared file was not updated and kept"
+        fs::read(shared.join("spec.erb"))? == b"packaged",
+        "wrong content: the shared file was not updated and kept"
+    );
+    ensure!(
+        shared.join(".onepod.replaced").is_dir(),
+        "no copy: the shared file was not updated and kept"
     );
     Ok(())
 }
@@ -174,7 +178,8 @@ fn a_frozen_front_end_writes_nothing_later(bed: &mut TestBed) -> Result<()> {
     }
     first.wait()?;
     let names = bed.query("SELECT name FROM opennebula.vm_pool")?;
-    ensure!(names.contains("new") && !names.contains("late"), "{names}");
+    ensure!(names.contains("new"), "no `new`: {names}");
+    ensure!(!names.contains("late"), "unexpected `late`: {names}");
     standby.stop()
 }
 

@@ -87,7 +87,8 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     for (name, state, days) in [("old", 5, 31), ("recent", 5, 29), ("failed", 7, 31)] {
         add_service(bed, name, state, days)?;
     }
-    ensure!(purge(&front_end).is_err() && finished(bed)? == "old recent undated");
+    ensure!(purge(&front_end).is_err());
+    ensure!(finished(bed)? == "old recent undated");
 
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
     bed.pod.set("ONEPOD_PURGE_HISTORY", "yes");
@@ -97,9 +98,10 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     front_end.run(&["sh", "-ec", folders])?;
     front_end.run(&["onepod", "quiesce"])?;
     let refusal = format!("{:?}", purge(&front_end));
+    ensure!(refusal.contains("quiesced"), "no `quiesced`: {refusal}");
     ensure!(
-        refusal.contains("quiesced") && finished(bed)?.contains("old"),
-        "{refusal}"
+        finished(bed)?.contains("old"),
+        "the machine was purged: {refusal}"
     );
     front_end.run(&["onepod", "resume"])?;
 
@@ -112,9 +114,10 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     ensure!(["1", "2", "99"].map(|id| vms.join(id).exists()) == [false, true, true]);
     front_end.run_timer("rotate-vm-logs")?;
     let log = fs::read_to_string(vms.join("2/vm.log"))?;
+    ensure!(log.len() <= 1 << 20, "too long: vm.log has {} bytes", log.len());
     ensure!(
-        log.len() <= 1 << 20 && log.ends_with("\n900000\n"),
-        "vm.log has {} bytes",
+        log.ends_with("\n900000\n"),
+        "wrong end: vm.log has {} bytes",
         log.len()
     );
     let services =

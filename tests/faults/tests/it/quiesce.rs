@@ -35,7 +35,8 @@ pub(crate) fn expect_quiesced(bed: &TestBed, front_end: &Container, cause: &str)
             words.join(" "),
             front_end.status()?["quiesced"]["message"].to_string(),
         ] {
-            ensure!(text.contains(cause) && text.contains("onepod resume"), "{text}");
+            ensure!(text.contains(cause), "no {cause:?}: {text}");
+            ensure!(text.contains("onepod resume"), "no `onepod resume`: {text}");
         }
         let metrics = front_end.get("/metrics")?.success()?;
         expect(&metrics, &["\nonepod_quiesced 1\n"])
@@ -181,11 +182,15 @@ fn hosts_without_the_new_drivers_are_named(bed: &mut TestBed) -> Result<()> {
     let status = front_end.status()?;
     let errors = status["errors"].as_array().into_iter().flatten();
     let of_hosts: Vec<_> = errors.filter(|error| error["source"] == "hosts").collect();
+    ensure!(of_hosts.len() == 1, "not exactly one error: {}", status["errors"]);
     ensure!(
-        of_hosts.len() == 1
-            && of_hosts[0]["times"] == 1
-            && of_hosts[0].to_string().contains("could not be copied to"),
-        "{}",
+        of_hosts[0]["times"] == 1,
+        "the error was repeated: {}",
+        status["errors"]
+    );
+    ensure!(
+        of_hosts[0].to_string().contains("could not be copied to"),
+        "no `could not be copied to`: {}",
         status["errors"]
     );
     front_end.stop()

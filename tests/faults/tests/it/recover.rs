@@ -31,9 +31,10 @@ fn interrupted_operations_are_named(bed: &mut TestBed) -> Result<()> {
     let list = || front_end.run(&["onepod", "recover"]);
     let output = list()?;
     ensure!(
-        output.contains("onevm recover --retry 0") && !output.contains("VM 1"),
-        "{output}"
+        output.contains("onevm recover --retry 0"),
+        "no `onevm recover --retry 0`: {output}"
     );
+    ensure!(!output.contains("VM 1"), "unexpected `VM 1`: {output}");
     front_end.run(&["onevm", "recover", "--retry", "0"])?;
     until("the end of the operation", Duration::from_secs(10), || {
         expect(&list()?, &["Nothing to recover"])

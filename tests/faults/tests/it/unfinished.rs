@@ -51,7 +51,8 @@ fn a_stop_waits_for_a_hook(bed: &mut TestBed) -> Result<()> {
     front_end.signal(Signal::TERM)?;
     front_end.wait_output(&format!("stop: waiting for the hook {HOOK}"))?;
     fs::write(bed.pod.volume().join("continue"), "")?;
-    ensure!(front_end.wait()? == 0 && bed.pod.volume().join("ended").exists());
+    ensure!(front_end.wait()? == 0);
+    ensure!(bed.pod.volume().join("ended").exists());
     expect(&recover(&bed.start_again()?)?, &["Nothing to recover"])
 }
 
@@ -63,10 +64,9 @@ fn a_hook_that_outlasts_the_stop_is_named(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start()?;
     front_end.wait_ready()?;
     let listed = recover(&front_end)?;
-    ensure!(
-        listed.contains("has cut off") && listed.contains(HOOK) && !listed.contains("secret"),
-        "{listed}"
-    );
+    ensure!(listed.contains("has cut off"), "no `has cut off`: {listed}");
+    ensure!(listed.contains(HOOK), "no {HOOK:?}: {listed}");
+    ensure!(!listed.contains("secret"), "unexpected `secret`: {listed}");
     expect(&front_end.status()?["errors"].to_string(), &["has cut off", HOOK])
 }
 

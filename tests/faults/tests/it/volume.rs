@@ -74,8 +74,13 @@ fn missing_empty_dirs_are_named(bed: &mut TestBed) -> Result<()> {
     let touched = front_end.exec(&[], &["touch", "/usr/probe", "/etc/probe", "/var/lib/probe"])?;
     let refusals = touched.stderr.matches("Read-only file system").count();
     ensure!(
-        touched.code != 0 && refusals == 3,
-        "the root is writable: {}",
+        touched.code != 0,
+        "the command succeeded: the root is writable: {}",
+        touched.stderr
+    );
+    ensure!(
+        refusals == 3,
+        "not three refusals: the root is writable: {}",
         touched.stderr
     );
     front_end.stop()?;

@@ -39,9 +39,10 @@ fn missing_programs_and_files_are_named(unpacked: &Unpacked, image: &Image) -> R
         fs::remove_file(image.root().join(path))?;
     }
     let Output { code, stderr, .. } = run(image, "check.sh", &[])?;
+    ensure!(code == 1, "exit code {code}: {stderr}");
     ensure!(
-        code == 1 && stderr.lines().count() == removed.len(),
-        "exit code {code}: {stderr}"
+        stderr.lines().count() == removed.len(),
+        "not one line for each removed file: exit code {code}: {stderr}"
     );
     for name in removed.iter().filter_map(|path| path.rsplit('/').next()) {
         ensure!(stderr.contains(&format!("{name} is missing")), "{name}: {stderr}");

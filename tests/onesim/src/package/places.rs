@@ -58,6 +58,7 @@ mod tests {
             assert!(valid, "{line}");
         }
         let has_oneks = |release| of(release).any(|place| place.path.ends_with("views/admin/oneks-tab.yaml"));
-        assert!(!has_oneks("7.0.0") && has_oneks("7.4.0"));
+        assert!(!has_oneks("7.0.0"));
+        assert!(has_oneks("7.4.0"));
     }
 }

@@ -63,10 +63,8 @@ async fn the_products_client_reads_answers_and_refusals() {
     }
 
     let error = own.user_info(UserRef::Id(99)).await.unwrap_err();
-    assert!(
-        matches!(error, Error::NoExists(_)) && error.to_string().contains("[99]"),
-        "{error:?}"
-    );
+    assert!(matches!(error, Error::NoExists(_)), "{error:?}");
+    assert!(error.to_string().contains("[99]"), "{error:?}");
     let error = client(&front, "wrong").system_version().await.unwrap_err();
     assert!(matches!(error, Error::Authentication(_)), "{error:?}");
     assert_eq!(

@@ -141,12 +141,9 @@ fn onedb_migrates_without_a_secret_in_any_argument() {
     // The cause, then Ruby's backtrace, then the state of the database.
     let (_, calls) = text.split_once("this migrator fails").unwrap();
     let (calls, state) = calls.split_once("The database will be restored").unwrap();
-    assert!(
-        calls.lines().count() > 20
-            && calls.contains("local/7.0.0_to_7.2.0.rb:47:in `up'")
-            && state.contains("No backup has been restored"),
-        "{text}"
-    );
+    assert!(calls.lines().count() > 20, "{text}");
+    assert!(calls.contains("local/7.0.0_to_7.2.0.rb:47:in `up'"), "{text}");
+    assert!(state.contains("No backup has been restored"), "{text}");
     let versions = || server.sql("SELECT version FROM opennebula.db_versioning ORDER BY oid");
     assert_eq!(versions(), "7.0.0\n7.2.0\n");
     let (code, text) = copy(&format!("restore {dump} -f"));

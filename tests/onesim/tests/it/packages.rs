@@ -100,7 +100,8 @@ fn the_repository_is_signed_and_has_the_vendors_names_and_paths() {
     let signed = dist.join("InRelease");
     assert!(verify(&signed));
     let release = fs::read_to_string(&signed).unwrap();
-    assert!(release.contains("Components: opennebula") && release.contains("Suite: stable"));
+    assert!(release.contains("Components: opennebula"));
+    assert!(release.contains("Suite: stable"));
     let changed = folder.path().join("changed");
     fs::write(&changed, release.replace("Suite: stable", "Suite: other")).unwrap();
     assert!(!verify(&changed));
@@ -136,10 +137,8 @@ fn the_repository_is_signed_and_has_the_vendors_names_and_paths() {
         "dpkg-deb",
         &["-I", &deb(&root, "opennebula", "7.0.0"), "conffiles"],
     );
-    assert!(
-        conffiles.contains("/etc/one/auth/ldap_auth.conf\n")
-            && !conffiles.contains("/etc/one/auth/certificates")
-    );
+    assert!(conffiles.contains("/etc/one/auth/ldap_auth.conf\n"));
+    assert!(!conffiles.contains("/etc/one/auth/certificates"));
 }
 
 #[test]
@@ -184,10 +183,8 @@ fn a_later_release_has_its_own_configuration() {
         ("usr/lib/one/oneks/oneks-server.rb", ""),
     ] {
         let content = fs::read_to_string(folder.path().join(file)).unwrap();
-        assert!(
-            content.contains(part) && !content.contains("\n:host: 127.0.0.1\n:port: 5030"),
-            "{file}"
-        );
+        assert!(content.contains(part), "{file}");
+        assert!(!content.contains("\n:host: 127.0.0.1\n:port: 5030"), "{file}");
     }
 }
 
@@ -198,8 +195,6 @@ fn a_release_that_is_not_simulated_is_refused() {
         PROGRAM,
         &["package", "--release", "6.8.0", "--out", text(folder.path())],
     );
-    assert!(
-        code == 1 && message.contains("release 6.8.0 is not simulated"),
-        "{message}"
-    );
+    assert!(code == 1, "{message}");
+    assert!(message.contains("release 6.8.0 is not simulated"), "{message}");
 }

@@ -78,5 +78,6 @@ fn hosts_have_the_virtual_machines_that_name_them() {
 #[test]
 fn virtual_machines_need_hosts() {
     let (code, output) = FrontEnd::new().run("populate --vms 5");
-    assert!(code == 1 && output.contains("--vms requires --hosts"), "{output}");
+    assert!(code == 1, "{output}");
+    assert!(output.contains("--vms requires --hosts"), "{output}");
 }

@@ -107,11 +107,8 @@ fn oneflow_authenticates_users_and_lists_services() {
     assert_eq!(status(port, "GET /", &basic(PASSWORD)), 404);
     assert_eq!(status(port, "GET /service", &basic("wrong")), 401);
     let services = http(port, "GET /service", &basic(PASSWORD), "").unwrap();
-    assert!(
-        services.status == 200 && services.body.contains("\"DOCUMENT_POOL\""),
-        "{}",
-        services.body
-    );
+    assert!(services.status == 200, "{}", services.body);
+    assert!(services.body.contains("\"DOCUMENT_POOL\""), "{}", services.body);
     assert_eq!(flow.stop().code(), Some(0));
 }
 
@@ -273,16 +270,11 @@ fn fireedge_logs_in_only_with_the_right_secret() {
         assert_eq!(fs::read(&key).unwrap().len(), 32);
         assert_eq!(fs::metadata(&key).unwrap().permissions().mode() & 0o777, 0o644);
         let root = http(port, "GET /", "", "").unwrap();
-        assert!(
-            root.status == 302 && root.head.contains("/fireedge/sunstone"),
-            "{}",
-            root.head
-        );
+        assert!(root.status == 302, "{}", root.head);
+        assert!(root.head.contains("/fireedge/sunstone"), "{}", root.head);
         let page = http(port, "GET /fireedge/sunstone", "", "").unwrap();
-        assert!(
-            page.status == 200 && page.body.contains("__HOST__"),
-            "the browser replaces it"
-        );
+        assert!(page.status == 200, "the browser replaces it");
+        assert!(page.body.contains("__HOST__"), "the browser replaces it");
         assert_eq!(login(port, "wrong").status, 401);
         let valid = login(port, PASSWORD);
         assert_eq!(valid.status, 200, "{}", valid.body);

@@ -28,7 +28,8 @@ fn the_first_start_creates_the_observed_files() {
     assert_eq!(front.read("var/.one/one_key").trim().len(), 64);
     let line = fs::read_to_string(front.auth("sunstone_auth")).unwrap();
     let secret = line.trim().strip_prefix("serveradmin:").unwrap();
-    assert!(secret.len() == 64 && secret.chars().all(|c| c.is_ascii_hexdigit()));
+    assert!(secret.len() == 64);
+    assert!(secret.chars().all(|c| c.is_ascii_hexdigit()));
     for name in ["sunstone_auth", "onegate_auth", "oneflow_auth"] {
         assert_eq!(fs::read_to_string(front.auth(name)).unwrap(), line, "{name}");
         assert_eq!(mode(&front.auth(name)), 0o600, "{name}");
@@ -40,7 +41,8 @@ fn the_first_start_creates_the_observed_files() {
 
     let later = FrontEnd::of_release("7.4.0");
     let _later = later.up();
-    assert!(later.auth("oneform_auth").exists() && later.auth("oneks_auth").exists());
+    assert!(later.auth("oneform_auth").exists());
+    assert!(later.auth("oneks_auth").exists());
 }
 
 #[test]
@@ -97,10 +99,8 @@ fn start_and_stop_take_the_fixed_times() {
     // 4.7 s and 6.0 s of the real daemon, scaled; the upper limit leaves room for a busy machine.
     let assert_took = |begin: Instant, least: u64| {
         let took = begin.elapsed();
-        assert!(
-            took >= Duration::from_millis(least) && took < Duration::from_secs(5),
-            "{took:?}"
-        );
+        assert!(took >= Duration::from_millis(least), "{took:?}");
+        assert!(took < Duration::from_secs(5), "{took:?}");
     };
     let begin = Instant::now();
     let mut oned = front.up();

@@ -18,7 +18,8 @@ fn a_password_is_changed_in_the_database_and_not_in_the_file() {
     let front = FrontEnd::new();
     let _oned = front.up();
     front.ok("oneuser passwd 0 new");
-    assert!(front.session_is_valid("new") && !front.session_is_valid(PASSWORD));
+    assert!(front.session_is_valid("new"));
+    assert!(!front.session_is_valid(PASSWORD));
     let file = fs::read_to_string(front.auth("one_auth")).unwrap();
     assert_eq!(file, format!("oneadmin:{PASSWORD}\n"));
 }
@@ -36,10 +37,8 @@ fn invalid_passwords_are_refused() {
         ),
     ] {
         let (code, text) = front.run_with(&["oneuser", "passwd", "0", password], &[]);
-        assert!(
-            code == 255 && text.contains(&format!("[one.user.passwd] {refusal}")),
-            "{text}"
-        );
+        assert!(code == 255, "{text}");
+        assert!(text.contains(&format!("[one.user.passwd] {refusal}")), "{text}");
     }
     // serveradmin's driver accepts longer ones.
     front.ok(&format!("oneuser passwd 1 {}", "x".repeat(300)));

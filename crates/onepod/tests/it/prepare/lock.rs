@@ -284,7 +284,8 @@ async fn a_takeover_ends_only_the_sessions_of_its_predecessor() {
     let sessions: Vec<u32> = server
         .query("SELECT id FROM information_schema.processlist")
         .await;
-    assert!(sessions.contains(&monitoring.id()) && !sessions.contains(&of_first.id()));
+    assert!(sessions.contains(&monitoring.id()));
+    assert!(!sessions.contains(&of_first.id()));
 }
 
 #[tokio::test]

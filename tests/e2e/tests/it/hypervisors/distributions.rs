@@ -39,9 +39,11 @@ pub(super) fn rhel(shell: &Shell, host: &Host, script: &str) -> Result<()> {
     host.run(&onepod_host(shell, "join-script --keep-firewall")?.success()?)?;
     let (code, mut rows) = run_checks(shell, &host.address)?;
     rows.retain(|row| row["result"] == "failed");
+    ensure!(code == 1, "wrong exit code: {rows:?}");
+    ensure!(rows.len() == 1, "not exactly one failed check: {rows:?}");
     ensure!(
-        code == 1 && rows.len() == 1 && rows[0]["check"] == "migration",
-        "{rows:?}"
+        rows[0]["check"] == "migration",
+        "another check has failed: {rows:?}"
     );
 
     host.run(script)?;

@@ -26,8 +26,12 @@ pub(super) fn wait_for_guest(release: &Release, name: &str) -> Result<Value> {
             let attributes = &vm["USER_TEMPLATE"];
             ensure!(attributes["ERROR"].is_null(), GiveUp(attributes.to_string()));
             ensure!(
-                state == "3" && attributes["READY"] == "YES",
-                "LCM_STATE {state}, {attributes}"
+                state == "3",
+                "the machine does not run: LCM_STATE {state}, {attributes}"
+            );
+            ensure!(
+                attributes["READY"] == "YES",
+                "the guest is not ready: LCM_STATE {state}, {attributes}"
             );
             Ok(vm)
         },

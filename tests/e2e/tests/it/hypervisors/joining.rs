@@ -161,10 +161,12 @@ fn late_address(release: &mut Release, shell: &Shell, host: &Host) -> Result<()>
     for command in ["join-script", &format!("add {} --driver qemu", host.address)] {
         let output = onepod_host(shell, command)?;
         let says_restart = output.stderr.to_lowercase().contains("restart");
+        ensure!(output.code != 0, "the command succeeded: {command}: {output:?}");
         ensure!(
-            output.code != 0 && output.stdout.is_empty() && says_restart,
-            "{command}: {output:?}"
+            output.stdout.is_empty(),
+            "unexpected output: {command}: {output:?}"
         );
+        ensure!(says_restart, "no advice to restart: {command}: {output:?}");
     }
     let status = json!({"status": {"loadBalancer": {"ingress": [{"ip": LOAD_BALANCER}]}}});
     release
@@ -184,7 +186,8 @@ fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
         shell,
         &format!("add {} --driver qemu --timeout 30s", host.address),
     )?;
-    ensure!(output.code == 1 && output.stderr.contains(REASON), "{output:?}");
+    ensure!(output.code == 1, "wrong exit code: {output:?}");
+    ensure!(output.stderr.contains(REASON), "no {REASON:?}: {output:?}");
     ensure!(!is_registered(release, host)?, "the host is registered");
 
     let created = release.exec(&["onehost", "create", &host.address, "--im", "qemu", "--vm", "qemu"])?;
@@ -196,7 +199,8 @@ fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
         release.exec(&["grep", "-E", &attempt, "/var/log/one/monitor.log"])
     })?;
     let output = onepod_host(shell, "check")?;
-    ensure!(output.code == 1 && output.stdout.contains(REASON), "{output:?}");
+    ensure!(output.code == 1, "wrong exit code: {output:?}");
+    ensure!(output.stdout.contains(REASON), "no {REASON:?}: {output:?}");
     host.run("mv /usr/bin/ruby.good /usr/bin/ruby").map(drop)
 }
 
@@ -232,9 +236,10 @@ fn bad_names(release: &Release, shell: &Shell) -> Result<()> {
     ] {
         for command in ["add", "check"] {
             let output = onepod_host(shell, &format!("{command} -- '{name}'"))?;
+            ensure!(output.code == 64, "wrong exit code: {command} {name}: {output:?}");
             ensure!(
-                output.code == 64 && output.stderr.contains(name),
-                "{command} {name}: {output:?}"
+                output.stderr.contains(name),
+                "no {name:?}: {command} {name}: {output:?}"
             );
         }
     }
@@ -253,9 +258,14 @@ fn expect_refusal(release: &Release, shell: &Shell, host: &Host, driver: &str, c
     let arguments = format!("{} --driver {driver}", host.address);
     let (code, mut rows) = run_checks(shell, &arguments)?;
     rows.retain(|row| row["result"] == "failed");
+    ensure!(code == 1, "exit code {code}, failed: {rows:?}");
     ensure!(
-        code == 1 && rows.len() == 1 && rows[0]["check"] == check,
-        "exit code {code}, failed: {rows:?}"
+        rows.len() == 1,
+        "not exactly one failed check: exit code {code}, failed: {rows:?}"
+    );
+    ensure!(
+        rows[0]["check"] == check,
+        "another check has failed: exit code {code}, failed: {rows:?}"
     );
     ensure!(
         rows[0]["remedy"]
@@ -278,9 +288,14 @@ fn expect_all_ok(shell: &Shell, arguments: &str, hosts: usize) -> Result<()> {
             || row["check"] == "virtualization"
             || (row["check"] == "console" && row["result"] == "warning")
     };
+    ensure!(code == 0, "exit code {code}: {rows:?}");
     ensure!(
-        code == 0 && checked == hosts && rows.iter().all(is_ok),
-        "exit code {code}: {rows:?}"
+        checked == hosts,
+        "other hosts were checked: exit code {code}: {rows:?}"
+    );
+    ensure!(
+        rows.iter().all(is_ok),
+        "a check has failed: exit code {code}: {rows:?}"
     );
     Ok(())
 }

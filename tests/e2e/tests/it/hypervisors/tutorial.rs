@@ -91,10 +91,8 @@ fn install(release: &Release, hosts: &Hosts, shell: &Shell) -> Result<()> {
 #[test]
 fn three_commands_lead_to_a_guest() {
     let commands = blocks(PAGE, INSTALL).unwrap()[0].1.replace("\\\n", "");
-    assert!(
-        commands.lines().count() <= 3 && !commands.contains([';', '&']),
-        "{commands}"
-    );
+    assert!(commands.lines().count() <= 3, "{commands}");
+    assert!(!commands.contains([';', '&']), "{commands}");
 }
 
 /// Sunstone logs the start of the user's record after a login.
@@ -123,9 +121,10 @@ fn blocked_migration(release: &Release, hosts: &Hosts, shell: &Shell) -> Result<
         GUEST_TIMEOUT,
         || {
             let vm = show(release, "vm", "first")?;
+            ensure!(vm["LCM_STATE"] == "3", "the machine does not run: {vm}");
             ensure!(
-                vm["LCM_STATE"] == "3" && vm["USER_TEMPLATE"]["ERROR"].is_string(),
-                "{vm}"
+                vm["USER_TEMPLATE"]["ERROR"].is_string(),
+                "no error is recorded: {vm}"
             );
             Ok(())
         },

@@ -43,9 +43,10 @@ fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
         ("networks", &["guests"]),
     ]) + "  images: {system: {ensure: absent, owner: alice}}";
     let run = by_hand(bed, &front_end, "apply", &used, 1)?;
+    ensure!(run.writes().is_empty(), "unexpected writes: {run:#?}");
     ensure!(
-        run.writes().is_empty() && run.output.matches("it is used by").count() == 8,
-        "{run:#?}"
+        run.output.matches("it is used by").count() == 8,
+        "not eight objects in use: {run:#?}"
     );
 
     // Each is used only by the next.

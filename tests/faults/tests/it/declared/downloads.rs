@@ -26,10 +26,8 @@ fn failures_are_repeated(bed: &mut TestBed) -> Result<()> {
     // It would hold a thread of oned's API for ever.
     server.set(WebServer::SILENT);
     let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;
-    ensure!(
-        run.writes().is_empty() && run.output.contains("timed out"),
-        "{run:#?}"
-    );
+    ensure!(run.writes().is_empty(), "unexpected writes: {run:#?}");
+    ensure!(run.output.contains("timed out"), "no `timed out`: {run:#?}");
 
     server.set(WebServer::BREAKS);
     let run = by_hand(bed, &front_end, "apply", IMAGE, 1)?;

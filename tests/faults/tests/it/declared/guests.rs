@@ -156,9 +156,7 @@ fn ipv6_beside_ipv4(bed: &mut TestBed) -> Result<()> {
     let export = front_end.run(&["onepod", "cloud", "export"])?;
     expect(&export, &["192.0.2.100", "2001:db8::2", "2001:db8:1::"])?;
     let output = applied + &by_hand(bed, &front_end, "plan", &export, 0)?.output;
-    ensure!(
-        !output.contains("overlaps") && !output.contains("no effect"),
-        "{output}"
-    );
+    ensure!(!output.contains("overlaps"), "unexpected `overlaps`: {output}");
+    ensure!(!output.contains("no effect"), "unexpected `no effect`: {output}");
     Ok(())
 }

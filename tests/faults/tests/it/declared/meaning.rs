@@ -38,7 +38,8 @@ fn random_edits(bed: &mut TestBed) -> Result<()> {
         let run = calls::cloud(&front_end, "apply --file /cloud/other.yaml", Kill::Never)?;
         codes.insert(run.code);
         if run.code != 0 {
-            ensure!(run.code == 64 && run.writes().is_empty(), "{cloud}: {run:#?}");
+            ensure!(run.code == 64, "wrong exit code: {cloud}: {run:#?}");
+            ensure!(run.writes().is_empty(), "unexpected writes: {cloud}: {run:#?}");
             continue;
         }
         applied = cloud;

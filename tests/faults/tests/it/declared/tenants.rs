@@ -29,7 +29,8 @@ fn two_tenants(bed: &mut TestBed) -> Result<()> {
     expect(&warnings, &["services is open to the group analysts"])?;
     // Both VDCs grant all hosts, and oned has one ACL for that.
     let warnings = second.output + &apply(bed, &front_end, &example)?;
-    ensure!(!warnings.contains("open to") && !warnings.contains("ACL"));
+    ensure!(!warnings.contains("open to"));
+    ensure!(!warnings.contains("ACL"));
     ensure!(!warnings.contains("security group"), "{warnings}");
     let export = front_end.run(&["onepod", "cloud", "export"])?;
     let again = by_hand(bed, &front_end, "plan", &export, 0)?.output;
@@ -53,7 +54,8 @@ fn two_tenants(bed: &mut TestBed) -> Result<()> {
     let names = ["services", "web-data", "web", "web-0"].map(|name| format!("<NAME>{name}</NAME>"));
     for (pool, name) in ["vn", "image", "template", "vm"].into_iter().zip(names) {
         let list = |user| call(user, &format!("one.{pool}pool.info"), &[-2, -1, -1, -1].map(Int));
-        ensure!(list(&alice)?.contains(&name) && !list(&bob)?.contains(&name));
+        ensure!(list(&alice)?.contains(&name));
+        ensure!(!list(&bob)?.contains(&name));
     }
     let with = |device, key, name| {
         let template = format!("CPU = 1\nMEMORY = 64\n{device} = [{key} = {name}, {key}_UNAME = oneadmin]");

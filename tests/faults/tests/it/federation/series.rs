@@ -354,9 +354,10 @@ impl<'a> Series<'a> {
             self.slave.zone.expect_tables_of(&self.master.zone, self.bed)?;
             let output = self.slave.apply()?;
             ensure!(
-                !output.contains("cannot compare") && !output.contains("unlimited"),
-                "{output}"
+                !output.contains("cannot compare"),
+                "unexpected `cannot compare`: {output}"
             );
+            ensure!(!output.contains("unlimited"), "unexpected `unlimited`: {output}");
             self.slave.users.clone_from(&self.master.users);
         }
         Ok(())

@@ -69,10 +69,8 @@ fn same_cloud_twice(bed: &mut TestBed) -> Result<()> {
     declare(&mut edge, &cloud)?;
     for zone in [&edge, &main] {
         let output = zone.onepod(&["cloud", "apply"])?.success()?;
-        ensure!(
-            !output.contains("limited") && !output.contains("lacks"),
-            "{output}"
-        );
+        ensure!(!output.contains("limited"), "unexpected `limited`: {output}");
+        ensure!(!output.contains("lacks"), "unexpected `lacks`: {output}");
         zone.expect_running_vm(BOB)?;
         expect_refusal(&create_vm(zone, BOB, "services"), "Not authorized")?;
         create_vm(zone, BOB, "reports")?;

@@ -63,7 +63,8 @@ async fn continues_after(release: &str) {
     );
     assert!(!end.log.contains("pod ;"), "{}", end.log);
     assert_eq!(world.schema().await, current());
-    assert!(!world.is_marked().await && !world.front.exists(".onepod/migration.json"));
+    assert!(!world.is_marked().await);
+    assert!(!world.front.exists(".onepod/migration.json"));
     // Without their records, these files would count as changed by the user, and stay.
     assert_eq!(
         world.front.text("remotes/etc/vmm/kvm/kvmrc"),
