@@ -12,6 +12,7 @@ mod discover;
 mod endings;
 mod endpoint;
 mod environment;
+mod files;
 mod former_names;
 mod logs;
 mod order;

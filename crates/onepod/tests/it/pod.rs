@@ -15,7 +15,7 @@ use support::namespaces;
 use support::process::{self, Output, Running};
 use tempfile::{NamedTempFile, TempDir};
 
-use crate::prepare::front::put;
+use crate::files::put;
 
 /// How long a test waits for a condition.
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(2);

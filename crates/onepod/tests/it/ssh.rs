@@ -12,7 +12,7 @@ use rustix::process::Signal;
 use support::process::{self, Output};
 
 use crate::pod::{Process, exits_with, in_namespace, run, until};
-use crate::prepare::front::{self, Front};
+use crate::prepare::front::Front;
 
 /// The user of the image.
 const ONEADMIN: (u32, u32) = (9869, 9869);
@@ -42,7 +42,7 @@ impl Machine {
         );
         let front = Front::new();
         let root = front.dir.path().display().to_string();
-        let put = |path: PathBuf, text: &str| front::put(&path, &text.replace("ROOT", &root));
+        let put = |path: PathBuf, text: &str| crate::files::put(&path, &text.replace("ROOT", &root));
         put(front.paths.services(), include_str!("ssh/services.toml"));
         put(front.paths.vendor_ssh_config(), CLIENT_CONFIG);
         let passwd = format!(

@@ -1,23 +1,11 @@
 //! The chart twice in one release, as two dependencies of another chart: two installations that share nothing.
 
 use std::collections::BTreeSet;
-use std::fs;
 
-use chart_tests::helm::Helm;
 use serde_json::json;
-use tempfile::TempDir;
 
+use crate::packaging::parent;
 use crate::{HELMS, objects, of_kind, selects};
-
-/// A chart with these dependencies, and the packaged chart for them.
-pub(crate) fn parent(helm: &Helm, dependencies: &str) -> TempDir {
-    let parent = tempfile::tempdir().unwrap();
-    let metadata = format!("apiVersion: v2\nname: parent\nversion: 1.0.0\ndependencies: [{dependencies}]\n");
-    fs::write(parent.path().join("Chart.yaml"), metadata).unwrap();
-    fs::create_dir(parent.path().join("charts")).unwrap();
-    crate::packaging::package(helm, &parent.path().join("charts"));
-    parent
-}
 
 #[test]
 fn two_aliases_share_no_object_no_database_and_no_pod() {

@@ -4,7 +4,7 @@
 use chart_tests::object::items;
 use serde_json::{Value, json};
 
-use crate::{pod, render, secrets, settings};
+use crate::{pod, render, secret_files, settings};
 
 /// Values for an external server.
 pub(crate) fn external() -> Value {
@@ -55,9 +55,9 @@ fn the_connection_to_the_server_of_the_release_is_encrypted_where_it_has_a_certi
             has_certificate
         );
         if has_certificate {
-            assert_eq!(secrets::files(database, "tls"), certificate);
+            assert_eq!(secret_files(database, "tls"), certificate);
         }
-        let files = secrets::files(pod(&objects, "opennebula"), "database-secret");
+        let files = secret_files(pod(&objects, "opennebula"), "database-secret");
         let found = files.iter().find(|file| file.ends_with("=ca.crt"));
         assert_eq!(found.map(String::as_str), authority, "{mariadb}");
         assert_eq!(settings(&objects)["DB_TLS"] == "verify", authority.is_some());

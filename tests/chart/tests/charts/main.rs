@@ -169,6 +169,27 @@ fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
     found.unwrap_or_else(|| panic!("no {name} in {list}"))
 }
 
+/// The files that a volume has from Secrets, each as `SECRET/KEY=FILE`; empty for other volumes.
+fn secret_files(pod: &Value, name: &str) -> Vec<String> {
+    let volume = named(&pod["volumes"], name);
+    let projected = items(&volume["projected"]["sources"])
+        .iter()
+        .map(|source| &source["secret"]);
+    let mut files = Vec::new();
+    for secret in projected.chain([&volume["secret"]]) {
+        let name = secret["name"]
+            .as_str()
+            .or(secret["secretName"].as_str())
+            .unwrap_or_default();
+        for item in items(&secret["items"]) {
+            let key = item["key"].as_str().unwrap();
+            let path = item["path"].as_str().unwrap();
+            files.push(format!("{name}/{key}={path}"));
+        }
+    }
+    files
+}
+
 /// A file of the repository.
 fn text(path: impl AsRef<Path>) -> String {
     let path = helm::repository().join(path);

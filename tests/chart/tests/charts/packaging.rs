@@ -7,16 +7,27 @@ use std::path::Path;
 use chart_tests::helm::{self, Helm};
 use chart_tests::object::Object;
 use serde_json::json;
+use tempfile::TempDir;
 
 use crate::{HELMS, RELEASE, manifests, render, text, yaml};
 
 const CHARTS: [&str; 2] = ["charts/opennebula", "charts/opennebula/charts/mariadb"];
 
 /// Packages the chart into a folder.
-pub(crate) fn package(helm: &Helm, folder: &Path) {
+fn package(helm: &Helm, folder: &Path) {
     let chart = helm::opennebula().display().to_string();
     let folder = folder.display().to_string();
     helm.run(&["package", &chart, "--destination", &folder]).unwrap();
+}
+
+/// A chart with these dependencies, and the packaged chart for them.
+pub(crate) fn parent(helm: &Helm, dependencies: &str) -> TempDir {
+    let parent = tempfile::tempdir().unwrap();
+    let metadata = format!("apiVersion: v2\nname: parent\nversion: 1.0.0\ndependencies: [{dependencies}]\n");
+    fs::write(parent.path().join("Chart.yaml"), metadata).unwrap();
+    fs::create_dir(parent.path().join("charts")).unwrap();
+    package(helm, &parent.path().join("charts"));
+    parent
 }
 
 #[test]
@@ -138,7 +149,7 @@ fn the_values_for_tests_render() {
 #[test]
 fn the_chart_works_inside_another_chart() {
     for helm in &*HELMS {
-        let parent = crate::aliases::parent(
+        let parent = parent(
             helm,
             "{name: opennebula, version: 0.x, condition: opennebula.enabled}",
         );

@@ -12,7 +12,7 @@ use crate::database::external;
 use crate::defaults::everything;
 use crate::{
     environment, find, front_end, manifests_of_one_helm, named, names, objects, of_kind, pod, render,
-    try_find,
+    secret_files, try_find,
 };
 
 /// Values with Secrets of the user, whose keys have other names.
@@ -164,14 +164,14 @@ fn a_password_among_the_values_is_only_in_a_secret() {
     let file = "opennebula-admin/oneadmin-password=oneadmin-password".to_owned();
     let front_end = pod(&objects, "opennebula");
     assert!(
-        files(front_end, "secrets").contains(&file),
+        secret_files(front_end, "secrets").contains(&file),
         "{:?}",
-        files(front_end, "secrets")
+        secret_files(front_end, "secrets")
     );
-    let database = files(front_end, "database-secret");
+    let database = secret_files(front_end, "database-secret");
     assert_eq!(database, ["opennebula-external-database/password=password"]);
     let test = find(&objects, "Pod", "opennebula-verify").pod().unwrap();
-    assert_eq!(files(test, "secrets"), [file]);
+    assert_eq!(secret_files(test, "secrets"), [file]);
     let created = created_keys(&objects);
     assert!(
         !created.iter().any(|key| key.contains("oneadmin-password")),
@@ -183,7 +183,7 @@ fn a_password_among_the_values_is_only_in_a_secret() {
 fn the_ssh_key_may_have_a_secret_of_its_own() {
     let secret = json!({"existingSecret": "key-pair", "existingSecretKeys": {"privateKey": "id"}});
     let objects = render(&json!({"ssh": secret}));
-    let files = files(pod(&objects, "opennebula"), "secrets");
+    let files = secret_files(pod(&objects, "opennebula"), "secrets");
     assert!(
         files.contains(&"key-pair/id=ssh-private-key".to_owned()),
         "{files:?}"
@@ -220,7 +220,7 @@ fn keys_of_existing_secrets_get_the_names_that_the_programs_read() {
         ),
         (test, "secrets", "mine/pw=oneadmin-password"),
     ] {
-        assert_eq!(files(pod, volume).join(" "), expected);
+        assert_eq!(secret_files(pod, volume).join(" "), expected);
     }
     assert_eq!(
         named(&front_end_pod["volumes"], "secrets")["projected"]["defaultMode"],
@@ -390,27 +390,6 @@ fn created_keys(objects: &[Object]) -> Vec<&str> {
         .collect()
 }
 
-/// The files that a volume has from Secrets, each as `SECRET/KEY=FILE`; empty for other volumes.
-pub(crate) fn files(pod: &Value, name: &str) -> Vec<String> {
-    let volume = named(&pod["volumes"], name);
-    let projected = items(&volume["projected"]["sources"])
-        .iter()
-        .map(|source| &source["secret"]);
-    let mut files = Vec::new();
-    for secret in projected.chain([&volume["secret"]]) {
-        let name = secret["name"]
-            .as_str()
-            .or(secret["secretName"].as_str())
-            .unwrap_or_default();
-        for item in items(&secret["items"]) {
-            let key = item["key"].as_str().unwrap();
-            let path = item["path"].as_str().unwrap();
-            files.push(format!("{name}/{key}={path}"));
-        }
-    }
-    files
-}
-
 fn is_mounted(pod: &Value, container: &Value, path: &str) -> bool {
     let (folder, file) = path.rsplit_once('/').unwrap();
     items(&container["volumeMounts"]).iter().any(|mount| {
@@ -418,7 +397,7 @@ fn is_mounted(pod: &Value, container: &Value, path: &str) -> bool {
         // These have files that are not listed: of a whole ConfigMap, and written by the init container.
         let unlisted = ["known-hosts", "discovered"].contains(&volume);
         let listed = || {
-            files(pod, volume)
+            secret_files(pod, volume)
                 .iter()
                 .any(|entry| entry.ends_with(&format!("={file}")))
         };

@@ -5,6 +5,7 @@ mod distributions;
 mod drivers;
 mod firewall;
 mod guest;
+mod inspect;
 mod joining;
 mod restart;
 mod tutorial;

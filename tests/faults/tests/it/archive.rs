@@ -1,7 +1,9 @@
 //! Second backups, restores and copies share a repository: each installation removes only what it wrote, and a clone leaves its
 //! original alone.
 
-use crate::backup::{back_up, configure, list, lose_everything, restart, restore_after_loss, set_secret};
+use crate::backup_steps::{
+    back_up, configure, list, lose_everything, restart, restore_after_loss, set_secret,
+};
 use crate::keys::generate;
 use crate::prelude::*;
 use crate::repository::{give, restic};

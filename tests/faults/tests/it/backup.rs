@@ -6,25 +6,22 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::sync::mpsc::Receiver;
 
 use support::leaks::files_below;
-use support::process::{Output, Running};
+use support::process::Running;
 use support::{http, python, relay};
 
+use crate::backup_steps::{
+    PASSWORD, STUCK_MYSQL, back_up, configure, create_backed_up, drill, list, lose_everything, notes,
+    restore_after_loss, set_secret, try_backup,
+};
 use crate::import::start_maintenance;
 use crate::keys::generate;
 use crate::migration::OLDER;
 use crate::prelude::*;
 use crate::repository::{RESTIC, STOPPING_RESTIC, kill_half_way};
 
-/// All printable characters of ASCII but for a blank.
-const PASSWORD: &str =
-    r##"!"#$%&'()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\]^_`abcdefghijklmnopqrstuvwxyz{|}~"##;
-
 /// An S3 server for tests.
 const S3_REQUIREMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/s3-requirements.txt");
 const SECRET_ACCESS_KEY: &str = "TheSecretOfTheAccessKey5";
-
-/// Replaces `mysql`: creates a file when it is called, and waits. It never restores anything.
-pub(crate) const STUCK_MYSQL: &str = "#!/bin/bash\ntouch /tmp/half-way\nsleep 1000\n";
 
 /// Replaces `onedb`: a migrator does not expect what is in a row.
 const BROKEN_ONEDB: &str = "#!/bin/bash\nif [ \"$1\" = upgrade ]; then\n  echo \"undefined method 'text' for nil\" >&2\n  exit 255\nfi\n\
@@ -230,16 +227,6 @@ fn rehearsal_with_a_copy(bed: &mut TestBed) -> Result<()> {
     expect(&drill(bed, &command, 1)?, &["undefined method"])
 }
 
-/// Runs a command of onepod in a pod with an empty database and volume; returns its output.
-pub(crate) fn drill(bed: &mut TestBed, command: &[&str], expected: i32) -> Result<String> {
-    lose_everything(bed)?;
-    let mut container = bed.start_command(&[&["/usr/local/bin/onepod"], command].concat())?;
-    let code = container.wait()?;
-    let output = container.output();
-    ensure!(code == expected, "exit code {code}: {output}");
-    Ok(output)
-}
-
 /// Changes bytes in the largest file, which has most of the data. Returns its path and its content before.
 fn damage(folder: &Path) -> Result<(PathBuf, Vec<u8>)> {
     let mut packs = Vec::new();
@@ -336,75 +323,4 @@ fn serve_identity(port: u16) -> Result<Receiver<String>> {
         r#"{{"AccessKeyId": "AKIDOFTHEPOD", "SecretAccessKey": "{SECRET_ACCESS_KEY}", "Token": "", "Expiration": "2100-01-01T00:00:00Z"}}"#
     );
     Ok(http::answer_all(server, "200 OK", &body))
-}
-
-/// Adds a repository on a volume of its own.
-pub(crate) fn configure(bed: &mut TestBed) -> Result<()> {
-    bed.pod.add_volume("/backup")?;
-    bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/backup");
-    bed.pod.set("ONEPOD_BACKUP_INCLUDE", "datastores");
-    set_secret(bed, "ONEPOD_BACKUP_PASSWORD", PASSWORD)
-}
-
-/// Gives a setting as a file, and watches whether its value gets anywhere else.
-pub(crate) fn set_secret(bed: &mut TestBed, setting: &str, value: &str) -> Result<()> {
-    bed.pod.set_secret(setting, Some(value))?;
-    let file = format!("/run/secrets/opennebula/{setting}");
-    bed.pod.set(&format!("{setting}_FILE"), &file);
-    bed.learn_secrets();
-    Ok(())
-}
-
-pub(crate) fn try_backup(front_end: &Container) -> Result<Output> {
-    front_end.exec(&[], &["onepod", "backup", "now"])
-}
-
-pub(crate) fn list(front_end: &Container) -> Result<String> {
-    front_end.run(&["onepod", "backup", "list"])
-}
-
-/// Returns the id of the backup.
-pub(crate) fn back_up(front_end: &Container) -> Result<String> {
-    let output = try_backup(front_end)?.success()?;
-    let summary = output.lines().find(|line| line.contains("is complete after"));
-    let id = summary.and_then(|line| line.strip_prefix("backup ")?.get(..8));
-    Ok(id.with_context(|| output.clone())?.to_owned())
-}
-
-/// Creates data and a backup of them, and stops the front-end. Returns the id of the backup.
-pub(crate) fn create_backed_up(bed: &mut TestBed) -> Result<String> {
-    let mut front_end = bed.start_with_data()?;
-    let id = back_up(&front_end)?;
-    front_end.stop()?;
-    Ok(id)
-}
-
-/// Loses everything, and starts a front-end that must have all data from the last backup.
-pub(crate) fn restore_after_loss(bed: &mut TestBed) -> Result<Container> {
-    lose_everything(bed)?;
-    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    bed.start_again()
-}
-
-/// Replaces the pod by one with the settings of now, which must have all data.
-pub(crate) fn restart(bed: &mut TestBed, mut front_end: Container) -> Result<Container> {
-    front_end.stop()?;
-    bed.start_in_new_pod()
-}
-
-/// Volume, database and pod as in a new namespace. The repository remains.
-pub(crate) fn lose_everything(bed: &mut TestBed) -> Result<()> {
-    bed.database.clear()?;
-    bed.pod.replace_volume()?;
-    bed.pod.replace_empty_dirs()
-}
-
-/// The notes of the stage restore.
-pub(crate) fn notes(front_end: &Container) -> Result<String> {
-    let status = front_end.status()?;
-    let stages = status["stages"].as_array().into_iter().flatten();
-    let restore = stages.filter(|stage| stage["name"] == "restore");
-    Ok(restore
-        .filter_map(|stage| Some(stage.get("notes")?.to_string()))
-        .collect())
 }

@@ -2,7 +2,7 @@
 
 use support::opennebula::{call, new_user};
 
-use crate::backup::restart;
+use crate::backup_steps::restart;
 use crate::prelude::*;
 
 fn log_in(secret: &str) -> Result<String> {

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use support::prometheus::{NAMESPACE, POD, Prometheus};
 
-use crate::backup::{back_up, configure};
+use crate::backup_steps::{back_up, configure};
 use crate::prelude::*;
 
 /// A reading of the pools, a few scrapes, and a run of a timer.

@@ -10,7 +10,7 @@ use support::http;
 use support::opennebula::call;
 use support::wait::until_every;
 
-use crate::backup::lose_everything;
+use crate::backup_steps::lose_everything;
 use crate::prelude::*;
 
 mod deletion;

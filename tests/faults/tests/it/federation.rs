@@ -12,7 +12,7 @@ use support::testbed::TestBed;
 use support::wait::{pause, until, until_every};
 
 use self::zone::{TIMEOUT, Zone};
-use crate::{backup, fault, fault_within};
+use crate::{backup_steps, fault, fault_within};
 
 mod grpc;
 mod ids;
@@ -283,10 +283,10 @@ fn standby(bed: &mut TestBed) -> Result<()> {
 fn backups(bed: &mut TestBed) -> Result<()> {
     let (mut main, mut edge) = master_and_slave(bed)?;
     let admin = bed.session();
-    let backup = backup::back_up(main.container()?)?;
+    let backup = backup_steps::back_up(main.container()?)?;
     let lost = main.add_user(&admin, "lost")?;
     edge.expect_running_vm("lost:lost")?;
-    backup::back_up(edge.container()?)?;
+    backup_steps::back_up(edge.container()?)?;
 
     main.pod.set("ONEPOD_RESTORE_SNAPSHOT", &backup);
     main.pod.set("ONEPOD_RESTORE_OVERWRITE", "of_main");
@@ -456,7 +456,7 @@ fn kills(bed: &mut TestBed) -> Result<()> {
     edge.onepod(&["zone", "sync"])?.success()?;
     edge.expect_tables_of(&main, bed)?;
 
-    let backup = backup::back_up(edge.container()?)?;
+    let backup = backup_steps::back_up(edge.container()?)?;
     edge.stop()?;
     let id = main.add_user(&admin, "twice")?;
     database.query(&format!(
@@ -529,7 +529,7 @@ fn forgetful_master(bed: &mut TestBed) -> Result<()> {
     main.configure("RAFT/LOG_RETENTION: 5, RAFT/LOG_PURGE_TIMEOUT: 1,")?;
     main.start(bed)?;
     let admin = bed.session();
-    let backup = backup::back_up(main.container()?)?;
+    let backup = backup_steps::back_up(main.container()?)?;
     edge.make_slave(&main.link(&edge)?)?;
     edge.start(bed)?;
     edge.stop()?;

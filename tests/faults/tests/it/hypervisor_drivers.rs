@@ -4,7 +4,7 @@ use std::os::unix::fs::chown;
 
 use support::pod::ONEADMIN;
 
-use crate::backup::restart;
+use crate::backup_steps::restart;
 use crate::drivers::wait_for_hosts;
 use crate::prelude::*;
 

@@ -7,7 +7,7 @@ use std::os::unix::fs::symlink;
 use support::opennebula::new_user;
 use support::process::Output;
 
-use crate::backup::{STUCK_MYSQL, lose_everything};
+use crate::backup_steps::{STUCK_MYSQL, lose_everything};
 use crate::prelude::*;
 use crate::repository::kill_half_way;
 use crate::volume;
@@ -243,7 +243,7 @@ fn import_into_a_database_in_use(bed: &mut TestBed) -> Result<()> {
     machine.stop()?;
     bed.pod.replace_empty_dirs()?;
     // This request stays in the values, and is no answer to the interrupted import.
-    crate::backup::configure(bed)?;
+    crate::backup_steps::configure(bed)?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
     bed.start_again()?.stop()?;
 

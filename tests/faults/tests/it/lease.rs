@@ -3,7 +3,7 @@
 use support::pod::Pod;
 use support::wait::within;
 
-use crate::backup;
+use crate::backup_steps;
 use crate::pods::{add_second, add_second_with_backups};
 use crate::prelude::*;
 
@@ -132,7 +132,7 @@ fn a_standby_with_another_key_does_not_take_over(bed: &mut TestBed) -> Result<()
 fn a_standby_does_not_repeat_a_restore(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second_with_backups(bed)?;
     let mut first = bed.start_with_data()?;
-    backup::back_up(&first)?;
+    backup_steps::back_up(&first)?;
     first.kill()?;
     for pod in [&mut bed.pod, &mut second] {
         pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");

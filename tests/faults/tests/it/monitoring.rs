@@ -1,6 +1,6 @@
 //! The indexes of the monitoring history.
 
-use crate::backup::restart;
+use crate::backup_steps::restart;
 use crate::prelude::*;
 
 fn wait_for_indexes(bed: &TestBed, tables: &str) -> Result<()> {

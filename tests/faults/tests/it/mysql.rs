@@ -2,7 +2,7 @@
 
 use support::process::Running;
 
-use crate::backup;
+use crate::backup_steps;
 use crate::prelude::*;
 
 /// It takes the port and the socket of the bed's own server, so that [`TestBed::database`] queries it.
@@ -64,7 +64,7 @@ fn journey(bed: &mut TestBed, plugin: &str, tls: &str) -> Result<()> {
     bed.pod.set_database_password(&password)?;
     bed.pod.set("DB_TLS", tls);
     let mut other = bed.pod.sibling("second")?;
-    backup::configure(bed)?;
+    backup_steps::configure(bed)?;
     let mut front_end = bed.start()?;
     let mut second = bed.start_other(&mut other)?;
     for container in [&mut front_end, &mut second] {
@@ -100,7 +100,7 @@ fn journey(bed: &mut TestBed, plugin: &str, tls: &str) -> Result<()> {
         wrong.text().contains("ERROR"),
         "no `ERROR`: a wrong password is accepted"
     );
-    backup::back_up(&front_end)?;
+    backup_steps::back_up(&front_end)?;
     front_end.stop()?;
     second.wait_ready()?;
     bed.check_database()

@@ -5,7 +5,7 @@ use std::os::unix::fs::symlink;
 use support::opennebula::call_at;
 use support::pod::Pod;
 
-use crate::backup;
+use crate::backup_steps;
 use crate::prelude::*;
 
 /// The second pod waits and names the first. It takes over when the first is killed.
@@ -75,7 +75,7 @@ pub(crate) fn add_second(bed: &mut TestBed) -> Result<Pod> {
 
 /// The same with a repository for backups that both share.
 pub(crate) fn add_second_with_backups(bed: &mut TestBed) -> Result<Pod> {
-    backup::configure(bed)?;
+    backup_steps::configure(bed)?;
     let mut second = add_second(bed)?;
     second.add_volume("/backup")?;
     fs::remove_dir(second.path("-backup"))?;

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use serde_json::json;
 
-use crate::backup::restart;
+use crate::backup_steps::restart;
 use crate::prelude::*;
 
 /// Creates a virtual machine that was terminated at this time, an SQL expression, with a record of its history.

@@ -6,7 +6,9 @@ use support::pod::{ONEADMIN, Pod};
 use support::random::hexadecimal;
 use support::{http, namespaces};
 
-use crate::backup::{back_up, configure, create_backed_up, list, lose_everything, set_secret, try_backup};
+use crate::backup_steps::{
+    back_up, configure, create_backed_up, list, lose_everything, set_secret, try_backup,
+};
 use crate::prelude::*;
 
 /// The program that onepod calls.

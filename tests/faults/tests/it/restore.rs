@@ -2,7 +2,7 @@
 
 use support::opennebula::new_host;
 
-use crate::backup::{
+use crate::backup_steps::{
     STUCK_MYSQL, back_up, configure, create_backed_up, drill, lose_everything, notes, restart,
     restore_after_loss,
 };

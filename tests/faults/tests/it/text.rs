@@ -1,6 +1,6 @@
 //! Text outside of ASCII, on a server whose default character set is latin1, as that of the tests is.
 
-use crate::backup::{back_up, configure, restore_after_loss};
+use crate::backup_steps::{back_up, configure, restore_after_loss};
 use crate::prelude::*;
 
 const PAGE: &str = include_str!("../../../../docs/databases.md");

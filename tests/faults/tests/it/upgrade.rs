@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use crate::backup::lose_everything;
+use crate::backup_steps::lose_everything;
 use crate::prelude::*;
 
 /// The schema of each line of releases that the image can migrate; that of the image itself comes last.

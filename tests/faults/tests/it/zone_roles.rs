@@ -9,7 +9,7 @@ use support::pod::Pod;
 use support::testbed::TestBed;
 use support::tls_proxy;
 
-use crate::{backup, fault};
+use crate::{backup_steps, fault};
 
 const MASTER: [(&str, &str); 3] = [
     ("ONEPOD_ZONE_ROLE", "master"),
@@ -74,10 +74,10 @@ fn the_preflight_checks_the_role_after_a_restore(bed: &mut TestBed) -> Result<()
     const SCRIPT: &str = r#"mkdir -p /tmp/installed && touch /tmp/installed/DB_HOST &&
         echo '{"frontEnd": null, "database": null, "deadlineSeconds": 60}' >/tmp/release.json &&
         onepod preflight /tmp/release.json --installed /tmp/installed"#;
-    backup::configure(bed)?;
-    backup::create_backed_up(bed)?;
+    backup_steps::configure(bed)?;
+    backup_steps::create_backed_up(bed)?;
     bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
-    let front_end = backup::restore_after_loss(bed)?;
+    let front_end = backup_steps::restore_after_loss(bed)?;
     bed.query(&format!("USE opennebula; {}", membership("slave")))?;
     let left_over = front_end.exec(&MASTER, &["sh", "-c", SCRIPT])?;
     ensure!(left_over.code != 0, "{}", left_over.text());
@@ -107,15 +107,15 @@ fn a_restored_master_gives_no_id_twice(bed: &mut TestBed) -> Result<()> {
     let add_user = |bed: &TestBed| -> Result<i64> {
         Ok(bed.call("one.user.allocate", &new_user("zoe", "zoe"))?.parse()?)
     };
-    backup::configure(bed)?;
+    backup_steps::configure(bed)?;
     let mut front_end = bed.start_with_data()?;
-    let snapshot = backup::back_up(&front_end)?;
+    let snapshot = backup_steps::back_up(&front_end)?;
     let lost = add_user(bed)?;
     front_end.stop()?;
     for (name, value) in MASTER {
         bed.pod.set(name, value);
     }
-    backup::lose_everything(bed)?;
+    backup_steps::lose_everything(bed)?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &snapshot);
     let mut front_end = bed.start()?;
     front_end.wait_ready()?;

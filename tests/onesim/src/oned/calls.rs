@@ -20,6 +20,7 @@ mod changes;
 mod images;
 mod methods;
 mod networks;
+mod stored;
 
 pub(crate) use images::{Downloads, finish_downloads};
 

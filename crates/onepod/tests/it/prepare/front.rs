@@ -17,6 +17,7 @@ use onepod::status::{StageState, StageView, StatusBoard};
 use tempfile::TempDir;
 
 use super::mariadb::{PASSWORD, soon};
+use crate::files::put;
 
 /// Minimal files of the packages, by their paths below /usr/share/onepod.
 const SHIPPED: [(&str, &str); 11] = [
@@ -237,12 +238,6 @@ pub(crate) fn notes(stages: &[StageView]) -> String {
 /// Permission bits of a file or directory.
 pub(crate) fn mode(path: &Path) -> u32 {
     fs::symlink_metadata(path).unwrap().mode() & 0o7777
-}
-
-/// Writes a file, and creates its directory if that is missing.
-pub(crate) fn put(path: &Path, content: &str) {
-    fs::create_dir_all(path.parent().unwrap()).unwrap();
-    fs::write(path, content).unwrap();
 }
 
 fn collect(directory: &Path, found: &mut BTreeMap<PathBuf, (u32, Vec<u8>)>) {

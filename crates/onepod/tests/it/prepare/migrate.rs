@@ -8,8 +8,9 @@ use std::process::{Command, Stdio};
 use mysql_async::prelude::Queryable as _;
 use rustix::process::Signal;
 
-use super::front::{Front, in_use, mode, put};
+use super::front::{Front, in_use, mode};
 use super::mariadb::{Server, soon};
+use crate::files::put;
 use crate::pod::{Process, TIMEOUT, assert_contains, get, in_namespace, unshare};
 
 mod stored_formats;

@@ -7,8 +7,9 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 use std::path::Path;
 use std::process::Command;
 
-use super::front::{Front, put};
+use super::front::Front;
 use super::program::{ONEADMIN, in_mount_namespace, start_and_stop};
+use crate::files::put;
 use crate::pod::{assert_contains, exits_with};
 
 /// Source and target of a pod's mount, both below the front-end's directory.

@@ -8,7 +8,8 @@ use std::task::{Context, Waker};
 use onepod::prepare;
 use onepod::status::{StageState, StatusBoard};
 
-use super::front::{Front, in_use, mode, notes, put, settle};
+use super::front::{Front, in_use, mode, notes, settle};
+use crate::files::put;
 use crate::pod::assert_contains;
 
 const USER_POOL: &str = "CREATE TABLE user_pool (oid INTEGER PRIMARY KEY, name VARCHAR(256), body TEXT)";

@@ -8,9 +8,14 @@ use chart_tests::object::{Object, items};
 use serde_json::{Value, json};
 
 use super::changes::{Change, merged};
-use super::places::Key;
 use crate::defaults::copy_folder;
 use crate::{HELMS, RELEASE, objects, try_find};
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Key {
+    pub(super) secret: String,
+    pub(super) name: String,
+}
 
 pub(super) struct Rendered {
     /// The StatefulSets, claims, ConfigMaps and Secrets.

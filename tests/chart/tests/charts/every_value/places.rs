@@ -6,18 +6,12 @@ use std::path::{Path, PathBuf};
 use chart_tests::object::{Object, items};
 use serde_json::Value;
 
-use super::batch::Rendered;
+use super::batch::{Key, Rendered};
 use crate::{environment, of_kind, try_find};
 
 /// The names of the main containers.
 const FRONT_END: &str = "opennebula";
 const DATABASE: &str = "mariadb";
-
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Key {
-    pub(super) secret: String,
-    pub(super) name: String,
-}
 
 /// What an upgrade deletes, abandons or generates again.
 pub(super) fn losses(installed: &Rendered, new: &Rendered) -> Vec<String> {

@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 
 use super::Host;
-use super::joining::{expect_unchanged, onepod_host, run_checks};
+use super::inspect::{expect_unchanged, onepod_host, run_checks};
 use crate::expect::{expect_failure, expect_words};
 use crate::shell::Shell;
 

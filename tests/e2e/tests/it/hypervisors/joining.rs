@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::{Pod, Service};
 use serde_json::{Value, json};
-use support::process::{Output, output};
 
+use super::inspect::{expect_unchanged, onepod_host, run_checks};
 use super::{Host, Hosts, distributions};
 use crate::cluster::until;
 use crate::expect::expect_failure;
@@ -16,10 +16,6 @@ use crate::shell::Shell;
 const NETWORK: u8 = 2;
 /// kube-proxy serves the address in a Service's status, and the hosts route it to the node.
 const LOAD_BALANCER: &str = "10.215.0.1";
-/// Content, owner and mode of what the join script may change, and the network.
-const SNAPSHOT: &str = "
-    find /etc /var/lib/one /var/lib/dpkg/status -printf '%p %u:%g %m %l\\n' -type f -exec md5sum {} + 2>&1 | sort
-    ip -4 -brief address; ip route";
 
 /// Something that is wrong with a host.
 struct Fault {
@@ -304,27 +300,6 @@ fn expect_script_error(host: &Host, script: &str, reason: &str) -> Result<()> {
     expect_unchanged(host, || expect_failure(host.run(script), &[reason]))
 }
 
-pub(super) fn expect_unchanged(host: &Host, action: impl FnOnce() -> Result<()>) -> Result<()> {
-    host.run(&format!("({SNAPSHOT}) >/run/before"))?;
-    action()?;
-    host.run(&format!("({SNAPSHOT}) | diff /run/before -")).map(drop)
-}
-
 fn is_registered(release: &Release, host: &Host) -> Result<bool> {
     Ok(release.exec(&["onehost", "list"])?.contains(&host.address))
-}
-
-pub(super) fn run_checks(shell: &Shell, arguments: &str) -> Result<(i32, Vec<Value>)> {
-    let output = onepod_host(shell, &format!("check {arguments} --json"))?;
-    Ok((
-        output.code,
-        serde_json::from_str(&output.stdout).with_context(|| output.text())?,
-    ))
-}
-
-/// Through kubectl, which reports the exit code.
-pub(super) fn onepod_host(shell: &Shell, arguments: &str) -> Result<Output> {
-    output(&mut shell.command(&format!(
-        "kubectl --namespace opennebula exec {FRONT_END} -- onepod host {arguments}"
-    ))?)
 }

@@ -1,7 +1,7 @@
 //! What the declared cloud must not destroy.
 
 use super::*;
-use crate::backup;
+use crate::backup_steps;
 
 fn absent(objects: &[(&str, &[&str])]) -> String {
     let section = |(kind, names): &(&str, &[&str])| {
@@ -92,11 +92,11 @@ fn used_objects_stay(bed: &mut TestBed) -> Result<()> {
 /// The backup is older than the deletion, and so is its record of deletions.
 #[fault]
 fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
-    backup::configure(bed)?;
+    backup_steps::configure(bed)?;
     declare(bed, "cloud: {templates: {small: {}}}")?;
     let front_end = bed.start_with_data()?;
     wait_for(&front_end, "in-sync")?;
-    backup::back_up(&front_end)?;
+    backup_steps::back_up(&front_end)?;
     declare(bed, &absent(&[("templates", &["small"])]))?;
     until("the deletion", APPLY_TIMEOUT, || {
         ensure!(id(bed, "template", "small").is_err(), "it exists");
@@ -104,7 +104,7 @@ fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
     })?;
     bed.pod.set("ONEPOD_RESTORE_OVERWRITE", "opennebula");
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");
-    let front_end = backup::restart(bed, front_end)?;
+    let front_end = backup_steps::restart(bed, front_end)?;
     expect(
         &wait_for(&front_end, "drifted")?,
         &["cloud.templates.small", "restored after"],
@@ -114,7 +114,7 @@ fn restored_objects_stay(bed: &mut TestBed) -> Result<()> {
     // A clone applies nothing, so its test must not wait for that.
     bed.pod.set("ONEPOD_RESTORE_TOKEN", "clone");
     bed.pod.set("ONEPOD_RESTORE_CLONE", "yes");
-    let front_end = backup::restart(bed, front_end)?;
+    let front_end = backup_steps::restart(bed, front_end)?;
     let verify = ["onepod", "verify", "--api", "http://127.0.0.1:2633/RPC2"];
     expect(&front_end.run(&verify)?, &["a clone applies nothing"])
 }

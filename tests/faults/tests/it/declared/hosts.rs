@@ -33,7 +33,7 @@ fn joined_ones_are_tried_at_once(bed: &mut TestBed) -> Result<()> {
         bed,
         "cloud: {hosts: {late: {IM_MAD: lxc}, resting: {IM_MAD: lxc}}}",
     )?;
-    let mut front_end = crate::backup::restart(bed, front_end)?;
+    let mut front_end = crate::backup_steps::restart(bed, front_end)?;
     for host in ["late", "resting"] {
         wait_for_state(bed, host, |state| state == ERROR)?;
     }
@@ -48,14 +48,14 @@ fn joined_ones_are_tried_at_once(bed: &mut TestBed) -> Result<()> {
     bed.call("one.host.status", &[Int(late), Int(2)])?;
     let note = bed.pod.volume().join(".onepod/restarted-host");
     fs::write(&note, late.to_string())?;
-    let front_end = crate::backup::restart(bed, front_end)?;
+    let front_end = crate::backup_steps::restart(bed, front_end)?;
     wait_for_state(bed, "late", |state| state != OFFLINE)?;
 
     // An old note must not undo what an operator has done since.
     bed.call("one.host.status", &[Int(id(bed, "host", "resting")?), Int(2)])?;
     fs::write(&note, id(bed, "host", "resting")?.to_string())?;
     fs::File::open(&note)?.set_modified(std::time::UNIX_EPOCH)?;
-    let _front_end = crate::backup::restart(bed, front_end)?;
+    let _front_end = crate::backup_steps::restart(bed, front_end)?;
     until("the removal of the note", Duration::from_secs(20), || {
         ensure!(!note.exists(), "it is still there");
         Ok(())

@@ -167,7 +167,7 @@ impl Zone {
     }
 
     pub(super) fn back_up(&self) -> Result<String> {
-        crate::backup::back_up(self.container()?)
+        crate::backup_steps::back_up(self.container()?)
     }
 
     /// Restores a backup over the zone's database, also if the same backup was restored before.

@@ -1,6 +1,6 @@
 //! VDCs, the administrators of groups, and quotas. They are stored and shown as in oned 7.4.0, and never enforced.
 
-use super::changes::{Member, edit, set_member};
+use super::stored::{Member, edit, set_member};
 use super::{Context, Failure, Method, Outcome};
 use crate::db::DbError;
 use crate::objects::{self, GROUP, Kind, USER, VDC};

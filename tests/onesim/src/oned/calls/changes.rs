@@ -1,15 +1,10 @@
 //! The calls that all kinds of objects have in common: their attributes, owners, permissions, memberships, and their deletion.
 
+use super::stored::{Member, edit, set_member};
 use super::{Context, Failure, Method, Outcome, code};
 use crate::objects::{self, ALL, CLUSTER, DATASTORE, GROUP, HOST, IMAGE, Kind, NETWORK, USER, VDC};
 use crate::oned::encryption::encrypt_template;
 use crate::xml::Element;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Member {
-    In,
-    Out,
-}
 
 pub(super) fn find(name: &str) -> Option<Method> {
     let (object, verb) = name.split_once('.')?;
@@ -45,18 +40,6 @@ pub(super) fn find(name: &str) -> Option<Method> {
         method(c, kind)?;
         Ok(c.int(1)?.into())
     }))
-}
-
-/// Changes a stored object.
-pub(super) fn edit(
-    context: &Context<'_>,
-    kind: Kind,
-    oid: i64,
-    change: impl FnOnce(&mut Element),
-) -> Result<(), Failure> {
-    let mut body = context.object(kind, oid)?;
-    change(&mut body);
-    Ok(context.store().update(kind, &body)?)
 }
 
 fn allocate(context: &Context<'_>, kind: Kind) -> Outcome {
@@ -174,23 +157,6 @@ fn chmod(context: &Context<'_>, kind: Kind) -> Result<(), Failure> {
             .zip(bits)
             .filter(|(_, bit)| *bit >= 0)
             .for_each(|(right, bit)| right.text = bit.to_string());
-    })
-}
-
-/// Adds an id to a list of an object, or removes it.
-pub(super) fn set_member(
-    context: &Context<'_>,
-    kind: Kind,
-    oid: i64,
-    (list, id): (&str, i64),
-    member: Member,
-) -> Result<(), Failure> {
-    edit(context, kind, oid, |body| {
-        if let Some(list) = body.child_mut(list) {
-            list.children.retain(|other| other.text != id.to_string());
-            list.children
-                .extend((member == Member::In).then(|| Element::leaf("ID", id)));
-        }
     })
 }
 

@@ -1,6 +1,6 @@
 //! The methods that clients use. All other pools only have `info`.
 
-use super::{Context, Failure, Method, Outcome, access, changes, code, images, networks};
+use super::{Context, Failure, Method, Outcome, access, changes, code, images, networks, stored};
 use crate::clock;
 use crate::objects::{self, ALL, DATASTORE, GROUP, HOST, Kind, TEMPLATE, USER, VM, ZONE};
 use crate::oned::bootstrap::add_driver_attributes;
@@ -31,8 +31,8 @@ pub(super) fn find(name: &str) -> Option<Method> {
         "vn.add_ar" => networks::add_range,
         "vn.update_ar" => networks::update_range,
         "vn.rm_ar" => networks::remove_range,
-        "vn.hold" => |c| networks::hold(c, changes::Member::In),
-        "vn.release" => |c| networks::hold(c, changes::Member::Out),
+        "vn.hold" => |c| networks::hold(c, stored::Member::In),
+        "vn.release" => |c| networks::hold(c, stored::Member::Out),
         "vm.deploy" => deploy_vm,
         "datastore.allocate" => allocate_datastore,
         "vm.allocate" => |c| create_vm(c, &c.template(1)?, "one", c.flag(2)),
@@ -124,7 +124,7 @@ fn act_on_vm(context: &Context<'_>) -> Outcome {
         let text = format!("the action {action} is not simulated");
         return Err(Failure::new(code::XML_RPC_API, text));
     }
-    changes::edit(context, VM, oid, |vm| vm.set("STATE", DONE))?;
+    stored::edit(context, VM, oid, |vm| vm.set("STATE", DONE))?;
     Ok(oid.into())
 }
 
@@ -150,7 +150,7 @@ fn recover_vm(context: &Context<'_>) -> Outcome {
 fn enable_zone(context: &Context<'_>) -> Outcome {
     let oid = context.int(1)?;
     let state = i64::from(!context.flag(2));
-    changes::edit(context, ZONE, oid, |zone| zone.set("STATE", state))?;
+    stored::edit(context, ZONE, oid, |zone| zone.set("STATE", state))?;
     Ok(oid.into())
 }
 
@@ -227,7 +227,7 @@ fn allocate_user(context: &Context<'_>) -> Outcome {
             .map(|primary| changes::set_primary_group(context, oid, primary))
             .transpose()?;
         groups.try_for_each(|group| {
-            changes::set_member(context, USER, oid, ("GROUPS", group), changes::Member::In)
+            stored::set_member(context, USER, oid, ("GROUPS", group), stored::Member::In)
         })?;
     }
     Ok(oid.into())

@@ -2,7 +2,8 @@
 
 use std::net::Ipv4Addr;
 
-use super::changes::{Member, edit, join_cluster};
+use super::changes::join_cluster;
+use super::stored::{Member, edit};
 use super::{Context, Failure, Outcome};
 use crate::objects::{self, NETWORK};
 use crate::xml::Element;
