@@ -4,7 +4,7 @@
 use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, ExitStatus};
 
 use crate::clock;
 use crate::db::{Db, MysqlAddress};
@@ -69,7 +69,7 @@ impl Backend {
                     login(address, password),
                     address.name
                 );
-                if !shell(&command)? {
+                if !shell(&command)?.success() {
                     return Err(format!("Unknown error running '{command}'"));
                 }
                 Ok(format!(
@@ -103,7 +103,7 @@ impl Backend {
                     ));
                 }
                 let login = login(address, password);
-                if !shell(&format!("mysql {login} {name} < {}", file.display()))? {
+                if !shell(&format!("mysql {login} {name} < {}", file.display()))?.success() {
                     return Err(format!("Error while restoring MySQL DB {name} at {server}."));
                 }
                 Ok(format!("MySQL DB {name} at {server} restored.\n"))
@@ -128,13 +128,12 @@ fn preloaded() -> Option<String> {
     fs::read_to_string(Path::new(folder).join("password")).ok()
 }
 
-/// Runs a line and returns whether it succeeded.
 #[expect(
     clippy::disallowed_methods,
     reason = "a short-lived tool with no other children"
 )]
-fn shell(line: &str) -> Result<bool, String> {
+fn shell(line: &str) -> Result<ExitStatus, String> {
     let mut command = Command::new("sh");
     let status = command.args(["-c", line]).env_remove("RUBYOPT").status();
-    Ok(status.map_err(|error| format!("sh: {error}"))?.success())
+    status.map_err(|error| format!("sh: {error}"))
 }
