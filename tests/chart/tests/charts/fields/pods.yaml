@@ -135,7 +135,7 @@ Several front-ends are spread, and lost ones are given up early:
     objects:
       StatefulSet/opennebula:
         equals:
-          /spec/template/spec/tolerations/0: null
+          /spec/template/spec/tolerations: null
           /spec/template/spec/topologySpreadConstraints: null
 
 Nothing keeps tools in two pods apart, so maintenance has one:
