@@ -1,5 +1,7 @@
 //! What changed between the packages of two releases, for the pull request that adopts the newer one. git compares the files.
 
+mod dependents;
+
 use std::fs;
 use std::path::Path;
 
@@ -9,9 +11,8 @@ use super::repository::Repositories;
 use crate::files;
 use crate::sh::{Cmd, cmd};
 use crate::versions::Version;
+use dependents::{DEPENDENTS, Dependent};
 
-/// Which files of this repository depend on which files of the packages, and what to check in them.
-const DEPENDENTS: &str = include_str!("report/dependents.txt");
 /// The files whose content is compared. Left out: pages of the web interface, and columns of the command line.
 const TEXTS: [&str; 10] = [
     "packages",
@@ -78,14 +79,18 @@ pub(crate) fn report(
 
 /// The items of `DEPENDENTS` for a list of changed files.
 fn checklist(changed: &str) -> String {
-    let items = DEPENDENTS.lines().filter_map(|line| {
-        let (part, item) = line.split_once(' ')?;
+    let items = DEPENDENTS.iter().filter_map(|dependent| {
+        let Dependent {
+            vendor_path,
+            file,
+            check,
+        } = dependent;
         let files: Vec<&str> = changed
             .lines()
-            .filter(|path| path.contains(part))
+            .filter(|path| path.contains(vendor_path))
             .filter_map(|path| path.rsplit('/').next())
             .collect();
-        (!files.is_empty()).then(|| format!("- [ ] {item} ({})", files.join(", ")))
+        (!files.is_empty()).then(|| format!("- [ ] {file}: {check} ({})", files.join(", ")))
     });
     items.collect::<Vec<String>>().join("\n")
 }

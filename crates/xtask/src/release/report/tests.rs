@@ -71,9 +71,7 @@ fn reports_changed_files_without_comments() {
 #[test]
 fn dependent_files_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    for line in DEPENDENTS.lines() {
-        let (_, item) = line.split_once(' ').unwrap();
-        let (file, _) = item.split_once(':').unwrap();
+    for Dependent { file, .. } in DEPENDENTS {
         assert!(root.join(file).is_file(), "{file}");
     }
 }
