@@ -154,10 +154,8 @@ mod tests {
         assert_eq!(repository.release().unwrap().to_string(), "7.0.10.1");
         fs::remove_dir_all(dir.path().join("repo/dists")).unwrap();
         let error = format!("{:#}", repository.release().unwrap_err());
-        assert!(
-            error.contains("Packages.gz") && error.contains("--repository"),
-            "{error}"
-        );
+        assert!(error.contains("Packages.gz"), "{error}");
+        assert!(error.contains("--repository"), "{error}");
     }
 
     #[test]
@@ -203,9 +201,7 @@ mod tests {
             key: vendor_key(),
         };
         let options = mirror.build_options(Path::new("/nowhere")).unwrap().join(" ");
-        assert!(
-            options.contains(VENDOR_FINGERPRINT) && !options.contains("context"),
-            "{options}"
-        );
+        assert!(options.contains(VENDOR_FINGERPRINT), "{options}");
+        assert!(!options.contains("context"), "{options}");
     }
 }

@@ -184,7 +184,24 @@ mod tests {
 
     #[test]
     fn accepts_valid_arguments() {
-        for words in include_str!("commands/valid_arguments.txt").lines() {
+        for words in [
+            "check",
+            "check lint chart",
+            "image bake",
+            "release detect --check",
+            "e2e --on kind --line 7.2 --kubernetes 1.35",
+            "up --repository file:///srv/one",
+            "test --repository http://mirror.example.org/one",
+            "faults --repository file:///srv/one stale_lock",
+            "e2e --repository file:///srv/one rollback",
+            "failover --repository file:///srv/one --runs 20 killed",
+            "image contract --repository file:///srv/one",
+            "image reproduce --repository file:///srv/one",
+            "image report --repository file:///srv/one --repository-key /srv/one.asc",
+            "ci matrix --kubernetes all",
+            "forge matrix --kubernetes all",
+            "forge output plan -- release plan",
+        ] {
             check(words).unwrap();
         }
     }
@@ -199,7 +216,7 @@ mod tests {
             ("e2e --repository file:///srv/one --line 7.2", "--line"),
         ] {
             let error = check(words).unwrap_err().to_string();
-            assert!(error.contains(named), "{error}");
+            assert!(error.contains(named), "{words}: {error}");
         }
     }
 }

@@ -169,7 +169,8 @@ mod tests {
         assert_eq!(once, format!("# Chart\n\n{BEGIN}\n\nnew\n{END}\n\nMore.\n"));
         assert_eq!(between(&once, "new\n").unwrap(), once);
         let error = between("# Chart\n", "new").unwrap_err().to_string();
-        assert!(error.contains(BEGIN) && error.contains(END), "{error}");
+        assert!(error.contains(BEGIN), "{error}");
+        assert!(error.contains(END), "{error}");
     }
 
     #[test]

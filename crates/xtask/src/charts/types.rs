@@ -42,20 +42,24 @@ mod tests {
 
     #[test]
     fn accepts_valid_values_and_rejects_typing_errors() {
-        let samples: BTreeMap<String, Samples> =
-            serde_saphyr::from_str(include_str!("types/samples.yaml")).unwrap();
-        for (name, Samples { accepts, rejects }) in samples {
+        let mut failures = Vec::new();
+        for (name, Samples { accepts, rejects }) in cases::load(include_str!("types/samples.yaml")) {
             let schema = named(&name, &Value::Null).unwrap().schema;
             let (mut schemas, mut compiler) = (Schemas::new(), Compiler::new());
             compiler.set_default_draft(boon::Draft::V7);
             compiler.add_resource("file:///definition.json", schema).unwrap();
             let index = compiler.compile("file:///definition.json", &mut schemas).unwrap();
             for value in accepts {
-                assert!(schemas.validate(&value, index).is_ok(), "{name} rejects {value}");
+                if schemas.validate(&value, index).is_err() {
+                    failures.push(format!("{name} rejects {value}"));
+                }
             }
             for value in rejects {
-                assert!(schemas.validate(&value, index).is_err(), "{name} accepts {value}");
+                if schemas.validate(&value, index).is_ok() {
+                    failures.push(format!("{name} accepts {value}"));
+                }
             }
         }
+        assert!(failures.is_empty(), "{}", failures.join("\n"));
     }
 }

@@ -210,15 +210,19 @@ mod tests {
             .collect()
     }
 
+    #[derive(serde::Deserialize)]
+    struct Case {
+        template: String,
+        finding: Option<String>,
+    }
+
     #[test]
     fn finds_undeclared_and_unread_values() {
         let values = "a: 1\nb:\n  c: 1\n  d: 2\n# @schema object\ne: {}\n";
-        let cases: Vec<(String, Option<String>)> =
-            serde_saphyr::from_str(include_str!("usage/templates.yaml")).unwrap();
-        for (template, finding) in cases {
-            let found = found(vec![(chart("app", &[], values), &template)]);
-            assert_eq!(found.first(), finding.as_ref(), "{template}");
-        }
+        cases::check(include_str!("usage/templates.yaml"), |case: Case| {
+            let found = found(vec![(chart("app", &[], values), &case.template)]);
+            assert_eq!(found.first(), case.finding.as_ref());
+        });
     }
 
     #[test]

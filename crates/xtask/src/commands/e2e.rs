@@ -214,10 +214,8 @@ mod tests {
             .node()
             .unwrap_err()
             .to_string();
-        assert!(
-            error.ends_with("is 1.12") && error.contains(NODES[0].0),
-            "{error}"
-        );
+        assert!(error.ends_with("is 1.12"), "{error}");
+        assert!(error.contains(NODES[0].0), "{error}");
         assert_eq!(parse("--kubernetes 1.35").node().unwrap(), Some(NODES[2].1));
     }
 
@@ -225,7 +223,7 @@ mod tests {
     fn rejects_flags_of_kind_without_it() {
         for words in ["--kubernetes 1.35", "--image a@sha256:b"] {
             let error = parse(words).reject_kind_only_flags().unwrap_err().to_string();
-            assert!(error.contains("--on kind"), "{error}");
+            assert!(error.contains("--on kind"), "{words}: {error}");
         }
         assert!(parse("--line 7.2").reject_kind_only_flags().is_ok());
     }

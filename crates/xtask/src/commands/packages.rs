@@ -76,10 +76,8 @@ mod tests {
     #[test]
     fn only_a_folder_needs_a_key() {
         let error = packages("file:///srv/one", None).named().unwrap_err().to_string();
-        assert!(
-            error.contains("file:///srv/one") && error.contains("ONE_REPOSITORY_KEY"),
-            "{error}"
-        );
+        assert!(error.contains("file:///srv/one"), "{error}");
+        assert!(error.contains("ONE_REPOSITORY_KEY"), "{error}");
         let mirror = packages("http://mirror/one", Some("")).named().unwrap().unwrap();
         assert_eq!(mirror.key, "https://downloads.opennebula.io/repo/repo2.key");
         assert_eq!(Packages::default().named().unwrap(), None);

@@ -218,10 +218,8 @@ mod tests {
             .read()
             .unwrap_err()
             .to_string();
-        assert!(
-            error.contains(": go: ") && !error.contains("sha256sum"),
-            "{error}"
-        );
+        assert!(error.contains(": go: "), "{error}");
+        assert!(!error.contains("sha256sum"), "{error}");
     }
 
     #[test]

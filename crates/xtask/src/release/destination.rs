@@ -123,13 +123,21 @@ pub(crate) mod tests {
         ");
     }
 
+    #[derive(serde::Deserialize)]
+    struct Invalid {
+        github_repository: String,
+        #[serde(default)]
+        image: String,
+        #[serde(default)]
+        charts: String,
+        error: String,
+    }
+
     #[test]
     fn errors_name_the_variable() {
-        let cases: Vec<[String; 4]> =
-            serde_saphyr::from_str(include_str!("destination/invalid.yaml")).unwrap();
-        for [repository, image, charts, expected] in &cases {
-            let error = format!("{:#}", destination(repository, image, charts).unwrap_err());
-            assert!(error.contains(expected), "{error}");
-        }
+        cases::check(include_str!("destination/invalid.yaml"), |case: Invalid| {
+            let error = destination(&case.github_repository, &case.image, &case.charts).unwrap_err();
+            assert!(format!("{error:#}").contains(&case.error), "{error:#}");
+        });
     }
 }

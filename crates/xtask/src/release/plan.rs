@@ -69,7 +69,11 @@ mod tests {
                 "7.0.1 is not a release of the line 7.2".to_owned(),
             ),
         ] {
-            assert_eq!(planned(line, release), expected);
+            assert_eq!(
+                planned(line, release),
+                expected,
+                "line {line:?}, release {release:?}"
+            );
         }
         assert!(planned("", "7.0.2").starts_with("7.0.2 is newer than 7.0.1 in versions.json"));
     }

@@ -160,8 +160,26 @@ mod tests {
 
     #[test]
     fn only_three_or_four_numbers_are_a_release() {
-        let cases: Vec<String> = serde_saphyr::from_str(include_str!("not_releases.yaml")).unwrap();
-        for text in &cases {
+        for text in [
+            "",
+            "7",
+            "7.0",
+            "7.0.",
+            "7.0.0.0",
+            "7.0.0.01",
+            "7.0.0.1.1",
+            "7.0.0.",
+            "7.0..1",
+            "7.0.0.x",
+            "7.0.0-1",
+            "7.0.0~rc1",
+            "v7.0.0",
+            "7.0.01",
+            "+7.0.0",
+            "7.0.x",
+            " 7.0.0",
+            "7.0.99999999999",
+        ] {
             assert!(text.parse::<Version>().is_err(), "{text}");
         }
         assert_eq!(
@@ -175,8 +193,19 @@ mod tests {
         for text in ["7.0.1-1", "7.0.1-1.ce", "7.0.1-1.5.5+1-1", "7.0.1-1.2.0+1.ce"] {
             assert_eq!(Version::of_package(text), Some(version("7.0.1")), "{text}");
         }
-        let all = "7.0.0 7.0.0~rc1 7.0.0~rc1-1 7.0.0+x-1 7.0.0.0-1 1:7.0.0-1 7.0.0- 7.0.0-rc1 7.0.0-1~rc1 -1";
-        for text in all.split(' ').chain([""]) {
+        for text in [
+            "7.0.0",
+            "7.0.0~rc1",
+            "7.0.0~rc1-1",
+            "7.0.0+x-1",
+            "7.0.0.0-1",
+            "1:7.0.0-1",
+            "7.0.0-",
+            "7.0.0-rc1",
+            "7.0.0-1~rc1",
+            "-1",
+            "",
+        ] {
             assert_eq!(Version::of_package(text), None, "{text}");
         }
     }

@@ -22,16 +22,21 @@ fn wrong(text: &str) -> String {
     found[0].to_string()
 }
 
+/// A case of `schemas.yaml`.
+#[derive(serde::Deserialize)]
+struct Case {
+    file: String,
+    parts: BTreeMap<String, Value>,
+}
+
 #[test]
 fn schemas_follow_the_defaults_and_their_comments() {
-    let cases: BTreeMap<String, Value> = serde_saphyr::from_str(include_str!("schemas.yaml")).unwrap();
-    for (rule, case) in cases {
-        let app = chart("app", case["file"].as_str().unwrap());
-        let schema = schema(&app, &[], &json!({"type": "object"})).unwrap();
-        for (pointer, part) in case["parts"].as_object().unwrap() {
-            assert_eq!(schema.pointer(pointer), Some(part), "{rule}: {pointer}");
+    cases::check(include_str!("schemas.yaml"), |case: Case| {
+        let schema = schema(&chart("app", &case.file), &[], &json!({"type": "object"})).unwrap();
+        for (pointer, part) in &case.parts {
+            assert_eq!(schema.pointer(pointer), Some(part), "{pointer}");
         }
-    }
+    });
 }
 
 #[test]
@@ -58,12 +63,24 @@ fn accepts_old_names_in_the_chart_and_its_dependency() {
 
 #[test]
 fn requires_a_type_where_the_default_has_none() {
-    let cases: Vec<[String; 2]> = serde_saphyr::from_str(include_str!("untyped.yaml")).unwrap();
-    for [text, words] in &cases {
+    for (text, error) in [
+        ("x: 1\na: {}\n", "values.yaml:2: a is an empty map"),
+        ("a:\n  b: []\n", "values.yaml:2: a.b is an empty list"),
+        (
+            "a: [{b: 1}]\n",
+            "values.yaml:1: a is an empty list or a list of maps",
+        ),
+        ("a: null\n", "values.yaml:1: a is null"),
+        (
+            "# @schema prot\na: 1\n",
+            "values.yaml:1: @schema prot: there is no such type",
+        ),
+        (
+            "# @schema port\n# @schema seconds\na: 1\n",
+            "values.yaml:2: a must have one type",
+        ),
+    ] {
         let found = wrong(text);
-        assert!(
-            found.ends_with(words) || found.contains(&words["values.yaml".len()..]),
-            "{text:?}: {found}"
-        );
+        assert!(found.contains(error), "{text:?}: {found}");
     }
 }

@@ -14,7 +14,11 @@ the comment directly above a key is its description:
       # Not about d.
 
       d: y
-  values: [[a, The first in two lines.], [b, ""], [b.c, Inside.], [b.d, ""]]
+  values:
+    - {path: a, description: The first in two lines.}
+    - {path: b, description: ""}
+    - {path: b.c, description: Inside.}
+    - {path: b.d, description: ""}
 
 examples are not part of descriptions:
   file: |
@@ -32,7 +36,12 @@ examples are not part of descriptions:
       #  parentRefs: []
     #  more: 1
     last: 1
-  values: [[config, ""], [config.oned, ""], [config.monitord, About monitord.], [route, ""], [last, ""]]
+  values:
+    - {path: config, description: ""}
+    - {path: config.oned, description: ""}
+    - {path: config.monitord, description: About monitord.}
+    - {path: route, description: ""}
+    - {path: last, description: ""}
 
 a map without a schema is a group:
   file: |
@@ -43,7 +52,13 @@ a map without a schema is a group:
     d:
       e: 1
     f: {g: {h: 1}}
-  values: [[a, ""], [d, ""], [d.e, ""], [f, ""], [f.g, ""], [f.g.h, ""]]
+  values:
+    - {path: a, description: ""}
+    - {path: d, description: ""}
+    - {path: d.e, description: ""}
+    - {path: f, description: ""}
+    - {path: f.g, description: ""}
+    - {path: f.g.h, description: ""}
 
 keys inside values are not values:
   file: |
@@ -56,4 +71,8 @@ keys inside values are not values:
       g: 2
     k: ["#", '}'] # l: 1
     "m/n": "x # y"
-  values: [[a, ""], [e, ""], [k, ""], [m/n, ""]]
+  values:
+    - {path: a, description: ""}
+    - {path: e, description: ""}
+    - {path: k, description: ""}
+    - {path: m/n, description: ""}

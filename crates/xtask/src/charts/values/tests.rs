@@ -12,21 +12,28 @@ fn read(text: &str) -> Values {
 
 /// A case of `descriptions.yaml`.
 #[derive(Deserialize)]
-struct Described {
+struct Case {
     file: String,
-    values: Vec<[String; 2]>,
+    values: Vec<Described>,
+}
+
+#[derive(Debug, PartialEq, Deserialize)]
+struct Described {
+    path: String,
+    description: String,
 }
 
 #[test]
 fn finds_the_values_and_their_descriptions() {
-    let cases: BTreeMap<String, Described> =
-        serde_saphyr::from_str(include_str!("descriptions.yaml")).unwrap();
-    for (rule, case) in cases {
+    cases::check(include_str!("descriptions.yaml"), |case: Case| {
         let values = read(&case.file);
-        let described = |entry: &Entry| [dotted(&entry.path), entry.notes.text.clone()];
+        let described = |entry: &Entry| Described {
+            path: dotted(&entry.path),
+            description: entry.notes.text.clone(),
+        };
         let found: Vec<_> = values.all().into_iter().map(described).collect();
-        assert_eq!(found, case.values, "{rule}");
-    }
+        assert_eq!(found, case.values);
+    });
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn run_with(jobs: &str, called: &str) -> Result<Report> {
 
 /// A case of `runs.yaml`.
 #[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 struct Run {
     jobs: String,
     called: String,
@@ -47,17 +47,13 @@ struct Run {
 
 #[test]
 fn jobs_end_as_on_github() {
-    let runs: BTreeMap<String, Run> = serde_saphyr::from_str(include_str!("runs.yaml")).unwrap();
-    for (rule, run) in runs {
+    cases::check(include_str!("runs.yaml"), |run: Run| {
         let Report { jobs, log } = run_with(&run.jobs, &run.called).unwrap();
         let ended = jobs.iter().map(|(id, conclusion)| format!("{id} {conclusion:?}"));
-        assert_eq!(ended.collect::<Vec<_>>(), run.ended, "{rule}: {log}");
-        assert!(log.contains(&run.logged), "{rule}: {log}");
-        assert!(
-            run.not_logged.is_none_or(|text| !log.contains(&text)),
-            "{rule}: {log}"
-        );
-    }
+        assert_eq!(ended.collect::<Vec<_>>(), run.ended, "{log}");
+        assert!(log.contains(&run.logged), "{log}");
+        assert!(run.not_logged.is_none_or(|text| !log.contains(&text)), "{log}");
+    });
 }
 
 #[test]
@@ -73,6 +69,6 @@ fn what_is_unknown_or_not_allowed_is_an_error() {
     ] {
         let called = "jobs: {a: {permissions: {issues: write}}}";
         let error = run_with(&format!("job: {job}"), called).unwrap_err();
-        assert!(format!("{error:#}").contains(expected), "{error:#}");
+        assert!(format!("{error:#}").contains(expected), "{job}: {error:#}");
     }
 }

@@ -153,7 +153,8 @@ mod tests {
         );
         assert_eq!(target["output"], json!(["type=image"]));
         let annotations = target["annotations"].to_string();
-        assert!(annotations.contains("image.version=7.2.0") && annotations.contains("image.revision=abc"));
+        assert!(annotations.contains("image.version=7.2.0"));
+        assert!(annotations.contains("image.revision=abc"));
         assert!(
             target["platforms"][0]
                 .as_str()
@@ -206,7 +207,7 @@ mod tests {
             ("7.0.1", Arm64, "no packages for arm64"),
         ] {
             let error = one_of(release, architecture).unwrap_err().to_string();
-            assert!(error.contains(finding), "{error}");
+            assert!(error.contains(finding), "{release}: {error}");
         }
     }
 }

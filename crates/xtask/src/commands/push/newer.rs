@@ -68,14 +68,18 @@ mod tests {
             ),
         ] {
             let expected = format!("ONE_VERSION={release} ONE_REPOSITORY=/{name}/Ubuntu");
-            assert_eq!(notice_among(repositories), Some(expected));
+            assert_eq!(notice_among(repositories), Some(expected), "{repositories:?}");
         }
     }
 
     #[test]
     fn previews_and_other_lines_are_not_newer() {
         for release in ["7.4.0", "7.4.80", "7.6.0"] {
-            assert_eq!(notice_among(&[("7.4.0", "7.4.0"), ("7.4", release)]), None);
+            assert_eq!(
+                notice_among(&[("7.4.0", "7.4.0"), ("7.4", release)]),
+                None,
+                "{release}"
+            );
         }
     }
 }

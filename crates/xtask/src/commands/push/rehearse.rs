@@ -41,8 +41,12 @@ pub(crate) fn run(repo: &Repo, registry: &LocalRegistry) -> Result<()> {
 
     let refused = push.publish(&checkout, &Origin::Simulated);
     ensure!(
-        refused.is_err_and(|error| error.to_string().contains("ONE_REPOSITORY")) && pushed.tags()?.is_empty(),
+        refused.is_err_and(|error| error.to_string().contains("ONE_REPOSITORY")),
         "simulated packages must be refused"
+    );
+    ensure!(
+        pushed.tags()?.is_empty(),
+        "an image of simulated packages was pushed"
     );
 
     let command = push.publish(&checkout, &mirror);

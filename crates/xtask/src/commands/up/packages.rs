@@ -99,7 +99,8 @@ mod tests {
             for (claims, exec) in [(recorded.as_str(), "exit 1"), ("{}", &answer)] {
                 check(claims, exec, own).unwrap();
                 let error = check(claims, exec, other).unwrap_err().to_string();
-                assert!(error.contains(words) && error.contains("`make down`"), "{error}");
+                assert!(error.contains(words), "{error}");
+                assert!(error.contains("`make down`"), "{error}");
             }
             check("", "exit 1", own).unwrap();
         }

@@ -30,7 +30,7 @@ fn sets_the_version_in_all_files_and_keeps_comments() {
                 "=old",
                 &format!("=docker.io/library/ubuntu:24.04@sha256:{DIGEST}"),
             );
-        assert_eq!(texts.get(path), expected);
+        assert_eq!(texts.get(path), expected, "{path}");
     }
     assert_eq!(
         texts.changed(&repository()),

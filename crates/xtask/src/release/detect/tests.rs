@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 
@@ -179,7 +180,7 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
 #[derive(Deserialize)]
 struct Update {
     before: BTreeSet<Architecture>,
-    index: Vec<(Architecture, Version)>,
+    index: BTreeMap<Architecture, Version>,
     result: String,
 }
 
@@ -190,28 +191,20 @@ fn an_index_with_less_than_before_changes_nothing() {
         let date = Timestamp::UNIX_EPOCH;
         update(LINE, entry, &Index { date, packages }).map(|(_, text)| text)
     };
-    let cases: Vec<Update> = serde_saphyr::from_str(include_str!("updates.yaml")).unwrap();
-    for Update {
-        before,
-        index,
-        result,
-    } in cases
-    {
+    cases::check(include_str!("updates.yaml"), |case: Update| {
         let entry = Entry {
-            architectures: before,
+            architectures: case.before,
             ..amd64.clone()
         };
-        let packages = index.into_iter().flat_map(|(architecture, version)| {
+        let packages = case.index.into_iter().flat_map(|(architecture, version)| {
             let names = packages_of(LINE).into_iter();
             names.map(move |(name, _)| (architecture, name.to_owned(), version))
         });
         let text = updated(&entry, packages.collect()).unwrap_or_else(|error| error.to_string());
-        assert!(text.starts_with(&result), "{text}");
-    }
+        assert!(text.starts_with(&case.result), "{text}");
+    });
     let core = (Architecture::Amd64, CORE.to_owned(), "7.0.2".parse().unwrap());
     let error = updated(&amd64, BTreeSet::from([core])).unwrap_err().to_string();
-    assert!(
-        error.starts_with("7.0.2 is incomplete, there is no ") && error.contains("opennebula-fireedge, "),
-        "{error}"
-    );
+    assert!(error.starts_with("7.0.2 is incomplete, there is no "), "{error}");
+    assert!(error.contains("opennebula-fireedge, "), "{error}");
 }

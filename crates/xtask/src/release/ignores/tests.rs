@@ -23,7 +23,8 @@ fn refuses_invalid_entries() {
     };
     let path = "usr/share/one/gems/rexml.gemspec";
     let (day, end) = ("2026-12-30", "2026-12-31");
-    assert!(parse(GOOD, day).is_ok() && parse(GOOD, "2026-07-04").is_ok());
+    assert!(parse(GOOD, day).is_ok());
+    assert!(parse(GOOD, "2026-07-04").is_ok());
     let all = [
         refused("", "", end),
         refused("", "", "2026-07-03"),
@@ -50,7 +51,8 @@ fn refuses_invalid_entries() {
     ] {
         assert_eq!(
             refused(from, to, day),
-            "is not a valid list of accepted vulnerabilities"
+            "is not a valid list of accepted vulnerabilities",
+            "{from}"
         );
     }
 }
@@ -93,7 +95,10 @@ fn accepts_the_package_urls_of_reports() {
 #[test]
 fn the_last_entry_can_be_removed() {
     for text in ["vulnerabilities:\n", "vulnerabilities: []\n"] {
-        assert!(parse(text, "2026-12-30").unwrap().vulnerabilities.is_empty());
+        assert!(
+            parse(text, "2026-12-30").unwrap().vulnerabilities.is_empty(),
+            "{text}"
+        );
     }
 }
 

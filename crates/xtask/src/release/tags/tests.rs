@@ -1,4 +1,5 @@
 use proptest::prelude::*;
+use serde::Deserialize;
 
 use super::*;
 use crate::registry::tests::digest;
@@ -11,15 +12,6 @@ fn target(image: &str, release: Option<&str>) -> Target {
     Target {
         digest: digest(image),
         release: release.map(version),
-    }
-}
-
-/// Builds in order, the image of `7.0.1`, and the image of `latest` with its release.
-fn published(builds: &[&str], release: Option<&str>, latest: Option<(&str, &str)>) -> Published {
-    Published {
-        builds: (1..).zip(builds.iter().map(|image| digest(image))).collect(),
-        release: release.map(|image| target(image, Some("7.0.1"))),
-        latest: latest.map(|(image, of)| target(image, Some(of))),
     }
 }
 
@@ -40,25 +32,39 @@ fn changes_for(image: &str, default: &str, published: &Published, replaceable: &
     lines.join("; ")
 }
 
+/// A case of `changes.yaml`.
+#[derive(Deserialize)]
+struct Promotion {
+    image: String,
+    default_release: String,
+    #[serde(default)]
+    builds: Vec<String>,
+    release_tag: Option<String>,
+    latest: Option<Latest>,
+    changes: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Latest {
+    image: String,
+    release: String,
+}
+
 #[test]
 fn tags_follow_the_rules() {
-    let registries = [
-        ("empty", Published::default()),
-        (
-            "two builds",
-            published(&["a", "b"], Some("b"), Some(("b", "7.0.1"))),
-        ),
-        ("newer latest", published(&[], None, Some(("x", "7.2.0")))),
-        (
-            "interrupted",
-            published(&["a", "b"], Some("a"), Some(("x", "7.0.0"))),
-        ),
-    ];
-    let cases: Vec<[String; 4]> = serde_saphyr::from_str(include_str!("changes.yaml")).unwrap();
-    for [image, default, registry, expected] in cases {
-        let (_, published) = registries.iter().find(|(name, _)| *name == registry).unwrap();
-        assert_eq!(changes_for(&image, &default, published, &[]), expected);
-    }
+    cases::check(include_str!("changes.yaml"), |case: Promotion| {
+        let published = Published {
+            builds: (1..).zip(case.builds.iter().map(|image| digest(image))).collect(),
+            release: case.release_tag.map(|image| target(&image, Some("7.0.1"))),
+            latest: case
+                .latest
+                .map(|latest| target(&latest.image, Some(&latest.release))),
+        };
+        assert_eq!(
+            changes_for(&case.image, &case.default_release, &published, &[]),
+            case.changes.join("; ")
+        );
+    });
 }
 
 #[test]
@@ -112,7 +118,21 @@ fn refuses_pre_releases() {
 
 #[test]
 fn only_canonical_tags_are_builds() {
-    for tag in include_str!("not_builds.txt").lines() {
+    for tag in [
+        "7.0.0",
+        "latest",
+        "7.0",
+        "v7.0.0-r1",
+        "7.0.0-r0",
+        "7.0.0-r01",
+        "7.0.0-r",
+        "7.0.0-r+1",
+        "7.0.0-rc1",
+        "7.0.0-r1-r2",
+        "7.0.0.0-r1",
+        "candidate-7.0.0",
+        "sha256-abc.sig",
+    ] {
         assert!(tag.parse::<Build>().is_err(), "{tag}");
     }
     for tag in ["7.10.0-r12", "7.0.0.1-r1"] {
