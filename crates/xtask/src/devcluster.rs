@@ -69,7 +69,8 @@ pub(crate) enum DevCluster {
 impl DevCluster {
     /// A checkout stays with the cluster that has its data, whether Docker has been started or stopped since.
     pub(crate) fn choose(repo: &Repo) -> Result<Self> {
-        let (kind, offline) = (Kind::new(repo), Cluster::of_up(repo));
+        let kind = Kind::new(repo);
+        let offline = Cluster::of_up(repo);
         if kind.has_state() {
             kind.require_engine()?;
             return Ok(Self::Kind(kind));

@@ -121,13 +121,15 @@ pub(crate) fn built_twice(repo: &Repo, progress: &mut Progress) -> Result<[Vec<L
 
 /// Writes the stand-in for MariaDB's image to an archive.
 pub(crate) fn export_mariadb(repo: &Repo, to: &Path) -> Result<()> {
-    let (_lock, store) = (lock(repo)?, Store::open(repo));
+    let _lock = lock(repo)?;
+    let store = Store::open(repo);
     store.mariadb()?.write(&store, to)
 }
 
 /// Writes `localhost/compiler` to an archive: the base image with a C compiler.
 pub(crate) fn export_compiler(repo: &Repo, to: &Path) -> Result<()> {
-    let (_lock, store) = (lock(repo)?, Store::open(repo));
+    let _lock = lock(repo)?;
+    let store = Store::open(repo);
     let stored = store.recipe("compiler", &store.base()?, &[])?;
     store.archive(&stored, "localhost/compiler:latest", to)
 }

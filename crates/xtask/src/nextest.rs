@@ -70,7 +70,8 @@ fn nextest(repo: &Repo, command: &str) -> Cmd {
 
 /// The options of `nextest run`, and the arguments that select tests, which `nextest list` takes too.
 fn split_arguments(args: &[OsString]) -> (Vec<&OsStr>, Vec<&OsStr>) {
-    let (mut of_run, mut of_tests) = (Vec::new(), Vec::new());
+    let mut of_run = Vec::new();
+    let mut of_tests = Vec::new();
     let mut args = args.iter().map(OsString::as_os_str);
     while let Some(arg) = args.next() {
         match arg.to_string_lossy().as_ref() {

@@ -199,7 +199,8 @@ pub(crate) mod tests {
     fn digests_are_sha256_in_lower_case() {
         let valid = digest("").to_string();
         assert!(valid.parse::<Digest>().is_ok());
-        let [upper, long] = [valid.to_uppercase(), format!("{valid}0")];
+        let upper = valid.to_uppercase();
+        let long = format!("{valid}0");
         for text in ["", "sha256:", "sha512:00", &upper, &long] {
             assert!(text.parse::<Digest>().is_err(), "{text}");
         }

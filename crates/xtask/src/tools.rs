@@ -47,6 +47,14 @@ enum Registry {
     Manual(&'static str),
 }
 
+/// Whether a check can use its tool.
+#[derive(Debug)]
+pub(crate) enum Availability {
+    Installed,
+    /// The name of the tool, and how the user can install it.
+    Missing(String),
+}
+
 /// The release of Go that compiles these programs. An older installed Go fetches it from the module proxy.
 pub(crate) const TOOLCHAIN: &str = "go1.26.8";
 

@@ -46,7 +46,8 @@ fn tables(sections: &[Section], schema: &Value) -> String {
 }
 
 fn rows(text: &mut String, entry: &Entry, schema: &Value) {
-    let (name, about) = (dotted(&entry.path), cell(&entry.notes.text));
+    let name = dotted(&entry.path);
+    let about = cell(&entry.notes.text);
     match &entry.content {
         Content::Group(inner) => {
             if !about.is_empty() {

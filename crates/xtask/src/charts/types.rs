@@ -45,7 +45,8 @@ mod tests {
         let mut failures = Vec::new();
         for (name, Samples { accepts, rejects }) in cases::load(include_str!("types/samples.yaml")) {
             let schema = named(&name, &Value::Null).unwrap().schema;
-            let (mut schemas, mut compiler) = (Schemas::new(), Compiler::new());
+            let mut schemas = Schemas::new();
+            let mut compiler = Compiler::new();
             compiler.set_default_draft(boon::Draft::V7);
             compiler.add_resource("file:///definition.json", schema).unwrap();
             let index = compiler.compile("file:///definition.json", &mut schemas).unwrap();

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::devcluster::kind::NODES;
+use crate::devcluster::kind::{NODES, Node};
 use crate::versions::Versions;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -20,8 +20,7 @@ pub(crate) fn matrix(versions: &Versions, kubernetes: Kubernetes) -> Value {
         Kubernetes::All => &NODES,
     };
     let jobs = versions.lines().flat_map(|(line, _)| {
-        let job =
-            move |(kubernetes, _): &(&str, &str)| json!({"line": line.to_string(), "kubernetes": kubernetes});
+        let job = move |node: &Node| json!({"line": line.to_string(), "kubernetes": node.release});
         nodes.iter().map(job)
     });
     json!({"include": jobs.collect::<Vec<Value>>()})
@@ -35,7 +34,7 @@ mod tests {
     #[test]
     fn combines_every_line_with_every_release_of_kubernetes() {
         let versions = versions(&[("7.0", "7.0.1"), ("7.2", "7.2.0")]);
-        let job = |line: &str, node: usize| json!({"line": line, "kubernetes": NODES[node].0});
+        let job = |line: &str, node: usize| json!({"line": line, "kubernetes": NODES[node].release});
         let newest = matrix(&versions, Kubernetes::Newest);
         assert_eq!(newest, json!({"include": [job("7.0", 0), job("7.2", 0)]}));
         let all = matrix(&versions, Kubernetes::All);

@@ -145,7 +145,8 @@ impl Runner<'_> {
             scope.status = scope.status.max(need.status);
         }
         let id = format!("{}{id}", invocation.prefix);
-        let (mut conclusions, mut outputs) = (Vec::new(), Strings::new());
+        let mut conclusions = Vec::new();
+        let mut outputs = Strings::new();
         if scope.condition(job.condition.as_deref())? {
             for matrix in combinations(&scope.value(&job.strategy.matrix)?)? {
                 let mut scope = Scope::new(scope.contexts.clone());

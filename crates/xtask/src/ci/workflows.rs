@@ -11,7 +11,8 @@ const TIMED_OUT: &str = "contains(needs.*.result, 'cancelled')";
 /// All problems of some workflows, given as path and text.
 pub(crate) fn problems(files: &[(String, String)]) -> Vec<String> {
     let mut problems = Vec::new();
-    let (mut scheduled, mut kept_alive) = (BTreeSet::new(), BTreeSet::new());
+    let mut scheduled = BTreeSet::new();
+    let mut kept_alive = BTreeSet::new();
     for (path, text) in files {
         let file: Value = match serde_saphyr::from_str(text) {
             Ok(file) => file,

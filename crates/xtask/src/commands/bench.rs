@@ -89,7 +89,8 @@ fn upgrade(repo: &Repo) -> Result<()> {
 /// A Python with the packages of the exporter that onepod's metrics are compared with.
 fn python(repo: &Repo) -> Result<PathBuf> {
     let folder = repo.state.join("bench-python");
-    let (python, log) = (folder.join("bin/python"), repo.log("bench-python"));
+    let python = folder.join("bin/python");
+    let log = repo.log("bench-python");
     if !python.exists() {
         cmd("python3").args(["-m", "venv"]).arg(&folder).run(&log)?;
     }

@@ -127,7 +127,8 @@ impl<'a> Prepared<'a> {
             releases.extend([oldest, NAMED_RELEASE.to_owned()]);
             releases.dedup();
         }
-        let (folder, mut keys) = (self.state.join("vendor/repo"), String::new());
+        let folder = self.state.join("vendor/repo");
+        let mut keys = String::new();
         for release in releases {
             let repository = Source::prepare(&repo.of_release(&release), &origin)?.repository;
             let local = repository

@@ -140,11 +140,11 @@ impl E2e {
         let Some(wanted) = &self.kubernetes else {
             return Ok(None);
         };
-        match NODES.iter().find(|(release, _)| release == wanted) {
-            Some((_, image)) => Ok(Some(image)),
+        match NODES.iter().find(|node| node.release == wanted) {
+            Some(node) => Ok(Some(node.image)),
             None => bail!(
                 "--kubernetes must be one of {}, and is {wanted}",
-                NODES.map(|(release, _)| release).join(", ")
+                NODES.map(|node| node.release).join(", ")
             ),
         }
     }
@@ -215,8 +215,8 @@ mod tests {
             .unwrap_err()
             .to_string();
         assert!(error.ends_with("is 1.12"), "{error}");
-        assert!(error.contains(NODES[0].0), "{error}");
-        assert_eq!(parse("--kubernetes 1.35").node().unwrap(), Some(NODES[2].1));
+        assert!(error.contains(NODES[0].release), "{error}");
+        assert_eq!(parse("--kubernetes 1.35").node().unwrap(), Some(NODES[2].image));
     }
 
     #[test]

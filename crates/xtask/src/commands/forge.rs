@@ -148,7 +148,8 @@ fn scheduled(folder: &Path) -> Result<Vec<String>> {
 }
 
 fn tell(gh: impl Fn() -> Cmd, title: &str, body: &str, once: bool) -> Result<String> {
-    let (state, search) = (if once { "all" } else { "open" }, format!("in:title \"{title}\""));
+    let state = if once { "all" } else { "open" };
+    let search = format!("in:title \"{title}\"");
     let list = [
         "issue",
         "list",

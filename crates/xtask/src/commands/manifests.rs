@@ -34,7 +34,7 @@ impl Manifests {
             progress.step(tool.name, || tool.install(repo))?;
         }
         let values = values(&repo.root.join(CHART).join("ci"))?;
-        let all = NODES.map(|(release, _)| release.to_owned());
+        let all = NODES.map(|node| node.release.to_owned());
         let releases = if self.kubernetes == ["all"] {
             &all[..]
         } else {

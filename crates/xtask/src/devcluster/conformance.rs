@@ -44,7 +44,8 @@ impl Site<'_> {
     /// Creates a server, two clients, and all routes to the server. Returns the certificate of the Ingress.
     fn prepare(&self) -> Result<PathBuf> {
         self.run("namespace", &["create", "namespace", NAMESPACE])?;
-        let (folder, host) = (self.cluster.state.join("conformance"), "ingress.conformance.test");
+        let folder = self.cluster.state.join("conformance");
+        let host = "ingress.conformance.test";
         files::empty_folder(&folder)?;
         let [key, certificate] =
             self_signed(&folder, host, &format!("DNS:{host}"), &self.log("certificate"))?;

@@ -19,24 +19,30 @@ use crate::sh::{Cmd, cmd, self_signed};
 use crate::tools::{HELM, KIND};
 use crate::{docker, files};
 
+pub(crate) struct Node {
+    /// The release of Kubernetes, X.Y.
+    pub(crate) release: &'static str,
+    pub(crate) image: &'static str,
+}
+
 /// Releases of Kubernetes, the newest first, with the node images that the notes of kind 0.33.0 list.
-pub(crate) const NODES: [(&str, &str); 4] = [
-    (
-        "1.37",
-        "kindest/node:v1.37.0@sha256:a1ed56cfb0e7b93589bdf97c8cd566405a265939e3620fc4f5de89adff580ae5",
-    ),
-    (
-        "1.36",
-        "kindest/node:v1.36.4@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed",
-    ),
-    (
-        "1.35",
-        "kindest/node:v1.35.8@sha256:07b2536e30b803ed61d1677a79df6115f798ce64c80f9e22f6ed45afd09323c0",
-    ),
-    (
-        "1.34",
-        "kindest/node:v1.34.11@sha256:44e222ee2132dab25ff87301682f89eb82c7880ea3a1bf543bfe9708fd08d67d",
-    ),
+pub(crate) const NODES: [Node; 4] = [
+    Node {
+        release: "1.37",
+        image: "kindest/node:v1.37.0@sha256:a1ed56cfb0e7b93589bdf97c8cd566405a265939e3620fc4f5de89adff580ae5",
+    },
+    Node {
+        release: "1.36",
+        image: "kindest/node:v1.36.4@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed",
+    },
+    Node {
+        release: "1.35",
+        image: "kindest/node:v1.35.8@sha256:07b2536e30b803ed61d1677a79df6115f798ce64c80f9e22f6ed45afd09323c0",
+    },
+    Node {
+        release: "1.34",
+        image: "kindest/node:v1.34.11@sha256:44e222ee2132dab25ff87301682f89eb82c7880ea3a1bf543bfe9708fd08d67d",
+    },
 ];
 /// What the scenarios must do without on kind, in their words: its `StorageClass` has no allowVolumeExpansion.
 pub(crate) const MISSING_FEATURES: &str = "volume-expansion";
@@ -225,7 +231,8 @@ impl Kind {
             Some(tag) => tag.to_owned(),
             None => tag_of_content(&self.repo, &content_digest(image)?),
         };
-        let (tagged, log) = (with_tag(image, &tag), self.log("load"));
+        let tagged = with_tag(image, &tag);
+        let log = self.log("load");
         // kind compares ids, and would copy an unchanged image again. ctr lists only an image that is complete and unpacked.
         let present = cmd("docker")
             .args(["exec", &self.container(), "ctr", "--namespace=k8s.io"])
@@ -281,7 +288,8 @@ impl Kind {
                     .args(["tag", published, image])
                     .run(&self.log("image"))
             })?;
-            let (address, key) = (published.clone(), String::new());
+            let address = published.clone();
+            let key = String::new();
             return Ok(Origin::Repository(Repository { address, key }));
         }
         let origin = Origin::for_published_base(&self.repo);
@@ -391,12 +399,12 @@ mod tests {
 
     #[test]
     fn node_images_are_pinned() {
-        for (release, image) in NODES {
+        for Node { release, image } in NODES {
             let (name, digest) = image.split_once("@sha256:").unwrap();
             assert!(name.starts_with(&format!("kindest/node:v{release}.")), "{image}");
             assert_eq!(digest.len(), 64, "{image}");
         }
-        assert!(NODES.is_sorted_by(|(newer, _), (older, _)| newer > older));
+        assert!(NODES.is_sorted_by(|newer, older| newer.release > older.release));
     }
 
     #[test]

@@ -40,7 +40,8 @@ pub(crate) struct Traces(BTreeSet<String>);
 impl Traces {
     pub(crate) fn read(cluster: &Cluster) -> Self {
         let state = cluster.state.to_string_lossy();
-        let (cgroup, interface) = (cluster.cgroup(), cluster.interface());
+        let cgroup = cluster.cgroup();
+        let interface = cluster.interface();
         let mut found = BTreeSet::new();
         if Path::new("/sys/class/net").join(&interface).exists() {
             found.insert(format!("interface {interface}"));

@@ -95,17 +95,8 @@ impl Cluster {
         })
     }
 
-    /// Builds and loads the image that mocks an older release. Returns false if this line has no such image.
-    pub(crate) fn load_older(&self, images: &Images) -> Result<bool> {
-        let Some(older) = images.older()? else {
-            return Ok(false);
-        };
-        self.load_image(images, &older)?;
-        Ok(true)
-    }
-
     /// Loads an image unless the cluster has this version of it.
-    fn load_image(&self, images: &Images, image: &Image) -> Result<()> {
+    pub(crate) fn load_image(&self, images: &Images, image: &Image) -> Result<()> {
         let Image { name, number, .. } = image;
         let slug: String = name
             .chars()

@@ -35,7 +35,8 @@ pub(super) fn prepare(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
         image = store.recipe("hypervisor-guest", &image, &[&argument])?;
     }
     let cache = repo.cache.join(name);
-    let (root, mark) = (cache.join("root"), cache.join("image"));
+    let root = cache.join("root");
+    let mark = cache.join("image");
     if !files::read(&mark).is_ok_and(|unpacked| unpacked == image) {
         files::remove_folder(&cache)?;
         store.copy_out(&image, &root)?;
@@ -91,7 +92,8 @@ fn download(address: &str, to: &Path) -> Cmd {
 
 /// The files of the node package and of its dependencies in a list of packages, and the dependencies that the list does not have.
 fn resolve(list: &str) -> (BTreeSet<&str>, BTreeSet<&str>) {
-    let (mut packages, mut external) = (BTreeSet::new(), BTreeSet::new());
+    let mut packages = BTreeSet::new();
+    let mut external = BTreeSet::new();
     let mut pending = vec![NODE_PACKAGE];
     while let Some(dependency) = pending.pop() {
         let name = dependency.split([' ', ':']).next();

@@ -32,10 +32,8 @@ pub(super) fn read(folder: &Path) -> Result<Vec<Layer>> {
     let index = json(folder.join("index.json"))?;
     let manifest = json(blob(&index["manifests"][0]["digest"])?)?;
     let configuration = json(blob(&manifest["config"]["digest"])?)?;
-    let (stored, digests) = (
-        array(&manifest["layers"])?,
-        array(&configuration["rootfs"]["diff_ids"])?,
-    );
+    let stored = array(&manifest["layers"])?;
+    let digests = array(&configuration["rootfs"]["diff_ids"])?;
     let made_by = instructions(&configuration["history"]);
     if stored.len() != digests.len() {
         bail!(

@@ -70,10 +70,8 @@ impl Image {
             rootfs: parent.join(release),
             configuration: parent.join(format!("{release}.json")),
         };
-        let (unfinished, mark) = (
-            parent.join(format!("{release}.unfinished")),
-            parent.join(format!("{release}.number")),
-        );
+        let unfinished = parent.join(format!("{release}.unfinished"));
+        let mark = parent.join(format!("{release}.number"));
         if files::read(&mark).is_ok_and(|number| number == self.number) {
             return Ok(unpacked);
         }
@@ -292,10 +290,8 @@ impl Store {
     /// the number in oned can only be replaced by one of the same length.
     pub(super) fn older(&self, front_end: &Image) -> Result<Option<Image>> {
         let mut numbers = self.repo.release.split('.');
-        let (major, minor) = (
-            numbers.next().unwrap_or_default(),
-            numbers.next().unwrap_or_default(),
-        );
+        let major = numbers.next().unwrap_or_default();
+        let minor = numbers.next().unwrap_or_default();
         let Some(older) = minor.parse::<u32>()?.checked_sub(2) else {
             return Ok(None);
         };

@@ -103,10 +103,8 @@ pub(crate) mod tests {
 
     #[test]
     fn the_default_is_what_chart_and_dockerfile_name() {
-        let (root, default) = (
-            Repo::find().unwrap().root,
-            RawDestination::default().resolve().unwrap(),
-        );
+        let root = Repo::find().unwrap().root;
+        let default = RawDestination::default().resolve().unwrap();
         assert_eq!(default.image.to_string(), images::repository(&root).unwrap());
         let dockerfile = files::read(&root.join("image/Dockerfile")).unwrap();
         assert!(dockerfile.contains(&format!("image.source=\"{}\"", default.source())));

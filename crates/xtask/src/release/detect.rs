@@ -29,7 +29,9 @@ pub(crate) struct Detected {
 pub(crate) fn detect(vendor: &Vendor, before: &Versions) -> Result<Detected> {
     let repositories = Repositories::open(vendor)?;
     let mut versions = before.clone();
-    let (mut items, mut failed, mut new) = (Vec::new(), Vec::new(), Vec::new());
+    let mut items = Vec::new();
+    let mut failed = Vec::new();
+    let mut new = Vec::new();
     for (line, entry) in before.lines() {
         match check(&repositories, line, entry) {
             Ok((entry, text)) => {

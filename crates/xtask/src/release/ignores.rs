@@ -212,7 +212,8 @@ pub(crate) fn propose(report: &str, today: Date) -> Result<Proposal> {
                 .as_str()
                 .or(result["Target"].as_str())
                 .unwrap_or_default();
-            let (id, fixed) = (text("VulnerabilityID"), text("FixedVersion"));
+            let id = text("VulnerabilityID");
+            let fixed = text("FixedVersion");
             let [severity, name, version] = ["Severity", "PkgName", "InstalledVersion"].map(text);
             let about = format!("{severity} in {name} {version}");
             if !fixed.is_empty() && !is_vendors(path) {
@@ -243,7 +244,8 @@ pub(crate) fn propose(report: &str, today: Date) -> Result<Proposal> {
         if !paths.is_empty() {
             writeln!(entries, "    paths: {}", json!(paths))?;
         }
-        let (purls, expires) = (json!(purls), last_day(today));
+        let purls = json!(purls);
+        let expires = last_day(today);
         writeln!(
             entries,
             "    purls: {purls}\n    expired_at: {expires}\n    statement: \"\""

@@ -24,7 +24,8 @@ pub(crate) struct LocalVendor {
 
 impl LocalVendor {
     pub(crate) fn new() -> Result<Self> {
-        let [www, gpg] = [TempDir::new()?, TempDir::new()?];
+        let www = TempDir::new()?;
+        let gpg = TempDir::new()?;
         let repository = format!("http://{}", serve(www.path())?);
         let mut vendor = Self {
             www,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail};
 use semver::{Version, VersionReq};
 
-use super::{Registry, TOOLCHAIN, Tool, installers};
+use super::{Availability, Registry, TOOLCHAIN, Tool, installers};
 use crate::lock::Lock;
 use crate::machine::apt;
 use crate::repo::Repo;
@@ -42,10 +42,10 @@ impl Tool {
         })
     }
 
-    /// Installs it unless this machine lacks what that takes, which is then the result.
-    pub(crate) fn install_if_possible(&self, repo: &Repo) -> Result<Option<String>> {
+    /// Installs the tool, unless this machine lacks the installer or the privileges.
+    pub(crate) fn install_if_possible(&self, repo: &Repo) -> Result<Availability> {
         if self.install_prebuilt(repo)? {
-            return Ok(None);
+            return Ok(Availability::Installed);
         }
         let (is_possible, remedy) = match self.registry {
             Registry::PyPi(_) => (has_venv(), "apt-get install python3-venv".to_owned()),
@@ -58,10 +58,10 @@ impl Tool {
             Registry::Apt(package) => (apt::can_install(), format!("apt-get install {package}")),
         };
         if is_possible {
-            return self.install(repo).map(|_| None);
+            return self.install(repo).map(|_| Availability::Installed);
         }
         let other = self.conda_package.map_or("", |_| ", or install micromamba");
-        Ok(Some(format!(
+        Ok(Availability::Missing(format!(
             "{} {}: {remedy}{other}",
             self.name,
             self.requirement()
@@ -103,7 +103,8 @@ impl Tool {
 
     fn install_from_registry(&self, repo: &Repo) -> Result<()> {
         let Self { name, version, .. } = self;
-        let (folder, log) = (self.folder(repo), self.log(repo));
+        let folder = self.folder(repo);
+        let log = self.log(repo);
         let go_install = |package: &str, experiment: &str| {
             cmd(installers::go(repo).with_context(|| format!("{name} is compiled with Go"))?)
                 .args(["install", &format!("{package}@v{version}")])

@@ -113,8 +113,10 @@ mod tests {
     #[test]
     fn only_a_download_with_the_pinned_checksum_is_installed() {
         let dir = tempfile::tempdir().unwrap();
-        let (source, folder) = (dir.path().join("source"), dir.path().join("tools"));
-        let (program, content) = (folder.join("program"), "#!/bin/sh\necho pinned\n");
+        let source = dir.path().join("source");
+        let folder = dir.path().join("tools");
+        let program = folder.join("program");
+        let content = "#!/bin/sh\necho pinned\n";
         let address = format!("file://{}", source.display());
         let install = || download(&address, &digest::sha256(content.as_bytes()), &program);
 

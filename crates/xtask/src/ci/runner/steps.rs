@@ -38,7 +38,8 @@ impl Runner<'_> {
         scope.contexts["steps"] = json!({});
         for step in steps {
             let title = step.name.as_deref().or(step.uses.as_deref()).unwrap_or("run");
-            let (mut conclusion, mut outputs) = (Conclusion::Skipped, Strings::new());
+            let mut conclusion = Conclusion::Skipped;
+            let mut outputs = Strings::new();
             if scope.condition(step.condition.as_deref())? {
                 writeln!(self.report.log, "## {title}")?;
                 (conclusion, outputs) = self

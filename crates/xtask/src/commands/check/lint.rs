@@ -9,7 +9,7 @@ use crate::commands::{release, workflows};
 use crate::progress::{Counts, Progress};
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
-use crate::tools::{ACTIONLINT, CARGO_DENY, HADOLINT, SHELLCHECK, Tool, ZIZMOR};
+use crate::tools::{ACTIONLINT, Availability, CARGO_DENY, HADOLINT, SHELLCHECK, Tool, ZIZMOR};
 
 /// The list of vulnerable crates that cargo-deny downloads.
 const ADVISORIES: &str = "https://github.com/rustsec/advisory-db/info/refs?service=git-upload-pack";
@@ -25,15 +25,18 @@ pub(super) enum Install {
 }
 
 impl Install {
-    /// Returns why the program is not there.
-    fn provide(self, repo: &Repo, tool: &Tool) -> Result<Option<String>> {
+    fn provide(self, repo: &Repo, tool: &Tool) -> Result<Availability> {
         let is_there = match self {
-            Self::Everything => return tool.install(repo).map(|_| None),
+            Self::Everything => return tool.install(repo).map(|_| Availability::Installed),
             Self::Quick if tool.name != CARGO_DENY.name => return tool.install_if_possible(repo),
             Self::Quick => tool.install_prebuilt(repo)?,
             Self::Nothing => tool.find(repo).is_some(),
         };
-        Ok((!is_there).then(|| format!("{}: `cargo xtask check lint` installs it", tool.name)))
+        Ok(if is_there {
+            Availability::Installed
+        } else {
+            Availability::Missing(format!("{}: `cargo xtask check lint` installs it", tool.name))
+        })
     }
 }
 
@@ -47,7 +50,7 @@ pub(super) fn without_clippy(repo: &Repo, install: Install, progress: &mut Progr
     let mut run = |name: &str, tools: &[Tool], lint: &dyn Fn() -> Result<Counts>| {
         progress.test(name, || {
             for tool in tools {
-                if let Some(missing) = install.provide(repo, tool)? {
+                if let Availability::Missing(missing) = install.provide(repo, tool)? {
                     return Ok(Counts::skipped(&format!("without {missing}")));
                 }
             }

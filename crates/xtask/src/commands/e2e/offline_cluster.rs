@@ -31,14 +31,19 @@ impl<'a> OfflineCluster<'a> {
             hypervisors = Some(images.hypervisors(repo)?);
             Ok(())
         });
-        let (mut before, mut lock, mut has_older_image) = (None, None, false);
+        let mut before = None;
+        let mut lock = None;
+        let mut has_older_image = false;
         let is_up = progress.check("cluster", || {
             lock = Some(Lock::take(repo, "scenarios")?);
             cluster.purge()?; // left by an interrupted run
             before = Some(Traces::read(&cluster));
             cluster.up()?;
             cluster.load(images)?;
-            has_older_image = cluster.load_older(images)?;
+            if let Some(older) = images.older()? {
+                cluster.load_image(images, &older)?;
+                has_older_image = true;
+            }
             Ok(())
         });
         if is_up {

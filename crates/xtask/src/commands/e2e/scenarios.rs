@@ -103,7 +103,8 @@ fn test(
     );
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths(env::split_paths(&path).chain(target.programs.clone())).context("PATH")?;
-    let (helm, helm3) = (HELM.path(repo), HELM3.path(repo));
+    let helm = HELM.path(repo);
+    let helm3 = HELM3.path(repo);
     let logs = repo.logs();
     let earlier_tag = env::var_os("TEST_EARLIER_TAG");
     let mut environment = vec![
@@ -122,56 +123,12 @@ fn test(
     );
     environment.extend(pinned_tag(repo)?.map(|tag| ("TEST_LAST_TAG", OsStr::new(tag))));
     let mut missing = Vec::new();
-    for (variable, value, what, tests) in [
-        (
-            "TEST_HYPERVISORS",
-            target.hypervisors.as_deref().map(AsRef::as_ref),
-            "test hosts, which only the offline cluster has",
-            "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial)",
-        ),
-        (
-            "TEST_WORKERS",
-            target.workers.as_deref().map(AsRef::as_ref),
-            "worker nodes, which only the offline cluster has",
-            "test(/^nodes::/)",
-        ),
-        (
-            "TEST_REAL_PACKAGES",
-            target.has_guest.then_some(OsStr::new("1")),
-            "real packages on test hosts: set ONE_REPOSITORY",
-            "test(=hypervisors::tutorial::tutorial) | test(/^federation::/)",
-        ),
-        (
-            "TEST_OLDER_TAG",
-            target.has_older_image.then_some(OsStr::new(OLDER_TAG)),
-            "an image of an older release, which only the offline cluster has, since the line 7.2",
-            "test(/^failed_upgrade::/)",
-        ),
-        (
-            "TEST_LONG",
-            (repo.profile == Profile::Published || !selection.args.is_empty()).then_some(OsStr::new("1")),
-            "time: `make test-all` runs it, and so does its name",
-            "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation) | test(/::series_of_/) \
-             | test(/::(valid_upgrades|external_database|rollback_on_failure|earlier_release|long_uploads)$/)",
-        ),
-        (
-            "TEST_EARLIER_TAG",
-            earlier_tag.as_deref(),
-            "an earlier chart, and its image on the nodes: set TEST_EARLIER_CHART and TEST_EARLIER_TAG",
-            "test(=rollback::earlier_release)",
-        ),
-        (
-            "TEST_LAST_RELEASE",
-            selection.from.as_deref().map(OsStr::new),
-            "a published chart: set --from",
-            LAST_RELEASE,
-        ),
-    ] {
-        match value {
-            Some(value) => environment.push((variable, value)),
+    for need in needs(repo, target, selection, earlier_tag.as_deref()) {
+        match need.value {
+            Some(value) => environment.push((need.variable, value)),
             None => missing.push(Missing {
-                what: what.to_owned(),
-                tests,
+                what: need.what.to_owned(),
+                tests: need.tests,
             }),
         }
     }
@@ -185,6 +142,70 @@ fn test(
         ..Suite::default()
     };
     suite.run(repo)
+}
+
+/// Something that only some scenarios need. They are skipped if `value` is `None`.
+struct Need<'a> {
+    /// The environment variable that passes `value` to the scenarios.
+    variable: &'static str,
+    value: Option<&'a OsStr>,
+    what: &'static str,
+    /// A filterset of nextest.
+    tests: &'static str,
+}
+
+fn needs<'a>(
+    repo: &Repo,
+    target: &'a Target,
+    selection: &'a Selection,
+    earlier_tag: Option<&'a OsStr>,
+) -> Vec<Need<'a>> {
+    vec![
+        Need {
+            variable: "TEST_HYPERVISORS",
+            value: target.hypervisors.as_deref().map(AsRef::as_ref),
+            what: "test hosts, which only the offline cluster has",
+            tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial)",
+        },
+        Need {
+            variable: "TEST_WORKERS",
+            value: target.workers.as_deref().map(AsRef::as_ref),
+            what: "worker nodes, which only the offline cluster has",
+            tests: "test(/^nodes::/)",
+        },
+        Need {
+            variable: "TEST_REAL_PACKAGES",
+            value: target.has_guest.then_some(OsStr::new("1")),
+            what: "real packages on test hosts: set ONE_REPOSITORY",
+            tests: "test(=hypervisors::tutorial::tutorial) | test(/^federation::/)",
+        },
+        Need {
+            variable: "TEST_OLDER_TAG",
+            value: target.has_older_image.then_some(OsStr::new(OLDER_TAG)),
+            what: "an image of an older release, which only the offline cluster has, since the line 7.2",
+            tests: "test(/^failed_upgrade::/)",
+        },
+        Need {
+            variable: "TEST_LONG",
+            value: (repo.profile == Profile::Published || !selection.args.is_empty())
+                .then_some(OsStr::new("1")),
+            what: "time: `make test-all` runs it, and so does its name",
+            tests: "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation) | test(/::series_of_/) \
+             | test(/::(valid_upgrades|external_database|rollback_on_failure|earlier_release|long_uploads)$/)",
+        },
+        Need {
+            variable: "TEST_EARLIER_TAG",
+            value: earlier_tag,
+            what: "an earlier chart, and its image on the nodes: set TEST_EARLIER_CHART and TEST_EARLIER_TAG",
+            tests: "test(=rollback::earlier_release)",
+        },
+        Need {
+            variable: "TEST_LAST_RELEASE",
+            value: selection.from.as_deref().map(OsStr::new),
+            what: "a published chart: set --from",
+            tests: LAST_RELEASE,
+        },
+    ]
 }
 
 /// The `image.tag` of users who stay on this line. From the published chart's own image, an older line would be a downgrade.

@@ -52,7 +52,9 @@ impl Contract {
             repo.state
                 .join(format!("unpacked/{}-candidate{end}", self.release))
         };
-        let (rootfs, configuration, archive) = (path(""), path(".json"), path(".tar"));
+        let rootfs = path("");
+        let configuration = path(".json");
+        let archive = path(".tar");
         files::empty_folder(&rootfs)?;
         files::write(&configuration, image.configuration().to_string())?;
         registry.export(&image.digest, &archive)?;

@@ -116,8 +116,10 @@ fn write(root: &Path, before: &Texts, after: &Texts) -> Result<Vec<String>> {
 }
 
 pub(crate) fn check(root: &Path) -> Result<String> {
-    let (texts, versions) = (texts(root)?, versions(root)?);
-    let (version, release) = (texts.version()?, versions.default_release()?);
+    let texts = texts(root)?;
+    let versions = versions(root)?;
+    let version = texts.version()?;
+    let release = versions.default_release()?;
     let behind = texts.with_version(&version, &versions)?.changed(&texts);
     ensure!(
         behind.is_empty(),

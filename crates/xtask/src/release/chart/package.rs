@@ -96,7 +96,8 @@ mod tests {
     #[test]
     fn a_fork_moves_only_its_own_image() {
         let repo = Repo::find().unwrap();
-        let (helm, dir) = (HELM.path(&repo), TempDir::new().unwrap());
+        let helm = HELM.path(&repo);
+        let dir = TempDir::new().unwrap();
         let fork = destination("Me/cloud", "a.test:5000/me/one", "").unwrap();
         let archive = package_for(&fork, &repo.root, &helm, dir.path(), None).unwrap();
         let template = cmd(&helm).args(["template", "--kube-version=1.35.0"]);

@@ -68,7 +68,8 @@ fn meta() -> Vec<u8> {
 /// A page of sorted keys with their values. The value of a nested bucket is a header and a page.
 fn leaf(id: u64, bucket: &Value) -> Vec<u8> {
     let entries: Vec<_> = bucket.as_object().into_iter().flatten().collect();
-    let (mut elements, mut data) = (Vec::new(), Vec::new());
+    let mut elements = Vec::new();
+    let mut data = Vec::new();
     for (number, (key, value)) in entries.iter().enumerate() {
         let (is_bucket, value) = match value.as_str() {
             Some(text) => (0, text.as_bytes().to_vec()),

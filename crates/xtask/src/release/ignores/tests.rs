@@ -22,7 +22,8 @@ fn refuses_invalid_entries() {
         error.to_string()
     };
     let path = "usr/share/one/gems/rexml.gemspec";
-    let (day, end) = ("2026-12-30", "2026-12-31");
+    let day = "2026-12-30";
+    let end = "2026-12-31";
     assert!(parse(GOOD, day).is_ok());
     assert!(parse(GOOD, "2026-07-04").is_ok());
     let all = [

@@ -66,7 +66,8 @@ impl Machine {
     /// Fills a new [`Self::target`] with the dependencies that this checkout has compiled. The workspace's own crates are left out,
     /// because they contain its path.
     pub(super) fn reuse_dependencies(&self) -> Result<()> {
-        let (compiled, target) = (self.repo.target(), self.target());
+        let compiled = self.repo.target();
+        let target = self.target();
         if target.exists() {
             return Ok(());
         }
@@ -195,7 +196,8 @@ impl Machine {
                 .and_then(Value::as_str)
                 .with_context(|| format!("{file} has no {pointer}"))
         };
-        let (platform, output) = (text("/platforms/0")?, text("/output/0")?);
+        let platform = text("/platforms/0")?;
+        let output = text("/output/0")?;
         ensure!(
             platform.ends_with("arm64") == self.job.runs_on.ends_with("-arm"),
             "{} cannot build for {platform}",

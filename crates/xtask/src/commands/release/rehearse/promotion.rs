@@ -44,7 +44,8 @@ pub(super) fn rehearse(
             versions: versions.clone(),
         })
     };
-    let (before, after) = (stage(IMAGE, &versions)?, stage(IMAGE, &updated)?);
+    let before = stage(IMAGE, &versions)?;
+    let after = stage(IMAGE, &updated)?;
     play(&before, &after, &stage("foreign", &updated)?, image, progress)
 }
 
@@ -56,10 +57,8 @@ fn play(
     image: &Digest,
     progress: &mut Progress,
 ) -> Result<()> {
-    let (first, newer) = (
-        before.versions.default_release()?,
-        after.versions.default_release()?,
-    );
+    let first = before.versions.default_release()?;
+    let newer = after.versions.default_release()?;
     let mut releases = before.versions.lines().map(|(_, entry)| entry.version);
     let other = releases
         .find(|release| *release != first)
@@ -237,7 +236,8 @@ fn interrupted(stage: &Stage<'_>, release: Version) -> Result<()> {
 /// An earlier project has images under our tags.
 fn foreign_tags(stage: &Stage<'_>, release: Version) -> Result<()> {
     let foreign = stage.small_image(Architecture::THIS_MACHINE, &["title=supervisord".to_owned()], "")?;
-    let [release_tag, latest] = [release.to_string(), "latest".to_owned()];
+    let release_tag = release.to_string();
+    let latest = "latest".to_owned();
     for tag in [&release_tag, "7.1.80", &latest] {
         stage.ours.repository.set_tag(tag, &foreign)?;
     }

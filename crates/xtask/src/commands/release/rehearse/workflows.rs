@@ -213,10 +213,8 @@ impl<'a> Stage<'a> {
     }
 
     fn merge_bump(&mut self) -> Result<()> {
-        let (newer, charts) = (
-            newer_than(self.versions()?.default_release()?)?,
-            self.github.charts.tags()?,
-        );
+        let newer = newer_than(self.versions()?.default_release()?)?;
+        let charts = self.github.charts.tags()?;
         succeed(&self.github.merge(BUMP)?, &["chart", "image"])?;
         ensure!(
             self.github.charts.tags()? == charts,
@@ -288,7 +286,8 @@ fn publish(vendor: &LocalVendor, release: Version, architectures: &[Architecture
     for repository in [release.to_string(), release.line().to_string()] {
         let mut lists = Vec::new();
         for architecture in architectures {
-            let (version, fields) = (format!("{release}-1"), format!("Architecture: {architecture}"));
+            let version = format!("{release}-1");
+            let fields = format!("Architecture: {architecture}");
             let packages = packages_of(release.line()).into_iter();
             let list = packages.map(|(name, _)| vendor.package(&repository, [name, &version], &fields, &[]));
             lists.push((architecture.to_string(), list.collect::<Result<String>>()?));

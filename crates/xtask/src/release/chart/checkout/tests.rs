@@ -10,7 +10,8 @@ fn this_repository_is_consistent() {
 #[test]
 fn a_published_version_becomes_a_patch_release() {
     let dir = TempDir::new().unwrap();
-    let (root, ours) = (dir.path(), Repo::find().unwrap().root);
+    let root = dir.path();
+    let ours = Repo::find().unwrap().root;
     for path in chart::WRITTEN
         .into_iter()
         .chain([chart::CHANGELOG, "versions.json"])

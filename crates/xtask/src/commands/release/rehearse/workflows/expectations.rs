@@ -26,7 +26,8 @@ impl Stage<'_> {
         act(&mut self.github)?;
         let versions = self.versions()?;
         for (_, entry) in versions.lines() {
-            let (release, digest) = (entry.version, self.expect_published(entry.version, number)?);
+            let release = entry.version;
+            let digest = self.expect_published(entry.version, number)?;
             let latest = (release == versions.default_release()?).then(|| "latest".to_owned());
             let moved = [format!("{release}-r{number}"), release.to_string()]
                 .into_iter()
