@@ -31,7 +31,7 @@ impl Repository {
 
     /// The newest release in the repository.
     pub(crate) fn release(&self) -> Result<Version> {
-        let list = format!("{COMPONENT}/binary-{}/Packages", Architecture::THIS_MACHINE);
+        let list = package_list();
         let text = self
             .read(&list)
             .or_else(|_| self.read_through("gzip --decompress", &format!("{list}.gz")))?;
@@ -94,6 +94,11 @@ impl Repository {
         }
         Ok(options)
     }
+}
+
+/// The path of the list of packages for this machine, below the suite's folder.
+pub(crate) fn package_list() -> String {
+    format!("{COMPONENT}/binary-{}/Packages", Architecture::THIS_MACHINE)
 }
 
 fn newest(list: &str) -> Option<Version> {

@@ -16,7 +16,7 @@ use anyhow::{Context as _, Result};
 pub(crate) use front_end::{name, onepod, program, repository, simulator};
 pub(crate) use layers::Layer;
 pub(crate) use packages::{Origin, Source};
-pub(crate) use store::{Image, Unpacked};
+pub(crate) use store::{EPOCH, Image, Unpacked};
 
 use crate::lock::Lock;
 use crate::progress::Progress;

@@ -14,7 +14,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::progress;
 
@@ -80,14 +80,7 @@ impl Cmd {
     pub(crate) fn run(self, log: &Path) -> Result<()> {
         let shown = self.shown.clone();
         let status = self.logged(log)?;
-        if status.success() {
-            return Ok(());
-        }
-        bail!(
-            "`{shown}` failed ({status}); the end of {}:\n{}",
-            log.display(),
-            tail(&fs::read_to_string(log).unwrap_or_default(), SHOWN_LINES)
-        );
+        require_success(&shown, status, log)
     }
 
     /// Runs it with its output in `log`, and returns its status.
@@ -198,11 +191,7 @@ impl Cmd {
                 .with_context(|| self.shown.clone())?;
         }
         let status = child.wait().with_context(|| self.shown.clone())?;
-        if !status.success() {
-            let text = fs::read_to_string(log).unwrap_or_default();
-            bail!("`{}` failed ({status}): {}", self.shown, tail(&text, SHOWN_LINES));
-        }
-        Ok(())
+        require_success(&self.shown, status, log)
     }
 
     fn spawn(&mut self, input: Stdio, out: impl Into<Stdio>, err: impl Into<Stdio>) -> Result<Child> {
@@ -263,6 +252,16 @@ pub(crate) fn which(program: &str) -> Option<PathBuf> {
         .chain(["/usr/local/sbin", "/usr/sbin", "/sbin", "/usr/local/go/bin"].map(PathBuf::from))
         .map(|dir| dir.join(program))
         .find(|file| file.is_file())
+}
+
+fn require_success(command: &str, status: ExitStatus, log: &Path) -> Result<()> {
+    ensure!(
+        status.success(),
+        "`{command}` failed ({status}); the end of {}:\n{}",
+        log.display(),
+        tail(&fs::read_to_string(log).unwrap_or_default(), SHOWN_LINES)
+    );
+    Ok(())
 }
 
 /// Creates a log file with its folder, for standard output and standard error.

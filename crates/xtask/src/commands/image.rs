@@ -59,14 +59,21 @@ pub(crate) fn run(repo: &Repo, what: Image) -> Result<ExitCode> {
 }
 
 pub(crate) fn contract_of_other_lines(repo: &Repo, progress: &mut Progress) {
-    let releases = match releases(repo) {
-        Ok(releases) => releases,
+    // A repository has only the release that is tested already.
+    if repo.repository.is_some() {
+        return;
+    }
+    let versions = match Versions::read(&repo.versions()) {
+        Ok(versions) => versions,
         Err(error) => {
             return progress.give_up(&error, "contract of the images", "versions.json cannot be read");
         }
     };
-    for release in releases.iter().filter(|release| **release != repo.release) {
-        contract_of_release(&repo.of_release(release), progress);
+    for (_, entry) in versions.lines() {
+        let release = entry.version.to_string();
+        if release != repo.release {
+            contract_of_release(&repo.of_release(&release), progress);
+        }
     }
 }
 
@@ -76,17 +83,6 @@ fn contract_of_release(repo: &Repo, progress: &mut Progress) {
 
 pub(crate) fn contract_step(repo: &Repo) -> String {
     format!("contract of the image {}", repo.release)
-}
-
-fn releases(repo: &Repo) -> Result<Vec<String>> {
-    if repo.repository.is_some() {
-        return Ok(vec![repo.release.clone()]);
-    }
-    let versions = Versions::read(&repo.versions())?;
-    Ok(versions
-        .lines()
-        .map(|(_, entry)| entry.version.to_string())
-        .collect())
 }
 
 pub(crate) fn check(repo: &Repo, image: &Unpacked) -> Result<Counts> {

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::packages::{Origin, Source};
 use super::store::Store;
-use crate::apt_repository::{Repository, field};
+use crate::apt_repository::{Repository, field, package_list};
 use crate::files;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd, curl};
@@ -49,8 +49,7 @@ pub(super) fn prepare(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
 /// Copies the key, the signed index and the node's packages. Returns what they need from the distribution, as in `Depends`.
 fn mirror(repository: &Repository, to: &Path) -> Result<String> {
     let copy = |file: &str| download(&format!("{}/{file}", repository.address), &to.join(file));
-    let architecture = cmd("dpkg").arg("--print-architecture").read()?;
-    let list = format!("opennebula/binary-{architecture}/Packages");
+    let list = package_list();
     for file in [
         "InRelease",
         "Release",

@@ -25,7 +25,7 @@ const MARIADB_DEBIAN: &str = "trixie";
 
 /// The time stamp of the files in a build, in seconds since 1970: 2025-07-01, when `OpenNebula` 7.0.0 was released. Builds from the same
 /// inputs are identical.
-const EPOCH: &str = "1751328000";
+pub(crate) const EPOCH: &str = "1751328000";
 
 /// The instructions of the Dockerfile that depend on onepod.
 const REPLACE_ONEPOD: &str = r#"COPY --chmod=0755 onepod /usr/local/bin/onepod

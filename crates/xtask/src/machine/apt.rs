@@ -99,12 +99,12 @@ pub(crate) const BENCH: &[Requirement] = &[
     ("/usr/share/doc/ruby-xmlrpc/copyright", "ruby-xmlrpc"),
 ];
 
-/// Installs the missing packages, and returns their names.
-pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<Vec<&'static str>> {
+/// Installs the missing packages.
+pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<()> {
     let mut packages = absent(required);
     packages.retain(|package| !BROWSER.contains(package) || is_available(package));
     if packages.is_empty() {
-        return Ok(packages);
+        return Ok(());
     }
     let _no_services = NoServices::begin()?;
     let log = repo.log("apt");
@@ -115,7 +115,7 @@ pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<Vec<&'
         get(&["update"]).run(&repo.log("apt-update"))?;
         get(&install).run(&log)?;
     }
-    Ok(packages)
+    Ok(())
 }
 
 /// It waits for another apt, such as the unattended upgrade of a machine that has just started.

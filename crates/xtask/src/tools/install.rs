@@ -131,7 +131,7 @@ impl Tool {
                 .arg("--root")
                 .arg(&folder)
                 .run(&log),
-            Registry::Apt(package) => apt::install(repo, &[&[(name, package)]]).map(drop),
+            Registry::Apt(package) => apt::install(repo, &[&[(name, package)]]),
             Registry::Manual(page) => {
                 bail!("cannot install {name} {}: get it from {page}", self.requirement())
             }

@@ -7,6 +7,7 @@ use anyhow::{Result, ensure};
 
 use crate::registry::LocalRegistry;
 use crate::release::chart::package::{package, push};
+use crate::release::destination::RawDestination;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::HELM;
@@ -18,7 +19,13 @@ pub(super) fn check(repo: &Repo, kubeconfig: &Path) -> Result<()> {
     let folder = tempfile::tempdir()?;
     let out = folder.path().join("dist");
     let helm = HELM.path(repo);
-    package(&repo.root, &helm, &out, None)?;
+    package(
+        &RawDestination::default().resolve()?,
+        &repo.root,
+        &helm,
+        &out,
+        None,
+    )?;
     let registry = LocalRegistry::start(repo, &folder.path().join("registry"))?;
     let charts = format!("oci://{}/charts", registry.address);
     let pushed = push(repo, &helm, &out, &charts)?;

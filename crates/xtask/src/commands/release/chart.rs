@@ -9,7 +9,7 @@ use clap::Subcommand;
 use crate::digest::sha256;
 use crate::progress;
 use crate::release::chart::checkout::{check, check_image, released_image, set, set_image};
-use crate::release::chart::package::{package_for, push};
+use crate::release::chart::package::{package, push};
 use crate::release::chart::{ChartVersion, RELEASED_IMAGE};
 use crate::release::destination::RawDestination;
 use crate::repo::Repo;
@@ -75,7 +75,7 @@ impl Chart {
                 let helm = HELM.install(repo)?;
                 let image = released_image(root)?.filter(|_| released);
                 ensure!(image.is_some() || !released, "{RELEASED_IMAGE} does not exist");
-                let archive = package_for(&destination.resolve()?, root, &helm, &out, image.as_ref())?;
+                let archive = package(&destination.resolve()?, root, &helm, &out, image.as_ref())?;
                 let digest = sha256(&fs::read(&archive)?);
                 vec![format!("{} sha256:{digest}", archive.display())]
             }

@@ -1,6 +1,5 @@
 //! `release ignores`: checks the accepted vulnerabilities, proposes new entries, and writes them as an `OpenVEX` document for users.
 
-use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
@@ -8,10 +7,10 @@ use clap::Args;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, civil::Date};
 
-use crate::progress;
 use crate::release::destination::RawDestination;
 use crate::release::ignores::{self, Ignores as Entries};
 use crate::repo::Repo;
+use crate::{files, progress};
 
 pub(super) const FILE: &str = "image/.trivyignore.yaml";
 
@@ -30,7 +29,7 @@ pub(crate) struct Ignores {
 impl Ignores {
     pub(crate) fn run(self, repo: &Repo) -> Result<()> {
         if let Some(report) = self.propose {
-            let text = fs::read_to_string(&report).with_context(|| report.display().to_string())?;
+            let text = files::read(&report)?;
             let proposal = ignores::propose(&text, today()).with_context(|| report.display().to_string())?;
             for finding in proposal.fixable {
                 progress::aside(&format!("has a fix, update the package: {finding}"));
@@ -48,7 +47,7 @@ impl Ignores {
         ));
         if let Some(vex) = self.vex {
             let document = entries.vex(&self.destination.resolve()?, Timestamp::now());
-            fs::write(&vex, format!("{document:#}\n")).with_context(|| vex.display().to_string())?;
+            files::write(&vex, format!("{document:#}\n"))?;
         }
         Ok(())
     }
@@ -56,7 +55,7 @@ impl Ignores {
 
 /// The accepted vulnerabilities. Fails if an entry is not allowed today.
 pub(crate) fn read(repo: &Repo) -> Result<Entries> {
-    let text = fs::read_to_string(repo.root.join(FILE)).context(FILE)?;
+    let text = files::read(&repo.root.join(FILE))?;
     Entries::parse(&text, today()).context(FILE)
 }
 

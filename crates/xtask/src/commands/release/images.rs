@@ -1,12 +1,10 @@
 //! `release plan|candidate|promote|published|changed`: from a new image to its tags.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, Subcommand};
 
-use crate::progress;
 use crate::registry::Digest;
 use crate::release::changed::{Report, differences};
 use crate::release::destination::RawDestination;
@@ -15,6 +13,7 @@ use crate::release::promote::{self, OurImages};
 use crate::release::tags::Action;
 use crate::repo::Repo;
 use crate::versions::{Architecture, Line, Version, Versions};
+use crate::{files, progress};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Images {
@@ -162,7 +161,7 @@ impl Promote {
 }
 
 fn report(file: &Path) -> Result<Report> {
-    let text = fs::read_to_string(file).with_context(|| file.display().to_string())?;
+    let text = files::read(file)?;
     Report::parse(&text).with_context(|| file.display().to_string())
 }
 

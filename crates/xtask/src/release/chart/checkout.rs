@@ -1,11 +1,10 @@
 //! Sets and checks the chart's version and its released image in the files of a checkout.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::files::replace;
+use crate::files::{self, replace};
 use crate::progress;
 use crate::release::chart::{self, ChartVersion, Image, RELEASED_IMAGE, Texts};
 use crate::release::destination::Destination;
@@ -50,7 +49,7 @@ pub(crate) fn released_image(root: &Path) -> Result<Option<Image>> {
     if !file.exists() {
         return Ok(None);
     }
-    let text = fs::read_to_string(&file).context(RELEASED_IMAGE)?;
+    let text = files::read(&file)?;
     text.parse().map(Some).context(RELEASED_IMAGE)
 }
 
@@ -99,7 +98,7 @@ pub(crate) fn set(repo: &Repo, version: &ChartVersion) -> Result<Vec<String>> {
     let root = &repo.root;
     let before = texts(root)?;
     let lines = write(root, &before, &before.with_version(version, &versions(root)?)?)?;
-    let workspace = fs::read_to_string(root.join(WORKSPACE)).context(WORKSPACE)?;
+    let workspace = files::read(&root.join(WORKSPACE))?;
     let workspace = chart::set(&workspace, "version = ", &format!("\"{version}\"")).context(WORKSPACE)?;
     replace(&root.join(WORKSPACE), &workspace)?;
     let update = cmd("cargo").args(["update", "--workspace", "--offline"]);
@@ -138,7 +137,7 @@ pub(crate) fn check(root: &Path) -> Result<String> {
 }
 
 pub(super) fn texts(root: &Path) -> Result<Texts> {
-    Texts::read(|path| fs::read_to_string(root.join(path)).with_context(|| path.to_owned()))
+    Texts::read(|path| files::read(&root.join(path)))
 }
 
 fn versions(root: &Path) -> Result<Versions> {

@@ -7,22 +7,16 @@ use anyhow::{Context as _, Result};
 
 use super::checkout::{FOLDER, texts};
 use super::{Image, fork};
+use crate::images::EPOCH;
 use crate::registry::Repository;
-use crate::release::destination::{Destination, RawDestination};
+use crate::release::destination::Destination;
 use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::{files, images};
 
-/// The time of all files in a package, as in the image: 2025-07-01.
-const EPOCH: u64 = 1_751_328_000;
-
 /// Packages the chart with Helm 4 and returns the archive. Helm 4 keeps the times of files: with a fixed time the archive is
 /// reproducible.
-pub(crate) fn package(root: &Path, helm: &Path, out: &Path, image: Option<&Image>) -> Result<PathBuf> {
-    package_for(&RawDestination::default().resolve()?, root, helm, out, image)
-}
-
-pub(crate) fn package_for(
+pub(crate) fn package(
     destination: &Destination,
     root: &Path,
     helm: &Path,
@@ -90,6 +84,7 @@ mod tests {
     use tempfile::TempDir;
 
     use super::*;
+    use crate::release::destination::RawDestination;
     use crate::release::destination::tests::destination;
     use crate::tools::HELM;
 
@@ -99,7 +94,7 @@ mod tests {
         let helm = HELM.path(&repo);
         let dir = TempDir::new().unwrap();
         let fork = destination("Me/cloud", "a.test:5000/me/one", "").unwrap();
-        let archive = package_for(&fork, &repo.root, &helm, dir.path(), None).unwrap();
+        let archive = package(&fork, &repo.root, &helm, dir.path(), None).unwrap();
         let template = cmd(&helm).args(["template", "--kube-version=1.35.0"]);
         let objects = template.arg(archive).read().unwrap();
         let names: BTreeSet<_> = objects
@@ -119,7 +114,9 @@ mod tests {
         let dir = TempDir::new().unwrap();
         let release = &repo.release;
         let image: Image = format!("{release}-r1@sha256:{}", "0".repeat(64)).parse().unwrap();
-        let pack = |out: &str| package(&repo.root, &helm, &dir.path().join(out), Some(&image)).unwrap();
+        let upstream = RawDestination::default().resolve().unwrap();
+        let pack =
+            |out: &str| package(&upstream, &repo.root, &helm, &dir.path().join(out), Some(&image)).unwrap();
         let archive = pack("one");
         assert!(fs::read(&archive).unwrap() == fs::read(pack("two")).unwrap());
         let shown = cmd(&helm).args(["show", "chart"]).arg(archive).read().unwrap();
