@@ -4,6 +4,7 @@
 mod languages;
 mod lint;
 mod needs;
+pub(super) mod semver;
 mod sources;
 mod vendor_files;
 
@@ -41,6 +42,8 @@ pub(crate) enum Part {
     Chart,
     /// The tests that read the vendor's files, with those of an image of real packages; needs root
     VendorFiles,
+    /// Compares the public Rust items with those of the last release; needs the git history
+    Semver,
 }
 
 pub(crate) fn run(repo: &Repo, parts: &[Part]) -> Result<ExitCode> {
@@ -69,6 +72,7 @@ pub(crate) fn run(repo: &Repo, parts: &[Part]) -> Result<ExitCode> {
                 lint_charts(repo, &mut progress);
                 test(repo, CHART_TESTS, &mut progress);
             }
+            Part::Semver => semver::check(repo, &mut progress),
             Part::VendorFiles => vendor_files::test(repo, &mut progress)?,
         }
     }

@@ -21,7 +21,7 @@ pub(crate) enum Scope {
     Quick,
     /// Stress tests, faults, image contract, Docker and scenarios, for the default release line
     System,
-    /// Both with the optimized onepod, and Clippy, all lines, a second Docker engine, reproducibility, a rehearsal of a release and series of failovers
+    /// Both with the optimized onepod, and Clippy, public Rust items, all lines, a second Docker engine, reproducibility, a rehearsal of a release and series of failovers
     All,
 }
 
@@ -38,6 +38,7 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
         Scope::System => system(repo, &mut progress)?,
         Scope::All => {
             check::clippy(repo, &mut progress);
+            check::semver::check(repo, &mut progress);
             let repo = &repo.optimized();
             system(repo, &mut progress)?;
             suite::test_image(repo, Engine::Containerd.step(), &mut progress, |image| {

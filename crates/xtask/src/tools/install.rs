@@ -128,6 +128,10 @@ impl Tool {
             Registry::GoJsonV2(package) => go_install(package, "jsonv2"),
             Registry::Crates => cmd("cargo")
                 .args(["install", name, "--version", version, "--locked", "--debug"])
+                // A crate's own debug profile may optimize its dependencies, which takes longer than the tool ever runs.
+                .args(["--config", r#"profile.dev.package."*".opt-level=0"#])
+                .args(["--config", "profile.dev.debug=false"])
+                .args(["--config", "profile.dev.incremental=false"])
                 .arg("--root")
                 .arg(&folder)
                 .run(&log),
