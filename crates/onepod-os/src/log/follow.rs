@@ -109,8 +109,7 @@ impl Follower {
 
     fn deadline(&self) -> Option<Instant> {
         let mut sources = self.lock();
-        let logs = sources.iter_mut().flat_map(FileSet::logs);
-        logs.filter_map(|log| log.output.deadline()).min()
+        sources.iter_mut().filter_map(FileSet::deadline).min()
     }
 
     /// Logs the pending records whose deadline has passed.
@@ -136,7 +135,9 @@ struct FileSet {
     output: Lines,
     files: BTreeMap<PathBuf, Followed>,
     skipped: Skipped,
-    next_listing: Option<std::time::Instant>,
+    next_listing: Option<Instant>,
+    /// Whether a listing was left out. The watch does not report a new file twice, so the listing needs a timer.
+    is_listing_postponed: bool,
 }
 
 impl FileSet {
@@ -151,6 +152,7 @@ impl FileSet {
             pattern: Pattern::new(&path),
             files: BTreeMap::new(),
             next_listing: None,
+            is_listing_postponed: false,
         };
         for path in source.paths() {
             source.open(path, OpenLog::at_end);
@@ -174,8 +176,9 @@ impl FileSet {
 
     /// The paths that match and may exist. Empty if it is too early to list a slow directory again.
     fn paths(&mut self) -> Vec<PathBuf> {
-        let start = std::time::Instant::now();
-        if self.next_listing.is_some_and(|next| start < next) {
+        let start = Instant::now();
+        self.is_listing_postponed = self.next_listing.is_some_and(|next| start < next);
+        if self.is_listing_postponed {
             return Vec::new();
         }
         let (paths, complete) = self.pattern.paths();
@@ -207,6 +210,15 @@ impl FileSet {
             file.current.is_some() || file.replaced.is_some()
         });
         read
+    }
+
+    /// When a pending record or a postponed listing is due.
+    fn deadline(&mut self) -> Option<Instant> {
+        let listing = self.next_listing.filter(|_| self.is_listing_postponed);
+        self.logs()
+            .filter_map(|log| log.output.deadline())
+            .chain(listing)
+            .min()
     }
 
     fn has_open(&mut self, id: FileId) -> bool {

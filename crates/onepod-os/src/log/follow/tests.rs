@@ -193,9 +193,20 @@ fn new_files_that_match_the_pattern_are_followed() {
 #[test]
 fn the_last_lines_are_read_from_a_new_file_even_after_a_slow_listing() {
     let mut scene = Scene::new("fireedge*.log", "");
-    scene.follower.lock()[0].next_listing = Some(std::time::Instant::now() + Duration::from_mins(10));
+    scene.follower.lock()[0].next_listing = Some(Instant::now() + Duration::from_mins(10));
     scene.logs.append("fireedge.log", "last\n");
     assert_eq!(scene.messages(), ["last"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_file_that_appears_after_a_slow_listing_is_found_without_another_change() {
+    let scene = Scene::new("fireedge*.log", "");
+    scene.follower.lock()[0].next_listing = Some(Instant::now() + Duration::from_secs(1));
+    scene.logs.append("fireedge.log", "first\n");
+    let following = tokio::time::timeout(Duration::from_mins(1), scene.follower.clone().follow());
+    following.await.unwrap_err();
+    assert_eq!(scene.records().len(), 1);
+    assert_eq!(scene.follower.deadline(), None);
 }
 
 #[tokio::test(start_paused = true)]
