@@ -6,6 +6,7 @@
     reason = "public only for the other crates of onepod"
 )]
 
+mod compat;
 pub mod error;
 pub mod files;
 pub mod format;

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use onepod_os::files::{self, FileError, mounts};
 use onepod_os::paths::Paths;
+use onepod_settings::blanks;
 use onepod_settings::extra_files::{ExtraFile, Place};
 use onepod_settings::{ConfigError, ConfigErrors};
 use onepod_status::FileView;
@@ -75,12 +76,16 @@ fn yaml_problem(file: &ExtraFile, shipped: &Path) -> Option<String> {
     let Ok(text) = std::str::from_utf8(&file.content) else {
         return Some("the file is not UTF-8 text".to_owned());
     };
-    match yaml::read_any(text) {
+    let problem = match yaml::read_any(text) {
         Ok(content) if must_be_map && !content.is_object() && !content.is_null() => {
             Some(YamlError::Invalid("it must be a map".to_owned()).to_string())
         }
         other => other.err().map(|error| error.to_string()),
-    }
+    }?;
+    Some(match blanks::in_syntax(text) {
+        Some(blank) => format!("{problem}; {blank}"),
+        None => problem,
+    })
 }
 
 /// The files with their places, for `/status`.

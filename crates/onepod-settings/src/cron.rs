@@ -7,6 +7,8 @@ use croner::parser::{CronParser, Seconds, Year};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 
+use crate::time_zone;
+
 /// `MINUTE HOUR DAY MONTH WEEKDAY`, or a name such as `@daily`. `CRON_TZ=ZONE` in front replaces the time zone of the pod.
 ///
 /// A fixed time that the clock skips in spring is moved to the end of the gap. One that autumn has twice counts once.
@@ -24,7 +26,12 @@ impl CronSchedule {
         let (zone, fields) = match text.strip_prefix("CRON_TZ=") {
             Some(rest) => {
                 let (name, fields) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
-                let zone = TimeZone::get(name).map_err(|_| format!("the time zone {name:?} is unknown"))?;
+                let zone = TimeZone::get(name).map_err(|_| match time_zone::nearest(name) {
+                    Some(meant) => {
+                        format!("the time zone {name:?} is unknown (the most similar one is {meant})")
+                    }
+                    None => format!("the time zone {name:?} is unknown"),
+                })?;
                 (Some(zone), fields)
             }
             None => (None, text),
@@ -67,6 +74,12 @@ impl fmt::Display for CronSchedule {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_misspelt_time_zone_gets_a_suggestion() {
+        let error = CronSchedule::parse("CRON_TZ=Europe/Madird @daily").unwrap_err();
+        assert!(error.contains("Europe/Madrid"), "{error}");
+    }
 
     #[test]
     fn the_time_zone_of_a_schedule_replaces_that_of_the_pod() {

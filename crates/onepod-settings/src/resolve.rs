@@ -499,14 +499,17 @@ impl Resolver<'_> {
         let path = Path::new(&given.text);
         let text = raw::read_limited(path)
             .and_then(|bytes| text::decode(&bytes).ok_or_else(|| io::Error::other("it is not UTF-8 text")));
-        let errors = match text.map(|text| (Overrides::parse(&text), ExternalAuth::parse(&text))) {
-            Ok((Ok(overrides), Ok(auth))) => return (Some(path.to_owned()), overrides, auth),
-            Ok((overrides, auth)) => {
-                let problems = [overrides.err(), auth.err()].into_iter().flatten().flatten();
-                problems
-                    .map(|problem| ConfigError::in_overrides(path, &problem))
-                    .collect()
-            }
+        let errors = match text {
+            Ok(text) => match (Overrides::parse(&text), ExternalAuth::parse(&text)) {
+                (Ok(overrides), Ok(auth)) => return (Some(path.to_owned()), overrides, auth),
+                (overrides, auth) => {
+                    let problems = [overrides.err(), auth.err()].into_iter().flatten().flatten();
+                    problems
+                        .chain(crate::blanks::in_syntax(&text))
+                        .map(|problem| ConfigError::in_overrides(path, &problem))
+                        .collect()
+                }
+            },
             Err(error) => vec![ConfigError::new(
                 "ONEPOD_CONFIG",
                 Origin::file("ONEPOD_CONFIG", path),

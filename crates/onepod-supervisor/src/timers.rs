@@ -19,10 +19,7 @@ pub(crate) type Clock = Arc<dyn Fn() -> ZonedDateTime + Send + Sync>;
 
 /// The system's clock in the time zone of `TZ`, or of the image without one. An unknown zone is UTC.
 pub fn system_clock() -> Clock {
-    let zone = TimeZone::try_system().unwrap_or_else(|error| {
-        tracing::warn!("timers use UTC, because TZ is not valid: {error}");
-        TimeZone::UTC
-    });
+    let zone = TimeZone::try_system().unwrap_or(TimeZone::UTC);
     Arc::new(move || Timestamp::now().to_zoned_datetime(zone.clone()))
 }
 

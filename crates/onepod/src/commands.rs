@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::http::{Answer, HttpError};
 use onepod_os::log::visible::visible;
+use onepod_settings::helm;
 
 pub(crate) mod backup;
 pub(crate) mod check;
@@ -74,7 +75,11 @@ fn usage(error: impl Into<BoxError>) -> Failure {
 
 /// Prints a message to standard error with its control characters replaced. Ignores a closed standard error.
 pub(crate) fn print_error(message: &str) {
-    let _ = writeln!(std::io::stderr().lock(), "onepod: {}", visible(message));
+    let _ = writeln!(
+        std::io::stderr().lock(),
+        "onepod: {}",
+        visible(&helm::annotate(message))
+    );
 }
 
 /// Prints to standard output. Ignores a closed standard output.

@@ -9,17 +9,22 @@ use tracing::{Event, Level, Metadata, Subscriber};
 
 use super::{Log, OWN_NAME, Severity};
 
-/// Installs the global subscriber. Further calls have no effect.
-pub fn install(log: &Log, level: Severity) {
+#[doc(hidden)]
+pub use crate::compat::install;
+
+/// Installs the global subscriber, which passes each message through `annotate`. Further calls have no effect.
+pub fn install_with(log: &Log, level: Severity, annotate: fn(&str) -> String) {
     let _ = tracing::subscriber::set_global_default(LogSubscriber {
         log: log.clone(),
         level,
+        annotate,
     });
 }
 
 struct LogSubscriber {
     log: Log,
     level: Severity,
+    annotate: fn(&str) -> String,
 }
 
 impl Subscriber for LogSubscriber {
@@ -30,8 +35,9 @@ impl Subscriber for LogSubscriber {
     fn event(&self, event: &Event<'_>) {
         let mut text = Text(String::new());
         event.record(&mut text);
+        let message = (self.annotate)(text.0.trim_end());
         self.log
-            .line(OWN_NAME, severity(event.metadata()), text.0.trim_end().as_bytes());
+            .line(OWN_NAME, severity(event.metadata()), message.as_bytes());
     }
 
     fn new_span(&self, _: &Attributes<'_>) -> Id {
@@ -87,6 +93,7 @@ mod tests {
             let subscriber = LogSubscriber {
                 log: log.clone(),
                 level,
+                annotate: str::to_owned,
             };
             tracing::subscriber::with_default(subscriber, || {
                 tracing::error!("one");

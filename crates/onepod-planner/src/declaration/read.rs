@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use onepod_os::error::{BoxError, fail};
+use onepod_settings::blanks;
 use onepod_settings::overrides::document::yaml_error;
 use onepod_settings::table::nearest_of;
 use serde_json::{Map, Value};
@@ -51,6 +52,9 @@ pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Ve
                     reader.compare("cloud", cloud, &of_helm["cloud"]);
                 }
                 reader.sections(cloud);
+                if let Some(blank) = blanks::in_keys(&values) {
+                    reader.declaration.warnings.push(format!("cloud: {blank}"));
+                }
             }
             None => reader.refuse("cloud", "the file must have this key, as Helm's values do"),
         },
@@ -58,6 +62,11 @@ pub(super) fn document(yaml: &str, secret: SecretSource<'_>) -> (Declaration, Ve
             "cloud",
             format!("not valid YAML: {}", yaml_error(&error.to_string())),
         ),
+    }
+    if !reader.problems.is_empty()
+        && let Some(blank) = blanks::in_syntax(yaml)
+    {
+        reader.problems.push(Problem::new("cloud", blank));
     }
     (reader.declaration, reader.problems)
 }
@@ -252,7 +261,7 @@ impl Reader<'_> {
             "marketplace" => declared.marketplace = self.checked(path, scalar(value)),
             "driver" => declared.driver = self.checked(path, scalar(value)),
             "cluster" | "datastore" => {
-                declared.parents = self.checked(path, scalar(value)).map(|name| vec![name])
+                declared.parents = self.checked(path, scalar(value)).map(|name| vec![name]);
             }
             _ => self.refuse(
                 path,

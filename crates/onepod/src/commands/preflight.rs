@@ -42,6 +42,7 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         Some(settings) => Scope::All(settings),
         None => Scope::Data(None),
     };
-    preflight::run(&release, scope, &args.installed, paths, print).await?;
+    let warn = |warning: &str| print(&settings::helm::annotate(warning));
+    preflight::run(&release, scope, &args.installed, paths, warn).await?;
     Ok(ExitCode::SUCCESS)
 }

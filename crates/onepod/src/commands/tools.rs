@@ -61,7 +61,7 @@ impl CommandTools {
                 .into_iter()
                 .chain(redaction::of_volume(paths)),
         );
-        own::install(&log, settings.log_level());
+        own::install_with(&log, settings.log_level(), onepod_settings::helm::annotate);
         let mut inherited = Inherited::of(environment);
         if let Some(file) = trust::write(&settings, paths)? {
             inherited.trust(&file);

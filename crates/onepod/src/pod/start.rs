@@ -15,7 +15,7 @@ use onepod_os::paths::Paths;
 use onepod_os::process::identity::Identity;
 use onepod_os::process::reaper::Reaper;
 use onepod_os::process::signals::StopRequests;
-use onepod_settings::{ExtraFile, Settings, redaction, trust};
+use onepod_settings::{ExtraFile, Settings, helm, redaction, time_zone, trust};
 use onepod_status::StatusBoard;
 use onepod_supervisor::services::builtin::Builtins;
 use onepod_supervisor::services::environment::Inherited;
@@ -52,10 +52,11 @@ impl Pod {
                 .into_iter()
                 .chain(redaction::of_volume(&paths)),
         );
-        own::install(&log, settings.log_level());
+        own::install_with(&log, settings.log_level(), helm::annotate);
         for warning in redaction::warnings(settings)
             .into_iter()
             .chain(settings.warnings().map(str::to_owned))
+            .chain(time_zone::warning())
         {
             tracing::warn!("{warning}");
         }

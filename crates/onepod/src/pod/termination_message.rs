@@ -6,6 +6,7 @@ use std::path::Path;
 use onepod_os::files::regular;
 use onepod_os::files::regular::Links;
 use onepod_os::log::visible::visible;
+use onepod_settings::helm;
 use rustix::fs::OFlags;
 
 /// Kubernetes' default `terminationMessagePath`.
@@ -18,9 +19,10 @@ const CUT: &str = "…\nThe log has the rest.";
 pub(crate) fn write(root: &Path, message: &str) {
     let path = root.join(TERMINATION_LOG);
     if let Ok(mut file) = regular::open_with(&path, Links::Follow, OFlags::WRONLY) {
+        let message = helm::annotate(message);
         let _ = file
             .set_len(0)
-            .and_then(|()| file.write_all(shortened(&visible(message)).as_bytes()));
+            .and_then(|()| file.write_all(shortened(&visible(&message)).as_bytes()));
     }
 }
 

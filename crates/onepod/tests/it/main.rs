@@ -15,6 +15,7 @@ mod environment;
 mod files;
 mod former_names;
 mod logs;
+mod messages;
 mod order;
 mod orphans;
 mod pod;

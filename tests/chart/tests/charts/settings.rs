@@ -1,8 +1,9 @@
 //! How values reach OpenNebula's configuration. `fields/settings.yaml` has the cases with fixed fields.
 
+use onepod_settings::helm;
 use serde_json::{Value, json};
 
-use crate::{environment, find, front_end, manifests, named, objects, pod, refuses, render};
+use crate::{environment, find, front_end, manifests, named, objects, pod, refuses, render, settings, yaml};
 
 /// Each file is at its place in the volume of `ONEPOD_FILES`.
 #[test]
@@ -142,4 +143,62 @@ fn argo_cd_applies_a_large_cloud_on_the_server() {
         .filter(|object| object.at("/data/cloud.yaml").is_string());
     let options = large.map(|secret| secret.text("/metadata/annotations/argocd.argoproj.io~1sync-options"));
     assert_eq!(options.collect::<Vec<_>>(), ["ServerSideApply=true"; 2]);
+}
+
+#[test]
+fn the_values_that_messages_name_exist() {
+    let chart = yaml("charts/opennebula/values.schema.json");
+    let mariadb = yaml("charts/mariadb/values.schema.json");
+    for (variable, values) in helm::values() {
+        for value in values {
+            let own = value.strip_prefix("mariadb.");
+            let schema = if own.is_some() { &mariadb } else { &chart };
+            let path = own.unwrap_or(value).split('.');
+            let declared = path.fold(schema, |group, name| &group["properties"][name]);
+            assert!(declared.is_object(), "{variable}: the chart has no {value}");
+            assert_ne!(declared["deprecated"], true, "{variable}: {value}");
+        }
+    }
+}
+
+#[test]
+fn the_values_that_messages_name_set_their_variables() {
+    let given = json!({
+        "mariadb": {"enabled": false},
+        "externalDatabase": {
+            "host": "db.example.org", "port": 3307, "username": "me", "database": "mine", "existingSecret": "db", "tls": {"mode": "require"}
+        },
+        "opennebula": {"hostname": "one.example.org"},
+        "monitord": {"advertisedAddress": "192.0.2.2"},
+        "hypervisors": {"address": "192.0.2.1", "nodePorts": {"ssh": 30122, "onegate": 30130}, "drivers": ["kvm"], "onegateProxy": true},
+        "log": {"format": "json", "level": "debug"},
+        "backup": {"repository": "s3:x", "existingSecret": "restic", "schedule": "1 1 * * *", "keep": "last=2", "include": ["vms"]},
+        "restore": {"snapshot": "latest", "token": "again", "overwrite": "mine"},
+        "purge": {"afterDays": 400, "history": true, "schedule": "2 2 * * *"},
+        "metrics": {"opennebula": {"enabled": true, "interval": 45, "vmLabels": ["user"]}},
+        "federation": {"role": "master", "name": "north", "address": "https://north.example.org/RPC2"}
+    });
+    let objects = render(&given);
+    let mut variables = settings(&objects).clone();
+    for (name, text) in environment(front_end(&objects)) {
+        variables[name] = text.into();
+    }
+    let mut compared = 0;
+    for (variable, values) in helm::values() {
+        let Some(actual) = variables.get(variable) else {
+            continue;
+        };
+        assert_ne!(values, ["extraEnv"], "the chart sets {variable}");
+        let lookup = |value: &&str| given.pointer(&format!("/{}", value.replace('.', "/")));
+        let expected = match values.iter().find_map(lookup) {
+            None => continue,
+            Some(Value::Bool(true)) => json!("yes"),
+            Some(Value::Number(number)) => json!(number.to_string()),
+            Some(Value::Array(items)) => items[0].clone(),
+            Some(text) => text.clone(),
+        };
+        assert_eq!(*actual, expected, "{variable}");
+        compared += 1;
+    }
+    assert_eq!(compared, 29);
 }

@@ -8,7 +8,7 @@ use onepod_os::paths::Paths;
 use onepod_planner::Declaration;
 use onepod_render as render;
 use onepod_settings::ssh_key::KEY_FILES;
-use onepod_settings::{self as settings, redaction};
+use onepod_settings::{self as settings, helm, redaction, time_zone};
 use onepod_settings::{Database, Origin, Settings};
 use onepod_supervisor::services::Config;
 
@@ -45,12 +45,13 @@ pub(super) fn plan(
     let mut warnings = redaction::warnings(settings);
     warnings.extend(settings.warnings().map(str::to_owned));
     warnings.extend(rendered.into_iter().flat_map(|plan| plan.warnings));
+    warnings.extend(time_zone::warning());
     warnings.extend(cloud.warnings());
     if !warnings.is_empty() {
         text.push_str("\nWarnings:\n\n");
     }
     for warning in warnings {
-        let _ = writeln!(text, "  {warning}");
+        let _ = writeln!(text, "  {}", helm::annotate(&warning));
     }
     text.push_str("\nNothing was written.\n");
     Ok(text)
