@@ -1,15 +1,28 @@
-# Each target is a command of crates/xtask; `cargo xtask --help` describes them.
-.PHONY: help up down push check test test-system test-all bench
+# Each target except install-plugin is a command of crates/xtask; `cargo xtask --help` describes them.
+.PHONY: help install-plugin docs up down push check test test-system test-all bench
 
 help:
-	@echo "make up           a Kubernetes cluster with OpenNebula on it; needs Docker, or root"
-	@echo "make down         removes the cluster"
-	@echo "make push         with REGISTRY=registry.example.org/me: builds the image, pushes it, and prints the helm install for it"
-	@echo "make check        formatting, lints, unit tests and charts"
-	@echo "make test         unit, integration and chart tests, then the lints except Clippy; installs its tools, and needs no root and no cluster"
-	@echo "make test-system  stress tests, faults, image contract, Docker and the scenarios on a cluster; needs root"
-	@echo "make test-all     both, and Clippy, public Rust items, all release lines, reproducibility, a rehearsed release and series of failovers"
-	@echo "make bench        measures onepod, and with ONE_REPOSITORY compares it with plain oned; needs an idle machine"
+	@echo "make up              a Kubernetes cluster with OpenNebula on it; needs Docker, or root"
+	@echo "make down            removes the cluster"
+	@echo "make push            with REGISTRY=registry.example.org/me: builds the image, pushes it, and prints the helm install for it"
+	@echo "make install-plugin  installs 'kubectl opennebula' into BINDIR, by default ~/.local/bin; needs no Rust"
+	@echo "make docs            serves the manual as a site"
+	@echo "make check           formatting, lints, unit tests and charts"
+	@echo "make test            unit, integration and chart tests, then the lints except Clippy; installs its tools, and needs no root and no cluster"
+	@echo "make test-system     stress tests, faults, image contract, Docker and the scenarios on a cluster; needs root"
+	@echo "make test-all        both, and Clippy, public Rust items, all release lines, reproducibility, a rehearsed release and series of failovers"
+	@echo "make bench           measures onepod, and with ONE_REPOSITORY compares it with plain oned; needs an idle machine"
+
+BINDIR = $(HOME)/.local/bin
+# Not every shell expands the tilde in BINDIR=~/bin.
+install-plugin: FOLDER = $(patsubst ~/%,$(HOME)/%,$(BINDIR:/=))
+install-plugin:
+	@mkdir -p "$(FOLDER)"
+	@install -m 755 plugin/kubectl-opennebula "$(FOLDER)"
+	@echo "Installed $(FOLDER)/kubectl-opennebula. Try: kubectl opennebula --help"
+	@case ":$$PATH:" in *":$(FOLDER):"* | *":$(FOLDER)/:"*) ;; *) \
+		echo "$(FOLDER) is not in PATH. Run this, and add it to your shell's profile: export PATH=\"$(FOLDER):\$$PATH\"" >&2 ;; \
+	esac
 
 XTASK = $@
 test: XTASK = test --scope quick
@@ -27,7 +40,7 @@ test-system test-all bench: REQUIRE = $(HAS_PRIVILEGES) || { echo "make $@: $$mi
 check test: REQUIRE = [ "$$(uname -s)" = Linux ] || { echo "make $@ needs Linux: use a container or a virtual machine" >&2; exit 1; }
 
 # Until xtask is compiled, cargo shows its progress. Without --package, it compiles the dependencies as the tests need them.
-up down push check test test-system test-all bench:
+docs up down push check test test-system test-all bench:
 	@command -v cargo >/dev/null || { echo "Rust is not installed: see https://rustup.rs" >&2; exit 1; }
 	@command -v cc >/dev/null || { echo "There is no C compiler: apt-get install build-essential" >&2; exit 1; }
 	@$(REQUIRE)

@@ -19,14 +19,10 @@ body:
     validations:
       required: true
   - type: textarea
-    id: status
+    id: report
     attributes:
-      label: Output of `onepod status`
-      description: kubectl exec opennebula-0 -- onepod status; if the pod does not run, its last log lines and `kubectl describe pod`.
-      render: text
-  - type: textarea
-    id: values
-    attributes:
-      label: Values
-      description: helm get values opennebula
-      render: yaml
+      label: Report
+      description: >-
+        Attach the archive that [`kubectl opennebula report`](https://github.com/pablodelarco/opennebula-kubernetes/blob/main/docs/plugin.md#report-a-bug)
+        writes, which also works while the pod crashes. It contains no Secret, but its logs can hold your users' data, so read them first.
+        With Docker, paste the output of `onepod status` and the container's last log lines.
