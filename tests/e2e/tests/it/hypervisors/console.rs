@@ -50,9 +50,15 @@ pub(super) fn open(release: &Release, shell: &Shell, commands: &str) -> Result<(
 }
 
 fn password_and_login_page(kubectl: &mut Running) -> Result<String> {
-    let mut lines = BufReader::new(kubectl.stdout().context("no output")?).lines();
-    let password = lines.next().context("kubectl printed no password")??;
-    lines.next().context("kubectl does not forward the port")??;
+    let mut lines = BufReader::new(kubectl.stdout().context("no output")?)
+        .lines()
+        .map_while(Result::ok);
+    let password = lines
+        .find_map(|line| Some(line.strip_prefix("password ")?.trim().to_owned()))
+        .context("kubectl printed no password")?;
+    lines
+        .find(|line| line.starts_with("Forwarding from 127.0.0.1"))
+        .context("kubectl does not forward the port")?;
     http::get(([127, 0, 0, 1], SUNSTONE_PORT).into(), "/fireedge/sunstone")?.success()?;
     Ok(password)
 }
