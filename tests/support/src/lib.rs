@@ -16,6 +16,7 @@ pub mod leaks;
 pub mod mariadb;
 pub mod namespaces;
 pub mod opennebula;
+pub mod plugin;
 pub mod pod;
 pub mod ports;
 pub mod process;

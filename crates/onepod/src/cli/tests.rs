@@ -131,7 +131,7 @@ fn validates_the_arguments_of_discover() {
     }
 }
 
-/// Checks commands and options of every `onepod` command in the documentation and the chart's notes.
+/// Checks commands and options of every `onepod` command in the documentation and the chart's notes, also behind the kubectl plugin.
 #[test]
 fn documented_commands_are_valid() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -156,6 +156,8 @@ fn documented_commands_are_valid() {
             _ => continue,
         };
         let text = fs::read_to_string(&page).unwrap();
+        // An expression of the notes' template stands for one word.
+        let text = support::plugin::expand_calls(&text.replace("{{ ", "{{").replace(" }}", "}}"));
         let code = text.split('`').skip(first).step_by(step);
         for line in code.flat_map(str::lines) {
             let Some((before, rest)) = line.split_once("onepod ") else {

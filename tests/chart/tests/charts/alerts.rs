@@ -12,6 +12,7 @@ use chart_tests::promql::{self, Selector};
 use chart_tests::promtool;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use support::plugin::expand_calls;
 
 use crate::{text, yaml};
 
@@ -301,7 +302,7 @@ fn every_alert_has_a_runbook() {
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();
     assert_eq!(pages, alerts.keys().map(|name| format!("{name}.md")).collect());
-    let operations = text("docs/operations.md");
+    let operations = expand_calls(&text("docs/operations.md"));
     for name in alerts.keys() {
         let page = text(format!("docs/runbooks/{name}.md"));
         assert_eq!(page.lines().next(), Some(format!("# {name}").as_str()));
@@ -315,7 +316,7 @@ fn every_alert_has_a_runbook() {
             sections.iter().all(|(_, text)| !text.trim().is_empty()),
             "{name}: an empty section"
         );
-        for rest in page.split("-- onepod ").skip(1) {
+        for rest in expand_calls(&page).split("-- onepod ").skip(1) {
             let verb: String = rest.chars().take_while(char::is_ascii_alphabetic).collect();
             let documented = operations.contains(&format!("onepod {verb}"));
             assert!(documented, "{name}: onepod {verb} is not in docs/operations.md");

@@ -13,7 +13,7 @@ use crate::{HELMS, RELEASE, names, objects, of_kind, render, text};
 const HELM_RENDERS: &str = "install upgrade template";
 const HELM: &str = "test uninstall rollback get push repo show";
 const HELM_WITHOUT_RELEASE: &str = "push repo show";
-const KUBECTL: &str = "annotate apply create delete describe drain exec get kustomize label logs patch port-forward rollout scale taint top uncordon wait";
+const KUBECTL: &str = "annotate apply create delete describe drain exec get kustomize label logs opennebula patch port-forward rollout scale taint top uncordon wait";
 /// Resources that are in no namespace.
 const CLUSTER_RESOURCES: &str = "node nodes namespace volumeattachment volumeattachments pv storageclass";
 /// Words of the shell before a program.
@@ -121,6 +121,7 @@ fn error(line: &str, name: &str, words: &[String], existing: &[String]) -> Optio
         }
         "helm" => None,
         "kubectl" => {
+            let is_plugin = verb == "opennebula";
             // The words after `--` are those of a program in the container.
             let words: Vec<_> = words
                 .iter()
@@ -147,7 +148,9 @@ fn error(line: &str, name: &str, words: &[String], existing: &[String]) -> Optio
                 .chain(services.map(|name| format!("Service/{name}")));
             if !is_in(KUBECTL, verb) {
                 Some(format!("unknown: kubectl {verb}"))
-            } else if namespace.is_none() && !cluster {
+            } else if verb == "opennebula" && !is_plugin {
+                Some("kubectl accepts no option before the name of a plugin".to_owned())
+            } else if namespace.is_none() && !cluster && !is_plugin {
                 Some("no namespace".to_owned())
             } else {
                 objects

@@ -29,6 +29,7 @@ mod notes;
 mod nulls;
 mod operations;
 mod packaging;
+mod plugin;
 mod pods;
 mod preflight;
 mod secrets;

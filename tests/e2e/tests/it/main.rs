@@ -11,7 +11,7 @@
 //! |---|---|
 //! | `TEST_CLUSTER` | the kubeconfig |
 //! | `TEST_HELM`, `TEST_HELM3` | Helm 4 and Helm 3; by default `helm`, and no Helm 3 |
-//! | `TEST_KUBECTL` | kubectl, with arguments if it needs any; by default `kubectl` |
+//! | `TEST_KUBECTL` | kubectl, with arguments if it needs any; by default `kubectl`, which the scenario `plugin` needs in any case |
 //! | `TEST_INGRESS` | `ADDRESS:PORT` of the ingress controller; by default port 30080 of the first node |
 //! | `TEST_CLUSTER_LACKS` | what the cluster is known not to have, see `needs.rs`; by default the cluster is asked |
 //! | `TEST_HYPERVISORS` | the folder that `cargo xtask e2e --prepare-hypervisors` prints; needs root and the cluster of `cluster/` |
@@ -58,6 +58,7 @@ mod moved;
 mod needs;
 mod nodes;
 mod operations;
+mod plugin;
 mod pod;
 mod pyone;
 mod release;

@@ -9,6 +9,7 @@ use serde_json::json;
 use crate::cluster::until;
 use crate::pod::{describe, is_ready};
 use crate::release::Release;
+use crate::shell::Shell;
 
 const MONITORD: &str = "opennebula-monitord";
 
@@ -83,9 +84,9 @@ fn restore_a_dump(release: &Release) -> Result<()> {
     let section = section
         .split_once("\n## ")
         .map_or(section, |(section, _)| section);
-    let commands = section.lines().filter(|line| line.starts_with("kubectl "));
-    let commands: Vec<_> = commands
-        .filter_map(|line| line.split_once("exec opennebula-0 -- "))
+    let commands: Vec<_> = section
+        .lines()
+        .filter(|line| line.starts_with("kubectl opennebula "))
         .collect();
     ensure!(commands.len() == 2, "docs/rollback.md has {commands:?}");
     let backup = format!("cd /var/lib/one/backups/db && rm -f {DUMP} && onepod dump {DUMP}");
@@ -93,8 +94,9 @@ fn restore_a_dump(release: &Release) -> Result<()> {
     until("a dump of the database", Duration::from_mins(1), || {
         release.exec(&["sh", "-c", &backup])
     })?;
-    for (_, command) in commands {
-        release.exec(&command.replace("NAME", DUMP).split(' ').collect::<Vec<_>>())?;
+    let shell = Shell::new(release)?;
+    for command in commands {
+        shell.run(&command.replace("NAME", DUMP))?;
     }
     Ok(())
 }

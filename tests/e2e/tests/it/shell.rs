@@ -15,9 +15,10 @@ use crate::release::Release;
 const BLOCK_TIMEOUT: Duration = Duration::from_mins(15);
 
 /// Makes `kubectl` and `helm` of the commands use the namespace, the chart and the images of the scenario. Only the namespace of a
-/// further zone stays.
+/// further zone stays. The plugin's own calls of kubectl pass through this script too.
 const WRAPPER: &str = r#"#!/bin/bash
 [[ "$*" == "create namespace "* ]] && exit
+[[ $1 == opennebula ]] && exec "$TEST_PLUGIN" --namespace "$TEST_NAMESPACE" "${@:2}"
 PATH=${PATH#*:} # or a plain `kubectl` would be this script again
 arguments=()
 for argument; do
@@ -79,6 +80,7 @@ impl Shell {
             .env("KUBECTL_REMOTE_COMMAND_WEBSOCKETS", "false")
             .env("KUBECONFIG", &self.kubeconfig)
             .env("TEST_NAMESPACE", &self.namespace)
+            .env("TEST_PLUGIN", support::plugin::PROGRAM)
             .env("CHART", &self.chart);
         Ok(bash)
     }

@@ -14,6 +14,7 @@ use serde_json::json;
 use crate::cluster::until;
 use crate::expect::expect_words;
 use crate::release::{Release, scenario};
+use crate::shell::Shell;
 use crate::writer::Writer;
 
 /// The port of the API's Service on every node.
@@ -58,6 +59,8 @@ fn two_front_ends(release: &mut Release) -> Result<()> {
             release.upgrade(&two)?;
             release.wait_ready()?;
             release.exec(&["touch", IMAGE])?;
+            let chosen = Shell::new(release)?.run("kubectl opennebula exec -- uname -n")?;
+            ensure!(chosen.trim() == release.active()?, "the plugin chose {chosen}");
             release.check_vm()
         },
     )?;

@@ -1,0 +1,42 @@
+# Arguments as typed in a shell, and a part of the output. The namespaces default and prod have a release each.
+# kubectl prints each of its arguments in angle brackets.
+
+a command of onepod:
+  arguments: host check
+  prints: <--namespace><default><exec><--stdin><one-0><--container><opennebula><--><onepod><host><check>
+a command copied from a message: {arguments: onepod logs -n 5, prints: <--><onepod><logs><-n><5>}
+blanks, quotes and empty arguments:
+  arguments: onevm 'a  b' "it's" '"c"' '' '*' '$HOME'
+  prints: <--><onevm><a  b><it's><"c"><><*><$HOME>
+another program keeps all options:
+  arguments: exec -n prod -- ls -n a --namespace b --help
+  prints: <prod><exec><--stdin><one-0><--container><opennebula><--><ls><-n><a><--namespace><b><--help>
+exec without dashes: {arguments: exec ls -n prod, code: 64, prints: exec needs --}
+options before the command:
+  arguments: --kubeconfig 'a b' --context=c -n prod status
+  prints: <--kubeconfig><a b><--context><c><--namespace><prod><exec>
+options after the command: {arguments: status --context c -n prod, prints: <--context><c><--namespace><prod><exec>}
+a value joined to -n: {arguments: status -nprod, prints: <--namespace><prod><exec>}
+a value after -n=: {arguments: status -n=prod, prints: <--namespace><prod><exec>}
+a namespace after OpenNebula's command: {arguments: onevm list --namespace=prod, prints: <--namespace><prod><exec>}
+lines and a namespace:
+  arguments: logs -n 50 -n prod oned
+  prints: <prod><exec><--stdin><one-0><--container><opennebula><--><onepod><logs><-n><50><oned>
+OpenNebula's -n: {arguments: onevm list -n --csv, prints: <onevm><list><-n><--csv>}
+OpenNebula's --context: {arguments: onevm create --context A=b, prints: <create><--context><A=b>}
+OneKS's --kubeconfig: {arguments: oneks show cluster 1 --kubeconfig, prints: <1><--kubeconfig>}
+an ambiguous -n: {arguments: onevm terminate 1 -n prod, code: 64, prints: -n after onevm is ambiguous}
+an ambiguous --context: {arguments: onevm create --context=prod, code: 64, prints: --context after onevm is ambiguous}
+an empty value: {arguments: "--namespace '' status", code: 64, prints: --namespace needs a value}
+an option in place of a value: {arguments: --context --pod one-0 status, code: 64, prints: --context needs a value}
+no value at the end: {arguments: status --release, code: 64, prints: --release needs a value}
+an unknown option: {arguments: --cluster a status, code: 64, prints: unknown option --cluster}
+no command: {arguments: -n prod, code: 64, prints: Usage}
+the plugin's help: {arguments: --help, prints: Usage}
+a command's help: {arguments: status --help, prints: <status><--help>}
+the usual port: {arguments: ui, prints: "<port-forward><pod/one-0><2616:2616>"}
+another port: {arguments: ui 8080, prints: "<8080:2616>"}
+an invalid port: {arguments: ui 65536, code: 64, prints: only a port}
+the login of the same cloud:
+  arguments: ui --context c -n prod
+  prints: kubectl opennebula --context c --namespace prod --pod one-0 status --credentials
