@@ -20,10 +20,10 @@ use onepod_status::{ServiceState, ServiceView, StatusBoard};
 use tokio::time::sleep_until;
 
 mod backups;
-mod pools;
+pub(crate) mod pools;
 mod raft;
 mod text;
-mod vms;
+pub(crate) mod vms;
 
 use backups::{Backups, Jobs};
 use pools::{Datastores, Hosts, Networks, PoolMetrics};

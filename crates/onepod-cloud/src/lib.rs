@@ -14,6 +14,7 @@ mod flows;
 pub mod hooks;
 pub mod hosts;
 pub mod image_files;
+pub mod inventory;
 pub mod leader;
 pub mod operations;
 pub mod purge;

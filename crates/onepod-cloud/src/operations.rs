@@ -12,7 +12,7 @@ use crate::fields::fields;
 use crate::flows;
 
 pub(crate) mod details;
-mod lcm_states;
+pub(crate) mod lcm_states;
 
 pub use details::Details;
 

@@ -24,7 +24,7 @@ use onepod_supervisor::services::Kind;
 use serde::{Deserialize, Serialize};
 use tokio::net::UnixListener;
 
-use super::Sources;
+use super::{Sources, StatusQuery};
 
 const DEFAULT_RECORDS: usize = 100;
 
@@ -130,9 +130,12 @@ fn unknown(name: &str, names: &[String]) -> String {
     )
 }
 
-async fn status(State(control): State<Control>) -> Response {
+async fn status(State(control): State<Control>, Query(query): Query<StatusQuery>) -> Response {
     let sources = control.sources;
-    super::rendered(move || super::json(&sources.board.with_storage(sources.status()))).await
+    if query.inventory {
+        sources.board.request_inventory();
+    }
+    super::rendered(move || super::json(&sources.board.report(sources.status()))).await
 }
 
 #[derive(Debug, Deserialize)]

@@ -1,7 +1,8 @@
 //! The health endpoint: `/livez`, `/readyz`, `/startupz`, `/status`, `/metrics`, `/metrics/opennebula`.
 //!
 //! It runs in its own thread, so that neither a busy service nor a flood of clients delays an answer to the kubelet. It reads
-//! the status board and `/proc` only: no request causes a call to oned or the database.
+//! the status board and `/proc` only: no request waits for oned or the database. `/status` can request a new inventory, which
+//! another task reads at a limited rate.
 //! Out of scope: authentication (nothing here is secret) and every method but GET; requests that change something go to
 //! `control`.
 
@@ -202,20 +203,30 @@ impl ProbePath {
 }
 
 #[derive(Debug, Deserialize)]
-struct PageQuery {
-    /// In seconds.
+struct StatusQuery {
+    /// Requests a new inventory for later answers. The page always does so.
+    #[serde(default)]
+    inventory: bool,
+    /// For the page, in seconds.
     refresh: Option<u32>,
 }
 
 /// HTML for browsers, JSON for all other clients.
-async fn status(State(sources): State<Sources>, Query(query): Query<PageQuery>, head: HeaderMap) -> Response {
+async fn status(
+    State(sources): State<Sources>,
+    Query(query): Query<StatusQuery>,
+    head: HeaderMap,
+) -> Response {
     let html = page::accepts_html(&head);
+    if html || query.inventory {
+        sources.board.request_inventory();
+    }
     rendered(move || {
-        let status = sources.status().without_lines();
+        let report = sources.board.report(sources.status().without_lines());
         if html {
-            page::response(&status, &sources.board.storage(), query.refresh)
+            page::response(&report, query.refresh)
         } else {
-            json(&sources.board.with_storage(status))
+            json(&report)
         }
     })
     .await

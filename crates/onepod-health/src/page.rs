@@ -15,7 +15,9 @@ use jiff::Timestamp;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use onepod_os::format::{count, mebibytes, span};
 use onepod_os::log::visible::visible;
+use onepod_status::report::StatusReport;
 use onepod_status::storage::StorageView;
+use onepod_status::summary::Summary;
 use onepod_status::view::{Phase, Role, Status};
 use onepod_status::{
     DatabaseLock, RemoteKind, RemotesReport, ServiceState, ServiceView, StageState, StageView,
@@ -23,12 +25,17 @@ use onepod_status::{
 use sha2::{Digest as _, Sha256};
 
 mod graph;
+mod summary;
 mod timeline;
 
 const STYLE: &str = include_str!("page/style.css");
 
 /// In seconds.
 const REFRESH_INTERVALS: std::ops::RangeInclusive<u32> = 1..=3600;
+
+/// While the inventory is read, the browser reloads the page after this many seconds. The pause between two readings is longer, so
+/// the reloads end with the reading.
+const INVENTORY_REFRESH: u32 = 1;
 
 /// Whether a client names HTML in `Accept`; probes and scripts do not.
 pub(super) fn accepts_html(head: &HeaderMap) -> bool {
@@ -41,7 +48,7 @@ pub(super) fn accepts_html(head: &HeaderMap) -> bool {
 }
 
 /// The page as a response; the browser reloads it every `refresh` seconds.
-pub(super) fn response(status: &Status, storage: &StorageView, refresh: Option<u32>) -> Response {
+pub(super) fn response(report: &StatusReport, refresh: Option<u32>) -> Response {
     let refresh = refresh.map(|seconds| seconds.clamp(*REFRESH_INTERVALS.start(), *REFRESH_INTERVALS.end()));
     let style = STANDARD.encode(Sha256::digest(STYLE));
     let policy = format!(
@@ -55,25 +62,37 @@ pub(super) fn response(status: &Status, storage: &StorageView, refresh: Option<u
         (CACHE_CONTROL, "no-store".to_owned()),
         (VARY, "accept".to_owned()),
     ];
-    let again = refresh.map(|seconds| [(REFRESH, seconds.to_string())]);
+    let awaited = report.inventory.is_reading.then_some(INVENTORY_REFRESH);
+    let again = awaited
+        .or(refresh)
+        .map(|seconds| [(REFRESH, seconds.to_string())]);
     let now = Timestamp::now();
-    (head, again, Page { status, storage, now }.render(refresh)).into_response()
+    (head, again, Page::new(report, now).render(refresh)).into_response()
 }
 
 /// The page at the time `now`; `refresh` decides which link to offer.
 #[must_use]
 pub fn render(status: &Status, now: Timestamp, refresh: Option<u32>) -> String {
-    let storage = &StorageView::default();
-    Page { status, storage, now }.render(refresh)
+    Page::new(&status.clone().into(), now).render(refresh)
 }
 
 struct Page<'a> {
     status: &'a Status,
     storage: &'a StorageView,
+    summary: Summary,
     now: Timestamp,
 }
 
-impl Page<'_> {
+impl<'a> Page<'a> {
+    fn new(report: &'a StatusReport, now: Timestamp) -> Self {
+        Self {
+            status: &report.status,
+            storage: &report.storage,
+            summary: Summary::new(report, now),
+            now,
+        }
+    }
+
     fn render(&self, refresh: Option<u32>) -> String {
         // The templates leave control characters alone, and have none of their own.
         visible(&self.document(refresh).into_string()).into_owned()
@@ -121,6 +140,7 @@ impl Page<'_> {
                         }
                     }
                     main {
+                        (section("summary", "Summary", &summary::render(&self.summary)))
                         (alert("volumes", "Volumes", &volumes))
                         (alert("reasons", "Not ready because", &status.reasons))
                         (alert("quiesced", "Changes are refused", status.quiesced.as_ref().map(|view| view.message.clone()).as_slice()))

@@ -9,6 +9,7 @@
     reason = "public only for the other crates of onepod"
 )]
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -17,11 +18,14 @@ use tokio::sync::Notify;
 pub mod declared;
 mod errors;
 pub mod growth;
+pub mod inventory;
 pub mod probes;
 mod reasons;
+pub mod report;
 pub mod routing;
 mod stage;
 pub mod storage;
+pub mod summary;
 mod timeline;
 pub mod view;
 mod words;
@@ -47,6 +51,7 @@ use view::{QuiescedView, Status, UnusableDatastore};
 pub struct StatusBoard {
     shared: Arc<Mutex<Shared>>,
     readiness_lost: Arc<Notify>,
+    inventory_requested: Arc<Notify>,
 }
 
 #[derive(Debug)]
@@ -66,6 +71,10 @@ struct Shared {
     probes: Vec<ProbeStats>,
     routing: Routing,
     storage: storage::StorageView,
+    inventory: inventory::InventoryView,
+    /// No reading of the inventory starts before this time.
+    next_inventory: Instant,
+    failed_timers: BTreeSet<String>,
 }
 
 impl Default for Shared {
@@ -83,6 +92,9 @@ impl Default for Shared {
             probes: Vec::new(),
             routing: Routing::default(),
             storage: storage::StorageView::default(),
+            inventory: inventory::InventoryView::default(),
+            next_inventory: Instant::now(),
+            failed_timers: BTreeSet::new(),
         }
     }
 }
@@ -272,7 +284,21 @@ impl StatusBoard {
     }
 
     pub fn set_timers(&self, timers: Vec<TimerView>) {
-        self.lock().status.timers = timers;
+        let shared = &mut *self.lock();
+        for timer in &timers {
+            let before = shared
+                .status
+                .timers
+                .iter()
+                .find(|before| before.name == timer.name);
+            // A view has its result only as text. A new result without a new failure is a success.
+            if timer.failures > before.map_or(0, |before| before.failures) {
+                shared.failed_timers.insert(timer.name.clone());
+            } else if before.is_some_and(|before| before.last_result != timer.last_result) {
+                shared.failed_timers.remove(&timer.name);
+            }
+        }
+        shared.status.timers = timers;
     }
 
     /// All services, tasks and timers of services.toml.

@@ -8,7 +8,7 @@ use onepod_os::format;
 use serde::{Deserialize, Serialize};
 
 use crate::StatusBoard;
-use crate::view::Status;
+use crate::inventory::MAX_MEASUREMENT_AGE;
 use crate::words::words;
 
 const LOG_DIRECTORY: &str = "/var/log/one";
@@ -37,16 +37,6 @@ words! {
     }
 }
 
-/// The whole answer of `/status`. [`Status`] is exhaustive, so a new field there would break its users.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct StatusWithStorage {
-    #[serde(flatten)]
-    pub status: Status,
-    #[serde(default)]
-    pub storage: StorageView,
-}
-
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct StorageView {
@@ -64,6 +54,7 @@ pub struct VolumeView {
     pub state: VolumeState,
     /// The device number, which the mounts of one file system share.
     pub device: u64,
+    pub measured_at: Timestamp,
     #[serde(flatten)]
     pub space: Space,
 }
@@ -77,7 +68,17 @@ impl VolumeView {
         } else {
             VolumeState::Ok
         };
-        Self { state, device, space }
+        Self {
+            state,
+            device,
+            measured_at: Timestamp::now(),
+            space,
+        }
+    }
+
+    /// A volume keeps its last values while its file server hangs.
+    pub(crate) fn is_stale(self, now: Timestamp) -> bool {
+        now.duration_since(self.measured_at) > MAX_MEASUREMENT_AGE
     }
 
     fn describe(self) -> String {
@@ -149,7 +150,7 @@ impl StorageView {
         Some(format!("unknown, because {LOG_DIRECTORY} had no space {ago} ago"))
     }
 
-    fn mount_of(&self, directory: &str) -> Option<&str> {
+    pub(crate) fn mount_of(&self, directory: &str) -> Option<&str> {
         let mut mounts = self.volumes.keys().map(String::as_str);
         mounts.rfind(|mount| std::path::Path::new(directory).starts_with(mount))
     }
@@ -158,13 +159,6 @@ impl StorageView {
 impl StatusBoard {
     pub fn storage(&self) -> StorageView {
         self.lock().storage.clone()
-    }
-
-    pub fn with_storage(&self, status: Status) -> StatusWithStorage {
-        StatusWithStorage {
-            status,
-            storage: self.storage(),
-        }
     }
 
     /// Records a measurement, and logs when the volume becomes full or ceases to be full.

@@ -6,14 +6,14 @@ use super::text::{Gauge, KIB, MIB, Sample, Table, quoted};
 use crate::fields::fields;
 
 /// What metrics need of the objects of a pool.
-pub(super) trait PoolMetrics: Send {
+pub(crate) trait PoolMetrics: Send {
     /// The first of the wanted values is the object's number.
     const POOL: Pool;
 
     fn add(&mut self, object: &Object);
 }
 
-pub(super) struct Hosts(Table);
+pub(crate) struct Hosts(Table);
 
 impl Default for Hosts {
     fn default() -> Self {
@@ -108,7 +108,7 @@ impl Hosts {
     }
 }
 
-pub(super) struct Datastores {
+pub(crate) struct Datastores {
     table: Table,
     has_backups: bool,
 }

@@ -21,7 +21,7 @@ fn wanted(label: VmLabel) -> usize {
     }
 }
 
-pub(super) struct VirtualMachines<'a> {
+pub(crate) struct VirtualMachines<'a> {
     table: Table,
     disk_size: Gauge,
     info: Gauge,

@@ -72,7 +72,7 @@ const LCM_STATES: &[(usize, &str)] = &[
     (71, "RESTORE"),
 ];
 
-pub(super) fn name(state: usize) -> Option<&'static str> {
+pub(crate) fn name(state: usize) -> Option<&'static str> {
     let found = LCM_STATES.iter().find(|(number, _)| *number == state);
     found.map(|(_, name)| *name)
 }

@@ -157,7 +157,7 @@ fn only_clients_that_accept_html_get_the_page() {
 
 #[test]
 fn the_policy_allows_the_style_sheet_of_the_page() {
-    let answer = response(&status(), &StorageView::default(), Some(0));
+    let answer = response(&status().into(), Some(0));
     let policy = answer.headers()[CONTENT_SECURITY_POLICY]
         .to_str()
         .unwrap()
@@ -175,4 +175,24 @@ fn control_characters_are_shown_as_text() {
     let mut status = Status::default();
     status.reasons.push("\"a\"&\u{0}\u{1b}[31m\u{202e}é".to_owned());
     assert!(page(&status).contains("<li>&quot;a&quot;&amp;\\u{0}\\u{1b}[31m\\u{202e}é</li>"));
+}
+
+#[test]
+fn the_summary_is_the_first_section() {
+    let page = page(&status());
+    let first = page.split("<section").nth(1).unwrap();
+    for part in [
+        "<code>onepod logs onegate</code>",
+        "<dt>Hosts</dt><dd>unknown</dd>",
+    ] {
+        assert!(first.contains(part), "{part}: {first}");
+    }
+}
+
+#[test]
+fn the_page_reloads_only_while_the_inventory_is_read() {
+    let mut report = StatusReport::from(status());
+    assert!(!response(&report, None).headers().contains_key(REFRESH));
+    report.inventory.is_reading = true;
+    assert_eq!(response(&report, None).headers()[REFRESH], "1");
 }

@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use hyper::Method;
 use jiff::Timestamp;
@@ -11,7 +11,7 @@ use onepod_os::error::Explain as _;
 use onepod_os::http::{self, HttpError};
 use onepod_os::paths::Paths;
 use onepod_settings::table::LISTEN_ADDRESS;
-use onepod_status::storage::StatusWithStorage;
+use onepod_status::report::StatusReport;
 
 use super::probe::url;
 use super::terminal::{Screen, View};
@@ -21,6 +21,10 @@ mod credentials;
 pub(super) mod tables;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long the command waits for a new inventory. The rest of the status matters most when oned hangs.
+const INVENTORY_TIMEOUT: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Arguments of `onepod status`.
 #[derive(Debug, clap::Args)]
@@ -98,18 +102,32 @@ async fn watch(args: &Args, paths: &Paths, pause: Duration) -> ExitCode {
 }
 
 async fn fetch(args: &Args, paths: &Paths) -> Result<String, Failure> {
-    let answer = match http::through(&paths.control(), Method::GET, "/status", REQUEST_TIMEOUT).await {
+    let started = Instant::now();
+    loop {
+        let text = request(args, paths).await?;
+        let report = serde_json::from_str::<StatusReport>(&text);
+        let is_reading = report
+            .as_ref()
+            .is_ok_and(|report| report.status.ready && report.inventory.is_reading);
+        if is_reading && started.elapsed() < INVENTORY_TIMEOUT {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        } else if args.json {
+            return Ok(text + "\n");
+        } else {
+            let report = report.explain(|error| format!("cannot parse the pod's answer: {error}"))?;
+            return Ok(tables::all(&report, Timestamp::now(), View::of_stdout()));
+        }
+    }
+}
+
+async fn request(args: &Args, paths: &Paths) -> Result<String, Failure> {
+    const PATH: &str = "/status?inventory=true";
+    let answer = match http::through(&paths.control(), Method::GET, PATH, REQUEST_TIMEOUT).await {
         // Other users than the pod's own cannot open the socket. The health port omits log lines.
-        Err(HttpError::Connect { .. }) => http::get(&url(args.listen, "/status"), REQUEST_TIMEOUT).await,
+        Err(HttpError::Connect { .. }) => http::get(&url(args.listen, PATH), REQUEST_TIMEOUT).await,
         answer => answer,
     };
-    let text = body(answer)?;
-    if args.json {
-        return Ok(text + "\n");
-    }
-    let status: StatusWithStorage =
-        serde_json::from_str(&text).explain(|error| format!("cannot parse the pod's answer: {error}"))?;
-    Ok(tables::all(&status, Timestamp::now(), View::of_stdout()))
+    body(answer)
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use onepod_backup::BackupError;
 use onepod_backup::create::Origin;
 use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
-use onepod_cloud::{datastores, hosts, image_files, leader, purge, raft, recover, uploads};
+use onepod_cloud::{datastores, hosts, image_files, inventory, leader, purge, raft, recover, uploads};
 use onepod_database::proxy::Traffic;
 use onepod_database::{counters, growth, monitoring};
 use onepod_os::error::BoxError;
@@ -27,6 +27,7 @@ const ROTATE_LOGS: &str = "rotate-logs";
 fn register(tasks: &mut Tasks) {
     tasks.background(|cx| onepod_credentials::Watch::new(cx.credentials.clone()).run());
     tasks.background(export_metrics);
+    tasks.background(async |cx| inventory::serve(&cx.oned, &cx.paths, &cx.board).await);
     tasks.background(async |cx| raft::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| cx.resume.when_reachable().await);
     tasks.background(watch_interrupted_operations);

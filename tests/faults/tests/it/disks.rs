@@ -38,7 +38,7 @@ fn run_vm(bed: &TestBed, template: &str) -> Result<i64> {
     Ok(id)
 }
 
-/// Waits until the first paragraph of `onepod status` has exactly one line for each of these texts, below the headline.
+/// Waits until `onepod status` has exactly one warning about a volume for each of these texts, in its first paragraph.
 fn wait_for_warnings(front_end: &Container, warnings: &[&str]) -> Result<String> {
     until("the warnings about volumes", TIMEOUT, || {
         let status = front_end.run(&["onepod", "status"])?;
@@ -47,7 +47,10 @@ fn wait_for_warnings(front_end: &Container, warnings: &[&str]) -> Result<String>
             .skip(1)
             .take_while(|line| !line.is_empty())
             .collect();
-        ensure!(top.len() == warnings.len(), "{status}");
+        ensure!(
+            status.matches("The volume of ").count() == warnings.len(),
+            "{status}"
+        );
         expect(&top.join("\n"), warnings)?;
         Ok(status)
     })

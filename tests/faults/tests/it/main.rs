@@ -59,6 +59,7 @@ mod restore;
 mod rollback;
 mod services;
 mod stalls;
+mod status_summary;
 mod stops;
 mod sunstone;
 mod text;

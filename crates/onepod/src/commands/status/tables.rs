@@ -5,7 +5,9 @@ use std::fmt::Write as _;
 use jiff::Timestamp;
 use onepod_os::format::{bytes, count, mebibytes, seconds, span};
 use onepod_status::declared::DeclaredState;
-use onepod_status::storage::{StatusWithStorage, StorageView, VolumeState};
+use onepod_status::report::StatusReport;
+use onepod_status::storage::StorageView;
+use onepod_status::summary::{Finding, Severity, Summary};
 use onepod_status::view::{Phase, Role, Status, with_line};
 use onepod_status::zones::ZoneState;
 use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
@@ -20,10 +22,10 @@ const SHOWN_ERRORS: usize = 5;
 /// `--json` has all unused files.
 const SHOWN_UNUSED_FILES: usize = 10;
 
-pub(super) fn all(answer: &StatusWithStorage, now: Timestamp, view: View) -> String {
-    let StatusWithStorage { status, storage, .. } = answer;
+pub(super) fn all(report: &StatusReport, now: Timestamp, view: View) -> String {
+    let StatusReport { status, storage, .. } = report;
     let parts = [
-        headline(status, storage, now, view),
+        headline(status, now, view) + &summary(&Summary::new(report, now), view),
         services(status, now, view),
         tasks(status, now, view),
         timers(status, now, view),
@@ -44,7 +46,7 @@ pub(super) fn all(answer: &StatusWithStorage, now: Timestamp, view: View) -> Str
     parts.join("\n")
 }
 
-fn headline(status: &Status, storage: &StorageView, now: Timestamp, view: View) -> String {
+fn headline(status: &Status, now: Timestamp, view: View) -> String {
     let release = status.release.as_deref().unwrap_or("of unknown version");
     let (words, colour) = match (status.phase, status.ready) {
         (Phase::Running, true) if status.quiesced.is_some() => ("ready, but quiesced", Colour::Warn),
@@ -57,29 +59,39 @@ fn headline(status: &Status, storage: &StorageView, now: Timestamp, view: View) 
         (Phase::Preparing, _) => ("preparing", Colour::Busy),
         (Phase::Stopping, _) => ("stopping", Colour::Warn),
     };
-    let mut out = format!(
+    format!(
         "{}: {}; onepod {}, up {}\n",
         paint(&format!("OpenNebula {}", sanitize(release)), Colour::Head, view),
         paint(words, colour, view),
         sanitize(&status.onepod),
         span(now.duration_since(status.started_at)),
-    );
-    for (state, warning) in storage.warnings() {
-        let colour = if state == VolumeState::Full {
-            Colour::Bad
-        } else {
-            Colour::Warn
+    )
+}
+
+fn summary(summary: &Summary, view: View) -> String {
+    let lines = |finding: &Finding| {
+        let colour = match finding.severity {
+            Severity::Critical => Colour::Bad,
+            Severity::Warning => Colour::Warn,
+            Severity::Good => Colour::Good,
+            _ => Colour::Busy,
         };
-        out += &indented(&sanitize(&warning), colour, view);
+        indented(&sanitize(&finding.text), colour, view)
+    };
+    let (above, below) = summary.split(|finding| lines(finding).lines().count());
+    let above: String = above.iter().map(lines).collect();
+    let facts: String = summary
+        .facts
+        .iter()
+        .map(|(label, text)| indented(&format!("{label}: {text}"), Colour::Plain, view))
+        .collect();
+    if below.is_empty() {
+        return above + &facts;
     }
-    let quiesced = status.quiesced.iter().map(|quiesced| &quiesced.message);
-    for reason in status.reasons.iter().chain(quiesced) {
-        out += &indented(&sanitize(reason), colour, view);
-    }
-    for warning in status.recovery_warnings() {
-        out += &indented(&sanitize(&warning), Colour::Warn, view);
-    }
-    out
+    let more = below.len();
+    let heading = paint("MORE PROBLEMS", Colour::Head, view);
+    let below: String = below.iter().map(lines).collect();
+    format!("{above}  and {more} more below\n{facts}\n{heading}\n{below}")
 }
 
 fn indented(text: &str, colour: Colour, view: View) -> String {

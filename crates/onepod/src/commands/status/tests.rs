@@ -4,11 +4,11 @@ use super::*;
 
 const NOW: &str = "2026-11-23T17:02:45Z";
 
-fn status() -> StatusWithStorage {
+fn status() -> StatusReport {
     serde_json::from_str(include_str!("../../../tests/data/status.json")).unwrap()
 }
 
-fn tables(status: &StatusWithStorage, width: Option<usize>, colour: bool) -> String {
+fn tables(status: &StatusReport, width: Option<usize>, colour: bool) -> String {
     tables::all(status, NOW.parse().unwrap(), View { width, colour })
 }
 
@@ -67,6 +67,11 @@ fn renders_a_standby() {
     insta::assert_snapshot!(tables(json("standby", Some(lease))), @r"
     OpenNebula 7.0.2: standby; onepod 0.4.0, up 12s
       takeover: the reason
+      Hosts, VMs and datastores are unknown on a standby. Ask the active front-end.
+      Hosts: unknown
+      VMs: unknown
+      Last backup: unknown
+      Free space: data unknown, uploads unknown, fullest datastore unknown
 
     LEASE
       opennebula-0 took it 2m0s ago (change 7)
@@ -76,7 +81,27 @@ fn renders_a_standby() {
     insta::assert_snapshot!(tables(json("unavailable", None)), @r"
     OpenNebula 7.0.2: standby, but cannot take over; onepod 0.4.0, up 12s
       takeover: the reason
+      Hosts, VMs and datastores are unknown on a standby. Ask the active front-end.
+      Hosts: unknown
+      VMs: unknown
+      Last backup: unknown
+      Free space: data unknown, uploads unknown, fullest datastore unknown
 
     orphans reaped: 0; log lines dropped: 0
     ");
+}
+
+#[test]
+fn many_problems_leave_the_facts_in_the_first_ten_lines() {
+    let mut report = status();
+    report.failed_timers = (0..9).map(|number| format!("timer-{number}")).collect();
+    for width in [None, Some(80)] {
+        let text = tables(&report, width, false);
+        assert!(
+            text.lines().take(10).any(|line| line.contains("Free space:")),
+            "{text}"
+        );
+        let (_, below) = text.split_once("MORE PROBLEMS").unwrap();
+        assert!(below.contains("timer-8"), "{text}");
+    }
 }

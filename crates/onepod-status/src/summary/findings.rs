@@ -1,0 +1,262 @@
+//! What counts as a problem in the summary, how urgent it is, and its next step.
+
+use jiff::{SignedDuration, Timestamp};
+use onepod_os::format::{count, list, span};
+
+use self::Severity::{Critical, Notice, Warning};
+use crate::declared::DeclaredState;
+use crate::inventory::Inventory;
+use crate::report::StatusReport;
+use crate::storage::{StorageView, VolumeState};
+use crate::view::Status;
+use crate::zones::ZoneState;
+use crate::{Phase, Role, ServiceState};
+
+/// The stages whose notes count, and for how long, as in the alert `OpenNebulaStartWarnings`.
+const WARNING_STAGES: [&str; 5] = ["restore", "database", "migrate", "credentials", "ssh"];
+const START_WARNING_TIME: SignedDuration = SignedDuration::from_hours(1);
+
+/// The most urgent first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Severity {
+    Critical,
+    Warning,
+    /// Something is unknown or in progress.
+    Notice,
+    Good,
+}
+
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Finding {
+    pub severity: Severity,
+    /// With the next step.
+    pub text: String,
+}
+
+impl Severity {
+    pub(super) fn finding(self, text: impl Into<String>) -> Finding {
+        Finding {
+            severity: self,
+            text: text.into(),
+        }
+    }
+
+    /// A finding such as "2 hosts in error", unless the number is 0.
+    fn counted(self, number: usize, noun: &str, rest: &str) -> Option<Finding> {
+        (number > 0).then(|| self.finding(format!("{} {rest}", count(number, noun, &format!("{noun}s")))))
+    }
+}
+
+/// Causes come before their likely effects: a full volume can be why oned is not ready.
+pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now: Timestamp) -> Vec<Finding> {
+    let status = &report.status;
+    let mut found = volumes(&report.storage, now);
+    found.extend(status.reasons.iter().map(|reason| unready(status, reason)));
+    found.extend(
+        status
+            .quiesced
+            .iter()
+            .map(|quiesced| Critical.finding(&quiesced.message)),
+    );
+    found.extend(
+        status
+            .recovery_warnings()
+            .into_iter()
+            .map(|text| Critical.finding(text)),
+    );
+    found.extend(replication(status));
+    found.extend(inventory.into_iter().flat_map(objects));
+    found.extend(services(status));
+    found.extend(backups(status, now));
+    found.extend(Warning.counted(
+        status.unusable_datastores.len(),
+        "datastore",
+        "cannot work in the pod. The remedy is below.",
+    ));
+    found.extend(declared(status));
+    found.extend(report.failed_timers.iter().map(|name| {
+        Warning.finding(format!("The last run of the timer {name} has failed. Its error is below; `onepod restart {name}` repeats it."))
+    }));
+    found.extend(status.node_warning().map(|text| Warning.finding(text)));
+    found.extend(start_warnings(status, now));
+    found
+}
+
+fn volumes(storage: &StorageView, now: Timestamp) -> Vec<Finding> {
+    let short = storage.warnings().into_iter().map(|(state, text)| match state {
+        VolumeState::Full => Critical.finding(text),
+        VolumeState::NearlyFull | VolumeState::Ok => Warning.finding(text),
+    });
+    let stale = storage.volumes.iter().filter(|(_, volume)| volume.is_stale(now));
+    let stale = stale.map(|(path, _)| {
+        Warning.finding(format!(
+            "{path} cannot be measured. Check that its storage responds and is writable."
+        ))
+    });
+    short.chain(stale).collect()
+}
+
+fn unready(status: &Status, reason: &str) -> Finding {
+    let service = status
+        .services
+        .iter()
+        .find(|service| is_about(reason, &service.name));
+    match (status.phase, service) {
+        (Phase::Standby, _) if status.role == Some(Role::Standby) => Notice.finding(reason),
+        (Phase::Running, Some(service)) => {
+            Critical.finding(format!("{reason}. Run `onepod logs {}`.", service.name))
+        }
+        // The other reasons are onepod's own messages, which say what the front-end waits for.
+        _ => Critical.finding(reason),
+    }
+}
+
+fn is_about(reason: &str, service: &str) -> bool {
+    reason.split(':').next() == Some(service)
+}
+
+fn replication(status: &Status) -> impl Iterator<Item = Finding> {
+    // A slave that is only a moment behind has no reason.
+    let zones = status
+        .zones
+        .iter()
+        .filter(|zone| zone.state != ZoneState::InSync && !zone.reason.is_empty());
+    let zones = Critical.counted(
+        zones.count(),
+        "zone",
+        "not in sync. The reason and the remedy are below.",
+    );
+    let skipped = status.raft_skipped_records.filter(|records| *records > 0);
+    let raft = skipped.map(|_| {
+        Critical
+            .finding("This Raft server lacks confirmed changes. See docs/runbooks/OpenNebulaRaftDiverged.md.")
+    });
+    zones.into_iter().chain(raft)
+}
+
+fn objects(inventory: &Inventory) -> Vec<Finding> {
+    let Inventory {
+        hosts,
+        vms,
+        datastores,
+    } = inventory;
+    let short = datastores.iter().filter(|bytes| bytes.is_nearly_full());
+    let full = short.clone().filter(|bytes| bytes.is_full()).count();
+    let found = [
+        Critical.counted(hosts.error, "host", "in error. Run `onepod host check`."),
+        Critical.counted(
+            full,
+            "datastore",
+            "full. Run `onedatastore list`, and free or add space.",
+        ),
+        Critical.counted(
+            vms.failed,
+            "VM",
+            "failed. Run `onevm list`, and `onevm show ID` for the error.",
+        ),
+        Critical.counted(vms.unknown, "VM", "in an unknown state. Run `onepod host check`."),
+        Warning.counted(
+            short.count() - full,
+            "datastore",
+            "nearly full. Run `onedatastore list`, and free or add space.",
+        ),
+        Notice.counted(
+            hosts.init,
+            "host",
+            "not monitored yet. If that lasts, run `onepod host check`.",
+        ),
+        Notice.counted(
+            vms.pending,
+            "VM",
+            "pending. If that lasts, `onevm show ID` says why.",
+        ),
+    ];
+    found.into_iter().flatten().collect()
+}
+
+/// The services and tasks that are not among the reasons of an unready pod.
+fn services(status: &Status) -> Vec<Finding> {
+    let mut found = Vec::new();
+    let mut starting = Vec::new();
+    for service in &status.services {
+        let name = &service.name;
+        match service.state {
+            _ if status.reasons.iter().any(|reason| is_about(reason, name)) => {}
+            ServiceState::Unready | ServiceState::Backoff | ServiceState::Failed => {
+                found.push(Critical.finding(format!(
+                    "{name} is failing. Its error is below; also run `onepod logs {name}`."
+                )));
+            }
+            ServiceState::Waiting
+            | ServiceState::Starting
+            | ServiceState::Running
+            | ServiceState::Stopping => starting.push(name),
+            ServiceState::Ready
+            | ServiceState::Done
+            | ServiceState::Stopped
+            | ServiceState::Standby
+            | ServiceState::Off
+            | ServiceState::Absent => {}
+        }
+    }
+    if status.ready && !starting.is_empty() {
+        found.push(Notice.finding(format!(
+            "Not ready yet: {}. If that lasts, run `onepod logs`.",
+            list(&starting)
+        )));
+    }
+    found
+}
+
+fn backups(status: &Status, now: Timestamp) -> Vec<Finding> {
+    let mut found = Vec::new();
+    let Some(backup) = &status.backup else {
+        return found;
+    };
+    if let Some(due) = backup.due.filter(|due| *due < now && backup.running.is_none()) {
+        let delay = span(now.duration_since(due));
+        found.push(Warning.finding(format!(
+            "The backup is overdue by {delay}. Run `onepod backup now`."
+        )));
+    }
+    if backup
+        .last_drill
+        .as_ref()
+        .is_some_and(|drill| drill.problem.is_some())
+    {
+        found.push(Warning.finding(
+            "The last drill of a backup has failed. See docs/runbooks/OpenNebulaBackupDrillFailed.md.",
+        ));
+    }
+    found
+}
+
+fn declared(status: &Status) -> Option<Finding> {
+    let state = status.declared.as_ref()?.state;
+    let severity = match state {
+        DeclaredState::InSync => return None,
+        DeclaredState::Invalid | DeclaredState::Failed | DeclaredState::Drifted => Warning,
+        DeclaredState::Pending | DeclaredState::Blocked | DeclaredState::Paused => Notice,
+    };
+    Some(severity.finding(format!(
+        "The cloud is not as declared ({}). Run `onepod cloud plan`.",
+        state.name()
+    )))
+}
+
+fn start_warnings(status: &Status, now: Timestamp) -> Option<Finding> {
+    if now.duration_since(status.started_at) > START_WARNING_TIME {
+        return None;
+    }
+    let stages = status
+        .stages
+        .iter()
+        .filter(|stage| WARNING_STAGES.contains(&stage.name.as_str()));
+    Notice.counted(
+        stages.map(|stage| stage.notes.len()).sum(),
+        "warning",
+        "from the start. Read the remarks of the stages below.",
+    )
+}

@@ -1,0 +1,183 @@
+//! The summary of a healthy cloud, and of that cloud after a change.
+
+use std::time::Duration;
+
+use jiff::SignedDuration;
+use onepod_os::files::space::Space;
+
+use super::*;
+use crate::declared::{DeclaredState, DeclaredView};
+use crate::view::QuiescedView;
+use crate::zones::ZoneView;
+use crate::{BackupView, ServiceState, ServiceView, StatusBoard, TimerView};
+
+const GIB: u64 = 1 << 30;
+const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
+
+type Change = fn(&mut StatusReport);
+
+fn hour_ago() -> Timestamp {
+    NOW - SignedDuration::from_hours(1)
+}
+
+fn counts(report: &mut StatusReport) -> &mut Inventory {
+    report.inventory.counts.as_mut().unwrap()
+}
+
+fn summary_after(change: Change) -> Summary {
+    let board = StatusBoard::new();
+    let space = Space::new([5 * GIB, 20 * GIB], [0, 0]);
+    let ready = |name: &str| ServiceView {
+        name: name.to_owned(),
+        state: ServiceState::Ready,
+        ..ServiceView::default()
+    };
+    board.set_phase(Phase::Running);
+    board.set_services(vec![ready("oned"), ready("onegate")], true);
+    board.set_backup(BackupView {
+        last_success: Some(hour_ago()),
+        ..BackupView::default()
+    });
+    board.set_volume("/var", 1, space);
+    let mut inventory = Inventory::default();
+    inventory.hosts.on = 2;
+    inventory.vms.running = 7;
+    inventory.vms.off = 1;
+    inventory.datastores.push(space.bytes);
+    board.set_inventory(Some(inventory), Duration::ZERO);
+    let mut report = board.report(board.status());
+    report.inventory.read_at = Some(NOW);
+    report.storage.volumes.get_mut("/var").unwrap().measured_at = NOW;
+    change(&mut report);
+    Summary::new(&report, NOW)
+}
+
+#[track_caller]
+fn assert_only_finding(summary: &Summary, text: &str) {
+    assert_eq!(summary.findings.len(), 1, "{text}: {summary:?}");
+    assert!(summary.findings[0].text.contains(text), "{text}: {summary:?}");
+}
+
+#[test]
+fn a_healthy_cloud_has_no_problems() {
+    let summary = summary_after(|_| {});
+    assert_only_finding(&summary, "No problems found.");
+    assert_eq!(
+        summary.facts.map(|(_, text)| text),
+        [
+            "2 on",
+            "7 running, 1 off",
+            "1h0m ago",
+            "data 5.0 GiB, uploads 5.0 GiB, fullest datastore 5.0 GiB"
+        ]
+    );
+}
+
+#[test]
+fn each_problem_is_found() {
+    let cases: [(&str, Change); 14] = [
+        ("2 hosts in error", |it| counts(it).hosts.error = 2),
+        ("1 VM failed", |it| counts(it).vms.failed = 1),
+        ("1 VM in an unknown", |it| counts(it).vms.unknown = 1),
+        ("1 datastore full", |it| counts(it).datastores[0].free = 0),
+        ("1 datastore nearly", |it| counts(it).datastores[0].free = GIB),
+        ("onegate is failing", |it| {
+            it.status.services[1].state = ServiceState::Backoff;
+        }),
+        ("Not ready yet: onegate", |it| {
+            it.status.services[1].state = ServiceState::Starting;
+        }),
+        ("timer backup has failed", |it| {
+            it.failed_timers = ["backup".to_owned()].into();
+        }),
+        ("overdue by 1h0m", |it| {
+            it.status.backup.as_mut().unwrap().due = Some(hour_ago());
+        }),
+        ("1 zone not in sync", |it| {
+            it.status.zones = vec![ZoneView::unknown("lisbon", "no answer".to_owned())];
+        }),
+        ("Raft", |it| it.status.raft_skipped_records = Some(1)),
+        ("/var cannot be measured", |it| {
+            it.storage.volumes.get_mut("/var").unwrap().measured_at = hour_ago();
+        }),
+        ("quiesced", |it| {
+            it.status.quiesced = Some(QuiescedView {
+                until: String::new(),
+                message: "quiesced".to_owned(),
+            });
+        }),
+        ("drifted", |it| {
+            it.status.declared = Some(DeclaredView {
+                state: DeclaredState::Drifted,
+                checked_at: NOW,
+                differing: 1,
+                waiting: 0,
+                objects: Vec::new(),
+            });
+        }),
+    ];
+    for (text, change) in cases {
+        assert_only_finding(&summary_after(change), text);
+    }
+}
+
+#[test]
+fn counts_that_may_be_outdated_are_unknown() {
+    let cases: [(&str, Change); 5] = [
+        ("on a standby", |it| it.status.phase = Phase::Standby),
+        ("while oned", |it| it.status.phase = Phase::Preparing),
+        ("oned is not ready", |it| {
+            it.status.services[0].state = ServiceState::Stopped;
+        }),
+        ("has failed", |it| it.inventory.counts = None),
+        ("Ask again", |it| it.inventory.read_at = Some(hour_ago())),
+    ];
+    for (text, change) in cases {
+        let summary = summary_after(change);
+        assert_only_finding(&summary, text);
+        assert_eq!(summary.facts[0].1, UNKNOWN, "{text}");
+        assert_eq!(summary.facts[1].1, UNKNOWN, "{text}");
+    }
+}
+
+#[test]
+fn the_most_urgent_findings_stay_above_the_facts() {
+    let summary = summary_after(|it| {
+        counts(it).hosts.init = 1;
+        it.failed_timers = ["a", "b", "c", "d"].map(str::to_owned).into();
+        it.status.services[1].state = ServiceState::Backoff;
+    });
+    for (height, shown) in [(1, 4), (2, 2), (9, 1)] {
+        let (above, below) = summary.split(|_| height);
+        assert_eq!(above.len(), shown, "height {height}");
+        assert_eq!(below.len(), 6 - shown, "height {height}");
+        assert_eq!(above[0].severity, Severity::Critical);
+    }
+}
+
+#[test]
+fn a_timer_counts_as_failed_until_a_run_succeeds() {
+    let board = StatusBoard::new();
+    for (result, failures, has_failed) in [
+        (None, 0, false),
+        (Some("refused"), 1, true),
+        (Some("refused"), 1, true),
+        (Some("done"), 1, false),
+    ] {
+        board.set_timers(vec![TimerView {
+            name: "backup".to_owned(),
+            state: ServiceState::Waiting,
+            schedule: String::new(),
+            next: None,
+            last: None,
+            last_result: result.map(str::to_owned),
+            runs: 2,
+            failures,
+        }]);
+        assert_eq!(
+            board.report(board.status()).failed_timers.contains("backup"),
+            has_failed,
+            "{result:?}"
+        );
+    }
+}
