@@ -20,18 +20,20 @@ const OWN_COMMANDS: [&str; 3] = ["ui", "report", "--help"];
 #[must_use]
 pub fn expand_calls(text: &str) -> String {
     let mut parts = text.split(CALL);
-    let mut expanded = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let command = without_options(part);
-        let name = command.split([' ', '\n', '`']).next().unwrap_or_default();
-        expanded += &match command.strip_prefix("exec -- ") {
-            Some(program) => format!("kubectl exec POD -- {program}"),
-            None if OWN_COMMANDS.contains(&name) => format!("{CALL}{part}"),
-            None if name.starts_with("one") => format!("kubectl exec POD -- {command}"),
-            None => format!("kubectl exec POD -- onepod {command}"),
-        };
+    let before = parts.next().unwrap_or_default().to_owned();
+    before + &parts.map(expand_call).collect::<String>()
+}
+
+/// `rest` is the text that follows the plugin's name.
+fn expand_call(rest: &str) -> String {
+    let command = without_options(rest);
+    let name = command.split([' ', '\n', '`']).next().unwrap_or_default();
+    match command.strip_prefix("exec -- ") {
+        Some(program) => format!("kubectl exec POD -- {program}"),
+        None if OWN_COMMANDS.contains(&name) => format!("{CALL}{rest}"),
+        None if name.starts_with("one") => format!("kubectl exec POD -- {command}"),
+        None => format!("kubectl exec POD -- onepod {command}"),
     }
-    expanded
 }
 
 fn without_options(arguments: &str) -> &str {
