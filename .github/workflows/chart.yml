@@ -1,5 +1,6 @@
 # Publishes the chart when its version or its image lands on main: as a signed OCI artifact, then in the index on gh-pages.
 # The chart contains its image by digest and is not published before that image. A published version never changes.
+# The manual's site follows the chart to gh-pages.
 name: chart
 
 on:
@@ -114,10 +115,29 @@ jobs:
           GIT_COMMITTER_NAME: ${{ github.actor }}
           GIT_COMMITTER_EMAIL: ${{ github.actor }}@users.noreply.github.com
 
+  site:
+    name: site
+    # Both jobs push to gh-pages. This order and the workflow's concurrency group keep them apart.
+    needs: release
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: write # updates gh-pages
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Build the site
+        run: cargo xtask docs build
+      - name: Publish beside the index on gh-pages
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: cargo xtask docs publish
+
   report-failure:
     name: report a failure
     if: failure() || contains(needs.*.result, 'cancelled')
-    needs: [image, release]
+    needs: [image, release, site]
     permissions:
       issues: write # opens an issue
     uses: ./.github/workflows/open-issue.yml

@@ -8,6 +8,7 @@ mod cluster;
 #[cfg(test)]
 mod command_lines;
 mod docker;
+mod docs;
 mod down;
 mod e2e;
 mod failover;
@@ -68,6 +69,8 @@ pub(crate) enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         args: Vec<OsString>,
     },
+    /// Serves the manual as a site on this machine
+    Docs(docs::Docs),
     /// Builds, checks and measures images
     Image {
         #[command(subcommand)]
@@ -131,6 +134,7 @@ impl Command {
         let repo = Repo::find()?;
         match self {
             Self::Up { packages } => up::run(&packages.of(&repo)?),
+            Self::Docs(docs) => docs.run(&repo).map(|()| ExitCode::SUCCESS),
             Self::Down => down::run(&repo),
             Self::Push(push) => push.run(&repo),
             Self::Test { scope, packages } => test::run(&packages.of(&repo)?, scope),

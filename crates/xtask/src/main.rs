@@ -20,6 +20,7 @@ mod release;
 mod repo;
 mod serve;
 mod sh;
+mod site;
 mod tools;
 mod vendor;
 mod versions;

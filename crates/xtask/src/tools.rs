@@ -35,6 +35,8 @@ enum Registry {
     PyPi(&'static str),
     /// A package on npm with the program's name.
     Npm,
+    /// A package on npm that has the tool, a script for browsers, in its folder `dist`.
+    NpmBundle(&'static str),
     /// A Go package, compiled here.
     Go(&'static str),
     /// The same with Go's experiment jsonv2, which the program's own releases use too.
@@ -150,6 +152,16 @@ pub(crate) const MYSQL: Tool = Tool::new("mysqld", "8.4", Registry::Apt("mysql-s
     .accepts(">=8.4,<10")
     .prebuilt("mysql-server");
 pub(crate) const KIND: Tool = Tool::new("kind", "0.33.0", Registry::Go("sigs.k8s.io/kind"));
+/// Renders the manual's site.
+pub(crate) const MDBOOK: Tool = Tool::new("mdbook", "0.5.2", Registry::Crates).prebuilt("mdbook");
+/// Draws the site's diagrams in the browser.
+pub(crate) const MERMAID: Tool = Tool::new(
+    "mermaid.tiny.js",
+    "12.4.0",
+    Registry::NpmBundle("@mermaid-js/tiny"),
+);
+/// Checks links and anchors.
+pub(crate) const LYCHEE: Tool = Tool::new("lychee", "0.23.0", Registry::Crates).prebuilt("lychee");
 
 impl Tool {
     /// A program of which only this release will do.

@@ -52,7 +52,9 @@ impl Tool {
             Registry::Go(_) | Registry::GoJsonV2(_) => {
                 (installers::go(repo).is_ok(), "install Go".to_owned())
             }
-            Registry::Npm => (which("npm").is_some(), "apt-get install npm".to_owned()),
+            Registry::Npm | Registry::NpmBundle(_) => {
+                (which("npm").is_some(), "apt-get install npm".to_owned())
+            }
             Registry::Manual(page) => (false, format!("see {page}")),
             Registry::Crates => (true, String::new()),
             Registry::Apt(package) => (apt::can_install(), format!("apt-get install {package}")),
@@ -113,6 +115,12 @@ impl Tool {
                 .env("GOEXPERIMENT", experiment)
                 .run(&log)
         };
+        let npm_install = |package: &str| {
+            cmd("npm")
+                .args(["install", "--global", &format!("{package}@{version}"), "--prefix"])
+                .arg(&folder)
+                .run(&log)
+        };
         match self.registry {
             Registry::PyPi(package) => {
                 cmd("python3").args(["-m", "venv"]).arg(&folder).run(&log)?;
@@ -120,10 +128,8 @@ impl Tool {
                     .args(["install", "--quiet", &format!("{package}=={version}")])
                     .run(&log)
             }
-            Registry::Npm => cmd("npm")
-                .args(["install", "--global", &format!("{name}@{version}"), "--prefix"])
-                .arg(&folder)
-                .run(&log),
+            Registry::Npm => npm_install(name),
+            Registry::NpmBundle(package) => npm_install(package),
             Registry::Go(package) => go_install(package, ""),
             Registry::GoJsonV2(package) => go_install(package, "jsonv2"),
             Registry::Crates => cmd("cargo")
@@ -175,7 +181,11 @@ impl Tool {
     }
 
     fn cached(&self, repo: &Repo) -> PathBuf {
-        self.folder(repo).join("bin").join(self.name)
+        let subfolder = match self.registry {
+            Registry::NpmBundle(package) => format!("lib/node_modules/{package}/dist"),
+            _ => "bin".to_owned(),
+        };
+        self.folder(repo).join(subfolder).join(self.name)
     }
 
     fn folder(&self, repo: &Repo) -> PathBuf {

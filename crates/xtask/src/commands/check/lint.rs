@@ -4,12 +4,13 @@ use anyhow::Result;
 
 use super::languages;
 use super::sources::sources;
-use crate::charts;
 use crate::commands::{release, workflows};
 use crate::progress::{Counts, Progress};
+use crate::release::destination::UPSTREAM;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
 use crate::tools::{ACTIONLINT, Availability, CARGO_DENY, HADOLINT, SHELLCHECK, Tool, ZIZMOR};
+use crate::{charts, site};
 
 /// The list of vulnerable crates that cargo-deny downloads.
 const ADVISORIES: &str = "https://github.com/rustsec/advisory-db/info/refs?service=git-upload-pack";
@@ -78,6 +79,9 @@ pub(super) fn without_clippy(repo: &Repo, install: Install, progress: &mut Progr
     });
     run("values of the charts", &[], &|| {
         charts::check(repo).map(|()| Counts::PASSED)
+    });
+    run("site and links", &site::TOOLS, &|| {
+        site::build(repo, UPSTREAM).map(|()| Counts::PASSED)
     });
     run("dependencies", &[CARGO_DENY], &|| check_dependencies(repo));
     match sources(repo) {

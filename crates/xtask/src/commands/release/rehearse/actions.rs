@@ -117,6 +117,7 @@ impl Machine {
             git(&workspace, &["tag", "--delete", tag])?;
         }
         let origin = self.origin().display().to_string();
+        git(&workspace, &["config", "remote.origin.url", &origin])?;
         git(
             &workspace,
             &[&["fetch"], fetch_options, &[&origin, branch]].concat(),

@@ -12,10 +12,12 @@ use crate::ci::runner::{Conclusion, Report, Runner, Workflow};
 use crate::registry::{LocalRegistry, Repository};
 use crate::repo::Repo;
 use crate::sh::{cmd, tail};
+use crate::site::publish;
 use crate::{files, progress};
 
 /// The workflows that publish. ci.yml and nightly.yml run the tests, and this rehearsal among them.
 const WORKFLOWS: [&str; 3] = ["chart", "image", "watch"];
+const CHART_INDEX: &str = "entries: {}";
 /// Lines of the log that an error shows.
 const SHOWN_LINES: usize = 30;
 
@@ -68,7 +70,11 @@ impl GitHub {
     ) -> Result<Self> {
         let origin = machine.origin();
         fs::create_dir_all(&origin)?;
-        git(&origin, &["init", "--initial-branch=main"])?;
+        git(&origin, &["init", "--initial-branch", publish::BRANCH])?;
+        files::write(&origin.join("index.yaml"), CHART_INDEX)?;
+        git(&origin, &["add", "index.yaml"])?;
+        git(&origin, &["commit", "--message=index"])?;
+        git(&origin, &["switch", "--orphan", "main"])?;
         let [images, charts] =
             ["front-end", "charts"].map(|name| format!("{}/{path}/{name}", registry.address));
         let [username, token] = ["USERNAME", "TOKEN"].map(|name| format!("{credentials}_{name}"));
@@ -130,9 +136,25 @@ impl GitHub {
         let branches = git(&self.origin, &["branch", "--format=%(refname:short)"])?;
         Ok(branches
             .lines()
-            .filter(|branch| *branch != "main")
+            .filter(|branch| !["main", publish::BRANCH].contains(branch))
             .map(str::to_owned)
             .collect())
+    }
+
+    /// Fails unless the site is published beside an intact index, and links to this repository.
+    pub(super) fn expect_site(&self) -> Result<()> {
+        let read = |path: &str| git(&self.origin, &["show", &format!("{}:{path}", publish::BRANCH)]);
+        ensure!(
+            read("index.yaml")? == CHART_INDEX,
+            "the site changed the chart's index"
+        );
+        let start_page = read(&format!("{}/index.html", publish::FOLDER))?;
+        ensure!(
+            start_page.contains(&self.name),
+            "the site must link to {}",
+            self.name
+        );
+        Ok(())
     }
 
     pub(super) fn merge(&mut self, branch: &str) -> Result<Vec<Run>> {

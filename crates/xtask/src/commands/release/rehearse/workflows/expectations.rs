@@ -99,6 +99,7 @@ impl Stage<'_> {
     pub(super) fn publish_chart(&mut self, architecture: Option<Architecture>) -> Result<()> {
         let before = self.github.charts.tags()?;
         succeed(&self.github.merge(CHART_IMAGE)?, &["chart"])?;
+        self.github.expect_site()?;
         let version = self.chart_version()?;
         ensure!(
             !before.contains(&version),
