@@ -132,7 +132,7 @@ jobs:
       - name: Publish beside the index on gh-pages
         env:
           GH_TOKEN: ${{ github.token }}
-        run: cargo xtask docs publish
+        run: cargo xtask docs push
 
   report-failure:
     name: report a failure

@@ -27,7 +27,7 @@ enum Action {
         github_repository: String,
     },
     /// Pushes the built site to the branch gh-pages of the remote `origin`
-    Publish,
+    Push,
 }
 
 impl Docs {
@@ -39,7 +39,7 @@ impl Docs {
                 progress::say(&site::output(repo).display().to_string());
                 Ok(())
             }
-            Some(Action::Publish) => {
+            Some(Action::Push) => {
                 let origin = cmd("git").args(["remote", "get-url", "origin"]);
                 site::publish::publish(&site::output(repo), &origin.dir(&repo.root).read()?)
             }
