@@ -32,6 +32,7 @@ use tokio::task::JoinSet;
 
 mod connections;
 pub mod control;
+pub mod helm_values;
 pub mod liveness;
 mod metrics;
 pub mod page;
@@ -222,8 +223,9 @@ async fn status(
         sources.board.request_inventory();
     }
     rendered(move || {
-        let report = sources.board.report(sources.status().without_lines());
+        let mut report = sources.board.report(sources.status().without_lines());
         if html {
+            helm_values::add_to(&mut report.status);
             page::response(&report, query.refresh)
         } else {
             json(&report)

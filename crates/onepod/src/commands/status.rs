@@ -40,7 +40,7 @@ Examples:
   onepod status --watch
   docker exec opennebula onepod status --credentials
   onepod status --json | jq '.services[] | select(.state != \"ready\")'
-  kubectl exec -it service/opennebula-api -- onepod status --watch 1")]
+  kubectl opennebula status --watch 1")]
 pub(crate) struct Args {
     /// Print JSON, on one line
     #[arg(long)]
@@ -114,7 +114,8 @@ async fn fetch(args: &Args, paths: &Paths) -> Result<String, Failure> {
         } else if args.json {
             return Ok(text + "\n");
         } else {
-            let report = report.explain(|error| format!("cannot parse the pod's answer: {error}"))?;
+            let mut report = report.explain(|error| format!("cannot parse the pod's answer: {error}"))?;
+            onepod_health::helm_values::add_to(&mut report.status);
             return Ok(tables::all(&report, Timestamp::now(), View::of_stdout()));
         }
     }
