@@ -24,10 +24,10 @@ use crate::commands::{
     after_help = "\
 The commands run inside the container:
 
-  kubectl exec service/opennebula-api -- onepod status      # services, and what is wrong
-  kubectl exec service/opennebula-api -- onepod logs oned   # its last messages
-  kubectl exec service/opennebula-api -- onepod restart fireedge
-  kubectl exec service/opennebula-api -- onepod host check  # hypervisors and their connections
+  kubectl opennebula status      # services, and what is wrong
+  kubectl opennebula logs oned   # its last messages
+  kubectl opennebula restart fireedge
+  kubectl opennebula host check  # hypervisors and their connections
 
 `onepod help COMMAND` shows examples and exit codes. Exit code 64 always means invalid settings, names or arguments."
 )]
@@ -68,7 +68,7 @@ Exit codes:
 Examples:
   onepod check
   onepod check --diff
-  kubectl exec service/opennebula-api -- onepod check")]
+  kubectl opennebula check")]
     Check(check::Args),
     /// Create directories and files on the volumes before anything is mounted into them (the chart's init container)
     #[command(after_help = "\
@@ -153,7 +153,7 @@ Examples:
   onepod backup list
   onepod backup forget 3192be2d
   onepod backup adopt 5c1e07b4
-  kubectl exec service/opennebula-api -- onepod backup now")]
+  kubectl opennebula backup now")]
     Backup {
         #[command(subcommand)]
         command: backup::Command,
@@ -197,7 +197,7 @@ Exit codes:
 Examples:
   onepod recover
   onepod recover --json
-  kubectl exec service/opennebula-api -- onepod recover")]
+  kubectl opennebula recover")]
     Recover(recover::Args),
     /// Restore a backup while the front-end does not run (for maintenance)
     #[command(after_help = "\
@@ -239,7 +239,7 @@ Exit codes:
 
 Examples:
   onepod import opennebula.tar.gz > config.yaml
-  kubectl exec --stdin opennebula-0 -- onepod import - < opennebula.sql")]
+  kubectl opennebula import - < opennebula.sql")]
     Import(import::Args),
     /// Prepare, add and check hypervisors
     #[command(after_help = "\
@@ -252,9 +252,9 @@ Exit codes:
   64  a name or an argument is not valid
 
 Examples:
-  kubectl exec service/opennebula-api -- onepod host join-script | ssh root@kvm-1 sh
-  kubectl exec service/opennebula-api -- onepod host add kvm-1
-  kubectl exec service/opennebula-api -- onepod host check")]
+  kubectl opennebula host join-script | ssh root@kvm-1 sh
+  kubectl opennebula host add kvm-1
+  kubectl opennebula host check")]
     Host {
         #[command(subcommand)]
         command: host::Command,
@@ -270,10 +270,10 @@ Exit codes:
   64  the declaration or an argument is not valid; nothing was changed
 
 Examples:
-  kubectl exec service/opennebula-api -- onepod cloud plan
-  kubectl exec --stdin service/opennebula-api -- onepod cloud plan --file - < values.yaml
-  kubectl exec service/opennebula-api -- onepod cloud apply
-  kubectl exec service/opennebula-api -- onepod cloud export > cloud.yaml")]
+  kubectl opennebula cloud plan
+  kubectl opennebula cloud plan --file - < values.yaml
+  kubectl opennebula cloud apply
+  kubectl opennebula cloud export > cloud.yaml")]
     Cloud {
         #[command(subcommand)]
         command: cloud::Command,
@@ -290,7 +290,7 @@ Exit codes:
 
 Examples:
   onepod zone link edge --address http://edge.example.org:2633/RPC2
-  kubectl exec service/opennebula-api -- onepod zone sync
+  kubectl opennebula zone sync
   onepod zone leave")]
     Zone {
         #[command(subcommand)]

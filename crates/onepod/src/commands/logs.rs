@@ -28,7 +28,7 @@ Exit codes:
 Examples:
   onepod logs oned
   onepod logs --follow --lines 0
-  kubectl exec service/opennebula-api -- onepod logs -n 20 fireedge")]
+  kubectl opennebula logs -n 20 fireedge")]
 pub(crate) struct Args {
     /// Service, task or timer as in `onepod status`, or `onepod` for its own messages [default: all]
     pub(crate) name: Option<String>,

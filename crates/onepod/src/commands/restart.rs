@@ -34,7 +34,7 @@ Exit codes:
 Examples:
   onepod restart fireedge
   onepod restart --timeout 300 oned
-  kubectl exec service/opennebula-api -- onepod restart oneflow")]
+  kubectl opennebula restart oneflow")]
 pub(crate) struct Args {
     /// Service, task or timer as in `onepod status`
     name: String,

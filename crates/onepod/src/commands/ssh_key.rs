@@ -24,7 +24,7 @@ Exit codes:
 
 Examples:
   onepod ssh-key
-  kubectl exec service/opennebula-api -- onepod ssh-key | ssh root@kvm-1 'tee -a /var/lib/one/.ssh/authorized_keys'")]
+  kubectl opennebula ssh-key | ssh root@kvm-1 'tee -a /var/lib/one/.ssh/authorized_keys'")]
 pub(crate) struct Args {
     /// File with the configured private key
     #[arg(long, value_name = "PATH", env = "SSH_PRIVATE_KEY_FILE", hide = true)]

@@ -91,7 +91,7 @@ fn xtask_accepts_the_command_lines_of_the_test_workflows() {
 #[test]
 fn xtask_accepts_the_targets_of_the_makefile() {
     // Without `push`: the parser would read its REGISTRY from the environment of this test.
-    check("make up down check test test-system test-all bench", &[]).unwrap();
+    check("make up down check test test-system test-all bench docs", &[]).unwrap();
 }
 
 #[test]
