@@ -37,7 +37,7 @@ fn refusal(output: Output) -> String {
     String::from_utf8(output.stderr).unwrap()
 }
 
-fn plan(output: Output) -> String {
+fn success(output: Output) -> String {
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stdout).unwrap()
 }
@@ -65,11 +65,11 @@ fn a_misspelt_time_zone_is_a_warning() {
         ("europe/madrid", "Did you mean Europe/Madrid?"),
         ("Mars/Base", "Use a name such as Europe/Madrid."),
     ] {
-        let text = plan(onepod("check", &root, &[("TZ", zone)]));
+        let text = success(onepod("check", &root, &[("TZ", zone)]));
         assert!(text.contains(advice), "{zone}: {text}");
     }
     for zone in ["Europe/Madrid", ":Europe/Madrid", "CET-1", ""] {
-        let text = plan(onepod("check", &root, &[("TZ", zone)]));
+        let text = success(onepod("check", &root, &[("TZ", zone)]));
         assert!(!text.contains("TZ is"), "{zone}: {text}");
     }
 }
@@ -94,7 +94,7 @@ fn a_cloud_that_no_break_spaces_have_emptied_is_a_warning() {
     let root = TempDir::new().unwrap();
     let file = root.path().join("cloud.yaml");
     write(&file, "cloud:\n\u{a0}\u{a0}groups: {a: {}}\n");
-    let text = plan(onepod(
+    let text = success(onepod(
         "check",
         &root,
         &[("ONEPOD_CLOUD", file.to_str().unwrap())],
@@ -133,4 +133,18 @@ fn a_whole_yaml_file_has_its_no_break_space_named() {
         &[("ONEPOD_FILES", files.to_str().unwrap())],
     ));
     assert_contains(&text, &["line 1 has a no-break space"]);
+}
+
+#[tokio::test]
+async fn the_status_names_the_helm_value() {
+    let mut status: serde_json::Value = serde_json::from_str(include_str!("../data/status.json")).unwrap();
+    status["reasons"] = ["correct ONEPOD_LOG_LEVEL"].into();
+    let answer = axum::routing::get(async move || axum::Json(status));
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    tokio::spawn(axum::serve(listener, axum::Router::new().route("/status", answer)).into_future());
+    let root = TempDir::new().unwrap();
+    let ask = move || onepod("status", &root, &[KUBERNETES, ("ONEPOD_LISTEN", &address)]);
+    let text = success(tokio::task::spawn_blocking(ask).await.unwrap());
+    assert_contains(&text, &["(Helm value for ONEPOD_LOG_LEVEL: log.level)"]);
 }
