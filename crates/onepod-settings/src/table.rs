@@ -89,7 +89,7 @@ pub(crate) const TABLE: &[Setting] = &[
     },
     Setting {
         name: "DB_HOST",
-        helm_values: &["externalDatabase.host"],
+        helm_values: &["externalDatabase.host", "mariadb.enabled"],
         default: "none; required with mysql",
         description: "Host name or address of the database.",
         form: Form::Plain,

@@ -16,6 +16,9 @@ use crate::{Phase, Role, ServiceState};
 const WARNING_STAGES: [&str; 5] = ["restore", "database", "migrate", "credentials", "ssh"];
 const START_WARNING_TIME: SignedDuration = SignedDuration::from_hours(1);
 
+/// The subject of the reason that a front-end gives without its database.
+const DATABASE: &str = "database";
+
 /// The most urgent first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -103,9 +106,14 @@ fn unready(status: &Status, reason: &str) -> Finding {
         .services
         .iter()
         .find(|service| is_about(reason, &service.name));
+    let lacks_database = status.reasons.iter().any(|reason| is_about(reason, DATABASE));
     match (status.phase, service) {
         (Phase::Standby, _) if status.role == Some(Role::Standby) => Notice.finding(reason),
-        (Phase::Running, Some(service)) => {
+        (Phase::Running, _) if is_about(reason, DATABASE) => {
+            Critical.finding(format!("{reason}. If its volume is lost, see docs/restore.md."))
+        }
+        // A service's log would only show the effects of the missing database.
+        (Phase::Running, Some(service)) if !lacks_database => {
             Critical.finding(format!("{reason}. Run `onepod logs {}`.", service.name))
         }
         // The other reasons are onepod's own messages, which say what the front-end waits for.
@@ -250,13 +258,15 @@ fn start_warnings(status: &Status, now: Timestamp) -> Option<Finding> {
     if now.duration_since(status.started_at) > START_WARNING_TIME {
         return None;
     }
-    let stages = status
+    let names: Vec<_> = status
         .stages
         .iter()
-        .filter(|stage| WARNING_STAGES.contains(&stage.name.as_str()));
-    Notice.counted(
-        stages.map(|stage| stage.notes.len()).sum(),
-        "warning",
-        "from the start. Read the remarks of the stages below.",
-    )
+        .filter(|stage| WARNING_STAGES.contains(&stage.name.as_str()) && !stage.notes.is_empty())
+        .map(|stage| &stage.name)
+        .collect();
+    let text = format!(
+        "The start has left remarks on {}. Read them with the stages below; this line stays for an hour.",
+        list(&names)
+    );
+    (!names.is_empty()).then(|| Notice.finding(text))
 }

@@ -181,3 +181,26 @@ fn a_timer_counts_as_failed_until_a_run_succeeds() {
         );
     }
 }
+
+#[test]
+fn a_lost_database_leads_to_the_restore_and_not_to_the_log_of_oned() {
+    let summary = summary_after(|it| {
+        it.status.reasons = vec!["database: refused".to_owned(), "oned: unready".to_owned()];
+    });
+    assert_eq!(
+        summary.findings[0].text,
+        "database: refused. If its volume is lost, see docs/restore.md."
+    );
+    assert_eq!(summary.findings[1].text, "oned: unready");
+}
+
+#[test]
+fn a_remark_of_the_start_is_named_by_its_stage() {
+    let summary = summary_after(|it| {
+        let board = StatusBoard::new();
+        board.stage("restore").note("moved files aside");
+        it.status.stages = board.stages();
+        it.status.started_at = NOW;
+    });
+    assert_only_finding(&summary, "remarks on restore.");
+}
