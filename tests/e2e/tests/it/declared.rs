@@ -41,6 +41,16 @@ pub(crate) fn steps(release: &mut Release) -> Result<()> {
             release.expect_same_container(&pod)
         },
     )?;
+    release.step("a tenant can log in", |release| {
+        shell.play(PAGE, "## Add a tenant")?;
+        let password = release.cluster.secret("opennebula-cloud", "carol")?;
+        release.secrets.add("carol", &password);
+        let login = format!("carol:{}", password.trim());
+        let script = r#"export ONE_AUTH=$(mktemp); echo "$0" >"$ONE_AUTH"; oneuser show"#;
+        let user = release.exec(&["sh", "-c", script, &login])?;
+        ensure!(user.contains("carol"), "{user}");
+        release.expect_same_container(&pod)
+    })?;
     release.step("plan and export", |_| {
         shell.play(PAGE, "## Preview a change, and find drift")?;
         shell.play(PAGE, "## Start from an existing cloud").map(drop)
