@@ -114,7 +114,8 @@ fn copy_objects(release: &Release, namespace: &str) -> Result<()> {
             let mut volume = get(&format!("pv {name}"))?;
             volume["metadata"] =
                 json!({"name": format!("copy-{name}"), "labels": {"borrowed-by": namespace}});
-            volume["spec"]["claimRef"] = Value::Null;
+            // Without this reservation, a claim of another scenario can take the volume first.
+            volume["spec"]["claimRef"] = json!({"namespace": namespace, "name": object["metadata"]["name"]});
             volume["spec"]["persistentVolumeReclaimPolicy"] = json!("Retain");
             object["spec"]["volumeName"] = volume["metadata"]["name"].clone();
             volumes.push(volume);
