@@ -152,7 +152,11 @@ fn objects(inventory: &Inventory) -> Vec<Finding> {
     } = inventory;
     let short = datastores.iter().filter(|bytes| bytes.is_nearly_full());
     let full = short.clone().filter(|bytes| bytes.is_full()).count();
+    let are_all_disabled = hosts.disabled > 0 && hosts.on + hosts.error + hosts.init == 0;
     let found = [
+        are_all_disabled.then(|| {
+            Warning.finding("New VMs stay pending: every host is disabled or offline. Run `onehost list`.")
+        }),
         Critical.counted(hosts.error, "host", "in error. Run `onepod host check`."),
         Critical.counted(
             full,

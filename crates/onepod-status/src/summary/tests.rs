@@ -75,7 +75,11 @@ fn a_healthy_cloud_has_no_problems() {
 
 #[test]
 fn each_problem_is_found() {
-    let cases: [(&str, Change); 14] = [
+    let cases: [(&str, Change); 15] = [
+        ("every host is disabled", |it| {
+            counts(it).hosts.on = 0;
+            counts(it).hosts.disabled = 2;
+        }),
         ("2 hosts in error", |it| counts(it).hosts.error = 2),
         ("1 VM failed", |it| counts(it).vms.failed = 1),
         ("1 VM in an unknown", |it| counts(it).vms.unknown = 1),
