@@ -19,7 +19,7 @@ pub(super) enum Entry {
     Link(PathBuf),
     /// A socket, a device, or a file that may not or need not be read. It belongs to no release.
     Other,
-    /// A mount point: whoever mounted something there wants it there.
+    /// A mount point, which stays because the user has mounted it on purpose.
     Mount,
 }
 
