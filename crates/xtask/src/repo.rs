@@ -3,9 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
+use ignore::WalkBuilder;
+use ignore::overrides::OverrideBuilder;
 
 use crate::apt_repository::Repository;
-use crate::sh::{Cmd, cmd};
+use crate::sh::Cmd;
 use crate::versions::Versions;
 
 const VERSIONS: &str = "versions.json";
@@ -95,11 +97,30 @@ impl Repo {
         })
     }
 
-    /// The files that match patterns of git, also those that are not added yet.
+    /// The sorted paths of the sources that match patterns in the syntax of .gitignore; without patterns, of all sources. It does not ask
+    /// git, which cannot read a source archive and refuses another user's checkout.
     pub(crate) fn files(&self, patterns: &[&str]) -> Result<Vec<String>> {
-        let list = cmd("git").args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
-        let files = list.args(patterns).dir(&self.root).read()?;
-        Ok(files.split_terminator('\0').map(str::to_owned).collect())
+        let mut wanted = OverrideBuilder::new(&self.root);
+        for pattern in patterns {
+            wanted.add(pattern)?;
+        }
+        let wanted = wanted.build()?;
+        let walk = WalkBuilder::new(&self.root)
+            .hidden(false)
+            .parents(false)
+            .require_git(false)
+            .filter_entry(|entry| entry.file_name() != ".git")
+            .sort_by_file_name(Ord::cmp)
+            .build();
+        let mut files = Vec::new();
+        for entry in walk {
+            let entry = entry.context("cannot list the sources")?;
+            let is_folder = entry.file_type().is_some_and(|kind| kind.is_dir());
+            if !is_folder && !wanted.matched(entry.path(), false).is_ignore() {
+                files.push(entry.path().strip_prefix(&self.root)?.display().to_string());
+            }
+        }
+        Ok(files)
     }
 
     pub(crate) fn logs(&self) -> PathBuf {
@@ -113,5 +134,33 @@ impl Repo {
     /// Runs a command in the checkout, with its output in the log of this name.
     pub(crate) fn run(&self, log: &str, command: Cmd) -> Result<()> {
         command.dir(&self.root).run(&self.log(log))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::files;
+
+    #[test]
+    fn lists_the_sources_without_a_usable_git_folder() {
+        let outer = tempfile::tempdir().unwrap();
+        files::write(&outer.path().join(".gitignore"), "*\n").unwrap();
+        let repo = Repo {
+            root: outer.path().join("archive"),
+            ..Repo::find().unwrap()
+        };
+        files::write(&repo.root.join(".gitignore"), "/target/\n/private.md\n").unwrap();
+        for file in [".ci/run", "README.md", "docs/a.md", "private.md", "target/b.md"] {
+            files::write(&repo.root.join(file), "").unwrap();
+        }
+        assert_eq!(repo.files(&["*.md"]).unwrap(), ["README.md", "docs/a.md"]);
+        assert_eq!(repo.files(&["/*.md"]).unwrap(), ["README.md"]);
+
+        files::write(&repo.root.join(".git/HEAD"), "damaged").unwrap();
+        assert_eq!(
+            repo.files(&[]).unwrap(),
+            [".ci/run", ".gitignore", "README.md", "docs/a.md"]
+        );
     }
 }

@@ -17,8 +17,8 @@ use links::Links;
 
 pub(crate) const TOOLS: [Tool; 3] = [MDBOOK, MERMAID, LYCHEE];
 const CONFIG: &str = ".config/site";
-/// The pages and their pictures, as patterns of git.
-const CONTENT: [&str; 4] = [":(glob)*.md", "docs", "charts/*.md", "cluster/*.md"];
+/// The pages and their pictures, as patterns of .gitignore.
+const CONTENT: [&str; 4] = ["/*.md", "docs/**", "charts/**/*.md", "cluster/**/*.md"];
 
 /// Where [`build`] leaves the site.
 pub(crate) fn output(repo: &Repo) -> PathBuf {
@@ -27,8 +27,7 @@ pub(crate) fn output(repo: &Repo) -> PathBuf {
 
 /// Builds and checks the site. Links to source files lead to `github_repository`, which is `OWNER/NAME`.
 pub(crate) fn build(repo: &Repo, github_repository: &str) -> Result<()> {
-    let mut content = repo.files(&CONTENT)?;
-    content.retain(|path| repo.root.join(path).exists());
+    let content = repo.files(&CONTENT)?;
     files::empty_folder(&project(repo))?;
     copy_config(repo)?;
     copy_content(repo, &content, github_repository)?;

@@ -76,6 +76,7 @@ impl<'a> Prepared<'a> {
             .run(&prepared.log("install"))?;
         drop(programs);
         fs::copy(std::env::current_exe()?, state.join("xtask")).context("cannot copy xtask")?;
+        files::write(&state.join("sources"), repo.files(&[])?.join("\0"))?;
         prepared.vendor()?;
         images::export_mariadb(repo, &state.join("mariadb.tar"))?;
         if engine == Engine::Containerd {

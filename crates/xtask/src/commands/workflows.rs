@@ -11,6 +11,8 @@ use crate::repo::Repo;
 use crate::sh::cmd;
 use crate::tools::{ACTIONLINT, ZIZMOR};
 
+const WORKFLOWS: &str = ".github/workflows/*.yml";
+
 pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
     let mut progress = Progress::start();
     for tool in [ACTIONLINT, ZIZMOR] {
@@ -22,7 +24,9 @@ pub(crate) fn run(repo: &Repo) -> Result<ExitCode> {
 
 pub(crate) fn check(repo: &Repo) -> Result<Counts> {
     check_files(repo)?;
-    repo.run("actionlint", cmd(ACTIONLINT.path(repo)).arg("-no-color"))?;
+    // Without the names, actionlint looks for a git repository.
+    let actionlint = cmd(ACTIONLINT.path(repo)).arg("-no-color");
+    repo.run("actionlint", actionlint.args(repo.files(&[WORKFLOWS])?))?;
     // Only the auditor persona looks for secrets outside of environments.
     let zizmor = cmd(ZIZMOR.path(repo)).args(["--offline", "--persona=auditor", "--no-progress"]);
     repo.run("zizmor", zizmor.args(["--color=never", ".github"]))?;
@@ -31,11 +35,9 @@ pub(crate) fn check(repo: &Repo) -> Result<Counts> {
 
 fn check_files(repo: &Repo) -> Result<()> {
     let mut workflows = Vec::new();
-    for path in repo.files(&[".github/workflows/*.yml"])? {
-        let file = repo.root.join(&path);
-        if file.exists() {
-            workflows.push((path, files::read(&file)?));
-        }
+    for path in repo.files(&[WORKFLOWS])? {
+        let text = files::read(&repo.root.join(&path))?;
+        workflows.push((path, text));
     }
     let problems = problems(&workflows);
     ensure!(

@@ -2,10 +2,10 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
-use support::process;
+use ignore::WalkBuilder;
+use ignore::overrides::OverrideBuilder;
 
 /// The lines of a page from the one that begins with `start` to the end of their paragraph or block.
 #[derive(Debug, Clone, Copy)]
@@ -86,14 +86,39 @@ fn is_docker_command(line: &str) -> bool {
     line.split(['|', '&']).any(program)
 }
 
+/// The files that show commands to users.
+fn pages() -> Result<Vec<String>> {
+    let root = checkout();
+    let wanted = OverrideBuilder::new(&root)
+        .add("*.md")?
+        .add("/compose*.yaml")?
+        .add("image/Dockerfile")?
+        .add("!.git")?
+        .build()?;
+    let walk = WalkBuilder::new(&root)
+        .hidden(false)
+        .parents(false)
+        .require_git(false)
+        .overrides(wanted)
+        .build();
+    let mut pages = Vec::new();
+    for entry in walk {
+        let path = entry?.into_path();
+        if path.is_file() {
+            pages.push(path.strip_prefix(&root)?.display().to_string());
+        }
+    }
+    ensure!(pages.iter().any(|page| page == "docs/compose.md"), "{pages:?}");
+    Ok(pages)
+}
+
 #[test]
 fn every_docker_command_of_the_pages_is_run() -> Result<()> {
     let tested: Vec<String> = ALL
         .iter()
         .map(|commands| commands.text())
         .collect::<Result<_>>()?;
-    let list = ["ls-files", "*.md", "compose*.yaml", "image/Dockerfile"];
-    for page in process::run(Command::new("git").args(list).current_dir(checkout()))?.lines() {
+    for page in &pages()? {
         for line in lines(page)?.iter().filter(|line| is_docker_command(line)) {
             ensure!(
                 tested.iter().any(|text| text.lines().any(|run| run == line)),

@@ -113,6 +113,8 @@ fn lint_go(repo: &Repo, files: &[&str]) -> Result<()> {
             .args(["--max-issues-per-linter=0", "--max-same-issues=0"])
             .args(["--output.text.print-issued-lines=false", "."])
             .env("PATH", &path)
+            // git refuses to describe another user's checkout.
+            .env("GOFLAGS", "-buildvcs=false")
             .dir(repo.root.join(package))
             .read()?;
         let is_exempt = |line: &str| exempt().any(|file| line.contains(&format!("/{file}:")));
