@@ -83,6 +83,15 @@ mount_system() {
   mount -t tmpfs -o mode=755 tmpfs /run
 }
 
+# cover_file PATH FILE: after mount_system, mounts FILE on PATH. PATH can be a link into /run, which is empty now: systemd-resolved and
+# NetworkManager make such a link of /etc/resolv.conf.
+cover_file() {
+  local target
+  target=$(readlink --canonicalize-missing "$1")
+  [[ $target != /run/* ]] || install -D /dev/null "$target"
+  mount --bind "$2" "$target"
+}
+
 # With cgroups v1, after mount_system: gives the node's programs one share of the processors together, as systemd does, and as join_cgroups
 # does with v2. Otherwise each of their busy threads would weigh half as much as all pods, and could starve a pod for many seconds.
 group_node_programs() {

@@ -148,12 +148,17 @@ fn compare(args: &Args) -> Result<()> {
     Ok(())
 }
 
+/// Names the folder of the pods and the database. It has sockets, whose paths would be too long below the checkout.
+const FILES: &str = "FAILOVER_FILES";
+
 /// Runs this program again in namespaces of its own.
 fn isolate(args: &Args, setup: &str) -> Result<()> {
     std::fs::create_dir_all(&args.output)?;
     mariadb::template(&args.output.join("mariadb"))?;
+    let files = tempfile::tempdir()?;
     let mut command = namespaces::command();
     command
+        .env(FILES, files.path())
         .arg(std::env::current_exe()?)
         .args(std::env::args_os().skip(1))
         .args(["--inside", setup]);
@@ -171,8 +176,7 @@ fn run(args: &Args, setup: Setup) -> Result<()> {
         .canonicalize()
         .with_context(|| args.rootfs.display().to_string())?;
     wait::scale_timeouts(image::timeout_factor(&rootfs));
-    let folder = args.output.join("files");
-    std::fs::create_dir_all(&folder)?;
+    let folder = PathBuf::from(std::env::var(FILES).context(FILES)?);
     namespaces::mount_memory(&folder, "size=8g,mode=755")?;
     namespaces::loopback()?;
     let template = args.output.join("mariadb");

@@ -192,6 +192,24 @@ mod tests {
         }
     }
 
+    #[test]
+    fn a_node_covers_a_file_that_is_a_link_into_run() {
+        let script = r#"
+            source "$0"
+            mount -t tmpfs tmpfs /run
+            echo node >own && echo machine >plain && ln -s /run/systemd/resolve/stub-resolv.conf link
+            for file in plain link; do cover_file $file own; done
+            cat plain link"#;
+        let dir = tempfile::tempdir().unwrap();
+        let covered = cmd("unshare")
+            .args((!support::namespaces::is_privileged()).then_some("--map-root-user"))
+            .args(["--mount", "bash", "-ec", script])
+            .arg(Repo::find().unwrap().root.join("cluster/isolation.sh"))
+            .dir(dir.path());
+        assert_eq!(covered.read().unwrap(), "node\nnode");
+        assert_eq!(files::read(&dir.path().join("plain")).unwrap(), "machine\n");
+    }
+
     fn folder_with(programs: &str) -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
         for program in programs.split(' ') {

@@ -13,8 +13,8 @@ const PODS: &str = "binary_id(onepod::it) & test(/^(ssh|prepare::mounts)::/)";
 const OTHER_USER: &str = "binary_id(onepod::it) & test(refuses_a_volume_of_another_user)";
 /// As root, these tests become another user.
 const ORDINARY_USER: &str = "binary_id(onepod::it) & test(/^prepare::program::/)";
-const NAMESPACES: &str =
-    "binary_id(onepod::it) & not test(/^(saml|prepare::(volume|database|import|lock))::/)";
+const NAMESPACES: &str = "(binary_id(onepod::it) & not test(/^(saml|prepare::(volume|database|import|lock))::/)) \
+     | (package(xtask) & test(a_node_covers_a_file))";
 const RECORDINGS: &str =
     "(package(one-xmlrpc) & test(/::recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
 
