@@ -9,6 +9,7 @@ use std::time::Instant;
 
 use anyhow::{Result, bail};
 
+use crate::machine::apt;
 use crate::progress::{self, Counts};
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd};
@@ -22,6 +23,23 @@ pub(crate) struct Missing {
     pub(crate) what: String,
     /// A filterset of nextest.
     pub(crate) tests: &'static str,
+}
+
+impl Missing {
+    /// Takes packages of the distribution with the tests that need them, and keeps those that are not installed.
+    pub(crate) fn packages(needs: &[(&[&str], &'static str)]) -> Vec<Self> {
+        let all_absent = apt::absent_for_tests();
+        let missing = needs.iter().filter_map(|&(packages, tests)| {
+            let absent: Vec<&str> = packages
+                .iter()
+                .copied()
+                .filter(|package| all_absent.contains(package))
+                .collect();
+            let what = format!("packages: apt-get install {}", absent.join(" "));
+            (!absent.is_empty()).then_some(Self { what, tests })
+        });
+        missing.collect()
+    }
 }
 
 /// What to do with tests that have `#[ignore]`.

@@ -25,7 +25,8 @@ const REPORT: &str = "docs/maintainers/benchmarks.md";
 pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Result<ExitCode> {
     let mut progress = Progress::start();
     progress.step("packages of the system", || {
-        apt::install(repo, &[&apt::SYSTEM[..], &[apt::BENCH]].concat())
+        apt::install_for_system_tests(repo)?;
+        apt::install(repo, &[apt::BENCH])
     })?;
     let image = images::unpacked(&repo.optimized(), &mut progress)?;
     let mut real = Vec::<OsString>::new();

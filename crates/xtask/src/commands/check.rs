@@ -112,7 +112,10 @@ fn install(
     progress: &mut Progress,
 ) -> Result<()> {
     if apt::can_install() {
-        progress.step("packages of the system", || apt::install(repo, packages))?;
+        progress.step("packages of the system", || {
+            apt::install_optional(repo, packages);
+            Ok(())
+        })?;
     }
     install_tools(repo, "tools", tools, progress)
 }

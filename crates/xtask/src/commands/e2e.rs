@@ -88,7 +88,7 @@ impl E2e {
             On::Offline => {
                 self.reject_kind_only_flags()?;
                 requirements::check(repo)?;
-                progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
+                progress.step("packages of the system", || apt::install_for_system_tests(repo))?;
                 if self.prepare_hypervisors {
                     progress::say(&images::hypervisors(repo)?.display().to_string());
                     return Ok(ExitCode::SUCCESS);

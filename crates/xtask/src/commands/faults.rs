@@ -22,6 +22,17 @@ const GRPC_LIBRARY: &str = "usr/lib/one/ruby/opennebula/grpc";
 
 const NEEDS_TIME: &str = "time: `make test-all` runs it, and so does its name";
 
+/// Packages of the distribution, and the faults that need them.
+const PACKAGES: [(&[&str], &str); 4] = [
+    (&["faketime"], "test(/^clock::/)"),
+    (&["slapd"], "test(/^ldap::/)"),
+    (&["prometheus"], "test(/^dashboards::/)"),
+    (
+        &["chromium", "chromium-driver"],
+        "test(=sunstone::a_link_leads_to_its_page)",
+    ),
+];
+
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Part {
     All,
@@ -68,6 +79,7 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
     let missing: Vec<Missing> = missing
         .into_iter()
         .chain(churn)
+        .chain(Missing::packages(&PACKAGES))
         .chain(federation.or(grpc))
         .collect();
     let mysql = MYSQL.path(repo);

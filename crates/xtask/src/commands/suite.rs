@@ -20,7 +20,7 @@ pub(crate) fn run_alone(repo: &Repo, tests: impl FnOnce(&mut Progress)) -> Resul
 /// Checks that this machine can build and test images, and installs the packages for that.
 pub(crate) fn prepare_machine(repo: &Repo, progress: &mut Progress) -> Result<()> {
     requirements::check_for_images(repo)?;
-    progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))
+    progress.step("packages of the system", || apt::install_for_system_tests(repo))
 }
 
 /// Builds and unpacks the front-end's image, and tests it.

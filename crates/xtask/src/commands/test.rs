@@ -54,7 +54,7 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
 }
 
 fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
-    progress.step("packages of the system", || apt::install(repo, &apt::SYSTEM))?;
+    progress.step("packages of the system", || apt::install_for_system_tests(repo))?;
     // The build of the images leaves a core idle.
     let (stress, unpacked) = progress.both(
         |progress| check::stress(repo, progress),

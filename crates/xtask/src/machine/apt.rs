@@ -5,14 +5,12 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 
 use super::abilities;
+use crate::progress;
 use crate::repo::Repo;
 use crate::sh::{Cmd, cmd, which};
-
-/// Only Debian has these packages: Ubuntu's browser is a snap, and GitHub's runners have Chrome.
-const BROWSER: [&str; 2] = ["chromium", "chromium-driver"];
 
 /// A program, or a file by its absolute path, and its package. If another package has installed the program, such as Docker's
 /// `containerd.io`, nothing is installed.
@@ -49,11 +47,10 @@ pub(crate) const CLUSTER: &[Requirement] = &[
 
 pub(crate) const LINTERS: &[Requirement] = &[
     ("curl", "curl"),
-    ("git", "git"),
     ("/usr/share/doc/python3-venv/copyright", "python3-venv"),
 ];
 
-/// For the tests of the crates. Without root, those that need a missing one are skipped.
+/// For the tests of the crates. Those that need a missing one are skipped.
 pub(crate) const CRATES: &[Requirement] = &[
     ("mariadbd", "mariadb-server"),
     ("mariadb", "mariadb-client"),
@@ -80,42 +77,86 @@ pub(crate) const CRATES: &[Requirement] = &[
     ("/usr/share/doc/fonts-dejavu-core/copyright", "fonts-dejavu-core"),
 ];
 
-/// For the tests of an image and the scenarios.
-pub(crate) const SYSTEM: [&[Requirement]; 3] = [
-    CLUSTER,
-    CRATES,
-    &[
-        ("faketime", "faketime"),
-        ("bindfs", "bindfs"),
-        ("slapd", "slapd"),
-        ("prometheus", "prometheus"),
-        ("chromedriver", "chromium-driver"),
-    ],
+/// For all tests of an image and all scenarios, in addition to [`CLUSTER`].
+const SYSTEM: &[Requirement] = &[("mariadbd", "mariadb-server"), ("mariadb", "mariadb-client")];
+
+/// For some of those, in addition to [`CRATES`].
+const SOME_SYSTEM_TESTS: &[Requirement] = &[
+    ("faketime", "faketime"),
+    ("bindfs", "bindfs"),
+    ("slapd", "slapd"),
+    ("prometheus", "prometheus"),
+    ("chromedriver", "chromium-driver"),
 ];
 
-/// For the benchmarks, in addition to [`SYSTEM`]: a tool that measures memory, and the Ruby client that probes are compared with.
+/// For the benchmarks, in addition to those of the tests: a tool that measures memory, and the Ruby client that probes are compared with.
 pub(crate) const BENCH: &[Requirement] = &[
     ("/usr/bin/time", "time"),
     ("/usr/share/doc/ruby-xmlrpc/copyright", "ruby-xmlrpc"),
 ];
 
-/// Installs the missing packages.
+/// Installs the missing packages, and fails unless all are there afterwards.
 pub(crate) fn install(repo: &Repo, required: &[&[Requirement]]) -> Result<()> {
-    let mut packages = absent(required);
-    packages.retain(|package| !BROWSER.contains(package) || is_available(package));
-    if packages.is_empty() {
-        return Ok(());
-    }
-    let _no_services = NoServices::begin()?;
-    let log = repo.log("apt");
-    let mut install = vec!["install", "--yes", "--no-install-recommends"];
-    install.extend(&packages);
-    // Existing package lists are usually recent enough.
-    if !lists_present() || !get(&install).logged(&log)?.success() {
-        get(&["update"]).run(&repo.log("apt-update"))?;
-        get(&install).run(&log)?;
-    }
+    let unavailable = install_available(repo, required)?;
+    ensure!(
+        unavailable.is_empty(),
+        "apt has no {}: check its sources",
+        unavailable.join(", ")
+    );
     Ok(())
+}
+
+/// Installs packages that only some checks need. A failure is only reported, because those checks are then skipped.
+pub(crate) fn install_optional(repo: &Repo, wanted: &[&[Requirement]]) {
+    let problem = match install_available(repo, wanted) {
+        Ok(unavailable) if unavailable.is_empty() => return,
+        Ok(unavailable) => format!("apt has no {}", unavailable.join(", ")),
+        Err(error) => format!("{error:#}"),
+    };
+    progress::aside(&format!("        some checks will be skipped: {problem}"));
+}
+
+/// Installs the packages for the tests of an image and for the scenarios.
+pub(crate) fn install_for_system_tests(repo: &Repo) -> Result<()> {
+    install(repo, &[CLUSTER, SYSTEM])?;
+    install_optional(repo, &[CRATES, SOME_SYSTEM_TESTS]);
+    Ok(())
+}
+
+/// Returns the missing packages that apt does not have. For example, Debian 13 has no `ruby-saml`, and Ubuntu's browser is a snap.
+fn install_available(repo: &Repo, wanted: &[&[Requirement]]) -> Result<Vec<&'static str>> {
+    let packages = absent(wanted);
+    if packages.is_empty() {
+        return Ok(packages);
+    }
+    // A new container has no package lists. If one source fails, the lists of the others may suffice.
+    if let Err(error) = get(&["update"]).run(&repo.log("apt-update")) {
+        progress::aside(&format!("        {error:#}"));
+    }
+    let policy = cmd("apt-cache")
+        .arg("policy")
+        .args(&packages)
+        .env("LC_ALL", "C")
+        .read()?;
+    let (available, unavailable): (Vec<_>, Vec<_>) = packages
+        .into_iter()
+        .partition(|package| has_candidate(&policy, package));
+    if !available.is_empty() {
+        let _no_services = NoServices::begin()?;
+        get(&["install", "--yes", "--no-install-recommends"])
+            .args(available)
+            .run(&repo.log("apt"))?;
+    }
+    Ok(unavailable)
+}
+
+/// Whether the output of `apt-cache policy` has a version of this package to install. It leaves out an unknown package.
+fn has_candidate(policy: &str, package: &str) -> bool {
+    let mut lines = policy
+        .lines()
+        .skip_while(|line| line.strip_suffix(':') != Some(package));
+    let candidate = lines.find_map(|line| line.trim().strip_prefix("Candidate: "));
+    candidate.is_some_and(|version| version != "(none)")
 }
 
 /// It waits for another apt, such as the unattended upgrade of a machine that has just started.
@@ -128,8 +169,12 @@ fn get(args: &[&str]) -> Cmd {
         .env("LC_ALL", "C.UTF-8")
 }
 
-/// The packages that are not installed.
-pub(crate) fn absent(required: &[&[Requirement]]) -> Vec<&'static str> {
+/// The packages that only some tests need, and that are not installed.
+pub(crate) fn absent_for_tests() -> Vec<&'static str> {
+    absent(&[CRATES, SOME_SYSTEM_TESTS])
+}
+
+fn absent(required: &[&[Requirement]]) -> Vec<&'static str> {
     let absent = required
         .iter()
         .copied()
@@ -145,27 +190,13 @@ pub(crate) fn can_install() -> bool {
         && cmd("test").args(["-w", "/var/lib/dpkg"]).succeeds()
 }
 
-/// Whether apt has this package. Without package lists the answer is yes, and the installation reports the error.
-fn is_available(package: &str) -> bool {
-    !lists_present()
-        || cmd("apt-cache")
-            .args(["show", "--no-all-versions", package])
-            .succeeds()
-}
-
 fn present(file: &str) -> bool {
     if file.starts_with('/') {
         Path::new(file).exists()
     } else {
-        which(file).is_some() || (file == BROWSER[0] && which("google-chrome").is_some())
+        // GitHub's runners have Chrome.
+        which(file).is_some() || (file == "chromium" && which("google-chrome").is_some())
     }
-}
-
-fn lists_present() -> bool {
-    fs::read_dir("/var/lib/apt/lists").is_ok_and(|dir| {
-        dir.flatten()
-            .any(|entry| entry.file_name().to_string_lossy().contains("_Packages"))
-    })
 }
 
 /// While this exists, installed packages start no services: a database server is needed as a program, not as a daemon of the
@@ -258,6 +289,15 @@ mod tests {
         .unwrap();
         drop(lock);
         apt.join().unwrap().unwrap();
+    }
+
+    #[test]
+    fn unknown_and_virtual_packages_are_left_out() {
+        let policy = "chromium:\n  Installed: (none)\n  Candidate: (none)\n  Version table:\n\
+                      ruby:\n  Installed: (none)\n  Candidate: 1:3.3+b1\n  Version table:\n     1:3.3+b1 500\n";
+        for (package, expected) in [("ruby", true), ("ruby-saml", false), ("chromium", false)] {
+            assert_eq!(has_candidate(policy, package), expected, "{package}");
+        }
     }
 
     #[test]

@@ -42,7 +42,7 @@ impl Tool {
         })
     }
 
-    /// Installs the tool, unless this machine lacks the installer or the privileges.
+    /// Installs the tool, unless this machine lacks the installer or the privileges, or its registry has no suitable release.
     pub(crate) fn install_if_possible(&self, repo: &Repo) -> Result<Availability> {
         if self.install_prebuilt(repo)? {
             return Ok(Availability::Installed);
@@ -59,9 +59,14 @@ impl Tool {
             Registry::Crates => (true, String::new()),
             Registry::Apt(package) => (apt::can_install(), format!("apt-get install {package}")),
         };
-        if is_possible {
-            return self.install(repo).map(|_| Availability::Installed);
-        }
+        let remedy = match is_possible.then(|| self.install(repo)) {
+            Some(Ok(_)) => return Ok(Availability::Installed),
+            Some(Err(error)) => {
+                progress::aside(&format!("        cannot install {}: {error:#}", self.name));
+                "its installation failed, so put it into PATH".to_owned()
+            }
+            None => remedy,
+        };
         let other = self.conda_package.map_or("", |_| ", or install micromamba");
         Ok(Availability::Missing(format!(
             "{} {}: {remedy}{other}",
@@ -116,7 +121,7 @@ impl Tool {
                 .run(&log)
         };
         let npm_install = |package: &str| {
-            cmd("npm")
+            cmd(which("npm").with_context(|| format!("{name} comes from npm: apt-get install npm"))?)
                 .args(["install", "--global", &format!("{package}@{version}"), "--prefix"])
                 .arg(&folder)
                 .run(&log)
@@ -212,7 +217,25 @@ fn has_venv() -> bool {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
     use crate::tools::{ACTIONLINT, GO, HELM, HELM3, NEXTEST, PROMTOOL, SHELLCHECK};
+
+    #[test]
+    fn a_failed_installation_is_a_missing_tool() {
+        let dir = tempfile::tempdir().unwrap();
+        let repo = Repo {
+            state: dir.path().join("state"),
+            cache: dir.path().join("cache"),
+            ..Repo::find().unwrap()
+        };
+        // cargo refuses this version before it asks a registry.
+        let tool = Tool::new("linter", "invalid", Registry::Crates);
+        let found = tool.install_if_possible(&repo).unwrap();
+        assert!(
+            matches!(&found, Availability::Missing(why) if why.contains("installation failed")),
+            "{found:?}"
+        );
+    }
 
     #[test]
     fn reads_the_release_that_a_program_prints() {

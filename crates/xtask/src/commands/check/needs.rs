@@ -4,7 +4,6 @@ use std::net::{Ipv6Addr, TcpListener};
 use std::path::Path;
 
 use crate::machine::abilities;
-use crate::machine::apt::{self, CRATES};
 use crate::nextest::Missing;
 use crate::repo::Repo;
 use crate::tools::{HELM, HELM3, PROMTOOL};
@@ -18,8 +17,12 @@ const NAMESPACES: &str = "(binary_id(onepod::it) & not test(/^(saml|prepare::(vo
 const RECORDINGS: &str =
     "(package(one-xmlrpc) & test(/::recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
 
-/// Packages of [`CRATES`], and the tests that need them.
-const PACKAGES: [(&[&str], &str); 9] = [
+/// Packages of the distribution, and the tests that need them.
+const PACKAGES: [(&[&str], &str); 10] = [
+    (
+        &["git"],
+        "package(xtask) & test(/^(release::(chart::checkout|report)|site::publish)::/)",
+    ),
     (&["curl"], "package(xtask) & test(/^tools::installers::/)"),
     (
         &["mariadb-server", "mariadb-client"],
@@ -51,7 +54,7 @@ const PACKAGES: [(&[&str], &str); 9] = [
 
 /// `fixtures` is the folder with the vendor's files.
 pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
-    let mut missing = Vec::new();
+    let mut missing = Missing::packages(&PACKAGES);
     let mut need = |is_met: bool, what: &str, tests| {
         let what = what.to_owned();
         missing.extend((!is_met).then_some(Missing { what, tests }));
@@ -80,12 +83,6 @@ pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
         "IPv6 on loopback",
         "package(one-xmlrpc) & test(with_its_ipv6_address)",
     );
-    for (packages, tests) in PACKAGES {
-        let mut absent = apt::absent(&[CRATES]);
-        absent.retain(|package| packages.contains(package));
-        let what = format!("packages: apt-get install {}", absent.join(" "));
-        need(absent.is_empty(), &what, tests);
-    }
     let [helm4, helm3] = [HELM, HELM3].map(|helm| helm.find(repo).is_some());
     need(
         helm4 || helm3,
@@ -118,6 +115,7 @@ pub(super) fn missing(repo: &Repo, fixtures: Option<&Path>) -> Vec<Missing> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::machine::apt::CRATES;
 
     #[test]
     fn root_installs_every_package_that_tests_need() {
