@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{Namespace, Node, PersistentVolume, Pod, Secret};
-use kube::api::{AttachParams, DeleteParams, ListParams, LogParams, Patch, PatchParams, PostParams};
+use kube::api::{DeleteParams, ListParams, LogParams, Patch, PatchParams, PostParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Api, Client, Config, ResourceExt as _};
 use serde::Serialize;
@@ -20,9 +20,9 @@ use serde_json::{Value, json};
 use support::http::{self, Answer};
 use support::process::Output;
 use support::wait;
-use tokio::io::AsyncReadExt as _;
 use tokio::runtime::Runtime;
 
+use crate::exec;
 use crate::forward::Forward;
 use crate::pod::describe;
 
@@ -374,31 +374,9 @@ impl Cluster {
         http::send(self.forward(pod, port)?.address, "GET", path, headers, "")
     }
 
-    /// Runs a program in a container. Kubernetes reports the exit code only in words, so it is 0 or 1 here.
+    /// Runs a program in a container that has a shell.
     pub(crate) fn exec(&self, pod: &str, container: &str, command: &[&str]) -> Result<Output> {
-        let parameters = AttachParams::default().container(container);
-        let run = async {
-            let mut process = self
-                .api::<Pod>()
-                .exec(pod, command.iter().copied(), &parameters)
-                .await?;
-            let mut stdout = String::new();
-            let mut stderr = String::new();
-            if let Some(mut stream) = process.stdout() {
-                stream.read_to_string(&mut stdout).await?;
-            }
-            if let Some(mut stream) = process.stderr() {
-                stream.read_to_string(&mut stderr).await?;
-            }
-            let status = process.take_status().context("no status")?.await;
-            let success = status.and_then(|status| status.status).as_deref() == Some("Success");
-            process.join().await?;
-            anyhow::Ok(Output {
-                code: i32::from(!success),
-                stdout,
-                stderr,
-            })
-        };
+        let run = exec::run(self.api(), pod, container, command);
         let run = async { tokio::time::timeout(EXEC_TIMEOUT, run).await };
         self.runtime
             .block_on(run)?

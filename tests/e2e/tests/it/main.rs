@@ -41,6 +41,7 @@ mod data;
 mod database;
 mod declared;
 mod demo;
+mod exec;
 mod expect;
 mod external_database;
 mod failed_upgrade;

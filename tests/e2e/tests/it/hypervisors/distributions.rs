@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use super::Host;
 use super::inspect::{expect_unchanged, onepod_host, run_checks};
 use crate::expect::{expect_failure, expect_words};
-use crate::shell::Shell;
+use crate::release::Release;
 
 /// The node package was installed by hand. The script must bring back the same keys and ssh settings, and change nothing else.
 pub(super) fn suse(host: &Host, script: &str) -> Result<()> {
@@ -34,10 +34,10 @@ pub(super) fn silent_libvirt(host: &Host, script: &str) -> Result<()> {
 }
 
 /// `scripts/rhel-host` says which parts are real. The host stays like this.
-pub(super) fn rhel(shell: &Shell, host: &Host, script: &str) -> Result<()> {
+pub(super) fn rhel(release: &Release, host: &Host, script: &str) -> Result<()> {
     host.run(include_str!("../../../scripts/rhel-host"))?;
-    host.run(&onepod_host(shell, "join-script --keep-firewall")?.success()?)?;
-    let (code, mut rows) = run_checks(shell, &host.address)?;
+    host.run(&onepod_host(release, "join-script --keep-firewall")?.success()?)?;
+    let (code, mut rows) = run_checks(release, &host.address)?;
     rows.retain(|row| row["result"] == "failed");
     ensure!(code == 1, "wrong exit code: {rows:?}");
     ensure!(rows.len() == 1, "not exactly one failed check: {rows:?}");

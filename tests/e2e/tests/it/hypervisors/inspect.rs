@@ -2,11 +2,10 @@
 
 use anyhow::{Context as _, Result};
 use serde_json::Value;
-use support::process::{Output, output};
+use support::process::Output;
 
 use super::Host;
-use crate::release::FRONT_END;
-use crate::shell::Shell;
+use crate::release::{CONTAINER, FRONT_END, Release};
 
 /// Content, owner and mode of what the join script may change, and the network.
 const SNAPSHOT: &str = "
@@ -19,17 +18,16 @@ pub(super) fn expect_unchanged(host: &Host, action: impl FnOnce() -> Result<()>)
     host.run(&format!("({SNAPSHOT}) | diff /run/before -")).map(drop)
 }
 
-pub(super) fn run_checks(shell: &Shell, arguments: &str) -> Result<(i32, Vec<Value>)> {
-    let output = onepod_host(shell, &format!("check {arguments} --json"))?;
+pub(super) fn run_checks(release: &Release, arguments: &str) -> Result<(i32, Vec<Value>)> {
+    let output = onepod_host(release, &format!("check {arguments} --json"))?;
     Ok((
         output.code,
         serde_json::from_str(&output.stdout).with_context(|| output.text())?,
     ))
 }
 
-/// Through kubectl, which reports the exit code.
-pub(super) fn onepod_host(shell: &Shell, arguments: &str) -> Result<Output> {
-    output(&mut shell.command(&format!(
-        "kubectl --namespace opennebula exec {FRONT_END} -- onepod host {arguments}"
-    ))?)
+/// A shell splits the arguments.
+pub(super) fn onepod_host(release: &Release, arguments: &str) -> Result<Output> {
+    let line = format!("onepod host {arguments}");
+    release.cluster.exec(FRONT_END, CONTAINER, &["sh", "-c", &line])
 }

@@ -11,7 +11,6 @@ use super::{Host, Hosts, distributions};
 use crate::cluster::until;
 use crate::expect::expect_failure;
 use crate::release::{FRONT_END, Release, scenario};
-use crate::shell::Shell;
 
 const NETWORK: u8 = 2;
 /// kube-proxy serves the address in a Service's status, and the hosts route it to the node.
@@ -36,16 +35,15 @@ fn join_add_check() -> Result<()> {
         let hosts = Hosts::start(release, NETWORK)?;
         let first = &hosts.first;
         let second = &hosts.second;
-        let shell = &Shell::new(release)?;
         release.step("a load balancer gets its address late", |release| {
-            late_address(release, shell, first)
+            late_address(release, first)
         })?;
-        let script = onepod_host(shell, "join-script")?.success()?;
+        let script = onepod_host(release, "join-script")?.success()?;
         release.step("an unknown distribution", |_| {
             unknown_distribution(first, &script)
         })?;
         release.step("a host that has not joined", |release| {
-            expect_refusal(release, shell, first, "qemu", "ssh")
+            expect_refusal(release, first, "qemu", "ssh")
         })?;
         release.step("both hosts join", |_| hosts.run(&script))?;
         release.step("the script again changes nothing", |_| {
@@ -55,21 +53,21 @@ fn join_add_check() -> Result<()> {
         release.step("libvirt refuses oneadmin", |_| {
             distributions::silent_libvirt(first, &script)
         })?;
-        release.step("names with shell characters", |release| bad_names(release, shell))?;
+        release.step("names with shell characters", |release| bad_names(release))?;
         release.step("no /dev/kvm", |release| {
-            expect_refusal(release, shell, first, "kvm", "virtualization")
+            expect_refusal(release, first, "kvm", "virtualization")
         })?;
         release.step("add the first host, twice", |release| {
-            add(release, shell, first)?;
-            add(release, shell, first)
+            add(release, first)?;
+            add(release, first)
         })?;
-        release.step("the second host passes", |_| {
-            expect_all_ok(shell, &format!("{} --driver qemu", second.address), 1)
+        release.step("the second host passes", |release| {
+            expect_all_ok(release, &format!("{} --driver qemu", second.address), 1)
         })?;
         for fault in faults(&hosts) {
             release.step(&fault.name, |release| {
                 second.run(&fault.inject)?;
-                expect_refusal(release, shell, second, "qemu", fault.check)?;
+                expect_refusal(release, second, "qemu", fault.check)?;
                 if fault.check == "version" {
                     expect_script_error(second, &script, "6.10.0")?;
                 }
@@ -78,22 +76,20 @@ fn join_add_check() -> Result<()> {
         }
         // The simulator runs no probes.
         if std::env::var_os("TEST_REAL_PACKAGES").is_some() {
-            release.step("the probes fail", |release| {
-                failing_probes(release, shell, second)
-            })?;
+            release.step("the probes fail", |release| failing_probes(release, second))?;
         } else {
             println!("skipped: the probes of a host fail: needs real packages");
         }
         release.step("add the second host", |release| {
-            add(release, shell, second)?;
-            expect_all_ok(shell, "", 2)
+            add(release, second)?;
+            expect_all_ok(release, "", 2)
         })?;
         release.step(
             "a slow login, and a name that the other host does not resolve",
-            |_| warnings(shell, &hosts),
+            |release| warnings(release, &hosts),
         )?;
-        release.step("a host like AlmaLinux", |_| {
-            distributions::rhel(shell, second, &script)
+        release.step("a host like AlmaLinux", |release| {
+            distributions::rhel(release, second, &script)
         })?;
         release.step("change to node ports, and join again", |release| {
             // The tutorial has the default ports, and may run at the same time.
@@ -102,8 +98,8 @@ fn join_add_check() -> Result<()> {
                 "hypervisors": {"nodePorts": {"ssh": 30041, "monitord": 30042, "onegate": 30043}},
             });
             release.replace_pod(|release| release.upgrade(&values))?;
-            hosts.run(&onepod_host(shell, "join-script")?.success()?)?;
-            expect_all_ok(shell, "", 2)
+            hosts.run(&onepod_host(release, "join-script")?.success()?)?;
+            expect_all_ok(release, "", 2)
         })
     })
 }
@@ -149,13 +145,13 @@ fn faults(hosts: &Hosts) -> Vec<Fault> {
     ]
 }
 
-fn late_address(release: &mut Release, shell: &Shell, host: &Host) -> Result<()> {
+fn late_address(release: &mut Release, host: &Host) -> Result<()> {
     release.install(&json!({
         "service": {"hypervisors": {"type": "LoadBalancer"}},
         "monitord": {"discoveryTimeout": "1s"},
     }))?;
     for command in ["join-script", &format!("add {} --driver qemu", host.address)] {
-        let output = onepod_host(shell, command)?;
+        let output = onepod_host(release, command)?;
         let says_restart = output.stderr.to_lowercase().contains("restart");
         ensure!(output.code != 0, "the command succeeded: {command}: {output:?}");
         ensure!(
@@ -172,14 +168,14 @@ fn late_address(release: &mut Release, shell: &Shell, host: &Host) -> Result<()>
 }
 
 /// Leaves the host repaired, and registered without monitoring data.
-fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
+fn failing_probes(release: &Release, host: &Host) -> Result<()> {
     const REASON: &str = "ruby is broken";
     // Packages may name the interpreter by its path.
     host.run(&format!(
         "mv /usr/bin/ruby /usr/bin/ruby.good && printf '#!/bin/sh\\necho {REASON} >&2; exit 1' | install /dev/stdin /usr/bin/ruby"
     ))?;
     let output = onepod_host(
-        shell,
+        release,
         &format!("add {} --driver qemu --timeout 30s", host.address),
     )?;
     ensure!(output.code == 1, "wrong exit code: {output:?}");
@@ -194,19 +190,19 @@ fn failing_probes(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
     until("the driver's last attempt", Duration::from_mins(2), || {
         release.exec(&["grep", "-E", &attempt, "/var/log/one/monitor.log"])
     })?;
-    let output = onepod_host(shell, "check")?;
+    let output = onepod_host(release, "check")?;
     ensure!(output.code == 1, "wrong exit code: {output:?}");
     ensure!(output.stdout.contains(REASON), "no {REASON:?}: {output:?}");
     host.run("mv /usr/bin/ruby.good /usr/bin/ruby").map(drop)
 }
 
 /// Neither keeps `add` from succeeding.
-fn warnings(shell: &Shell, hosts: &Hosts) -> Result<()> {
+fn warnings(release: &Release, hosts: &Hosts) -> Result<()> {
     let first = &hosts.first;
     let second = &hosts.second;
     first.run("sed -i.good /kvm-2/d /etc/hosts")?;
     first.run("sed -i.good '1i account optional pam_exec.so /bin/sleep 1' /etc/pam.d/sshd")?;
-    let output = onepod_host(shell, &format!("add {}", first.address))?.success()?;
+    let output = onepod_host(release, &format!("add {}", first.address))?.success()?;
     first.run("mv /etc/hosts.good /etc/hosts && mv /etc/pam.d/sshd.good /etc/pam.d/sshd")?;
     for (check, detail) in [
         ("console", "Disconnected"),
@@ -224,14 +220,14 @@ fn unknown_distribution(host: &Host, script: &str) -> Result<()> {
     host.run("mv /root/os-release /etc").map(drop)
 }
 
-fn bad_names(release: &Release, shell: &Shell) -> Result<()> {
+fn bad_names(release: &Release) -> Result<()> {
     for name in [
         "a;touch /tmp/ran",
         "$(touch /tmp/ran)",
         "-oProxyCommand=touch /tmp/ran",
     ] {
         for command in ["add", "check"] {
-            let output = onepod_host(shell, &format!("{command} -- '{name}'"))?;
+            let output = onepod_host(release, &format!("{command} -- '{name}'"))?;
             ensure!(output.code == 64, "wrong exit code: {command} {name}: {output:?}");
             ensure!(
                 output.stderr.contains(name),
@@ -242,17 +238,21 @@ fn bad_names(release: &Release, shell: &Shell) -> Result<()> {
     release.exec(&["test", "!", "-e", "/tmp/ran"]).map(drop)
 }
 
-fn add(release: &Release, shell: &Shell, host: &Host) -> Result<()> {
+fn add(release: &Release, host: &Host) -> Result<()> {
     // Less than the three minutes after which monitord retries by itself.
-    onepod_host(shell, &format!("add {} --driver qemu --timeout 2m", host.address))?.success()?;
+    onepod_host(
+        release,
+        &format!("add {} --driver qemu --timeout 2m", host.address),
+    )?
+    .success()?;
     ensure!(is_registered(release, host)?, "the host is not registered");
     Ok(())
 }
 
 /// Exactly this check fails, with a remedy, and `add` registers nothing.
-fn expect_refusal(release: &Release, shell: &Shell, host: &Host, driver: &str, check: &str) -> Result<()> {
+fn expect_refusal(release: &Release, host: &Host, driver: &str, check: &str) -> Result<()> {
     let arguments = format!("{} --driver {driver}", host.address);
-    let (code, mut rows) = run_checks(shell, &arguments)?;
+    let (code, mut rows) = run_checks(release, &arguments)?;
     rows.retain(|row| row["result"] == "failed");
     ensure!(code == 1, "exit code {code}, failed: {rows:?}");
     ensure!(
@@ -269,14 +269,14 @@ fn expect_refusal(release: &Release, shell: &Shell, host: &Host, driver: &str, c
             .is_some_and(|remedy| !remedy.is_empty()),
         "no remedy"
     );
-    let output = onepod_host(shell, &format!("add {arguments}"))?;
+    let output = onepod_host(release, &format!("add {arguments}"))?;
     ensure!(output.code == 1, "add: {output:?}");
     ensure!(!is_registered(release, host)?, "the host is registered");
     Ok(())
 }
 
-fn expect_all_ok(shell: &Shell, arguments: &str, hosts: usize) -> Result<()> {
-    let (code, rows) = run_checks(shell, arguments)?;
+fn expect_all_ok(release: &Release, arguments: &str, hosts: usize) -> Result<()> {
+    let (code, rows) = run_checks(release, arguments)?;
     let checked = rows.iter().filter(|row| row["check"] == "ssh").count();
     // The driver qemu needs no hardware virtualization, and logins are slow while other tests run.
     let is_ok = |row: &Value| {
