@@ -1,5 +1,5 @@
 # Each target except install-plugin is a command of crates/xtask; `cargo xtask --help` describes them.
-.PHONY: help install-plugin docs up down push check test test-system test-all bench
+.PHONY: help install-plugin docs up down push check test test-system test-real test-all bench
 
 help:
 	@echo "make up              a Kubernetes cluster with OpenNebula on it; needs Docker, or root"
@@ -11,6 +11,7 @@ help:
 	@echo "make test            unit, integration and chart tests, then the lints except Clippy; installs its tools, and needs no root and no cluster"
 	@echo "make test-system     stress tests, faults, image contract, Docker and the scenarios on a cluster; needs root"
 	@echo "make test-all        both, and Clippy, public Rust items, all release lines, reproducibility, a rehearsed release and series of failovers"
+	@echo "make test-real       the faults and scenarios that need real OpenNebula, from ONE_REPOSITORY or the vendor; needs root"
 	@echo "make bench           measures onepod, and with ONE_REPOSITORY compares it with plain oned; needs an idle machine"
 
 BINDIR = $(HOME)/.local/bin
@@ -27,6 +28,7 @@ install-plugin:
 XTASK = $@
 test: XTASK = test --scope quick
 test-system: XTASK = test --scope system
+test-real: XTASK = test --scope real
 test-all: XTASK = test --scope all
 
 # A machine that cannot run a target is refused before minutes of compiling. macOS has no `timeout`.
@@ -36,11 +38,11 @@ up: REQUIRE = $(HAS_PRIVILEGES) || $$(command -v timeout && echo 10) docker info
 	echo "make up needs either Docker, or privileges for a cluster of its own:"; \
 	echo "  - no Docker engine answers: install or start Docker, and check that 'docker info' works for this user"; \
 	echo "  - $$missing"; exit 1; } >&2
-test-system test-all bench: REQUIRE = $(HAS_PRIVILEGES) || { echo "make $@: $$missing" >&2; exit 1; }
+test-system test-real test-all bench: REQUIRE = $(HAS_PRIVILEGES) || { echo "make $@: $$missing" >&2; exit 1; }
 check test: REQUIRE = [ "$$(uname -s)" = Linux ] || { echo "make $@ needs Linux: use a container or a virtual machine" >&2; exit 1; }
 
 # Until xtask is compiled, cargo shows its progress. Without --package, it compiles the dependencies as the tests need them.
-docs up down push check test test-system test-all bench:
+docs up down push check test test-system test-real test-all bench:
 	@command -v cargo >/dev/null || { echo "Rust is not installed: see https://rustup.rs" >&2; exit 1; }
 	@command -v cc >/dev/null || { echo "There is no C compiler: apt-get install build-essential" >&2; exit 1; }
 	@$(REQUIRE)

@@ -1,4 +1,4 @@
-# Runs `make test-all`, and tests every line on the newest four releases of Kubernetes, with the upgrade from the last published chart.
+# Runs `make test-all` and `make test-real`, and tests every line on the newest four releases of Kubernetes, with the upgrade from the last published chart.
 name: nightly
 
 on:
@@ -14,12 +14,16 @@ concurrency:
   cancel-in-progress: false
 
 jobs:
-  all:
-    name: make test-all
+  test:
+    name: make test-${{ matrix.scope }}
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     permissions:
       contents: read
+    strategy:
+      fail-fast: false
+      matrix:
+        scope: [all, real]
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -28,9 +32,11 @@ jobs:
       - uses: ./.github/actions/restore-cache
         id: cache
         with:
-          name: all
-      - name: Run every check
-        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" cargo xtask test --scope all
+          name: ${{ matrix.scope }}
+      - name: Run the checks
+        env:
+          SCOPE: ${{ matrix.scope }}
+        run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" make "test-$SCOPE"
       - uses: ./.github/actions/save-cache
         if: ${{ !cancelled() && steps.cache.outputs.hit != 'true' }}
         with:
@@ -39,7 +45,7 @@ jobs:
         if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
-          name: logs-all
+          name: logs-${{ matrix.scope }}
           path: |
             .state/log
             .state/failover
@@ -115,7 +121,7 @@ jobs:
   report-failure:
     name: report a failure
     if: failure() || contains(needs.*.result, 'cancelled')
-    needs: [all, lines, e2e]
+    needs: [test, lines, e2e]
     permissions:
       issues: write # opens an issue
     uses: ./.github/workflows/open-issue.yml

@@ -11,7 +11,7 @@ mod store;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 
 pub(crate) use front_end::{name, onepod, program, repository, simulator};
 pub(crate) use layers::Layer;
@@ -21,6 +21,7 @@ pub(crate) use store::{EPOCH, Image, Unpacked};
 use crate::lock::Lock;
 use crate::progress::Progress;
 use crate::repo::Repo;
+use crate::vendor::VENDOR;
 use store::Store;
 
 /// The tag of the image that mocks an older release.
@@ -136,6 +137,14 @@ pub(crate) fn export_compiler(repo: &Repo, to: &Path) -> Result<()> {
 
 fn lock(repo: &Repo) -> Result<Lock> {
     Lock::take_in_cache(repo, "images")
+}
+
+/// The same checkout with the packages of `--repository`, or else the vendor's. It never falls back to the simulated ones.
+pub(crate) fn with_real_packages(repo: &Repo) -> Result<Repo> {
+    let Origin::Repository(repository) = Origin::choose(repo) else {
+        bail!("cannot reach {VENDOR}: set ONE_REPOSITORY to a mirror");
+    };
+    repo.with_repository(Some(repository))
 }
 
 pub(crate) fn named_or_simulated(repo: &Repo) -> Origin {

@@ -1,5 +1,6 @@
 //! Runs a suite of tests with cargo-nextest. Each suite is a profile in `.config/nextest.toml`.
 
+pub(crate) mod real;
 mod report;
 
 use std::ffi::{OsStr, OsString};
@@ -195,6 +196,9 @@ impl Suite<'_> {
                 "nextest ended with {status}:\n{}",
                 sh::tail(&files::read(&log)?, 5)
             );
+        }
+        if counts.failed == 0 && !counts.without_real_packages.is_empty() {
+            real::require_listed(&counts.without_real_packages, &list(real::TESTS, ignored)?)?;
         }
         Ok(counts)
     }

@@ -161,6 +161,11 @@ impl Progress {
         });
     }
 
+    /// The sum of the tests so far.
+    pub(crate) fn total(&self) -> Counts {
+        table(&self.rows, self.since.elapsed()).1
+    }
+
     /// Prints the table of the steps and the sum of the tests, and returns the exit status of the command.
     pub(crate) fn finish(&self) -> ExitCode {
         let (text, total) = table(&self.rows, self.since.elapsed());

@@ -61,6 +61,7 @@ fn xtask_accepts_the_command_lines_of_the_test_workflows() {
     let jobs = matrix(&Versions::read(&repo.versions()).unwrap(), Kubernetes::Newest);
     let expand = |value: &str| match value.trim_start_matches("${{ ").trim_end_matches(" }}") {
         "vars.PUBLISHED_CHART" => "oci://registry.example.org/opennebula".to_owned(),
+        "matrix.scope" => "real".to_owned(),
         other => match other.strip_prefix("matrix.") {
             Some(key) => jobs["include"][0][key].as_str().unwrap().to_owned(),
             None => value.to_owned(),
@@ -91,7 +92,11 @@ fn xtask_accepts_the_command_lines_of_the_test_workflows() {
 #[test]
 fn xtask_accepts_the_targets_of_the_makefile() {
     // Without `push`: the parser would read its REGISTRY from the environment of this test.
-    check("make up down check test test-system test-all bench docs", &[]).unwrap();
+    check(
+        "make up down check test test-system test-real test-all bench docs",
+        &[],
+    )
+    .unwrap();
 }
 
 #[test]

@@ -9,7 +9,7 @@ use anyhow::Result;
 
 use crate::commands::suite;
 use crate::lock::Lock;
-use crate::nextest::{Missing, Suite};
+use crate::nextest::{Missing, Suite, real};
 use crate::progress::Counts;
 use crate::repo::{Profile, Repo};
 use crate::tools::MYSQL;
@@ -39,6 +39,8 @@ pub(crate) enum Part {
     /// They compute most of the time, and take about as long as the start of the cluster.
     Backups,
     Others,
+    /// Those that need real OpenNebula, however long they take.
+    Real,
 }
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
@@ -72,7 +74,7 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         what: "gRPC: OpenNebula 7.2 or later".to_owned(),
         tests: "test(/^federation::grpc::/)",
     });
-    let churn = lacks_time_for("churn").then(|| Missing {
+    let churn = (!matches!(part, Part::Real) && lacks_time_for("churn")).then(|| Missing {
         what: NEEDS_TIME.to_owned(),
         tests: "test(/^disks::churn::/)",
     });
@@ -87,6 +89,7 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         Part::All => ("faults", None),
         Part::Backups => ("faults-of-backups", Some("test(/^backup::/)")),
         Part::Others => ("faults", Some("not test(/^backup::/)")),
+        Part::Real => ("faults", Some(real::TESTS)),
     };
     let suite = Suite {
         profile: "faults",

@@ -12,6 +12,7 @@ use crate::commands::{check, failover, faults, image, release, suite};
 use crate::devcluster::offline;
 use crate::images;
 use crate::machine::{apt, requirements};
+use crate::nextest::real;
 use crate::progress::Progress;
 use crate::repo::Repo;
 
@@ -23,6 +24,8 @@ pub(crate) enum Scope {
     System,
     /// Both with the optimized onepod, and Clippy, public Rust items, all lines, a second Docker engine, reproducibility, a rehearsal of a release and series of failovers
     All,
+    /// The faults and scenarios that need real OpenNebula, with the packages of --repository or the vendor's
+    Real,
 }
 
 pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
@@ -30,12 +33,13 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
     if scope != Scope::Quick {
         requirements::check(repo)?;
     }
-    if scope != Scope::System {
+    if matches!(scope, Scope::Quick | Scope::All) {
         check::quick(repo, &mut progress)?;
     }
     match scope {
         Scope::Quick => {}
         Scope::System => system(repo, &mut progress)?,
+        Scope::Real => with_real_packages(repo, &mut progress)?,
         Scope::All => {
             check::clippy(repo, &mut progress);
             check::semver::check(repo, &mut progress);
@@ -91,5 +95,19 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
         },
     );
     cluster.test(&Selection::default(), progress);
+    Ok(())
+}
+
+fn with_real_packages(repo: &Repo, progress: &mut Progress) -> Result<()> {
+    let repo = &images::with_real_packages(repo)?;
+    progress.step("packages of the system", || apt::install_for_system_tests(repo))?;
+    let unpacked = offline::build_beside(repo, progress, |progress| images::unpacked(repo, progress))?;
+    progress.test("faults", || faults::test(repo, &unpacked.rootfs, Part::Real, &[]));
+    let images = images::build(repo, progress)?;
+    OfflineCluster::start(repo, &images, progress).test(&Selection::only(real::TESTS), progress);
+    let skipping = progress.total().without_real_packages;
+    progress.check("no test lacked real packages", || {
+        real::require_none_skipped(&skipping)
+    });
     Ok(())
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use serde_json::Value;
 
+use super::real;
 use crate::progress::Counts;
 
 /// How a test reports a step that it skips.
@@ -33,13 +34,18 @@ pub(super) fn selected(json: &str) -> Result<BTreeSet<String>> {
 pub(super) fn skipped(groups: Vec<(&str, BTreeSet<String>)>) -> Counts {
     let mut all = BTreeSet::new();
     let mut reasons = Vec::new();
+    let mut without_real_packages = BTreeSet::new();
     for (what, tests) in groups.into_iter().filter(|(_, tests)| !tests.is_empty()) {
         reasons.push(format!("{} without {what}", tests.len()));
+        if real::is_reason(what) {
+            without_real_packages.extend(tests.clone());
+        }
         all.extend(tests);
     }
     Counts {
         skipped: all.len() as u64,
         skip_reasons: reasons,
+        without_real_packages,
         ..Counts::default()
     }
 }
@@ -72,6 +78,9 @@ pub(super) fn results(junit: &str) -> Result<Counts> {
         let lines = output.lines().map(|line| line.trim_start_matches(NESTED_OUTPUT));
         for step in lines.filter_map(|line| line.strip_prefix(SKIPPED_STEP)) {
             counts += Counts::skipped(step);
+            if real::is_reason(step) {
+                counts.without_real_packages.insert(name.clone());
+            }
         }
         let seconds = attribute("time")
             .parse()

@@ -1,5 +1,6 @@
 //! The results of a command's steps, and the table that it ends with.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ pub(crate) struct Counts {
     /// Of the failed tests that name one.
     pub(crate) causes: Vec<String>,
     pub(crate) skip_reasons: Vec<String>,
+    /// The tests that were skipped, wholly or in part, for want of real OpenNebula.
+    pub(crate) without_real_packages: BTreeSet<String>,
     pub(crate) durations: Vec<(Duration, String)>,
 }
 
@@ -54,6 +57,7 @@ impl Counts {
             failures: Vec::new(),
             causes: Vec::new(),
             skip_reasons: Vec::new(),
+            without_real_packages: BTreeSet::new(),
             durations: Vec::new(),
         }
     }
@@ -67,6 +71,7 @@ impl std::ops::AddAssign for Counts {
         self.failures.extend(other.failures);
         self.causes.extend(other.causes);
         self.skip_reasons.extend(other.skip_reasons);
+        self.without_real_packages.extend(other.without_real_packages);
         self.durations.extend(other.durations);
     }
 }

@@ -3,28 +3,23 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 
 use super::{FIXTURES, needs};
 use crate::commands::packages::Packages;
 use crate::files;
-use crate::images::{self, Origin};
+use crate::images;
 use crate::machine::{apt, requirements};
 use crate::nextest::{Ignored, Suite};
 use crate::progress::Progress;
 use crate::repo::Repo;
-use crate::vendor::VENDOR;
 
 /// The image's copy of /etc/one, and the folders below it whose files the tests read.
 const ETC: &str = "usr/share/onepod/etc";
 const FOLDERS: [&str; 4] = [".", "auth", "schedulers", "fireedge/sunstone"];
 
 pub(super) fn test(repo: &Repo, progress: &mut Progress) -> Result<()> {
-    let repo = Packages::of_environment().of(repo)?;
-    let Origin::Repository(repository) = Origin::choose(&repo) else {
-        bail!("cannot reach {VENDOR}: set ONE_REPOSITORY to a mirror");
-    };
-    let repo = &repo.with_repository(Some(repository))?;
+    let repo = &images::with_real_packages(&Packages::of_environment().of(repo)?)?;
     requirements::check_for_images(repo)?;
     progress.step("packages of the system", || apt::install(repo, &[apt::CLUSTER]))?;
     let image = images::unpacked(repo, progress)?;

@@ -45,10 +45,22 @@ pub(crate) struct Selection {
     /// Part of the name of a scenario, or options of the test program such as `--list`
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     pub(super) args: Vec<OsString>,
+    /// A filterset of nextest.
+    #[arg(skip)]
+    only: Option<&'static str>,
+}
+
+impl Selection {
+    pub(crate) fn only(filterset: &'static str) -> Self {
+        Self {
+            only: Some(filterset),
+            ..Self::default()
+        }
+    }
 }
 
 pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress: &mut Progress) {
-    let checks_published_chart = selection.args.is_empty();
+    let checks_published_chart = selection.args.is_empty() && selection.only.is_none();
     if let Err(error) = progress.step("tools of the scenarios", || {
         // Beside the scenarios, the compiler would use up their timeouts.
         if checks_published_chart {
@@ -64,7 +76,13 @@ pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress:
         let published = checks_published_chart.then(|| scope.spawn(check));
         let others = selection.from.as_ref().map(|_| format!("not {LAST_RELEASE}"));
         progress.test("scenarios", || {
-            test(repo, target, selection, "scenarios", others.as_deref())
+            test(
+                repo,
+                target,
+                selection,
+                "scenarios",
+                selection.only.or(others.as_deref()),
+            )
         });
         if let Some(published) = published {
             progress.check("the chart from a registry, beside them", || {
@@ -77,7 +95,7 @@ pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress:
         progress.test("upgrade from the last release", || {
             let selection = Selection {
                 from: selection.from.clone(),
-                args: Vec::new(),
+                ..Selection::default()
             };
             test(
                 repo,
@@ -191,7 +209,7 @@ fn needs<'a>(
                 .then_some(OsStr::new("1")),
             what: "time: `make test-all` runs it, and so does its name",
             tests: "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation) | test(/::series_of_/) \
-             | test(/::(valid_upgrades|external_database|rollback_on_failure|earlier_release|long_uploads)$/)",
+             | test(/::(valid_upgrades|external_database|rollback_on_failure|earlier_release|long_uploads)$/) | test(/^(moved|full_volumes)::/)",
         },
         Need {
             variable: "TEST_EARLIER_TAG",

@@ -1,0 +1,83 @@
+//! The tests that need real OpenNebula. Two rules keep each of them running somewhere: a test that skips anything for want of real
+//! packages must be in [`TESTS`], and `make test-real` runs those and allows no such skip.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Result, ensure};
+
+/// A filterset of nextest.
+pub(crate) const TESTS: &str = "\
+    (package(e2e) & test(/^(hypervisors|federation)::/)) | (package(faults) & (test(/^(federation|disks::churn)::/) \
+    | test(=archive::a_clone_leaves_its_original_alone) \
+    | test(=cache::a_machine_is_read_once_and_never_stale) \
+    | test(=cache::changes_of_a_login_count_at_the_next_call) \
+    | test(=declared::downloads::failures_are_repeated) \
+    | test(=declared::guests::a_private_security_group) \
+    | test(=declared::guests::a_tightened_network) \
+    | test(=declared::guests::units_and_numbers) \
+    | test(=declared::meaning::corrections_arrive) \
+    | test(=declared::tenants::two_tenants) \
+    | test(=disks::each_full_volume_is_in_the_status) \
+    | test(=disks::imports::a_killed_pod_leaves_no_partial_file) \
+    | test(=disks::imports::images_leave_the_reserve) \
+    | test(=hung_start::a_single_front_end_starts_oned_again) \
+    | test(=hung_start::a_standby_takes_over) \
+    | test(=protected_paths::no_context_has_a_secret) \
+    | test(=protected_paths::no_datastore_gives_a_tenant_a_secret) \
+    | test(=recover::guests_that_a_hook_has_not_moved_are_named) \
+    | test(=stalls::clients_read_while_the_server_is_read_only) \
+    | test(=sunstone::a_link_leads_to_its_page) \
+    | test(=unfinished::a_resumed_service_gets_its_owner_back) \
+    | test(=uploads::failed_uploads_give_their_space_back) \
+    | test(=writes::a_mistake_in_oneadmins_sql_is_only_an_error) \
+    ))";
+
+/// Whether this reason for a skip is the want of real packages.
+pub(super) fn is_reason(reason: &str) -> bool {
+    reason.contains("real packages")
+}
+
+/// The first rule. `listed` are the tests that match [`TESTS`].
+pub(super) fn require_listed(skipping: &BTreeSet<String>, listed: &BTreeSet<String>) -> Result<()> {
+    let unlisted: Vec<_> = skipping.difference(listed).collect();
+    ensure!(
+        unlisted.is_empty(),
+        "these tests need real packages, but `make test-real` does not run them: add {unlisted:?} to TESTS in {}",
+        file!()
+    );
+    Ok(())
+}
+
+/// The second rule.
+pub(crate) fn require_none_skipped(skipping: &BTreeSet<String>) -> Result<()> {
+    ensure!(
+        skipping.is_empty(),
+        "ONE_REPOSITORY must have real OpenNebula, for want of which these tests were skipped wholly or in part: {skipping:?}"
+    );
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::nextest::report;
+
+    #[test]
+    fn a_skip_for_real_packages_must_be_listed_and_fails_the_real_run() {
+        let mut counts = report::results(include_str!("junit.xml")).unwrap();
+        counts += report::skipped(vec![
+            ("real packages: set ONE_REPOSITORY", ["whole".to_owned()].into()),
+            ("MySQL", ["other".to_owned()].into()),
+        ]);
+        let skipping = &counts.without_real_packages;
+        assert_eq!(Vec::from_iter(skipping), ["e2e::it a", "whole"]);
+
+        require_listed(skipping, skipping).unwrap();
+        let error = require_listed(skipping, &["whole".to_owned()].into()).unwrap_err();
+        assert!(error.to_string().contains(r#"add ["e2e::it a"] to"#), "{error}");
+
+        require_none_skipped(&BTreeSet::new()).unwrap();
+        let error = require_none_skipped(skipping).unwrap_err();
+        assert!(error.to_string().contains("whole"), "{error}");
+    }
+}
