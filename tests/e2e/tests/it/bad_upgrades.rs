@@ -23,9 +23,10 @@ const API: u16 = 30736;
 const NO_BACKUPS: [&str; 2] = ["Warning:", "switches the backups off"];
 const LOGO: &str = "/usr/lib/one/fireedge/dist/client/assets/images/logos/mine.png";
 
+/// One case of each kind.
 #[scenario]
 fn bad_upgrades(release: &mut Release) -> Result<()> {
-    let mut cases = table::run(release, API, Length::Short)?;
+    let mut cases = table::run(release, API, Length::Sample)?;
     cases.run(release, "the database stalls", |release, _| stall(release));
     cases.run(
         release,

@@ -6,12 +6,14 @@
 #         event: Helm cannot run the preflight, and the words are in the events.
 #         accepted: the preflight cannot know the mistake, and a rollback must restore service and data.
 # given:  the values of a valid upgrade before the case. They stay for the following cases.
-# long:   only the long scenarios try the case.
+# sample: the case stands for its kind in `make test-system`, which tries no others.
+# long:   the case runs with two of the four combinations of Helm 3 or 4 and one or two front-ends, instead of all.
 # volume: the case needs a front-end with a volume.
 
 # Settings, files and Secrets.
 backup schedule:
   words: [is not a valid schedule]
+  sample: true
   expect: refused-rollback
   values: {backup: {schedule: 0 25 * * *}}
 backup include:
@@ -41,6 +43,7 @@ broken ssh key:
   values: {ssh: {existingSecret: mine}}
 missing ssh Secret:
   words: [the key ssh-privatekey of Secret mien]
+  sample: true
   values: {ssh: {existingSecret: mien}}
 key for a CA:
   words: [must hold only certificates]
@@ -55,6 +58,7 @@ carriage return:
   values: {mariadb: {auth: {existingSecret: mine}}}
 driver argument:
   words: [Unable to start driver 'kvm']
+  sample: true
   values: {config: {oned: {"VM_MAD[NAME=kvm]/ARGUMENTS": "--thread-count 30 -r 0 kvm"}}}
 monitord on the API's port:
   words: [monitord.port is 2633]
@@ -94,6 +98,7 @@ front-end memory limit:
   values: {resources: {requests: {memory: 16Mi}, limits: {memory: 16Mi}}}
 200 processors:
   words: [Insufficient cpu]
+  sample: true
   values: {resources: {requests: {cpu: 200}}}
 node affinity:
   words: [node affinity]
@@ -134,6 +139,7 @@ sidecar command:
         securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 init container fails:
   words: ["exit code 3): no licence"]
+  sample: true
   values: {extraInitContainers: [{<<: *side, command: [sh, -c, "echo no licence; exit 3"]}]}
 sidecar takes a port:
   words: [Address already in use]
@@ -160,6 +166,7 @@ database sidecar:
 # The database.
 database password:
   words: [wrong user or password]
+  sample: true
   values: {mariadb: {auth: {existingSecret: wrong-db}}}
 database name:
   words: [has no privileges on database]
@@ -198,11 +205,13 @@ database priority class:
   values: {mariadb: {priorityClassName: hihg}}
 database page size:
   words: [page size]
+  sample: true
   values: {mariadb: {options: {innodb-page-size: 32k}}}
 
 # The cloud's data.
 front-end without a volume:
   words: [would lose, claim/opennebula-data]
+  sample: true
   volume: true
   values: {persistence: {enabled: false}}
 empty shared volume:

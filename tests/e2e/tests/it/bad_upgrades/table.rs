@@ -21,6 +21,7 @@ struct Case {
     values: Value,
     words: Vec<String>,
     expect: Expect,
+    sample: bool,
     long: bool,
     volume: bool,
 }
@@ -35,8 +36,9 @@ enum Expect {
     Accepted,
 }
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy)]
 pub(super) enum Length {
+    Sample,
     Short,
     Long,
 }
@@ -46,7 +48,11 @@ pub(super) fn run(release: &mut Release, port: u16, length: Length) -> Result<Ca
     release.step("install", |release| install(release, port))?;
     let mut table = read();
     table.retain(|(name, _)| is_selected(name));
-    table.retain(|(_, case)| length == Length::Long || !case.long);
+    table.retain(|(_, case)| match length {
+        Length::Sample => case.sample,
+        Length::Short => !case.long,
+        Length::Long => true,
+    });
     table.retain(|(_, case)| data::has_volume(release) || !case.volume);
     let mut cases = Cases::default();
     for (name, case) in &table {
@@ -70,6 +76,7 @@ fn read() -> Vec<(String, Case)> {
     let huge = Case {
         values: json!({"cloud": {"users": {"many": {"SSH_PUBLIC_KEY": support::random::word(250_000)}}}}),
         words: vec!["Helm cannot store".to_owned()],
+        sample: true,
         ..Case::default()
     };
     table.push(("huge declaration".to_owned(), huge));
