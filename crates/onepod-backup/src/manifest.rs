@@ -76,9 +76,22 @@ mod tests {
 
     #[test]
     fn reads_the_backup_of_6114b33() {
-        let manifest = include_bytes!("../../onepod/tests/data/stored/6114b33/backup/manifest.json");
+        reads_the_backup(
+            include_bytes!("../../onepod/tests/data/stored/6114b33/backup/manifest.json"),
+            include_str!("../../onepod/tests/data/stored/6114b33/backup/snapshots.json"),
+        );
+    }
+
+    #[test]
+    fn reads_the_backup_of_eb2bac68() {
+        reads_the_backup(
+            include_bytes!("../../onepod/tests/data/stored/eb2bac68/backup/manifest.json"),
+            include_str!("../../onepod/tests/data/stored/eb2bac68/backup/snapshots.json"),
+        );
+    }
+
+    fn reads_the_backup(manifest: &[u8], snapshots: &str) {
         let manifest: Manifest = onepod_os::files::versioned::parse(manifest).unwrap();
-        let snapshots = include_str!("../../onepod/tests/data/stored/6114b33/backup/snapshots.json");
         let snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();
         let entry = snapshots.iter().find_map(Snapshot::entry).unwrap();
         assert_eq!(manifest.objects["user_pool"], (2, 2));

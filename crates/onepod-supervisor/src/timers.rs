@@ -199,7 +199,13 @@ mod tests {
     #[test]
     fn reads_the_files_of_earlier_releases() {
         let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../onepod/tests/data/stored");
-        for (release, day) in [("73ec1da", 25), ("53ab896", 25), ("99c1c87", 29), ("6114b33", 30)] {
+        for (release, day) in [
+            ("73ec1da", 25),
+            ("53ab896", 25),
+            ("99c1c87", 29),
+            ("6114b33", 30),
+            ("eb2bac68", 31),
+        ] {
             let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
             assert!(last.has_run, "{release}");
             assert!(

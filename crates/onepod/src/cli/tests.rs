@@ -202,7 +202,7 @@ fn the_commands_and_the_status_of_the_releases_are_whole() {
     let parse = |text| serde_json::from_str::<serde_json::Map<_, _>>(text).unwrap();
     let mut status = parse(include_str!("../../tests/data/status.json"));
     status.extend(parse(include_str!("../../tests/data/status-optional.json")));
-    let status: onepod_status::view::Status = serde_json::from_value(status.into()).unwrap();
+    let status: onepod_status::report::StatusReport = serde_json::from_value(status.into()).unwrap();
     let status = serde_json::to_value(status).unwrap();
     let root = command();
     let has_command = |words: &str| {
@@ -229,7 +229,8 @@ fn the_commands_and_the_status_of_the_releases_are_whole() {
     let list = concat!(
         include_str!("../../../../tests/chart/interface-53ab896.txt"),
         include_str!("../../../../tests/chart/interface-99c1c87.txt"),
-        include_str!("../../../../tests/chart/interface-6114b33.txt")
+        include_str!("../../../../tests/chart/interface-6114b33.txt"),
+        include_str!("../../../../tests/chart/interface-eb2bac68.txt")
     );
     assert_eq!(list.lines().filter(is_gone).collect::<Vec<_>>(), [""; 0]);
 }

@@ -196,17 +196,27 @@ fn a_slave_verifies_its_masters_certificate(bed: &mut TestBed) -> Result<()> {
     Ok(())
 }
 
-/// The master is away, and the Secret's password is outdated, so only the records can give the slave its logins.
 #[fault]
 fn a_slave_of_6114b33_starts(bed: &mut TestBed) -> Result<()> {
-    const ROWS: &str =
-        include_str!("../../../../crates/onepod/tests/data/stored/6114b33/federation/slave.sql");
-    const SECRET: &str =
-        include_str!("../../../../crates/onepod/tests/data/stored/6114b33/federation/secret.yaml");
+    a_recorded_slave_starts(bed, "6114b33")
+}
+
+#[fault]
+fn a_slave_of_eb2bac68_starts(bed: &mut TestBed) -> Result<()> {
+    a_recorded_slave_starts(bed, "eb2bac68")
+}
+
+/// The master is away, and the Secret's password is outdated, so only the records can give the slave its logins.
+fn a_recorded_slave_starts(bed: &mut TestBed, release: &str) -> Result<()> {
+    let stored = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../crates/onepod/tests/data/stored"
+    );
+    let read = |name: &str| fs::read_to_string(format!("{stored}/{release}/federation/{name}"));
     bed.start_services()?.stop()?;
-    bed.query(&format!("USE opennebula; {ROWS}"))?;
+    bed.query(&format!("USE opennebula; {}", read("slave.sql")?))?;
     bed.pod.replace_volume()?;
-    mount_link(&mut bed.pod, SECRET)?;
+    mount_link(&mut bed.pod, &read("secret.yaml")?)?;
     let password = bed.pod.secret()["oneadmin-password"].clone();
     bed.pod
         .set_secret("oneadmin-password", Some("a-former-password"))?;

@@ -19,7 +19,7 @@ use crate::sh::cmd;
 use crate::tools::SEMVER_CHECKS;
 
 /// The commit of the last release.
-const BASELINE: &str = "6114b33bfbf35c1c5ed76aa17c835165673933d6";
+const BASELINE: &str = "eb2bac6847bae1b30a164bfc6b57b499e858522d";
 
 /// The flags with which cargo-semver-checks runs rustdoc.
 const RUSTDOC_FLAGS: &str = "-Zunstable-options --output-format=json --document-private-items --document-hidden-items --cap-lints=allow";

@@ -4,8 +4,17 @@ use super::*;
 
 #[fault]
 fn the_records_of_6114b33_still_count(bed: &mut TestBed) -> Result<()> {
-    let sample =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/onepod/tests/data/stored/6114b33/declared");
+    the_records_still_count(bed, "6114b33")
+}
+
+#[fault]
+fn the_records_of_eb2bac68_still_count(bed: &mut TestBed) -> Result<()> {
+    the_records_still_count(bed, "eb2bac68")
+}
+
+fn the_records_still_count(bed: &mut TestBed, release: &str) -> Result<()> {
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/onepod/tests/data/stored");
+    let sample = stored.join(release).join("declared");
     // The file appears only after the records.
     bed.pod.set("ONEPOD_CLOUD", "/cloud/cloud.yaml");
     write(bed, "other.yaml", "")?;

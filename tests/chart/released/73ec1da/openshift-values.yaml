@@ -1,0 +1,4 @@
+# The platform chooses users and groups.
+global:
+  openshift:
+    enabled: true
