@@ -12,6 +12,7 @@ mod numbers;
 mod parse;
 mod read;
 mod references;
+mod tolerated;
 mod units;
 mod validate;
 
@@ -22,6 +23,8 @@ pub struct Declaration {
     pub(crate) warnings: Vec<String>,
     /// Values that mean what is typed in this file, and something else among Helm's values.
     pub(crate) misread_by_helm: Vec<Problem>,
+    /// Warnings about overlapping networks. Only a plan can tell whether an overlap is new.
+    overlaps: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
@@ -46,6 +49,11 @@ impl Declaration {
 
     /// What is accepted although it may not be meant, as far as the file alone shows: a line each.
     pub fn warnings(&self) -> Vec<String> {
+        [self.warnings_of_values(), self.overlaps.clone()].concat()
+    }
+
+    /// The warnings that hold whatever exists in OpenNebula.
+    pub(crate) fn warnings_of_values(&self) -> Vec<String> {
         let misread = self.misread_by_helm.iter();
         let misread = misread.map(|problem| format!("{}: {}", problem.path, problem.message));
         misread.chain(self.warnings.iter().cloned()).collect()

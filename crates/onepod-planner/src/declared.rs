@@ -23,6 +23,8 @@ pub(crate) struct Declared {
     pub(crate) marketplace: Option<String>,
     pub(crate) password: Option<String>,
     pub(crate) driver: Option<String>,
+    /// The mistake for which a quota is not applied.
+    pub(crate) invalid_quota: Option<String>,
 }
 
 /// The declared value of an attribute.

@@ -1,11 +1,23 @@
 //! Address ranges that would give one address to two guests. oned checks none of that.
 
 use crate::attributes::{Attributes, Vector, merged};
+use crate::declared::Declared;
 use crate::state::Object;
 use crate::{Declaration, Kind, Problem, State, ranges};
 
 /// Drivers that connect a guest to its bridge without a tag, so that one bridge is one segment.
 const UNTAGGED: [&str; 4] = ["bridge", "fw", "802.1Q", "vxlan"];
+
+/// How serious an overlap is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Overlap {
+    /// It exists already, or hardly matters.
+    Tolerated,
+    /// The declaration causes it.
+    New,
+    /// It is new, and within one network or between networks that declare the same link. No release has accepted that.
+    Evident,
+}
 
 /// Where the guests of a network are connected.
 #[derive(PartialEq)]
@@ -57,18 +69,19 @@ struct Range {
     /// Its path if it is declared, or else that of its network.
     path: String,
     keys: Vector,
-    is_listed: bool,
+    /// The [`link`] of its network, if the range is declared.
+    link: Option<String>,
     is_changed: bool,
 }
 
-/// Each overlap that involves a declared network, and whether it is refused because the declaration causes it.
-pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bool)> {
+/// Each overlap that involves a declared network.
+pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, Overlap)> {
     let clusters = |network: &Object| state.names(Kind::Cluster, &network.parents);
     let segment = |network: &Object| Segment::of(&network.name, &network.attributes, clusters(network));
     let unlisted = |name: &str, keys: &Vector, is_changed| Range {
         path: Kind::Network.path(name),
         keys: keys.clone(),
-        is_listed: false,
+        link: None,
         is_changed,
     };
     let mut networks = Vec::new();
@@ -105,7 +118,7 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
             let keys = merged(&before, &range.keys);
             all.extend((!range.is_absent).then(|| Range {
                 path: format!("{}.AR[{index}]", Kind::Network.path(name)),
-                is_listed: true,
+                link: Some(link(name, declared)),
                 is_changed: is_moved || ranges::size(&keys) > ranges::size(&before) || found.is_none(),
                 keys,
             }));
@@ -136,17 +149,26 @@ pub(crate) fn find(declaration: &Declaration, state: &State) -> Vec<(Problem, bo
             found.extend(
                 others
                     .map(|other| conflict(range, other))
-                    .max_by_key(|(_, is_refused)| *is_refused),
+                    .max_by_key(|(_, overlap)| *overlap),
             );
         }
     }
     found
 }
 
-fn conflict(range: &Range, other: &Range) -> (Problem, bool) {
+/// A text that is equal for networks with the same declared bridge, device, VLAN and clusters.
+fn link(name: &str, network: &Declared) -> String {
+    if network.text("BRIDGE").is_empty() || network.text("AUTOMATIC_VLAN_ID").eq_ignore_ascii_case("YES") {
+        return name.to_owned();
+    }
+    let keys = ["BRIDGE", "PHYDEV", "VLAN_ID", "OUTER_VLAN_ID"].map(|key| network.text(key));
+    format!("{keys:?} {:?}", network.parents)
+}
+
+fn conflict(range: &Range, other: &Range) -> (Problem, Overlap) {
     let path = &other.path;
     let first = ranges::label(&other.keys);
-    let message = if other.is_listed {
+    let message = if other.link.is_some() {
         format!("overlaps {path}: change the first address or the SIZE of one")
     } else {
         format!(
@@ -157,8 +179,11 @@ fn conflict(range: &Range, other: &Range) -> (Problem, bool) {
     // A range without `SIZE` reaches to the end of its prefix, but hardly gives out addresses that far.
     let [own, others] =
         [range, other].map(|range| merged(&[("SIZE".to_owned(), "1".to_owned())].into(), &range.keys));
-    (
-        Problem::new(&range.path, message),
-        (range.is_changed || other.is_changed) && ranges::overlap(&own, &others),
-    )
+    let is_new = (range.is_changed || other.is_changed) && ranges::overlap(&own, &others);
+    let overlap = match (is_new, range.link.is_some() && range.link == other.link) {
+        (false, _) => Overlap::Tolerated,
+        (true, false) => Overlap::New,
+        (true, true) => Overlap::Evident,
+    };
+    (Problem::new(&range.path, message), overlap)
 }

@@ -145,9 +145,9 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
     // The objects whose changes can proceed.
     let mut changing = BTreeMap::new();
     let mut known = BTreeMap::new();
-    plan.warnings = declaration.warnings();
-    for (problem, is_new) in crate::overlaps::find(declaration, state) {
-        if is_new {
+    plan.warnings = declaration.warnings_of_values();
+    for (problem, overlap) in crate::overlaps::find(declaration, state) {
+        if overlap >= crate::overlaps::Overlap::New {
             problems.push(problem);
         } else {
             plan.warnings
@@ -170,6 +170,7 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
         }
         draft.check_ids(&mut plan.warnings);
         draft.refuse_unknown_limits();
+        draft.confine_quota_problems(existing, &mut plan.warnings);
         problems.append(&mut draft.problems);
         plan.deleted.append(&mut draft.deleted);
         plan.declared.append(&mut draft.recorded);

@@ -3,19 +3,12 @@
 use crate::declared::Declared;
 use crate::{Kind, quotas};
 
-pub(super) enum Ignored {
-    /// It asks for a restriction that would not exist.
-    Refused(String),
-    /// It can also be a label of the user's own.
-    Doubtful(String),
-}
-
-pub(super) fn check(kind: Kind, name: &str, declared: &Declared) -> Option<Ignored> {
+/// The warning about an attribute. None is refused, because each can also be a label of the user's own.
+pub(super) fn check(kind: Kind, name: &str, declared: &Declared) -> Option<String> {
     if declared.is_removed(name) {
         return None;
     }
     let value = declared.text(name).to_ascii_uppercase();
-    let message = |advice: &str| format!("has no effect in OpenNebula: {advice}");
     let can_be_disabled = matches!(kind, Kind::User | Kind::Host | Kind::Datastore | Kind::Image);
     let advice = match (kind, name) {
         (_, "STATE" | "STATUS" | "ENABLED" | "DISABLED") if can_be_disabled => {
@@ -24,19 +17,10 @@ pub(super) fn check(kind: Kind, name: &str, declared: &Declared) -> Option<Ignor
             } else {
                 "disable"
             };
-            let advice = format!(
+            format!(
                 "remove it. To take the {0} out of service, run `one{0} {verb}`",
                 kind.noun()
-            );
-            if matches!(
-                (name, value.as_str()),
-                ("STATE", "DISABLED" | "DISABLE" | "OFFLINE")
-                    | ("ENABLED", "NO" | "0" | "FALSE")
-                    | ("DISABLED", "YES" | "1" | "TRUE")
-            ) {
-                return Some(Ignored::Refused(message(&advice)));
-            }
-            advice
+            )
         }
         (_, "STATE" | "ENABLED" | "DISABLED" | "LOCK" | "LOCKED") => {
             "states and locks cannot be declared".to_owned()
@@ -61,7 +45,7 @@ pub(super) fn check(kind: Kind, name: &str, declared: &Declared) -> Option<Ignor
         }
         _ => format!("use the option {}", option_for(kind, name)?),
     };
-    Some(Ignored::Doubtful(message(&advice)))
+    Some(format!("has no effect in OpenNebula: {advice}"))
 }
 
 /// The option that an attribute spells in upper case, or as oned's documents do.

@@ -8,8 +8,7 @@ use onepod_settings::overrides::document::yaml_error;
 use onepod_settings::table::nearest_of;
 use serde_json::{Map, Value};
 
-use super::ignored::{self, Ignored};
-use super::{Declaration, Problem, numbers, units};
+use super::{Declaration, Problem, ignored, numbers, units};
 use crate::Kind;
 use crate::attributes::{self, Item, Vector, yes_or_no};
 use crate::declared::{Declared, Range, Wanted};
@@ -94,10 +93,8 @@ impl Reader<'_> {
         let is_word = key
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
-        let is_number_or_address =
-            key.parse::<u64>().is_ok() || !is_word && key.starts_with(|first: char| first.is_ascii_digit());
-        let is_unset = value.is_null() && !is_number_or_address;
-        if is_unset && !is_word {
+        let is_unset = value.is_null();
+        if is_unset && (!is_word || key.parse::<u64>().is_ok()) {
             self.warn(
                 path,
                 "has no value, and is ignored. Inside { }, put a text with commas in quotes",
@@ -211,13 +208,11 @@ impl Reader<'_> {
             }
         }
         for (key, message) in units::convert(kind, &mut declared, &self.declaration.secrets) {
-            self.refuse(&format!("{path}.{key}"), message);
+            self.warn(&format!("{path}.{key}"), &format!("is not converted: {message}"));
         }
         for name in declared.attributes.keys() {
-            match ignored::check(kind, name, &declared) {
-                Some(Ignored::Refused(message)) => self.refuse(&format!("{path}.{name}"), message),
-                Some(Ignored::Doubtful(message)) => self.warn(&format!("{path}.{name}"), &message),
-                None => {}
+            if let Some(message) = ignored::check(kind, name, &declared) {
+                self.warn(&format!("{path}.{name}"), &message);
             }
         }
         declared
@@ -345,9 +340,9 @@ impl Reader<'_> {
                     &format!("is the number {digits}. Check it, and put it in quotes: {advice}"),
                 );
             } else {
-                self.refuse(
+                self.warn(
                     path,
-                    format!("must be in quotes: {advice}, and this value as {digits}"),
+                    &format!("must be in quotes: {advice}, and this value as {digits}"),
                 );
             }
         }

@@ -68,7 +68,7 @@ impl Declared {
     }
 
     /// The names in attributes for which oned takes ids, such as `SECURITY_GROUPS`.
-    fn references_in_place_of_ids(&self) -> Vec<Reference<'_>> {
+    pub(super) fn references_in_place_of_ids(&self) -> Vec<Reference<'_>> {
         let mut references = Vec::new();
         for (path, text) in self.texts() {
             let Some(kind) = ids::kind_of(&path) else { continue };

@@ -56,7 +56,7 @@ pub(super) fn convert(kind: Kind, declared: &mut Declared, secrets: &Secrets) ->
         match unit.amount(number, suffix) {
             // A plan would not recognize the converted value as a secret.
             _ if secrets.0.contains(text) => {
-                findings.push((path, "must be a number without a unit in a Secret".to_owned()));
+                findings.push((path, "it must be a number without a unit in a Secret".to_owned()));
             }
             Ok(amount) => *text = amount.to_string(),
             Err(problem) => findings.push((path, format!("{text:?} {problem}: write {}", unit.advice()))),

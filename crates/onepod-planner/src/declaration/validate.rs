@@ -8,11 +8,12 @@ use super::references::Reference;
 use super::{Declaration, Problem};
 use crate::attributes::{Item, Vector, get};
 use crate::declared::{Declared, Range, Wanted};
+use crate::overlaps::Overlap;
 use crate::state::IMAGE_TYPES;
-use crate::{Kind, State, acl, overlaps, quotas, ranges};
+use crate::{Kind, State, acl, ids, overlaps, ranges};
 
 /// The key below an object, and what is wrong with it.
-type Finding = (String, String);
+pub(super) type Finding = (String, String);
 
 struct Findings(Vec<Finding>);
 
@@ -35,7 +36,10 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
         }
         problems.extend(name_problem(kind, name, declared).map(|message| Problem::new(&path, message)));
         let references = declared.references(kind).into_iter();
-        let unknown = references.filter_map(|reference| unknown(reference, declared, declaration));
+        // `tolerated` has the other names that stand in place of ids.
+        let unknown = references
+            .filter(|to| kind == Kind::SecurityGroup || ids::kind_of(&to.key).is_none())
+            .filter_map(|reference| unknown(reference, declared, declaration));
         let mut findings = Findings(unknown.collect());
         of_kind(kind, declared, &mut findings);
         of_access(kind, declared, &mut findings);
@@ -69,7 +73,7 @@ pub(super) fn all(declaration: &Declaration) -> Vec<Problem> {
     problems.extend(
         overlaps::find(declaration, &State::default())
             .into_iter()
-            .filter_map(|(problem, is_refused)| is_refused.then_some(problem)),
+            .filter_map(|(problem, overlap)| (overlap == Overlap::Evident).then_some(problem)),
     );
     problems
 }
@@ -110,7 +114,11 @@ fn name_problem(kind: Kind, name: &str, declared: &Declared) -> Option<String> {
     }
 }
 
-fn unknown(reference: Reference<'_>, from: &Declared, declaration: &Declaration) -> Option<Finding> {
+pub(super) fn unknown(
+    reference: Reference<'_>,
+    from: &Declared,
+    declaration: &Declaration,
+) -> Option<Finding> {
     let kind = reference.kind;
     let name = reference.name;
     let message = match reference.target(declaration) {
@@ -246,7 +254,7 @@ fn of_range(range: &Range) -> Option<Finding> {
     }
 }
 
-/// The problems of quotas, of rules, and of the options that give rights.
+/// The problems of rules, and of the options that give rights.
 fn of_access(kind: Kind, declared: &Declared, findings: &mut Findings) {
     let list = |key| declared.lists.get(key).into_iter().flatten();
     let is_resource = |name: &String| acl::resources().any(|(known, _)| known == name);
@@ -261,54 +269,12 @@ fn of_access(kind: Kind, declared: &Declared, findings: &mut Findings) {
     {
         findings.add("adminOf", "must name only groups of this user");
     }
-    for (path, text) in declared.texts() {
-        let name = path.split(['[', '.']).next().unwrap_or_default();
-        let key = path.rsplit('.').next();
-        if text.is_empty() {
-            continue;
-        }
-        // oned would store it as an attribute like any other, and limit nothing.
-        if let Some(meant) = nearest_of(name, quotas::ATTRIBUTES)
-            && meant != name
-            && name != path
-            && quotas::is_quota(kind, meant)
-        {
-            findings.add(&path, &format!("is no quota: did you mean {meant}?"));
-        }
-        if quotas::is_quota(kind, name) && key != Some("ID") {
-            let limit = text.parse().unwrap_or(f64::NAN);
-            let is_limit = limit >= 0.0 && limit.is_finite() || text == "-1" || text == "-2";
-            if !is_limit || name == path {
-                let message = "must be a limit such as {VMS: 4}: a number, with sizes in MiB, or -2 for none";
-                findings.add(&path, message);
-            }
-            if is_limit && limit.fract() > 0.0 && key.is_some_and(quotas::is_count) {
-                findings.add(&path, "must be a whole number");
-            }
-            if let Some(keys) = quotas::keys(name).filter(|_| name != path)
-                && !keys.iter().any(|known| key == Some(known))
-            {
-                findings.add(&path, &format!("must be one of ID, {}", keys.join(", ")));
-            }
-            if key == Some("CLUSTER_IDS") {
-                findings.add(
-                    &path,
-                    "cannot be declared: use `oneuser quota` or `onegroup quota`",
-                );
-            }
-        }
-    }
-    for (name, wanted) in &declared.attributes {
-        let Wanted::Exactly(items) = wanted else { continue };
-        for (index, item) in items.iter().enumerate() {
-            let Item::Vector(keys) = item else { continue };
-            let mut add = |key: &str, message: &str| findings.add(&format!("{name}[{index}].{key}"), message);
-            if quotas::is_quota(kind, name) && name != "VM_QUOTA" && !keys.contains_key("ID") {
-                add("ID", "must name an object");
-            }
-            if (kind, name.as_str()) == (Kind::SecurityGroup, "RULE") {
-                of_rule(keys, add);
-            }
+    if let (Kind::SecurityGroup, Some(Wanted::Exactly(rules))) = (kind, declared.attributes.get("RULE")) {
+        for (index, rule) in rules.iter().enumerate() {
+            let Item::Vector(keys) = rule else { continue };
+            of_rule(keys, |key, message| {
+                findings.add(&format!("RULE[{index}].{key}"), message)
+            });
         }
     }
 }

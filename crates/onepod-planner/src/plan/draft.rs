@@ -242,6 +242,27 @@ impl<'a> Draft<'a> {
         }
     }
 
+    /// Keeps the wrong quota of an existing user or group, with which a release may have run, from holding up other objects. A new
+    /// user or group is not created without its quota.
+    pub(super) fn confine_quota_problems(&mut self, existing: Option<&Object>, warnings: &mut Vec<String>) {
+        if existing.is_none() {
+            if let Some(mistake) = &self.declared.invalid_quota {
+                self.fail(mistake);
+            }
+            return;
+        }
+        let paths = quotas::ATTRIBUTES.map(|name| format!("{}.{name}", self.change.path));
+        for problem in std::mem::take(&mut self.problems) {
+            if paths.iter().any(|path| problem.path.starts_with(path)) {
+                let warning = format!("{}: {}", problem.path, problem.message);
+                self.fail(&warning);
+                warnings.push(warning);
+            } else {
+                self.problems.push(problem);
+            }
+        }
+    }
+
     /// The declared attributes for an object that has `existing`. References get their owners, because oned would look for the names
     /// among the objects of the user who instantiates the template.
     pub(super) fn wanted(&mut self, existing: &Attributes) -> Attributes {

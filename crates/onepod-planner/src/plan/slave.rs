@@ -21,20 +21,18 @@ pub(super) fn plan(
             wanted.0.retain(|name, _| quotas::is_quota(kind, name));
             update::attributes(draft, object, wanted);
         }
-        None => {
-            for name in declared
-                .attributes
-                .keys()
-                .filter(|name| quotas::is_quota(kind, name))
-            {
-                let message = format!(
-                    "this zone knows no {} {:?}: correct the name, or declare it on the master of the federation first",
-                    kind.noun(),
-                    draft.name
-                );
-                draft.refuse(name, &message);
-            }
+        None if declared
+            .attributes
+            .keys()
+            .any(|name| quotas::is_quota(kind, name)) =>
+        {
+            draft.fail(format!(
+                "this zone knows no {} {:?}: correct the name, or declare it on the master of the federation first",
+                kind.noun(),
+                draft.name
+            ));
         }
+        None => {}
     }
     if draft.is_empty() {
         plan_whole(draft);

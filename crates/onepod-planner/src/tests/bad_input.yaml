@@ -132,25 +132,9 @@ a number that Helm reads as octal:
   cloud: "{networks: {a: {VLAN_ID: 0100}}}"
   error: 'cloud.networks.a.VLAN_ID: Helm reads "0100" as the number 64'
 
-a comma without quotes:
-  cloud: "{networks: {a: {VLAN_TAGGED_ID: 100,200}}}"
-  error: "cloud.networks.a.200: is no key"
-
-overlapping networks in a VLAN:
-  cloud: "{networks: {a: {VN_MAD: 802.1Q, PHYDEV: bond0, VLAN_ID: 100, AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 1}}, b: {VN_MAD: 802.1Q, PHYDEV: bond0, VLAN_ID: 100, AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 1}}}}"
-  error: "cloud.networks.b.AR[0]: overlaps cloud.networks.a.AR[0]"
-
-an undeclared security group:
-  cloud: "{networks: {a: {SECURITY_GROUPS: [default, web]}}}"
-  error: 'cloud.networks.a.SECURITY_GROUPS: the security group "web" is not'
-
 a former name that is still declared:
   cloud: "{clusters: {a: {}, b: {renamedFrom: a}}}"
   error: "cloud.clusters.b.renamedFrom: cloud.clusters.a is declared too"
-
-a word as a limit:
-  cloud: "{groups: {a: {VM_QUOTA: {VMS: many}}}}"
-  error: "cloud.groups.a.VM_QUOTA.VMS: must be a limit"
 
 ports in descending order:
   cloud: "{securityGroups: {a: {RULE: {PROTOCOL: TCP, RULE_TYPE: inbound, RANGE: '90:80'}}}}"
@@ -163,19 +147,3 @@ a repeated name:
 an unknown key of a rule:
   cloud: "{securityGroups: {a: {RULE: {PROTOCOL: TCP, RULE_TYPE: inbound, PORT: 22}}}}"
   error: "cloud.securityGroups.a.RULE[0].PORT: must be one of"
-
-a fraction of a VM:
-  cloud: "{groups: {a: {VM_QUOTA: {VMS: 1.5, CPU: 1.5}}}}"
-  error: "cloud.groups.a.VM_QUOTA.VMS: must be a whole number"
-
-an unknown key of a quota:
-  cloud: "{groups: {a: {DATASTORE_QUOTA: {ID: default, SIZES: 1}}}}"
-  error: "cloud.groups.a.DATASTORE_QUOTA.SIZES: must be one of ID, IMAGES, SIZE"
-
-a hexadecimal number:
-  cloud: "{templates: {t: {PCI: {VENDOR: 0x10de}}}}"
-  error: "cloud.templates.t.PCI.VENDOR: must be in quotes"
-
-a misspelt quota:
-  cloud: "{groups: {a: {VM_QOUTA: {VMS: 4}}}}"
-  error: "cloud.groups.a.VM_QOUTA.VMS: is no quota: did you mean VM_QUOTA?"

@@ -1,4 +1,4 @@
-//! Values that an earlier release has stored correctly get a warning at most.
+//! Values that an earlier release has accepted get a warning at most.
 
 use super::*;
 
@@ -34,14 +34,14 @@ fn a_number_that_can_have_been_typed_is_stored() {
 }
 
 #[test]
-fn a_number_that_helm_has_changed_for_certain_is_refused() {
+fn a_number_that_helm_has_changed_for_certain_gets_a_warning() {
     for attributes in [
         json!({"PCI": {"VENDOR": 0x8086}}),
         json!({"PCI": {"CLASS": 0o300}}),
         json!({"UMASK": 0o22}),
     ] {
-        let error = from_helm(&attributes).err().unwrap().to_string();
-        assert!(error.contains("must be in quotes"), "{attributes}: {error}");
+        let warnings = from_helm(&attributes).unwrap().warnings().concat();
+        assert!(warnings.contains("must be in quotes"), "{attributes}: {warnings}");
     }
 }
 
@@ -90,4 +90,66 @@ fn a_leading_zero_is_a_warning_in_every_style_of_file() {
         let plan = plan(&parse(yaml).unwrap(), &state(""), Options::default()).unwrap();
         expect_warning(&plan, "lan.VLAN_ID: Helm reads \"0100\" as the number 64");
     }
+}
+
+#[test]
+fn mistakes_that_a_release_has_accepted_pass_the_preflight() {
+    #[derive(serde::Deserialize)]
+    struct Case {
+        cloud: String,
+        warning: String,
+    }
+    cases::check(include_str!("tolerated.yaml"), |case: Case| {
+        let warnings = parse(&format!("cloud: {}", case.cloud))
+            .unwrap()
+            .warnings()
+            .join("\n");
+        assert!(warnings.contains(&case.warning), "{warnings}");
+    });
+}
+
+#[test]
+fn a_wrong_quota_lifts_no_limit_and_holds_up_no_other_object() {
+    for user in [
+        "tenant: {VM_QUOTA: {VMS: many, CPU: 1}}",
+        "tenant: {VM_QUOTA: {MEMROY: 1}}",
+        "tenant: {DATASTORE_QUOTA: {ID: 999, SIZE: 1}}",
+        "new: {VM_QUOTA: {MEMORY: 2G}}",
+    ] {
+        let plan = try_plan(
+            &format!("{{users: {{{user}}}, clusters: {{east: {{}}}}}}"),
+            &state(""),
+        )
+        .unwrap();
+        assert_eq!(methods(&plan.changes), ["one.cluster.allocate"], "{user}");
+        assert!(plan.warnings.concat().contains("_QUOTA"), "{user}");
+    }
+}
+
+#[test]
+fn a_new_overlap_that_passes_the_preflight_is_not_applied() {
+    let network = "{VN_MAD: 802.1Q, PHYDEV: bond0, VLAN_ID: 100, AR: {TYPE: IP4, IP: 192.0.2.1, SIZE: 1}}";
+    let result = try_plan(
+        &format!("{{networks: {{a: {network}, b: {network}}}}}"),
+        &state(""),
+    );
+    assert!(result.is_err_and(|error| error.to_string().contains("overlaps")));
+}
+
+#[test]
+fn the_examples_of_all_releases_are_valid() {
+    let releases = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/chart/released");
+    let mut clouds = 0;
+    for release in std::fs::read_dir(releases).unwrap() {
+        for file in std::fs::read_dir(release.unwrap().path()).unwrap() {
+            let path = file.unwrap().path();
+            let yaml = std::fs::read_to_string(&path).unwrap();
+            if yaml.lines().any(|line| line.starts_with("cloud:")) {
+                let error = Declaration::parse(&yaml, &|_, _| Ok("s3cret".to_owned())).err();
+                assert_eq!(error, None, "{}", path.display());
+                clouds += 1;
+            }
+        }
+    }
+    assert!(clouds >= 3);
 }

@@ -33,13 +33,17 @@ fn a_certain_unit_is_converted() {
 }
 
 #[test]
-fn an_uncertain_unit_and_a_state_are_named_by_their_path() {
+fn an_uncertain_unit_and_a_state_get_a_warning() {
     for (section, attributes, words) in [
-        ("templates", "MEMORY: 2G", "it.MEMORY: \"2G\" has two readings"),
+        (
+            "templates",
+            "MEMORY: 2G",
+            "it.MEMORY is not converted: \"2G\" has two readings",
+        ),
         (
             "templates",
             "MEMORY: 512m",
-            "it.MEMORY: \"512m\" has two readings",
+            "it.MEMORY is not converted: \"512m\" has two readings",
         ),
         ("templates", "MEMORY: '1,024Mi'", "must have only digits"),
         ("templates", "DISK: [{SIZE: 1}, {SIZE: 20 GB}]", "it.DISK[1].SIZE"),
@@ -56,11 +60,8 @@ fn an_uncertain_unit_and_a_state_are_named_by_their_path() {
         ("hosts", "STATE: offline", "`onehost offline`"),
         ("users", "ENABLED: false", "`oneuser disable`"),
     ] {
-        let error = parse(&format!("cloud: {{{section}: {{it: {{{attributes}}}}}}}"))
-            .err()
-            .expect(attributes);
-        assert_eq!(error.0.len(), 1, "{error}");
-        assert!(error.to_string().contains(words), "{error}");
+        let plan = try_plan(&format!("{{{section}: {{it: {{{attributes}}}}}}}"), &state("")).unwrap();
+        expect_warning(&plan, words);
     }
 }
 

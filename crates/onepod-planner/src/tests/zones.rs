@@ -67,11 +67,13 @@ fn a_slave_sets_what_is_local_even_if_the_rest_differs() {
 }
 
 #[test]
-fn a_slave_refuses_the_quota_of_an_unknown_group() {
-    let error = try_plan("{groups: {taem: {VM_QUOTA: {VMS: 1}}}}", &slave(TEAM))
-        .err()
-        .unwrap();
-    assert_eq!(error.0[0].path, "cloud.groups.taem.VM_QUOTA");
+fn the_quota_of_an_unknown_group_holds_up_nothing_else_in_a_slave() {
+    let changes = planned(
+        "{groups: {taem: {VM_QUOTA: {VMS: 1}}, team: {VM_QUOTA: {VMS: 1}}}}",
+        &slave(TEAM),
+    );
+    assert!(reason(&changes[0]).contains("knows no group \"taem\""));
+    assert_eq!(methods(&changes), ["one.group.quota"]);
 }
 
 #[test]

@@ -106,11 +106,11 @@ fn units_and_numbers(bed: &mut TestBed) -> Result<()> {
     let cloud = "cloud: {groups: {team: {VM_QUOTA: {MEMORY: 3Gi}}}, templates: {small: {CPU: 500m, MEMORY: 2Gi, permissions: '644'}}}";
     apply(bed, &front_end, cloud)?;
     by_hand(bed, &front_end, "plan", cloud, 0)?;
-    for wrong in [
+    for doubtful in [
         &cloud.replace("2Gi", "2G"),
         "cloud: {datastores: {system: {STATE: DISABLED}}}",
     ] {
-        ensure!(by_hand(bed, &front_end, "apply", wrong, 64)?.writes().is_empty());
+        by_hand(bed, &front_end, "plan", doubtful, 2)?;
     }
 
     apply(
