@@ -22,6 +22,13 @@ preflight_with() {
     refuse "If the preflight is wrong about this, skip it with upgrade.preflight=false."
 }
 
+[ -z "${PREFLIGHT_WARNINGS:-}" ] || printf '%s\n' "$PREFLIGHT_WARNINGS" | sed 's/^/Warning: /'
+
+# The load balancer of a first installation is new. `onepod preflight` decides the other cases, for which it needs a Role.
+if [ -n "${PREFLIGHT_TAKES_PORT_22:-}" ] && ! is_there "$PREFLIGHT/installed"; then
+  refuse "A new load balancer on k3s would take port 22 of every node. Set hypervisors.sshPort=2222, or confirm the port with hypervisors.sshPort=22."
+fi
+
 if [ "${PREFLIGHT_OPTIONS:-}" = --data-only ]; then
   preflight_with --data-only
   exit

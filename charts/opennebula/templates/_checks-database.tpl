@@ -29,7 +29,7 @@ externalDatabase.tls.clientSecret is {{ quote $tls.clientSecret }}, but external
 {{- end }}
 {{- with .Values.mariadbOperator }}
 {{- if and .enabled (ne .tls.mode "disabled") (not (dig "tls" "enabled" true .spec)) }}
-mariadbOperator.tls.mode is {{ .tls.mode }}, but mariadbOperator.spec.tls.enabled is false. Set mariadbOperator.tls.mode=disabled too.
+Doubt: mariadbOperator.tls.mode is {{ .tls.mode }}, but mariadbOperator.spec.tls.enabled is false, which leaves the connection without TLS. Set mariadbOperator.tls.mode=disabled too.
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -45,12 +45,12 @@ externalDatabase.existingSecret is empty: name a Secret that holds the password 
 {{- if has $host (list "localhost" "localhost.localdomain" "localhost6" "ip6-localhost") }}
 {{- $proxy := "" }}
 {{- if $hasSidecar }}{{ $proxy = "; for a proxy in the pod this is 127.0.0.1" }}{{ end }}
-externalDatabase.host is {{ quote $database.host }}: OpenNebula's database client connects to a local Unix socket for this name, and the pod has none. Set the address at which the pod reaches the server{{ $proxy }}.
+{{ if ne $database.host "localhost" }}Doubt: {{ end }}externalDatabase.host is {{ quote $database.host }}: OpenNebula's database client connects to a local Unix socket for this name, and the pod has none. Set the address at which the pod reaches the server{{ $proxy }}.
 {{- else if and (include "opennebula.isOwnAddress" $host) (not $hasSidecar) }}
-externalDatabase.host is {{ quote $database.host }}: this is the pod itself, which has no database. Set the address at which the pod reaches the server; only a proxy in extraContainers, or in extraInitContainers with restartPolicy: Always, has this address.
+Doubt: externalDatabase.host is {{ quote $database.host }}: this is the pod itself, which has no database. Set the address at which the pod reaches the server; only a proxy in extraContainers, or in extraInitContainers with restartPolicy: Always, has this address.
 {{- end }}
 {{- if regexMatch "[\\s\\\\\\x00-\\x1f\\x7f]" $database.password }}
-externalDatabase.password contains a space, a backslash or a control character, which break onedb and oned.conf. Change it on the server and here.
+{{ if not (regexMatch "[[:cntrl:]]" (trim $database.password)) }}Doubt: {{ end }}externalDatabase.password contains a space, a backslash or a control character, which break onedb and oned.conf. Change it on the server and here.
 {{- end }}
 {{- end -}}
 
@@ -74,10 +74,10 @@ externalDatabase.password contains a space, a backslash or a control character, 
 {{- if .Values.mariadbOperator.enabled }}{{ $_ := set $logins "mariadbOperator" .Values.mariadbOperator }}{{ end }}
 {{- range $name, $login := $logins }}
 {{- if has (get $login "database" | lower) (list "mysql" "sys" "information_schema" "performance_schema") }}
-{{ $name }}.database is {{ quote $login.database }}, which is a system database of the server. Choose another name.
+{{ if not (hasSuffix "_schema" (lower $login.database)) }}Doubt: {{ end }}{{ $name }}.database is {{ quote $login.database }}, which is a system database of the server. Choose another name.
 {{- end }}
 {{- if has (get $login "username" | lower) (list "root" "mysql" "mariadb.sys" "healthcheck") }}
-{{ $name }}.username is {{ quote $login.username }}, which is a system user of the server: OpenNebula needs a user with access to its own database only. Choose another name.
+Doubt: {{ $name }}.username is {{ quote $login.username }}, which is a system user of the server: OpenNebula needs a user with access to its own database only. Choose another name.
 {{- end }}
 {{- end }}
 {{- end -}}

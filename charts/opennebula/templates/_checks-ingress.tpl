@@ -33,10 +33,10 @@ ingress.tls has an issuer, but ingress.tls.enabled is false. Set it to true.
 {{- $webHosts := include "opennebula.ingress.webHosts" . | fromYamlArray }}
 {{- if $webHosts }}
 {{- if not (or (has $ingress.path (list "/" "/fireedge")) (and (eq $ingress.path "/*") (eq $ingress.pathType "ImplementationSpecific"))) }}
-ingress.path is {{ quote $ingress.path }}: FireEdge only works below /fireedge, so every page would return 404. Set ingress.path to "/" and use a separate host name for OpenNebula.
+Doubt: ingress.path is {{ quote $ingress.path }}: FireEdge only works below /fireedge, so every page would return 404. Set ingress.path to "/" and use a separate host name for OpenNebula.
 {{- end }}
 {{- if eq $ingress.pathType "Exact" }}
-ingress.pathType is "Exact": the pages of the web interface are below {{ quote $ingress.path }} and would return 404. Set it to "Prefix".
+Doubt: ingress.pathType is "Exact": the pages of the web interface are below {{ quote $ingress.path }} and would return 404. Set it to "Prefix".
 {{- end }}
 {{- if ne (len (uniq $webHosts)) (len $webHosts) }}
 ingress.extraHosts contains a duplicate, or the name in ingress.hostname. Remove it.
@@ -101,7 +101,7 @@ ingress.{{ $name }} has no hostname, so it has no Ingress. Set the host name, or
 {{- end }}
 {{- range $host := $hosts }}
 {{- with and $host.name (include "opennebula.hostProblem" $host.name) }}
-{{ $host.origin }} {{ quote $host.name }}: {{ . }}.
+{{ if not $ingress.enabled }}Doubt: {{ end }}{{ $host.origin }} {{ quote $host.name }}: {{ . }}.
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -154,7 +154,7 @@ route.{{ $name }}.kind is TCPRoute, which does not support {{ . }}: remove them,
 {{- $path := dig "path" "value" "/" . }}
 {{- if not (or (eq (dig "path" "type" "" .) "RegularExpression") (has (regexFind "^/[^/]*" $path) (prepend $served "/"))) }}
 {{- $filter := ternary ", or change the path with a filter (URLRewrite)" "" $canRewrite }}
-route.{{ $.name }}.matches has the path {{ quote $path }}, but the service answers only at {{ without $served "/" | join ", " }}: other requests would return 404. Remove the path and use a separate host name{{ $filter }}.
+Doubt: route.{{ $.name }}.matches has the path {{ quote $path }}, but the service answers only at {{ without $served "/" | join ", " }}: other requests would return 404. Remove the path and use a separate host name{{ $filter }}.
 {{- end }}
 {{- end }}
 {{- end }}

@@ -19,7 +19,7 @@ hypervisors.address is {{ quote $address }}: must be a DNS name or an IP address
 {{- end }}
 {{- range $name, $given := dict "hypervisors.address" $address "monitord.advertisedAddress" .Values.monitord.advertisedAddress }}
 {{- if has $given (list "0.0.0.0" "::" "::1" "localhost") | or (regexMatch "^127[.]" $given) }}
-{{ $name }} is {{ quote $given }}: hypervisors would send their monitoring data to themselves. Set the address at which they reach the front-end.
+{{ if eq $name "monitord.advertisedAddress" }}Doubt: {{ end }}{{ $name }} is {{ quote $given }}: hypervisors would send their monitoring data to themselves. Set the address at which they reach the front-end.
 {{- end }}
 {{- end }}
 {{- if and .Values.hypervisors.onegateProxy (or (not $type) (not .Values.onegate.enabled) (contains ":" $address)) }}
@@ -32,7 +32,9 @@ hypervisors.onegateProxy is true, but the proxy has no OneGate at an IPv4 addres
 {{- range $name, $list := include "opennebula.networksByValue" . | fromJson }}
 {{- range $list }}
 {{- if include "opennebula.badNetwork" . }}
-{{ $name }} has {{ quote (toString .) }}: must be a network in CIDR notation, such as 192.0.2.0/24 (up to /32) or 2001:db8::/32 (up to /128).
+{{- /* Kubernetes accepts leading zeros, blanks around a source range, and IPv4 addresses inside of IPv6. */}}
+{{- $mayRun := or (not $.Values.networkPolicy.enabled) (regexMatch "(^|[./])0[0-9]|^ | $|:.*[.]" (toString .)) }}
+{{ if $mayRun }}Doubt: {{ end }}{{ $name }} has {{ quote (toString .) }}: must be a network in CIDR notation, such as 192.0.2.0/24 (up to /32) or 2001:db8::/32 (up to /128).
 {{- end }}
 {{- end }}
 {{- end }}

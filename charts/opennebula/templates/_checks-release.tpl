@@ -34,7 +34,7 @@
 {{ $override }} is {{ quote (get .Values $override) }}: the front-end's objects would be called {{ $fullname }}, like those of the database. Choose another name.
 {{- end }}
 {{- if and .Values.mariadb.enabled (eq (include "opennebula.name" .) (include "opennebula.mariadb.selectorLabels" . | fromYaml | dig "app.kubernetes.io/name" "")) }}
-nameOverride is {{ quote .Values.nameOverride }}: the database's pods have this value in the label app.kubernetes.io/name, so its Service would also select the front-end. Choose another name.
+Doubt: nameOverride is {{ quote .Values.nameOverride }}: the database's pods have this value in the label app.kubernetes.io/name, so its Service would also select the front-end. Choose another name.
 {{- end }}
 {{- end -}}
 
@@ -45,19 +45,19 @@ nameOverride is {{ quote .Values.nameOverride }}: the database's pods have this 
 {{- if contains "://" $registry }}
 {{ $name }} is {{ quote $registry }}: must be a host name with an optional port and path, without a scheme. Use {{ quote (splitList "://" $registry | last | trimSuffix "/") }}.
 {{- else if not (regexMatch "^([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]+)?(/[-a-z0-9._]+)*)?$" $registry) }}
-{{ $name }} is {{ quote $registry }}: must be a host name with an optional port and path, such as registry.example.org:5000/mirror.
+{{ if hasPrefix "[" $registry }}Doubt: {{ end }}{{ $name }} is {{ quote $registry }}: must be a host name with an optional port and path, such as registry.example.org:5000/mirror.
 {{- end }}
 {{- end }}
 {{- if not (regexMatch "^([A-Za-z0-9][-A-Za-z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$" $image.repository) }}
-image.repository is {{ quote $image.repository }}: must be an image name in lower case without scheme, tag and digest: use image.registry, image.tag and image.digest.
+{{ if or $image.digest (hasSuffix "@sha256" $image.repository) }}Doubt: {{ end }}image.repository is {{ quote $image.repository }}: must be an image name in lower case without scheme, tag and digest: use image.registry, image.tag and image.digest.
 {{- end }}
 {{- $registry := .Values.global.imageRegistry | default $image.registry }}
 {{- $imageHost := regexFind "^[^/]*[.:][^/]*/" $image.repository | trimSuffix "/" }}
 {{- if and $imageHost $registry (or (eq $registry "docker.io") (eq $imageHost (splitList "/" $registry | first))) }}
-image.repository is {{ quote $image.repository }} and the registry is {{ quote $registry }}: the image would be {{ $registry }}/{{ $image.repository }}. Set image.registry to {{ quote $imageHost }} and image.repository to {{ quote (trimPrefix (print $imageHost "/") $image.repository) }}.
+{{ if ne $registry "docker.io" }}Doubt: {{ end }}image.repository is {{ quote $image.repository }} and the registry is {{ quote $registry }}: the image would be {{ $registry }}/{{ $image.repository }}. Set image.registry to {{ quote $imageHost }} and image.repository to {{ quote (trimPrefix (print $imageHost "/") $image.repository) }}.
 {{- end }}
 {{- if not (regexMatch "^([A-Za-z0-9_][-A-Za-z0-9._]{0,127})?$" $image.tag) }}
-image.tag is {{ quote $image.tag }}: must contain only letters, digits, ".", "_" and "-". Use image.digest for a digest.
+{{ if or $image.digest (regexMatch "@sha256:[0-9a-f]{64}$" $image.tag) }}Doubt: {{ end }}image.tag is {{ quote $image.tag }}: must contain only letters, digits, ".", "_" and "-". Use image.digest for a digest.
 {{- end }}
 {{- end -}}
 

@@ -3,7 +3,7 @@
 {{/* oneadmin's password must have one source, and work in commands. */}}
 {{- define "opennebula.checks.adminPassword" -}}
 {{- if regexMatch "[\\s\\x00-\\x1f\\x7f]" .Values.opennebula.adminPassword }}
-opennebula.adminPassword contains a space or a control character, which breaks commands and logins. Choose another password, preferably in a Secret (opennebula.existingSecret).
+{{ if regexMatch "^[^[:cntrl:] ]+\r?\n$" .Values.opennebula.adminPassword }}Doubt: {{ end }}opennebula.adminPassword contains a space or a control character, which breaks commands and logins. Choose another password, preferably in a Secret (opennebula.existingSecret).
 {{- end }}
 {{- if and .Values.opennebula.adminPassword .Values.opennebula.existingSecret }}
 opennebula.adminPassword and opennebula.existingSecret ({{ quote .Values.opennebula.existingSecret }}) are both set. Remove adminPassword.
@@ -36,7 +36,15 @@ opennebula.existingSecretKeys names one key twice: each value needs its own key.
 {{- range $name, $list := $variables }}
 {{- range $list }}
 {{- if include "opennebula.isSensitive" (dict "name" (toString .name) "value" .value) }}
-{{ $name }} has a password, key or token in clear text: {{ .name | default "" }}. Put it into a Secret and use valueFrom: {secretKeyRef: {name: …, key: …}}.
+{{ if eq $name "extraEnv" }}Doubt: {{ end }}{{ $name }} has a password, key or token in clear text: {{ .name | default "" }}. Put it into a Secret and use valueFrom: {secretKeyRef: {name: …, key: …}}.
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and .Values.mariadb.enabled .Values.mariadb.extraEnv }}
+{{- $database := set (omit .Subcharts.mariadb "Template") "Template" .Template }}
+{{- range include "mariadb.tpl" (dict "root" $database "value" .Values.mariadb.extraEnv) | fromYamlArray }}
+{{- if and (kindIs "map" .) (regexMatch "(?i)PASSW|SECRET|TOKEN|CREDENTIAL|PRIVATE" (toString .name)) (not (regexMatch "(?i)_FILE$" (toString .name))) .value }}
+Doubt: mariadb.extraEnv has a password or the like in clear text, the value of {{ .name }}. Put it into a Secret, and write valueFrom: {secretKeyRef: {name: …, key: …}} instead of value.
 {{- end }}
 {{- end }}
 {{- end }}

@@ -8,7 +8,7 @@ persistence.existingClaim is {{ quote $persistence.existingClaim }}, but persist
 {{- end }}
 {{- $modes := include "opennebula.accessModes" . | fromYamlArray }}
 {{- if and $persistence.enabled (eq (without $modes "ReadOnlyMany" | len) 0) }}
-persistence.accessModes is {{ $modes }}: the front-end writes to its volume. Add ReadWriteOnce, ReadWriteOncePod or ReadWriteMany.
+Doubt: persistence.accessModes is {{ $modes }}: the front-end writes to its volume. Add ReadWriteOnce, ReadWriteOncePod or ReadWriteMany.
 {{- end }}
 {{- if and $persistence.shared.existingClaim (not $persistence.shared.enabled) }}
 persistence.shared.existingClaim is {{ quote $persistence.shared.existingClaim }}, but persistence.shared.enabled is false: the claim would not be used. Set persistence.shared.enabled=true, or remove the claim.

@@ -38,7 +38,9 @@
 {{- $key := toString $entry.port -}}
 {{- $owner := get $taken $key -}}
 {{- if $owner }}
-{{ $entry.name }} is {{ $key }}, which {{ $owner }} uses in the same pod. Choose another port.
+{{- /* Other processes may be off, and a container need not listen on a port that it declares. */}}
+{{- $isFatal := and (has $key (list "2101" "2102" "2633" "8080")) (not (hasSuffix "extraContainers" $entry.name)) }}
+{{ if not $isFatal }}Doubt: {{ end }}{{ $entry.name }} is {{ $key }}, which {{ $owner }} uses in the same pod. Choose another port.
 {{- end -}}
 {{- $_ := set $taken $key (trimPrefix "the port of " $entry.name) -}}
 {{- end -}}
@@ -46,11 +48,10 @@
 
 {{/* The load balancer of k3s takes each port of a Service on every node. It leaves Services with a class to other load balancers. */}}
 {{- define "opennebula.checks.sshPort" -}}
-{{- if and (contains "k3s" .Capabilities.KubeVersion.Version) (not .Values.hypervisors.sshPort) -}}
-{{- range $name, $service := pick .Values.service "hypervisors" "ssh" -}}
-{{- if and (eq (toString $service.type) "LoadBalancer") (not $service.loadBalancerClass) (not (include "opennebula.installed.balancesPort22" $)) }}
+{{- if contains "k3s" .Capabilities.KubeVersion.Version -}}
+{{- range $name, $_ := include "opennebula.ssh.unconfirmedBalancers" . | fromYaml }}
+{{ if include "opennebula.installed.balancesPort22" $ }}Warning: {{ end -}}
 service.{{ $name }}.type is LoadBalancer on k3s, whose load balancer would take port 22 of every node and lock you out of them. Set hypervisors.sshPort=2222. If your load balancer has an address of its own, confirm the port with hypervisors.sshPort=22.
-{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- $ports := include "opennebula.hypervisors.ports" . | fromYaml -}}
@@ -88,7 +89,7 @@ hypervisors.sshPort is {{ int $port }}, which the Service for hypervisors uses f
 {{- $taken := dict -}}
 {{- range $chosen -}}
 {{- if or (lt .port (first $range | int)) (gt .port (last $range | int)) }}
-{{ .name }} is {{ .port }}: must be in the node port range {{ $.Values.service.nodePortRange }} (service.nodePortRange, the API server's --service-node-port-range).
+{{ if not (hasPrefix "hypervisors." .name) }}Doubt: {{ end }}{{ .name }} is {{ .port }}: must be in the node port range {{ $.Values.service.nodePortRange }} (service.nodePortRange, the API server's --service-node-port-range).
 {{- end -}}
 {{- $key := toString .port -}}
 {{- $name := .name -}}

@@ -52,12 +52,13 @@ host: {{ ternary (printf "%s-primary" $name) $name (gt (int .replicas) 1) | quot
 port: 3306
 name: {{ .database | quote }}
 user: {{ .username | quote }}
-tls: {{ .tls.mode }}
+{{- $mode := ternary "disabled" .tls.mode (not (dig "tls" "enabled" true .spec)) }}
+tls: {{ $mode }}
 files:
   - path: password
     secret: {{ .existingSecret | default $name | quote }}
     key: {{ .existingSecretKeys.password | quote }}
-  {{- if hasPrefix "verify" .tls.mode }}
+  {{- if hasPrefix "verify" $mode }}
   # The operator makes this Secret.
   - path: ca.crt
     secret: {{ $name }}-ca-bundle

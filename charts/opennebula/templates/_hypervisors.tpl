@@ -10,6 +10,16 @@
 {{- .Values.hypervisors.sshPort | default 22 | int -}}
 {{- end -}}
 
+{{/* As YAML map from the key below service to the name: the load balancers that have no class, and have port 22 only by default. */}}
+{{- define "opennebula.ssh.unconfirmedBalancers" -}}
+{{- $names := dict "hypervisors" (include "opennebula.hypervisors.serviceName" .) "ssh" (print (include "opennebula.fullname" .) "-ssh") -}}
+{{- range $key, $service := pick .Values.service "hypervisors" "ssh" -}}
+{{- if and (eq (toString $service.type) "LoadBalancer") (not $service.loadBalancerClass) (not $.Values.hypervisors.sshPort) }}
+{{ $key }}: {{ get $names $key | quote }}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The ports that hypervisors connect to, as a map. monitord listens on the port that it tells them. */}}
 {{- define "opennebula.hypervisors.ports" -}}
 {{- $ports := dict "ssh" (include "opennebula.ssh.port" . | int) "monitord" 4124 "onegate" 5030 -}}

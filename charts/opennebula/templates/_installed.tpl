@@ -16,14 +16,29 @@ What an existing installation has, and what Kubernetes refuses to change in it. 
 {{- if lookup "v1" .kind .root.Release.Namespace .name }}true{{ end -}}
 {{- end -}}
 
-{{/* Not empty if the release has a load balancer on port 22 already, or is upgraded without a look at the cluster. */}}
+{{/* Not empty if the chart sees the cluster. Argo CD renders every sync as an installation, and without the cluster. */}}
+{{- define "opennebula.installed.isVisible" -}}
+{{- /* Even an empty list is an object. Helm may list Secrets, because it keeps its releases there. */ -}}
+{{- if lookup "v1" "Secret" .Release.Namespace "" }}true{{ end -}}
+{{- end -}}
+
+{{/* Not empty if it is certain that no doubtful value (_findings.tpl) is installed: nothing is, or the installed chart has found none. */}}
+{{- define "opennebula.installed.hasNoDoubts" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "opennebula.fullname" .) -}}
+{{- $annotations := .metadata.annotations | default dict -}}
+{{- /* Every chart that writes this checksum knows all doubts. */ -}}
+{{- if and (hasKey $annotations "checksum/release") (not (hasKey $annotations "opennebula-warnings")) }}true{{ end -}}
+{{- else -}}
+{{- if .Release.IsInstall }}{{ include "opennebula.installed.isVisible" . }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Not empty if the release has a load balancer on port 22 already, or the chart cannot see whether it has one. */}}
 {{- define "opennebula.installed.balancesPort22" -}}
-{{- if .Release.IsUpgrade -}}
+{{- if not (include "opennebula.installed.isVisible" .) }}true{{ end -}}
 {{- range (lookup "v1" "Service" .Release.Namespace "").items -}}
 {{- if and (eq .spec.type "LoadBalancer") (eq (dig "labels" "app.kubernetes.io/instance" "" .metadata) $.Release.Name) -}}
 {{- range .spec.ports }}{{ if eq (int .port) 22 }}true{{ end }}{{ end -}}
-{{- end -}}
-{{- else }}true
 {{- end -}}
 {{- end -}}
 {{- end -}}

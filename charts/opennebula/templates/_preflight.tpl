@@ -62,6 +62,13 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
 {{- end -}}
 {{- end -}}
 
+{{/* The Services on port 22 of which only the preflight can tell whether they are new, with blanks between their names. */}}
+{{- define "opennebula.preflight.balancers" -}}
+{{- with include "opennebula.ssh.unconfirmedBalancers" . | fromYaml -}}
+{{- if not (include "opennebula.installed.isVisible" $) }}{{ values . | sortAlpha | join " " }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The file release.json, which crates/onepod-kubernetes/src/preflight/release.rs describes. */}}
 {{- define "opennebula.preflight.release" -}}
 {{- $server := include "opennebula.mariadb.name" . -}}
@@ -87,6 +94,7 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
       "generated" (include "opennebula.generatedSecrets" . | fromYaml)
       "abandon" .Values.upgrade.abandon
       "trialLabels" (include "opennebula.preflight.trialLabels" . | fromYaml) -}}
+{{- with include "opennebula.preflight.balancers" . }}{{ $_ := set $inventory "unconfirmedBalancers" (splitList " " .) }}{{ end -}}
 {{- set $release "inventory" $inventory | toJson -}}
 {{- end -}}
 
@@ -199,6 +207,12 @@ Returns, as JSON, the references that files/preflight.sh must find. Call with a 
 {{- define "opennebula.preflight.env" -}}
 {{- $later := include "opennebula.preflight.later" . | splitList " " -}}
 - {name: PREFLIGHT, value: /run/preflight}
+{{- with include "opennebula.warnings" . }}
+- {name: PREFLIGHT_WARNINGS, value: {{ toJson . }}}
+{{- end }}
+{{- if and (contains "k3s" .Capabilities.KubeVersion.Version) (include "opennebula.preflight.balancers" .) }}
+- {name: PREFLIGHT_TAKES_PORT_22, value: "yes"}
+{{- end }}
 {{- if eq (include "opennebula.preflight.scope" .) "data" }}
 - {name: PREFLIGHT_OPTIONS, value: --data-only}
 {{- else if .Values.mariadbOperator.enabled }}

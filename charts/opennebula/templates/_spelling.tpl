@@ -1,7 +1,4 @@
-{{/*
-Gives values that have several spellings a single one, before any template reads them. It refuses numbers that may not be what the user
-wrote: Helm reads 077 as 63, and keeps 53 bits of a number.
-*/}}
+{{/* Gives values that have several spellings a single one, before any template reads them. */}}
 {{- define "opennebula.respell" -}}
 {{- include "opennebula.respell.config" .Values -}}
 {{- include "opennebula.respell.auth" .Values -}}
@@ -12,16 +9,11 @@ wrote: Helm reads 077 as 63, and keeps 53 bits of a number.
 
 {{/* Flattens each section of config. Call with the values. */}}
 {{- define "opennebula.respell.config" -}}
-{{- if gt (len (toJson .config)) 262144 }}{{ fail "\n  config has more than 256 KiB, which is the limit. Use files for whole files.\n" }}{{ end -}}
+{{- if gt (len (toJson .config)) 1048576 }}{{ fail "\n  config has more than 1 MiB, which is the limit of a ConfigMap. Use files for whole files.\n" }}{{ end -}}
 {{- range $section, $given := .config -}}
 {{- $flat := dict -}}
 {{- include "opennebula.flatten" (dict "section" $section "above" "" "given" $given "flat" $flat) -}}
 {{- $_ := set $.config $section $flat -}}
-{{- end -}}
-{{- /* Each of these numbers is a usual mask, and no usual mask with a zero in front is read as one of them. */ -}}
-{{- $umask := dig "oned" "DEFAULT_UMASK" "" .config -}}
-{{- if not (or (kindIs "string" $umask) (regexMatch "^([0-7]|77|1[13][37]|177)$" (toString $umask))) -}}
-{{- fail (printf "\n  config.oned.DEFAULT_UMASK is the number %v, which may not be what you wrote: YAML reads 077 as 63. Put it in quotes: \"077\".\n" $umask) -}}
 {{- end -}}
 {{- end -}}
 
@@ -99,8 +91,6 @@ map, because only that adds the vector. Call with a dict: section, above (the na
 {{- define "opennebula.setOnce" -}}
 {{- if hasKey .map .key -}}
 {{- fail (printf "\n  %s has %s twice, in two spellings. Remove one of them.\n" .place .key) -}}
-{{- else if and (kindIs "float64" .value) (gt .value 9007199254740991.0) -}}
-{{- fail (printf "\n  %s.%s is a number with more digits than Helm keeps. Put it in quotes.\n" .place .key) -}}
 {{- else if not (kindIs "invalid" .value) -}}
 {{- $_ := set .map .key .value -}}
 {{- end -}}

@@ -44,6 +44,9 @@ rules:
   - {apiGroups: [""], resources: [configmaps, persistentvolumeclaims, pods/log], verbs: [get]}
   - {apiGroups: [""], resources: [events], verbs: [list]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list]}
+  {{- if include "opennebula.preflight.balancers" . }}
+  - {apiGroups: [""], resources: [services], verbs: [list]}
+  {{- end }}
   # Only for a dry run.
   - apiGroups: [apps]
     resources: [statefulsets]

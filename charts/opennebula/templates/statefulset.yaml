@@ -5,6 +5,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- $annotations := dict "checksum/release" (include "opennebula.workload.checksum" .) }}
+  {{- with include "opennebula.warnings" . }}{{ $_ := set $annotations "opennebula-warnings" . }}{{ end }}
   {{- with .Values.upgrade.abandon }}{{ $_ := set $annotations "opennebula-abandoned" (toJson .) }}{{ end }}
   {{- include "opennebula.metadata" (dict "root" . "name" (include "opennebula.fullname" .) "component" "front-end" "annotations" $annotations) | nindent 2 }}
 {{- end }}

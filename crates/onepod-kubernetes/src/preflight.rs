@@ -38,6 +38,7 @@ mod quantity;
 mod references;
 mod release;
 mod resources;
+mod ssh_port;
 mod trial;
 mod upgrade;
 mod workload;
@@ -134,6 +135,7 @@ async fn check(
     report: Report,
 ) -> Result<(), Stop> {
     let namespace = Namespace::own().await?;
+    report.conclude(ssh_port::check(release, &namespace).await)?;
     let upgrade = cluster::read(release, &namespace).await?;
     let job = namespace.own_pod().await?;
     let settings = match scope {

@@ -12,12 +12,11 @@ pub(super) fn edit(text: &str, edits: &[Edit]) -> Result<Edited, Problem> {
     let mut document = Document::parse(text)?;
     let other = edits.iter().filter(|edit| !has_value(&document, &edit.value));
     let keys = other.map(|edit| edit.value.place.to_string()).collect();
+    let mut doubts = Vec::new();
     // The keys of a new vector are written together.
     for group in edits.chunk_by(|a, b| a.value.creates_vector && is_same_vector(&a.value, &b.value)) {
         let [first, ..] = group else { continue };
-        if let Some(problem) = ambiguous(&document, first) {
-            return Err(problem);
-        }
+        doubts.extend(ambiguous(&document, first));
         write(&mut document, group).map_err(|reason| failed(first, reason))?;
     }
     // As OpenNebula will read it.
@@ -28,9 +27,10 @@ pub(super) fn edit(text: &str, edits: &[Edit]) -> Result<Edited, Problem> {
             setting: lost.setting.clone(),
         });
     }
+    doubts.extend(conflicts::of_logins(&document));
     match conflicts::find(&document) {
         Some(conflict) => Err(conflict),
-        None => Ok(Edited { text, keys }),
+        None => Ok(Edited { text, keys, doubts }),
     }
 }
 

@@ -12,14 +12,15 @@ use onepod_settings::{ConfigError, ConfigErrors, Database, Settings};
 
 use super::{Problem, RenderError};
 
-/// The first value of the edited file that cannot work, independent of the database.
-pub(super) fn find(document: &Document) -> Option<Problem> {
-    let conflict = |setting: &str, reason: String| {
-        Some(Problem::Conflict {
-            setting: format!("oned: {setting}"),
-            reason,
-        })
-    };
+fn conflict(setting: &str, reason: String) -> Problem {
+    Problem::Conflict {
+        setting: format!("oned: {setting}"),
+        reason,
+    }
+}
+
+/// The first value of the edited file with which oned runs, but some logins fail.
+pub(super) fn of_logins(document: &Document) -> Option<Problem> {
     let drivers = keys::AUTH_DRIVERS.read(document);
     let drivers: Vec<&str> = drivers
         .iter()
@@ -27,13 +28,13 @@ pub(super) fn find(document: &Document) -> Option<Problem> {
         .map(str::trim)
         .collect();
     if !drivers.is_empty() && !drivers.contains(&"server_cipher") {
-        return conflict(
+        return Some(conflict(
             keys::AUTH_DRIVERS.name,
             format!(
                 "must contain server_cipher, with which FireEdge, OneFlow and OneGate log in; it is {:?}",
                 drivers.join(",")
             ),
-        );
+        ));
     }
     if let Some(driver) = keys::DEFAULT_AUTH.read(document)
         && driver != "default"
@@ -41,21 +42,26 @@ pub(super) fn find(document: &Document) -> Option<Problem> {
         && !drivers.is_empty()
         && !drivers.contains(&&*driver)
     {
-        return conflict(
+        return Some(conflict(
             keys::DEFAULT_AUTH.name,
             format!(
                 "must be one of AUTH_MAD/AUTHN ({}); it is {driver:?}",
                 drivers.join(", ")
             ),
-        );
+        ));
     }
+    None
+}
+
+/// The first value of the edited file with which oned cannot start, independent of the database.
+pub(super) fn find(document: &Document) -> Option<Problem> {
     let mode = keys::FEDERATION_MODE.read(document).unwrap_or_default();
     let master = keys::FEDERATION_MASTER.read(document).unwrap_or_default();
     if matches!(mode.to_ascii_uppercase().as_str(), "SLAVE" | "CACHE") && master.is_empty() {
-        return conflict(
+        return Some(conflict(
             keys::FEDERATION_MASTER.name,
             format!("must be the URL of the master zone's API when FEDERATION/MODE is {mode}"),
-        );
+        ));
     }
     None
 }
@@ -225,7 +231,10 @@ mod tests {
     }
 
     fn found(text: &str) -> String {
-        find(&Document::parse(text).unwrap()).map_or_else(String::new, |problem| problem.to_string())
+        let document = Document::parse(text).unwrap();
+        of_logins(&document)
+            .or_else(|| find(&document))
+            .map_or_else(String::new, |problem| problem.to_string())
     }
 
     #[test]

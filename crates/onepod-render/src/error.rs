@@ -89,7 +89,7 @@ pub enum Problem {
         vector: String,
     },
     #[error(
-        "{setting}: the file has several {vector}, and only the first would change: write {vector}[NAME=…]/{key} with one of \
+        "{setting}: the file has several {vector}, and only the first changes: write {vector}[NAME=…]/{key} with one of \
          {names}"
     )]
     Ambiguous {

@@ -78,6 +78,8 @@ struct Edit {
 struct Edited {
     text: String,
     keys: Vec<String>,
+    /// Problems with which OpenNebula runs, and which are therefore warnings.
+    doubts: Vec<Problem>,
 }
 
 /// Edits the files below `/etc/one` and returns the paths of those that changed. Nothing is written unless every file can be
@@ -187,7 +189,12 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
             Grammar::Attributes => attributes::edit(&old, &edits),
             Grammar::Symbols | Grammar::Yaml => yaml::edit(&old, file.grammar, &edits),
         };
-        let Edited { text: mut new, keys } = edited.map_err(failed)?;
+        let Edited {
+            text: mut new,
+            keys,
+            doubts,
+        } = edited.map_err(failed)?;
+        plan.warnings.extend(doubts.iter().map(Problem::to_string));
         match file.section {
             "oned" if is_fixed => plan
                 .warnings

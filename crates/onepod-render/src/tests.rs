@@ -154,25 +154,36 @@ fn a_key_of_a_vector_that_is_not_there_is_an_error_with_the_way_out() {
 }
 
 #[test]
-fn a_key_of_several_vectors_is_refused_with_their_names() {
+fn doubtful_values_with_which_oned_runs_get_a_warning() {
     for (overrides, wanted) in [
+        ("oned: {AUTH_MAD/AUTHN: ssh}", "must contain server_cipher"),
+        (
+            "oned: {AUTH_MAD/AUTHN: server_cipher, DEFAULT_AUTH: ldap}",
+            "DEFAULT_AUTH must be one of",
+        ),
         (
             "oned:\n  VM_MAD/ARGUMENTS: \"-t 5 kvm\"\n",
-            "ONEPOD_CONFIG, oned: VM_MAD/ARGUMENTS: the file has several VM_MAD, and only the first would change: write \
+            "ONEPOD_CONFIG, oned: VM_MAD/ARGUMENTS: the file has several VM_MAD, and only the first changes: write \
              VM_MAD[NAME=…]/ARGUMENTS with one of kvm, lxc",
         ),
         (
             "oned:\n  VM_MAD[EXECUTABLE=one_vmm_exec]/ARGUMENTS: \"-t 5 kvm\"\n",
             "ONEPOD_CONFIG, oned: VM_MAD[EXECUTABLE=one_vmm_exec]/ARGUMENTS: the file has several VM_MAD, and only the first \
-             would change: write VM_MAD[NAME=…]/ARGUMENTS with one of kvm, lxc",
+             changes: write VM_MAD[NAME=…]/ARGUMENTS with one of kvm, lxc",
         ),
     ] {
         let text = "VM_MAD = [ NAME = \"kvm\", EXECUTABLE = \"one_vmm_exec\" ]\n\
                     VM_MAD = [ NAME = \"lxc\", EXECUTABLE = \"one_vmm_exec\" ]\nLOG = [ A = \"1\" ]\nDB = [ A = \"1\" ]\n";
-        let error = edited("oned", text, &load_with(&MYSQL, overrides))
-            .unwrap_err()
-            .clone();
-        assert_eq!(error, wanted, "{overrides:?}");
+        let root = TempDir::new().unwrap();
+        for (name, text) in [("oned.conf", text), ("monitord.conf", MONITORD)] {
+            fs::write(root.path().join(name), text).unwrap();
+        }
+        let plan = plan(&load_with(&MYSQL, overrides), "7.0.2", root.path(), root.path()).unwrap();
+        assert!(
+            plan.warnings.concat().contains(wanted),
+            "{overrides}: {:?}",
+            plan.warnings
+        );
     }
 }
 

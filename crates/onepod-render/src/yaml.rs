@@ -50,7 +50,11 @@ fn set_all(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Probl
     let mut text = text.to_owned();
     let mut keys = Vec::new();
     let Some(last) = edits.last() else {
-        return Ok(Edited { text, keys });
+        return Ok(Edited {
+            text,
+            keys,
+            doubts: Vec::new(),
+        });
     };
     let failed = |edit: &Edit, reason| Problem::Yaml {
         setting: edit.setting.clone(),
@@ -78,7 +82,11 @@ fn set_all(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Probl
     if !keys.is_empty() && read(&text).ok().as_ref() != Some(&content) {
         return Err(interferes(last, &content));
     }
-    Ok(Edited { text, keys })
+    Ok(Edited {
+        text,
+        keys,
+        doubts: Vec::new(),
+    })
 }
 
 /// The content: a map, which is empty if the file has only comments.

@@ -402,6 +402,8 @@ impl Settings {
         database
             .into_iter()
             .chain(password.and_then(values::oneadmin_password_warning))
+            .chain(values::monitor_address_warning(&self.monitor_address))
+            .chain(self.overrides.warnings.clone())
     }
 
     /// The same with its secrets hidden, to show OpenNebula's files.

@@ -38,6 +38,7 @@ use super::vendor::{self, FILES, File, Grammar};
 #[derive(Clone, Default, PartialEq)]
 pub struct Overrides {
     sections: Vec<Section>,
+    pub(crate) warnings: Vec<&'static str>,
 }
 
 /// The values for one file.
@@ -121,6 +122,7 @@ impl Overrides {
     pub fn parse(yaml: &str) -> Result<Self, Vec<String>> {
         let given = document::read(yaml).map_err(|problem| vec![problem.to_string()])?;
         let mut errors = Vec::new();
+        let mut warnings = document::warnings(yaml, &given);
         let mut sections = Vec::new();
         for file in FILES {
             let mut section = Section {
@@ -132,6 +134,7 @@ impl Overrides {
                 Some(Value::Object(entries)) => section.read(&Place::default(), entries, &mut errors),
                 Some(_) => errors.push(format!("{} must be a map, {{NAME: value}}", file.section)),
             }
+            warnings.extend(section.tolerate());
             if !section.values.is_empty() {
                 sections.push(section);
             }
@@ -141,7 +144,8 @@ impl Overrides {
             .filter(|name| File::of_section(name).is_none() && *name != AUTH_SECTION);
         errors.extend(unknown.map(|name| unknown_section(name)));
         if errors.is_empty() {
-            Ok(Self { sections })
+            warnings.dedup();
+            Ok(Self { sections, warnings })
         } else {
             Err(errors)
         }
@@ -196,6 +200,7 @@ impl Overrides {
         });
         Self {
             sections: sections.collect(),
+            warnings: self.warnings.clone(),
         }
     }
 }
@@ -224,9 +229,26 @@ impl Section {
         }
     }
 
+    /// Removes the values that are ignored. Returns the warnings about them, and about doubtful values that stay.
+    fn tolerate(&mut self) -> Vec<&'static str> {
+        let mut warnings = Vec::new();
+        self.values.retain(|one| {
+            let name = one.place.name();
+            if name == vendor::UMASK && !vendor::is_umask(&one.texts(self.file.grammar).concat()) {
+                warnings.push(document::UMASK_WARNING);
+            }
+            let ignored = self.file.ignored(&name);
+            warnings.extend(ignored);
+            ignored.is_none()
+        });
+        warnings
+    }
+
     /// The value in the form in which it is kept.
     fn check(&self, place: &Place, operation: Operation, given: &Value) -> Result<Value, BoxError> {
-        if let Some(reason) = self.file.decided(&place.name()) {
+        if let Some(reason) = self.file.decided(&place.name())
+            && self.file.ignored(&place.name()).is_none()
+        {
             return fail(format!("{place} cannot be set here: {reason}"));
         }
         if place.is_selected_vector() {
@@ -265,7 +287,7 @@ impl Section {
             for text in Override::new(&[], value.clone()).texts(self.file.grammar) {
                 oned_conf::check_value(&text)
                     .explain(|reason| format!("{place} cannot be written: {reason}"))?;
-                if place.name() == vendor::UMASK && !vendor::is_umask(&text) {
+                if place.name() == vendor::UMASK && text.parse::<i64>().is_err() {
                     return fail(format!(
                         "{place} must be up to three octal digits in quotes, such as \"077\", and it is {text}"
                     ));

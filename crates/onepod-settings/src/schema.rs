@@ -40,7 +40,8 @@ fn auth() -> Value {
 
 fn section(file: &File) -> Value {
     let mut schema = names(file.grammar);
-    let decided = decided().filter(|(section, ..)| *section == file.section);
+    let decided =
+        decided().filter(|(section, key, _)| *section == file.section && file.ignored(key).is_none());
     for (_, key, reason) in decided {
         // No value equals the text, and validators show it; `not` would leave the reason out.
         let refused = json!({"const": format!("(cannot be set here: {reason})")});

@@ -19,8 +19,8 @@ pub struct InvalidValue {
 /// The longest password of oneadmin in bytes (OpenNebula 7.0.2, `src/um/User.cc`, driver core).
 const MAX_PASSWORD_BYTES: usize = 256;
 
-/// The longest password of a database in bytes.
-const MAX_DATABASE_PASSWORD_BYTES: usize = 1024;
+/// A longer password of a database gets a warning.
+const USUAL_DATABASE_PASSWORD_BYTES: usize = 1024;
 
 pub(super) fn invalid<T>(problem: impl Into<String>, advice: impl Into<String>) -> Result<T, InvalidValue> {
     Err(InvalidValue {
@@ -32,9 +32,7 @@ pub(super) fn invalid<T>(problem: impl Into<String>, advice: impl Into<String>) 
 /// oned refuses blanks (`User::INVALID_PASS_CHARS`), only the first line of `one_auth` counts, and XML has no control characters.
 /// A colon is valid, because the line is split at the first one, which ends the name.
 pub(super) fn oneadmin_password(text: &str) -> Result<String, InvalidValue> {
-    let is_invisible = |char: &char| {
-        char.is_whitespace() || char.is_control() || matches!(char, '\u{feff}' | '\u{fffe}' | '\u{ffff}')
-    };
+    let is_invisible = |char: &char| char.is_control() || matches!(char, ' ' | '\u{fffe}' | '\u{ffff}');
     if let Some(char) = text.chars().find(is_invisible) {
         let what = match char {
             ' ' => "a blank, which OpenNebula refuses",
@@ -242,15 +240,6 @@ pub(super) fn database_password(text: &str) -> Result<String, InvalidValue> {
             "Write only the password.",
         );
     }
-    if text.len() > MAX_DATABASE_PASSWORD_BYTES {
-        return invalid(
-            format!(
-                "the password has {} bytes, more than {MAX_DATABASE_PASSWORD_BYTES}",
-                text.len()
-            ),
-            "Use a shorter one.",
-        );
-    }
     fits_oned_conf(text, "the password")
 }
 
@@ -258,6 +247,9 @@ pub(super) fn database_password(text: &str) -> Result<String, InvalidValue> {
 /// form (`CGI.escape`), and in its grammar of oned.conf a backslash is valid only before a quote or another backslash
 /// (`oned.aug`; both 7.0.2).
 pub(super) fn database_password_warning(text: &str) -> Option<&'static str> {
+    if text.len() > USUAL_DATABASE_PASSWORD_BYTES {
+        return Some("DB_PASSWORD has more than 1024 bytes: check that it is only the password");
+    }
     text.contains([' ', '\\', '"']).then_some(
         "DB_PASSWORD has a blank, a backslash or a quote: OpenNebula works with it, but `onedb` called by hand cannot log in; \
          choose a password of letters and digits if you want to use it",
@@ -323,16 +315,14 @@ pub(super) fn monitor_address(text: &str) -> Result<String, InvalidValue> {
     if text == "auto" {
         return Ok(text.to_owned());
     }
-    if text
-        .parse::<IpAddr>()
-        .is_ok_and(|address| address.is_unspecified())
-    {
-        return invalid(
-            format!("\"{text}\" is not an address that a hypervisor can send to"),
-            "Give the address at which hypervisors reach the front-end, or \"auto\".",
-        );
-    }
     address(text, "")
+}
+
+pub(super) fn monitor_address_warning(text: &str) -> Option<&'static str> {
+    text.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified()).then_some(
+        "OPENNEBULA_MONITOR_ADDRESS is not an address that a hypervisor can send to: give the address at which hypervisors reach \
+         the front-end, or \"auto\"",
+    )
 }
 
 /// A host name or an address; `port_setting` names the setting for the port, if there is one.
@@ -477,7 +467,10 @@ mod tests {
 
     #[test]
     fn checks_passwords_and_keys() {
-        assert_accepts(oneadmin_password, &["a:b:c", "ä", &"x".repeat(256)]);
+        assert_accepts(
+            oneadmin_password,
+            &["a:b:c", "ä", "a\u{a0}b", "a\u{feff}", &"x".repeat(256)],
+        );
         assert_refuses(
             oneadmin_password,
             &[
@@ -487,8 +480,7 @@ mod tests {
                 " a",
                 "a\0b",
                 "a\u{7f}",
-                "a\u{a0}b",
-                "a\u{feff}",
+                "a\u{fffe}",
                 &"x".repeat(257),
             ],
         );
@@ -550,10 +542,8 @@ mod tests {
                 "with blank",
             ],
         );
-        assert_refuses(
-            database_password,
-            &["ends, in\\", "x]]>y", "two\nlines", "nul\0", &"x".repeat(1025)],
-        );
+        assert_refuses(database_password, &["ends, in\\", "x]]>y", "two\nlines", "nul\0"]);
+        assert!(database_password_warning(&database_password(&"x".repeat(1025)).unwrap()).is_some());
 
         assert_accepts(database_name, &["opennebula", "one_7", "1one"]);
         assert_refuses(database_name, &["open-nebula", "a b", "a;DROP", "123", "`x`"]);
@@ -568,7 +558,10 @@ mod tests {
             monitor_address,
             &["auto", "192.0.2.1", "2001:db8::1", "one.example.org"],
         );
-        assert_refuses(monitor_address, &["0.0.0.0", "::", "192.0.2.1:4124"]);
+        assert_refuses(monitor_address, &["192.0.2.1:4124"]);
+        for unspecified in ["0.0.0.0", "::"] {
+            assert!(monitor_address_warning(&monitor_address(unspecified).unwrap()).is_some());
+        }
 
         assert_accepts(listen, &["0.0.0.0:8080", "[::]:8080"]);
         assert_refuses(

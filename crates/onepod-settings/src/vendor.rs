@@ -125,6 +125,19 @@ impl File {
         found.map(|(_, _, reason)| reason)
     }
 
+    /// The warning about a decided key that a release has accepted. A refusal would block its upgrade, so the value is ignored.
+    pub(crate) fn ignored(&self, key: &str) -> Option<&'static str> {
+        match (self.section, key) {
+            ("oned", "GRPC_PORT") => Some(
+                "GRPC_PORT (ONEPOD_CONFIG, oned) is ignored, because the API's Service expects port 2634",
+            ),
+            ("oneform", "server/bind" | "server/port") => {
+                Some("server/bind and server/port (ONEPOD_CONFIG, oneform) are ignored: remove them")
+            }
+            _ => None,
+        }
+    }
+
     pub fn is_undocumented(&self, key: &str) -> bool {
         UNDOCUMENTED.contains(&(self.section, key))
     }

@@ -43,6 +43,8 @@ pub(super) struct Inventory {
     generated: BTreeMap<String, BTreeMap<String, String>>,
     /// The value `upgrade.abandon`.
     pub(super) abandon: BTreeSet<String>,
+    /// The Services that are load balancers on port 22 by default, if the chart could not see whether they exist.
+    pub(super) unconfirmed_balancers: Vec<String>,
     /// The labels that give trial pods their NetworkPolicy.
     pub(super) trial_labels: BTreeMap<String, String>,
 }

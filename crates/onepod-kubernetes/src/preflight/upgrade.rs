@@ -13,7 +13,7 @@ use super::references;
 use super::release::Release;
 use super::workload::{Component, Side, Workload};
 
-const INSTANCE: &str = "app.kubernetes.io/instance";
+pub(super) const INSTANCE: &str = "app.kubernetes.io/instance";
 pub(super) const COMPONENT: &str = "app.kubernetes.io/component";
 const CHART: &str = "helm.sh/chart";
 

@@ -5,39 +5,23 @@ use serde_json::{Map, Value};
 
 use crate::vendor::UMASK;
 
-pub(crate) const MAX_FILE_BYTES: usize = 256 * 1024;
+/// Bounds the time of a start. Each item of a list is a value.
+pub(crate) const MAX_VALUES: usize = 20_000;
 
-/// Each item of a list is a value.
-pub(crate) const MAX_VALUES: usize = 1000;
-pub(crate) const MAX_NAME_BYTES: usize = 128;
-pub(crate) const MAX_TEXT_BYTES: usize = 8 * 1024;
+const USUAL_FILE_BYTES: usize = 256 * 1024;
+const USUAL_VALUES: usize = 1000;
+const USUAL_NAME_BYTES: usize = 128;
+const USUAL_TEXT_BYTES: usize = 8 * 1024;
+
+const SIZE_WARNING: &str = "ONEPOD_CONFIG has more than 256 KiB or 1000 values, a name of more than 128 bytes, or a text of more than \
+                            8 KiB, which can slow down a start: use ONEPOD_FILES for whole files";
+pub(super) const UMASK_WARNING: &str = "DEFAULT_UMASK (ONEPOD_CONFIG, oned) gives other permissions than it seems to: write up to \
+                                        three octal digits in quotes, such as \"077\"";
 
 /// The sections. The error is a clause.
 pub(crate) fn read(yaml: &str) -> Result<Map<String, Value>, BoxError> {
-    if yaml.len() > MAX_FILE_BYTES {
-        return fail(format!(
-            "the file has {} bytes, and the limit is {MAX_FILE_BYTES}",
-            yaml.len()
-        ));
-    }
-    let lines = || {
-        yaml.lines()
-            .map(|line| line.split('#').next().unwrap_or_default().trim())
-    };
-    if lines().all(|line| line.is_empty() || line == "---") {
+    if without_comments(yaml).all(|line| line.is_empty() || line == "---") {
         return Ok(Map::new());
-    }
-    // The parser would make 63 of 0o77, and oned would read that as octal digits.
-    let has_radix = |line: &str| {
-        let value = line
-            .split_once(UMASK)
-            .map(|(_, rest)| rest.trim_start_matches(['"', '\'', ':', ' ']));
-        value.is_some_and(|value| ["0O", "0X", "0B"].iter().any(|radix| value.starts_with(radix)))
-    };
-    if lines().any(|line| has_radix(&line.to_ascii_uppercase())) {
-        return fail(format!(
-            "oned: {UMASK} must be up to three octal digits in quotes, such as \"077\""
-        ));
     }
     let too_many = || format!("the file has more than {MAX_VALUES} values and items of lists");
     let options = serde_saphyr::options! {
@@ -51,33 +35,56 @@ pub(crate) fn read(yaml: &str) -> Result<Map<String, Value>, BoxError> {
             _ => yaml_error(&error.to_string()),
         }
     })?;
-    if count_in(&sections)? > MAX_VALUES {
+    if count_in(&sections) > MAX_VALUES {
         return fail(too_many());
     }
     Ok(sections)
 }
 
-fn count_in(map: &Map<String, Value>) -> Result<usize, BoxError> {
-    let count_one = |(name, value): (&String, &Value)| {
-        if name.len() > MAX_NAME_BYTES {
-            let start: String = name.chars().take(20).collect();
-            return fail(format!(
-                "the name that begins with {start:?} has more than {MAX_NAME_BYTES} bytes"
-            ));
-        }
-        count(name, value)
+/// The warnings about a file, whose `sections` are read.
+pub(super) fn warnings(yaml: &str, sections: &Map<String, Value>) -> Vec<&'static str> {
+    // The parser makes 63 of 0o77, and oned reads that as octal digits.
+    let has_radix = |line: &str| {
+        let value = line
+            .split_once(UMASK)
+            .map(|(_, rest)| rest.trim_start_matches(['"', '\'', ':', ' ']));
+        value.is_some_and(|value| ["0O", "0X", "0B"].iter().any(|radix| value.starts_with(radix)))
     };
-    map.iter().map(count_one).sum()
+    let mut warnings = Vec::new();
+    if yaml.len() > USUAL_FILE_BYTES || count_in(sections) > USUAL_VALUES || sections.values().any(is_long) {
+        warnings.push(SIZE_WARNING);
+    }
+    if without_comments(yaml).any(|line| has_radix(&line.to_ascii_uppercase())) {
+        warnings.push(UMASK_WARNING);
+    }
+    warnings
 }
 
-fn count(name: &str, value: &Value) -> Result<usize, BoxError> {
+fn without_comments(yaml: &str) -> impl Iterator<Item = &str> {
+    yaml.lines()
+        .map(|line| line.split('#').next().unwrap_or_default().trim())
+}
+
+fn count_in(map: &Map<String, Value>) -> usize {
+    map.values().map(count).sum()
+}
+
+fn count(value: &Value) -> usize {
     match value {
         Value::Object(map) => count_in(map),
-        Value::Array(items) => items.iter().map(|item| count(name, item)).sum(),
-        Value::String(text) if text.len() > MAX_TEXT_BYTES => {
-            fail(format!("{name} has a text of more than {MAX_TEXT_BYTES} bytes"))
-        }
-        _ => Ok(1),
+        Value::Array(items) => items.iter().map(count).sum(),
+        _ => 1,
+    }
+}
+
+fn is_long(value: &Value) -> bool {
+    match value {
+        Value::Object(map) => map
+            .iter()
+            .any(|(name, value)| name.len() > USUAL_NAME_BYTES || is_long(value)),
+        Value::Array(items) => items.iter().any(is_long),
+        Value::String(text) => text.len() > USUAL_TEXT_BYTES,
+        _ => false,
     }
 }
 

@@ -93,7 +93,7 @@ fn a_umask_keeps_its_digits_or_is_refused() {
             "{digits:?}"
         );
     }
-    for value in ["0o77", "0x3f", "18", "1777", "u=rwx"] {
+    for value in ["u=rwx", "7.5"] {
         let errors = errors(&format!("oned: {{default_umask: {value}}}"));
         assert!(
             errors[0].contains("DEFAULT_UMASK must be up to three octal digits"),
@@ -103,32 +103,32 @@ fn a_umask_keeps_its_digits_or_is_refused() {
 }
 
 #[test]
-fn refuses_input_beyond_the_limits() {
-    let keys =
-        |count: usize| (0..count).fold("oned:\n".to_owned(), |text, key| text + &format!(" K{key}: 1\n"));
-    assert_eq!(rows(&keys(document::MAX_VALUES)).len(), document::MAX_VALUES);
-    for (yaml, part) in [
-        (keys(document::MAX_VALUES + 1), "more than 1000 values"),
+fn refuses_input_beyond_the_limit() {
+    let yaml = format!("oned:\n A_ATTR: [{}]\n", "a,".repeat(document::MAX_VALUES + 1));
+    assert!(errors(&yaml).concat().contains("more than 20000 values"));
+}
+
+#[test]
+fn values_that_a_release_has_accepted_get_a_warning() {
+    for (yaml, kept, part) in [
+        ("oned: {DEFAULT_UMASK: 18}", 1, "octal digits"),
+        ("oned: {default_umask: 0o77}", 1, "octal digits"),
+        ("oned: {GRPC_PORT: 2635}", 0, "is ignored"),
+        ("oneform: {server: {bind: 0.0.0.0, port: 1}}", 0, "are ignored"),
         (
-            format!("oned:\n A_ATTR: [{}]\n", "a,".repeat(60_000)),
-            "more than 1000 values",
+            &format!("oned: {{A_ATTR: [{}]}}", "a,".repeat(1001)),
+            1,
+            "1000 values",
         ),
-        (
-            format!("oned:\n ? {}\n : 1\n", "K".repeat(900_000)),
-            "the limit is 262144",
-        ),
-        (
-            format!("oned:\n ? {}\n : 1\n", "K".repeat(90_000)),
-            "has more than 128 bytes",
-        ),
-        (
-            format!("oned:\n A: {}\n", "a".repeat(9000)),
-            "A has a text of more than 8192 bytes",
-        ),
+        (&format!("oned: {{{}: 1}}", "K".repeat(129)), 1, "128 bytes"),
+        (&format!("oned: {{A: {}}}", "a".repeat(300_000)), 1, "256 KiB"),
     ] {
-        let errors = errors(&yaml).concat();
-        assert!(errors.contains(part), "{errors:.200}");
-        assert!(errors.len() < 200, "{errors:.200}");
+        let overrides = Overrides::parse(yaml).unwrap();
+        assert_eq!(overrides.rows().len(), kept, "{yaml:.60}");
+        assert!(
+            matches!(overrides.warnings[..], [only] if only.contains(part)),
+            "{yaml:.60}"
+        );
     }
 }
 

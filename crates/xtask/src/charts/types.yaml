@@ -58,18 +58,17 @@ labels:
 
 # Amounts and times.
 
-# Kubernetes' format without signs and exponents. `512m` would be half a byte; kubectl prints 1.2Gi as 1288490188800m.
-# An amount is greater than zero: the API server rejects a claim of size 0.
+# Kubernetes' format without signs and exponents. Releases have run with `0` and `512m`, so opennebula.checks.quantities judges those.
 quantity:
   words: quantity
   schema:
     type: [string, integer]
-    pattern: &quantity '^(([0-9]*[1-9][0-9]*(\.[0-9]+)?|0+\.[0-9]*[1-9][0-9]*)(k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?|[0-9]{10,}m)$'
+    pattern: &quantity '^[0-9]+(\.[0-9]+)?(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?$'
 optionalQuantity:
   words: quantity
   schema:
     type: [string, integer]
-    pattern: '^((([0-9]*[1-9][0-9]*(\.[0-9]+)?|0+\.[0-9]*[1-9][0-9]*)(k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?|[0-9]{10,}m))?$'
+    pattern: '^([0-9]+(\.[0-9]+)?(m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei)?)?$'
 intOrPercent:
   words: number or percentage
   schema: {type: [integer, string], minimum: 0, pattern: '^(100|[1-9]?[0-9])%$'}
@@ -117,7 +116,7 @@ resources:
         type: object
         additionalProperties: {type: [string, number], pattern: *quantity}
         properties:
-          cpu: {type: [string, number], pattern: '^([0-9]*[1-9][0-9]*(\.[0-9]+)?|0+\.[0-9]*[1-9][0-9]*)m?$'}
+          cpu: {type: [string, number], pattern: '^[0-9]+(\.[0-9]+)?m?$'}
       limits: *amounts
       claims: *objects
 probe:

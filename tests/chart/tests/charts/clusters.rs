@@ -1,16 +1,13 @@
 //! What k3s, service meshes, `SELinux` and tools that move objects need of the chart.
 
 use std::collections::BTreeSet;
-use std::net::TcpListener;
 
 use chart_tests::helm::{self, Error};
 use chart_tests::object::Object;
 use serde_json::{Value, json};
-use support::http;
 
+use crate::api_server::{K3S, refusals};
 use crate::{HELMS, RELEASE, find, named, objects, refuses, render, settings};
-
-const K3S: &str = "v1.34.3+k3s1";
 
 /// The render of each Helm.
 fn templates(flag: &[&str], values: &Value) -> Vec<Result<String, Error>> {
@@ -31,27 +28,37 @@ fn all_pods() -> Value {
     })
 }
 
-/// The version comes from a stand-in for the API server, because Helm 3.19 drops the suffix from the option `--kube-version`.
 #[test]
 fn a_new_load_balancer_on_k3s_is_refused_on_port_22() {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let server = format!("--kube-apiserver=http://{}", listener.local_addr().unwrap());
-    let version = json!({"gitVersion": K3S, "major": "1", "minor": "34"});
-    let _requests = http::answer_all(listener, "200 OK", &version.to_string());
-    let chart = helm::opennebula();
-    let install = [
-        "install",
-        RELEASE,
-        chart.to_str().unwrap(),
-        "--dry-run=server",
-        &server,
-    ];
-    for helm in HELMS.iter() {
-        for service in ["hypervisors", "ssh"] {
-            let values = json!({"service": {service: {"type": "LoadBalancer"}}});
-            let error = helm.with_values(&install, &values).unwrap_err().to_string();
+    for service in ["hypervisors", "ssh"] {
+        let values = json!({"service": {service: {"type": "LoadBalancer"}}});
+        for error in refusals(&[], &values).into_iter().map(Option::unwrap) {
             assert!(error.contains("hypervisors.sshPort=2222"), "{values}: {error}");
         }
+    }
+}
+
+#[test]
+fn an_existing_load_balancer_on_k3s_keeps_port_22() {
+    let service = json!({
+        "apiVersion": "v1", "kind": "Service",
+        "metadata": {"labels": {"app.kubernetes.io/instance": RELEASE}},
+        "spec": {"type": "LoadBalancer", "ports": [{"port": 22}]},
+    });
+    for refusal in refusals(&[service], &json!({"service": {"ssh": {"type": "LoadBalancer"}}})) {
+        assert_eq!(refusal, None);
+    }
+}
+
+#[test]
+fn a_chart_that_cannot_see_the_cluster_leaves_port_22_to_the_preflight() {
+    let values = json!({"service": {"hypervisors": {"type": "LoadBalancer"}}});
+    for manifests in templates(&["--kube-version", K3S], &values) {
+        let objects = objects(&manifests.unwrap());
+        let file = find(&objects, "ConfigMap", "opennebula-preflight").text("/data/release.json");
+        assert!(file.contains(r#""unconfirmedBalancers":["opennebula-hypervisors"]"#));
+        let rules = find(&objects, "Role", "opennebula-preflight").at("/rules");
+        assert!(rules.to_string().contains("services"), "{rules}");
     }
 }
 

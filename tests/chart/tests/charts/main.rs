@@ -9,6 +9,7 @@
 
 mod alerts;
 mod aliases;
+mod api_server;
 mod backups;
 mod cache;
 mod checksum;
@@ -32,6 +33,7 @@ mod packaging;
 mod plugin;
 mod pods;
 mod preflight;
+mod released;
 mod secrets;
 mod settings;
 mod spelling;
@@ -105,6 +107,13 @@ fn refuses(values: &Value, words: &[impl AsRef<str>]) {
             );
         }
     }
+}
+
+/// The chart's warnings about the values.
+fn warnings(objects: &[Object]) -> String {
+    of_kind(objects, "StatefulSet")
+        .filter_map(|set| set.at("/metadata/annotations/opennebula-warnings").as_str())
+        .collect()
 }
 
 fn find<'a>(objects: &'a [Object], kind: &str, name: &str) -> &'a Object {

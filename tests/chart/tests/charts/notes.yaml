@@ -84,3 +84,7 @@ a slave without peers:
 a zone that has left its federation:
   values: {federation: {existingSecret: former}}
   contains: [get secret former]
+
+a value with which a release has run:
+  values: {resources: {requests: {memory: 512m}}}
+  contains: ["WARNING: resources.requests.memory"]

@@ -3,7 +3,7 @@
 use chart_tests::helm;
 use serde_json::{Value, json};
 
-use crate::{HELMS, RELEASE, manifests_of_one_helm, objects, overrides, refuses};
+use crate::{HELMS, RELEASE, manifests_of_one_helm, objects, overrides, refuses, warnings};
 
 /// Renders values as they are written: it is Helm's YAML that changes numbers.
 fn render_text(values: &str) -> Result<String, helm::Error> {
@@ -46,7 +46,7 @@ fn all_spellings_give_the_same_manifests() {
 }
 
 #[test]
-fn numbers_that_yaml_may_have_changed_are_refused_by_name() {
+fn numbers_that_yaml_may_have_changed_are_named() {
     for (values, name) in [
         (
             "config: {oned: {DEFAULT_UMASK: 077}}",
@@ -60,22 +60,22 @@ fn numbers_that_yaml_may_have_changed_are_refused_by_name() {
             "config: {oned: {MAX_CONN: 12345678901234567891}}",
             "config.oned.MAX_CONN",
         ),
-        ("restore: {snapshot: 01234567}", "restore.snapshot"),
-        ("resources: {limits: {memory: 512m}}", "/resources/limits/memory"),
+        ("resources: {limits: {memory: 512m}}", "resources.limits.memory"),
     ] {
-        let error = render_text(values).unwrap_err().to_string();
-        assert!(error.contains(name), "{values}: {error}");
+        let warnings = warnings(&objects(&render_text(values).unwrap()));
+        assert!(warnings.contains(name), "{values}: {warnings}");
     }
+    let error = render_text("restore: {snapshot: 01234567}").unwrap_err();
+    assert!(error.to_string().contains("restore.snapshot"), "{error}");
     let quoted = render_text(r#"config: {oned: {DEFAULT_UMASK: "077"}}"#).unwrap();
     assert_eq!(overrides(&objects(&quoted))["oned"]["DEFAULT_UMASK"], "077");
 }
 
 #[test]
-fn overrides_beyond_the_size_limit_are_refused() {
-    refuses(
-        &json!({"config": {"oned": {"A": "a".repeat(300_000)}}}),
-        &["256 KiB"],
-    );
+fn large_overrides_get_a_warning_while_they_fit() {
+    let values = |bytes| json!({"config": {"oned": {"A": "a".repeat(bytes)}}});
+    assert!(warnings(&objects(&manifests_of_one_helm(&values(300_000)))).contains("256 KiB"));
+    refuses(&values(1_100_000), &["1 MiB"]);
 }
 
 #[test]

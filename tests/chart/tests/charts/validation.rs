@@ -1,22 +1,33 @@
-//! Values that Kubernetes, containerd or oned would refuse later, or that would not work: the chart refuses them.
+//! Values that Kubernetes, containerd or oned would refuse later, or that would not work: the chart refuses them, or warns if a release
+//! can have run with them.
 
 use chart_tests::helm::{self, Error};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::{HELMS, refuses, render};
+use crate::{HELMS, refuses, render, warnings};
 
 #[derive(Deserialize)]
 struct Case {
     values: Value,
     /// Parts of the message, which names the value and says what to do. Without this field the chart must accept the values.
     refused: Option<Vec<String>>,
+    /// Parts of the warning about accepted values.
+    #[serde(default)]
+    warned: Vec<String>,
 }
 
 fn check(table: &str) {
-    cases::check(table, |case: Case| match case.refused {
-        Some(words) => refuses(&case.values, &words),
-        None => drop(render(&case.values)),
+    cases::check(table, |case: Case| {
+        if let Some(words) = case.refused {
+            refuses(&case.values, &words);
+            return;
+        }
+        let warnings = warnings(&render(&case.values));
+        assert_eq!(warnings.is_empty(), case.warned.is_empty(), "{warnings}");
+        for word in case.warned {
+            assert!(warnings.contains(&word), "{word:?} is not in: {warnings}");
+        }
     });
 }
 

@@ -22,12 +22,3 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
-
-{{/* Variables must not contain secrets, because everyone who can read pods would see them. */}}
-{{- define "mariadb.checks.secretValues" -}}
-{{- range include "mariadb.tpl" (dict "root" . "value" .Values.extraEnv) | fromYamlArray -}}
-{{- if and (kindIs "map" .) (regexMatch "(?i)PASSW|SECRET|TOKEN|CREDENTIAL|PRIVATE" (toString .name)) (not (regexMatch "(?i)_FILE$" (toString .name))) .value -}}
-{{- fail (printf "\n  mariadb.extraEnv has a password or the like in clear text, the value of %s. Put it into a Secret, and write valueFrom: {secretKeyRef: {name: …, key: …}} instead of value.\n" .name) -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}

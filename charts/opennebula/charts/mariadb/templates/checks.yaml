@@ -6,4 +6,3 @@ The schema accepts one word for .Values.architecture, so that nothing has to rea
 {{- include "mariadb.checks.storage" . -}}
 {{- include "mariadb.checks.metrics" . -}}
 {{- include "mariadb.checks.images" . -}}
-{{- include "mariadb.checks.secretValues" . -}}

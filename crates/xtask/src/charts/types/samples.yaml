@@ -8,7 +8,7 @@ databaseName: {accepts: [opennebula], rejects: [open-nebula]}
 storageClass: {accepts: ["-"], rejects: [Fast Disks]}
 password: {accepts: [a b], rejects: ["a\nb"]}
 port: {accepts: [4124, 65535], rejects: [0, "4124"]}
-quantity: {accepts: [20Gi, 1024, 1288490188800m, 0.5Gi, 10Gi], rejects: [20 GB, "", 512m, "0", 0.0Gi]}
+quantity: {accepts: [20Gi, 1024, 1288490188800m, 0.5Gi, 10Gi, 512m, "0"], rejects: [20 GB, ""]}
 optionalQuantity: {accepts: [""], rejects: [Gi]}
 duration: {accepts: [1h30m, 1.5s], rejects: ["30", ""]}
 optionalDuration: {accepts: [""], rejects: [1d]}

@@ -9,6 +9,8 @@
 {{- $root := set (pick $ "Capabilities" "Chart" "Files" "Release" "Template") "Values" $values }}
 {{- $_ = set $root "Subcharts" (dict "mariadb" $database) }}
 {{- $_ = set $root "defaultsAreFilled" true }}
+{{- /* The checks change no workload, and are skipped too. */}}
+{{- $_ = set $root "findings" (dict "warnings" list) }}
 {{- include "opennebula.respell" $root }}
 {{- include "opennebula.workload.load" $root }}
 {{- $rendered := dict "workload" $root.workload "generated" (include "opennebula.generatedSecrets" $root | fromYaml) }}

@@ -6,13 +6,13 @@ a space in oneadmin's password:
   refused: [opennebula.adminPassword contains a space]
 a space in the database's password:
   values: {mariadb: {enabled: false}, externalDatabase: {host: db, password: two words}}
-  refused: ["externalDatabase.password contains a space, a backslash"]
+  warned: ["externalDatabase.password contains a space, a backslash"]
 a backslash in the database's password:
   values: {mariadb: {enabled: false}, externalDatabase: {host: db, password: 'end\'}}
-  refused: ["externalDatabase.password contains a space, a backslash"]
+  warned: ["externalDatabase.password contains a space, a backslash"]
 a tab in the database's password:
   values: {mariadb: {enabled: false}, externalDatabase: {host: db, password: "tab\t"}}
-  refused: ["externalDatabase.password contains a space, a backslash"]
+  warned: ["externalDatabase.password contains a space, a backslash"]
 a password for the chart's database:
   values: {mariadb: {auth: {password: x}}}
   refused: [mariadb.auth.password, mariadb.auth.existingSecret]
@@ -37,25 +37,25 @@ null for oneKey:
 # Secrets among the environment variables.
 a secret key in extraEnv:
   values: {extraEnv: [{name: S3_SECRET_KEY, value: abc}]}
-  refused: [extraEnv has a password, S3_SECRET_KEY, "valueFrom: {secretKeyRef:"]
+  warned: [extraEnv has a password, S3_SECRET_KEY, "valueFrom: {secretKeyRef:"]
 a token in extraEnv:
   values: {extraEnv: [{name: my_token, value: abc}]}
-  refused: [extraEnv has a password, my_token, "valueFrom: {secretKeyRef:"]
+  warned: [extraEnv has a password, my_token, "valueFrom: {secretKeyRef:"]
 a proxy's password in extraEnv:
   values: {extraEnv: [{name: HTTPS_PROXY, value: "http://me:word@proxy.example.org:3128"}]}
-  refused: [extraEnv has a password, HTTPS_PROXY, "valueFrom: {secretKeyRef:"]
+  warned: [extraEnv has a password, HTTPS_PROXY, "valueFrom: {secretKeyRef:"]
 a secret key in extraEnv as text:
   values: {extraEnv: "- {name: S3_SECRET_KEY, value: abc}"}
-  refused: [extraEnv has a password, S3_SECRET_KEY]
+  warned: [extraEnv has a password, S3_SECRET_KEY]
 a token in extraEnv as text:
   values: {extraEnv: "- {name: my_token, value: abc}"}
-  refused: [extraEnv has a password, my_token]
+  warned: [extraEnv has a password, my_token]
 a proxy's password in extraEnv as text:
   values: {extraEnv: "- {name: HTTPS_PROXY, value: 'http://me:word@proxy.example.org:3128'}"}
-  refused: [extraEnv has a password, HTTPS_PROXY]
+  warned: [extraEnv has a password, HTTPS_PROXY]
 a password in the database's extraEnv:
   values: {mariadb: {extraEnv: [{name: X_PASSWORD, value: abc}]}}
-  refused: [mariadb.extraEnv has a password, X_PASSWORD]
+  warned: [mariadb.extraEnv has a password, X_PASSWORD]
 a secret key from a Secret:
   values: {extraEnv: [{name: S3_SECRET_KEY, valueFrom: {secretKeyRef: {name: s3, key: key}}}]}
 variables that only resemble secrets:

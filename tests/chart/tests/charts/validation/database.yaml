@@ -23,7 +23,7 @@ a client certificate without TLS:
   refused: ['externalDatabase.tls.clientSecret is "me"']
 the operator's server without TLS:
   values: {mariadb: {enabled: false}, mariadbOperator: {enabled: true, spec: {tls: {enabled: false}}}}
-  refused: [mariadbOperator.spec.tls.enabled is false]
+  warned: [mariadbOperator.spec.tls.enabled is false]
 an unknown TLS mode:
   values: {externalDatabase: {tls: {mode: verify-full}}}
   refused: [/externalDatabase/tls/mode]
@@ -38,22 +38,22 @@ a database on localhost:
   refused: ['externalDatabase.host is "localhost"']
 a database on localhost in capitals with a final dot:
   values: {mariadb: {enabled: false}, externalDatabase: {host: LOCALHOST., existingSecret: db}}
-  refused: ['externalDatabase.host is "LOCALHOST."']
+  warned: ['externalDatabase.host is "LOCALHOST."']
 a database on 127.0.0.1:
   values: {mariadb: {enabled: false}, externalDatabase: {host: 127.0.0.1, existingSecret: db}}
-  refused: ['externalDatabase.host is "127.0.0.1"']
+  warned: ['externalDatabase.host is "127.0.0.1"']
 a database on another loopback address:
   values: {mariadb: {enabled: false}, externalDatabase: {host: 127.1.2.3, existingSecret: db}}
-  refused: ['externalDatabase.host is "127.1.2.3"']
+  warned: ['externalDatabase.host is "127.1.2.3"']
 a database on the IPv6 loopback address:
   values: {mariadb: {enabled: false}, externalDatabase: {host: "::1", existingSecret: db}}
-  refused: ['externalDatabase.host is "::1"']
+  warned: ['externalDatabase.host is "::1"']
 a database on the IPv6 loopback address in full:
   values: {mariadb: {enabled: false}, externalDatabase: {host: "0:0:0:0:0:0:0:1", existingSecret: db}}
-  refused: ['externalDatabase.host is "0:0:0:0:0:0:0:1"']
+  warned: ['externalDatabase.host is "0:0:0:0:0:0:0:1"']
 a database on the unspecified address:
   values: {mariadb: {enabled: false}, externalDatabase: {host: 0.0.0.0, existingSecret: db}}
-  refused: ['externalDatabase.host is "0.0.0.0"']
+  warned: ['externalDatabase.host is "0.0.0.0"']
 # A proxy beside the front-end listens on 127.0.0.1; with "localhost" the client would use a Unix socket.
 a proxy in a sidecar:
   values: {mariadb: {enabled: false}, externalDatabase: {host: 127.0.0.1, existingSecret: db}, extraContainers: [{name: proxy, image: x}]}
@@ -64,7 +64,7 @@ a proxy in a native sidecar:
   values: {mariadb: {enabled: false}, externalDatabase: {host: 127.0.0.1, existingSecret: db}, extraInitContainers: [{name: proxy, image: x, restartPolicy: Always}]}
 a proxy in an init container that ends:
   values: {mariadb: {enabled: false}, externalDatabase: {host: 127.0.0.1, existingSecret: db}, extraInitContainers: [{name: proxy, image: x}]}
-  refused: ['with restartPolicy: Always']
+  warned: ['with restartPolicy: Always']
 a proxy in a native sidecar as localhost:
   values: {mariadb: {enabled: false}, externalDatabase: {host: localhost, existingSecret: db}, extraInitContainers: [{name: proxy, image: x, restartPolicy: Always}]}
   refused: [for a proxy in the pod this is 127.0.0.1]
@@ -72,19 +72,19 @@ a proxy in a native sidecar as localhost:
 # Accounts and databases that belong to the server itself.
 the user root:
   values: {mariadb: {auth: {username: root}}}
-  refused: ['mariadb.auth.username is "root"']
+  warned: ['mariadb.auth.username is "root"']
 the user root in capitals:
   values: {mariadb: {auth: {username: ROOT}}}
-  refused: ['mariadb.auth.username is "ROOT"']
+  warned: ['mariadb.auth.username is "ROOT"']
 the user mariadb.sys:
   values: {mariadb: {auth: {username: mariadb.sys}}}
-  refused: ['mariadb.auth.username is "mariadb.sys"']
+  warned: ['mariadb.auth.username is "mariadb.sys"']
 the user root with the operator:
   values: {mariadb: {enabled: false}, mariadbOperator: {enabled: true, username: root}}
-  refused: ['mariadbOperator.username is "root"']
+  warned: ['mariadbOperator.username is "root"']
 the database mysql:
   values: {mariadb: {auth: {database: mysql}}}
-  refused: ['mariadb.auth.database is "mysql"']
+  warned: ['mariadb.auth.database is "mysql"']
 the database information_schema:
   values: {mariadb: {enabled: false}, externalDatabase: {host: db, existingSecret: db, database: information_schema}}
   refused: ['externalDatabase.database is "information_schema"']
@@ -100,7 +100,7 @@ the database's name as fullnameOverride:
   refused: ['fullnameOverride is "opennebula-mariadb"']
 the database's labels under another full name:
   values: {nameOverride: mariadb, fullnameOverride: cloud}
-  refused: [its Service would also select the front-end]
+  warned: [its Service would also select the front-end]
 the name of the operator's server:
   values: {fullnameOverride: opennebula-db, mariadb: {enabled: false}, mariadbOperator: {enabled: true}}
   refused: ['fullnameOverride is "opennebula-db"']

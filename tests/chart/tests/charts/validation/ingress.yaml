@@ -2,10 +2,10 @@
 
 a path that FireEdge does not serve:
   values: {ingress: {enabled: true, path: /one}}
-  refused: ['ingress.path is "/one"', only works below /fireedge, 'Set ingress.path to "/"']
+  warned: ['ingress.path is "/one"', only works below /fireedge, 'Set ingress.path to "/"']
 an exact path:
   values: {ingress: {enabled: true, pathType: Exact}}
-  refused: ['ingress.pathType is "Exact"']
+  warned: ['ingress.pathType is "Exact"']
 a wildcard path:
   values: {ingress: {enabled: true, path: /*, pathType: ImplementationSpecific}}
 the path of FireEdge:
@@ -77,10 +77,10 @@ an issuer without TLS:
   refused: [ingress.tls.enabled is false]
 a route with a path that FireEdge does not serve:
   values: {route: {fireedge: {enabled: true, parentRefs: [{name: g}], matches: [{path: {type: PathPrefix, value: /one}}]}}}
-  refused: ['route.fireedge.matches has the path "/one"']
+  warned: ['route.fireedge.matches has the path "/one"']
 a route with a prefix for OneFlow:
   values: {route: {oneflow: {enabled: true, parentRefs: [{name: g}], matches: [{path: {type: PathPrefix, value: /flow}}]}}}
-  refused: ['route.oneflow.matches has the path "/flow"', URLRewrite]
+  warned: ['route.oneflow.matches has the path "/flow"', URLRewrite]
 a route that rewrites the prefix for OneFlow:
   values: {route: {oneflow: {enabled: true, parentRefs: [{name: g}], matches: [{path: {value: /flow}}], filters: [{type: URLRewrite}]}}}
 a route for the API by path or header:

@@ -9,53 +9,53 @@ monitord on port 2102:
   refused: ["monitord.port is 2102, which", uses in the same pod]
 monitord on port 2222:
   values: {monitord: {port: 2222}}
-  refused: ["monitord.port is 2222, which", uses in the same pod]
+  warned: ["monitord.port is 2222, which", uses in the same pod]
 monitord on port 2474:
   values: {monitord: {port: 2474}}
-  refused: ["monitord.port is 2474, which", uses in the same pod]
+  warned: ["monitord.port is 2474, which", uses in the same pod]
 monitord on port 2616:
   values: {monitord: {port: 2616}}
-  refused: ["monitord.port is 2616, which", uses in the same pod]
+  warned: ["monitord.port is 2616, which", uses in the same pod]
 monitord on port 2633:
   values: {monitord: {port: 2633}}
   refused: ["monitord.port is 2633, which", uses in the same pod]
 monitord on port 2634:
   values: {monitord: {port: 2634}}
-  refused: ["monitord.port is 2634, which", uses in the same pod]
+  warned: ["monitord.port is 2634, which", uses in the same pod]
 monitord on port 4822:
   values: {monitord: {port: 4822}}
-  refused: ["monitord.port is 4822, which", uses in the same pod]
+  warned: ["monitord.port is 4822, which", uses in the same pod]
 monitord on port 5030:
   values: {monitord: {port: 5030}}
-  refused: ["monitord.port is 5030, which", uses in the same pod]
+  warned: ["monitord.port is 5030, which", uses in the same pod]
 monitord on port 8080:
   values: {monitord: {port: 8080}}
   refused: ["monitord.port is 8080, which", uses in the same pod]
 monitord on port 10780:
   values: {monitord: {port: 10780}}
-  refused: ["monitord.port is 10780, which", uses in the same pod]
+  warned: ["monitord.port is 10780, which", uses in the same pod]
 monitord on port 13013:
   values: {monitord: {port: 13013}}
-  refused: ["monitord.port is 13013, which", uses in the same pod]
+  warned: ["monitord.port is 13013, which", uses in the same pod]
 another port for gRPC:
   values: {config: {oned: {GRPC_PORT: 2635}}}
-  refused: ["cannot be set here: the Service of the API expects this port"]
+  warned: ["GRPC_PORT, which cannot be set here"]
 guacd on the port of the health endpoint:
   values: {config: {fireedge: {guacd: {port: 8080}}}}
   refused: [config.fireedge.guacd.port is 8080]
 a sidecar on the port of the API:
   values: {extraContainers: [{name: exporter, image: x, ports: [{containerPort: 2633}]}]}
-  refused: [a port of the container exporter in extraContainers is 2633]
+  warned: [a port of the container exporter in extraContainers is 2633]
 monitord on a free port:
   values: {monitord: {port: 4125}}
 
 # Node ports.
 monitord outside of the node port range:
   values: {monitord: {port: 4125}, service: {monitord: {type: NodePort}}}
-  refused: ["monitord.port is 4125: must be in the node port range 30000-32767 (service.nodePortRange"]
+  warned: ["monitord.port is 4125: must be in the node port range 30000-32767 (service.nodePortRange"]
 a load balancer's node port below the range:
   values: {service: {api: {type: LoadBalancer, nodePort: 29999}}}
-  refused: [service.api.nodePort is 29999]
+  warned: [service.api.nodePort is 29999]
 one node port for the API and FireEdge:
   values: {service: {type: NodePort, api: {nodePort: 30080}, fireedge: {nodePort: 30080}}}
   refused: ["service.fireedge.nodePort is 30080, like service.api.nodePort"]
@@ -108,16 +108,16 @@ valid networks of both families:
 # Addresses that hypervisors cannot reach.
 monitord advertises the unspecified address:
   values: {monitord: {advertisedAddress: 0.0.0.0}}
-  refused: ['monitord.advertisedAddress is "0.0.0.0"']
+  warned: ['monitord.advertisedAddress is "0.0.0.0"']
 monitord advertises the IPv4 loopback address:
   values: {monitord: {advertisedAddress: 127.0.0.1}}
-  refused: ['monitord.advertisedAddress is "127.0.0.1"']
+  warned: ['monitord.advertisedAddress is "127.0.0.1"']
 monitord advertises the IPv6 loopback address:
   values: {monitord: {advertisedAddress: "::1"}}
-  refused: ['monitord.advertisedAddress is "::1"']
+  warned: ['monitord.advertisedAddress is "::1"']
 monitord advertises localhost:
   values: {monitord: {advertisedAddress: localhost}}
-  refused: ['monitord.advertisedAddress is "localhost"']
+  warned: ['monitord.advertisedAddress is "localhost"']
 monitord advertises a routable address:
   values: {monitord: {advertisedAddress: 192.0.2.1}}
 
@@ -151,3 +151,7 @@ a loadBalancerIP for hypervisors without a type:
 load balancers for both hypervisors and monitord:
   values: {service: {hypervisors: {type: LoadBalancer}, monitord: {type: LoadBalancer}}}
   refused: [Remove service.monitord.type]
+
+a network with a leading zero:
+  values: {networkPolicy: {web: [10.01.0.0/16]}}
+  warned: [CIDR notation]

@@ -33,10 +33,10 @@ a mirror of several registries:
 # Volumes.
 read-only accessModes:
   values: {persistence: {accessModes: [ReadOnlyMany]}}
-  refused: ["persistence.accessModes is [ReadOnlyMany]", Add ReadWriteOnce]
+  warned: ["persistence.accessModes is [ReadOnlyMany]", Add ReadWriteOnce]
 a read-only accessMode:
   values: {persistence: {accessMode: ReadOnlyMany}}
-  refused: ["persistence.accessModes is [ReadOnlyMany]"]
+  warned: ["persistence.accessModes is [ReadOnlyMany]"]
 a claim without persistence:
   values: {persistence: {existingClaim: mine, enabled: false}}
   refused: ['persistence.existingClaim is "mine"', persistence.enabled is false]
@@ -79,3 +79,7 @@ two front-ends with an external database without TLS:
   values: {replicas: 2, persistence: {shared: {enabled: true}}, mariadb: {enabled: false}, externalDatabase: {host: db, existingSecret: db}}
 two front-ends with the chart's database without TLS:
   values: {replicas: 2, persistence: {shared: {enabled: true}}, mariadb: {tls: {enabled: false}}}
+
+a tag with a whole digest:
+  values: {image: {tag: "7.4.0@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}}
+  warned: [Use image.digest]

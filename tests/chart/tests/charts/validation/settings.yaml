@@ -6,10 +6,10 @@ the database server in config:
   refused: ["cannot be set here: set externalDatabase.host instead"]
 monitord's port in config:
   values: {config: {monitord: {Network/Port: 4124}}}
-  refused: [monitord.port]
+  warned: [monitord.port]
 the size of uploads in config:
   values: {config: {sunstone: {max_upload_file_size: 1}}}
-  refused: [set uploads.maxSize instead]
+  warned: [set uploads.maxSize instead]
 
 # Files of the user's own.
 a file outside of OpenNebula's directories:
@@ -39,10 +39,10 @@ a password in the environment of services:
 # All spellings of a setting get the same checks.
 monitord's port as a nested map:
   values: {config: {monitord: {network: {port: 1}}}}
-  refused: [set monitord.port instead]
+  warned: [set monitord.port instead]
 the size of uploads as a Ruby symbol:
   values: {config: {sunstone: {":max_upload_file_size": 1}}}
-  refused: [set uploads.maxSize instead]
+  warned: [set uploads.maxSize instead]
 guacd's port as Ruby symbols:
   values: {config: {fireedge: {":guacd": {":port": 2633}}}}
   refused: [config.fireedge.guacd.port is 2633]
@@ -79,3 +79,10 @@ a master with an IPv6 address:
   values: {federation: {role: master, name: A_1.b-c, address: "http://[2001:db8::1]:2633/RPC2"}}
 a slave with two front-ends and no key of its own:
   values: {federation: {role: slave}, replicas: 2, persistence: {shared: {enabled: true}}, opennebula: {existingSecret: mine, existingSecretKeys: {oneKey: ""}}}
+
+OneForm's address in config:
+  values: {config: {oneform: {server: {bind: 0.0.0.0}}}}
+  warned: [config.oneform has server/bind]
+no server_cipher:
+  values: {config: {oned: {AUTH_MAD/AUTHN-: server_cipher}}}
+  warned: [must contain server_cipher]

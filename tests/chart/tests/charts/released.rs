@@ -1,0 +1,93 @@
+//! A value with which a release has run never blocks its upgrade. The tables of `validation` have the single values.
+
+use std::fs;
+
+use chart_tests::helm;
+use serde_json::json;
+
+use crate::api_server::{K3S, refusals};
+use crate::{HELMS, RELEASE, find, named, render, settings, warnings, yaml};
+
+/// `released` has the files of `examples` and of the chart's `ci`, each under the first release that had its values.
+#[test]
+fn the_values_of_all_releases_render_as_in_argo_cd_on_k3s() {
+    let chart = helm::opennebula();
+    let template = [
+        "template",
+        RELEASE,
+        chart.to_str().unwrap(),
+        "--kube-version",
+        K3S,
+    ];
+    // Helm 3.19 drops the suffix of the version.
+    let helm = HELMS.iter().max_by_key(|helm| helm.version()).unwrap();
+    for release in fs::read_dir(helm::repository().join("tests/chart/released")).unwrap() {
+        for file in fs::read_dir(release.unwrap().path()).unwrap() {
+            let path = file.unwrap().path();
+            if let Err(error) = helm.with_values(&template, &yaml(&path)) {
+                panic!("{}: {error}", path.display());
+            }
+        }
+    }
+}
+
+#[test]
+fn a_doubtful_value_is_refused_only_where_it_is_certain_to_be_new() {
+    let front_end = |annotations| {
+        vec![json!({
+            "apiVersion": "apps/v1", "kind": "StatefulSet",
+            "metadata": {"name": RELEASE, "annotations": annotations},
+            "spec": {"template": {"spec": {}}},
+        })]
+    };
+    let values = json!({"resources": {"requests": {"memory": "512m"}}});
+    for (installed, is_refused) in [
+        (Vec::new(), true),
+        (front_end(json!({"checksum/release": "a"})), true),
+        (
+            front_end(json!({"checksum/release": "a", "opennebula-warnings": "b"})),
+            false,
+        ),
+        (front_end(json!({})), false),
+    ] {
+        for refusal in refusals(&installed, &values) {
+            let has_advice = refusal.as_ref().map(|text| text.contains("512Mi"));
+            assert_eq!(
+                has_advice,
+                is_refused.then_some(true),
+                "{installed:?}: {refusal:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_preflight_gets_the_warnings() {
+    let objects = render(&json!({"resources": {"requests": {"cpu": "0"}}}));
+    let job = find(&objects, "Job", "opennebula-preflight").pod().unwrap();
+    assert_eq!(
+        named(&job["containers"][0]["env"], "PREFLIGHT_WARNINGS")["value"],
+        warnings(&objects)
+    );
+}
+
+#[test]
+fn an_operator_without_tls_stays_reachable() {
+    let values = |mode| json!({"mariadb": {"enabled": false}, "mariadbOperator": {"enabled": true, "tls": {"mode": mode}, "spec": {"tls": {"enabled": false}}}});
+    assert_eq!(
+        settings(&render(&values("verify"))),
+        settings(&render(&values("disabled")))
+    );
+}
+
+#[test]
+fn the_preflight_refuses_port_22_of_k3s_before_a_first_installation() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut script = std::process::Command::new("sh");
+    script
+        .arg(helm::opennebula().join("files/preflight.sh"))
+        .env("PREFLIGHT", folder.path())
+        .env("PREFLIGHT_TAKES_PORT_22", "yes");
+    let error = support::process::run(&mut script).unwrap_err();
+    assert!(format!("{error:#}").contains("sshPort=2222"), "{error:#}");
+}
