@@ -17,8 +17,8 @@ use crate::tools::MYSQL;
 /// Only an image with the simulated packages has this folder.
 const SIMULATOR: &str = "usr/lib/onesim";
 
-/// The releases with gRPC have this folder.
-const GRPC_LIBRARY: &str = "usr/lib/one/ruby/opennebula/grpc";
+/// Only a build with gRPC generates this file.
+const GRPC_LIBRARY: &str = "usr/lib/one/ruby/opennebula/grpc/shared_pb.rb";
 
 const NEEDS_TIME: &str = "time: `make test-all` runs it, and so does its name";
 
@@ -39,8 +39,10 @@ pub(crate) enum Part {
     /// They compute most of the time, and take about as long as the start of the cluster.
     Backups,
     Others,
-    /// Those that need real OpenNebula, however long they take.
+    /// Those that need real OpenNebula, however long they take, except for [`Self::Series`].
     Real,
+    /// The series of a federation, which takes about as long as all other tests with real OpenNebula together.
+    Series,
 }
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
@@ -52,7 +54,15 @@ pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
 }
 
 pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) -> Result<Counts> {
-    let _lock = Lock::take(repo, "faults")?;
+    let real = format!("({}) - test(/^federation::series::/)", real::TESTS);
+    let (profile, log, only) = match part {
+        Part::All => ("faults", "faults", None),
+        Part::Backups => ("faults", "faults-of-backups", Some("test(/^backup::/)")),
+        Part::Others => ("faults", "faults", Some("not test(/^backup::/)")),
+        Part::Real => ("faults", "faults", Some(real.as_str())),
+        Part::Series => ("series", "series", None),
+    };
+    let _lock = Lock::take(repo, profile)?;
     let lacks_time_for = |name: &str| {
         !matches!(repo.profile, Profile::Published)
             && !args.iter().any(|arg| arg.to_string_lossy().contains(name))
@@ -70,8 +80,8 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         what: "real packages: set ONE_REPOSITORY".to_owned(),
         tests: "test(/^federation::/)",
     });
-    let grpc = (!rootfs.join(GRPC_LIBRARY).is_dir()).then(|| Missing {
-        what: "gRPC: OpenNebula 7.2 or later".to_owned(),
+    let grpc = (!rootfs.join(GRPC_LIBRARY).is_file()).then(|| Missing {
+        what: "gRPC: OpenNebula 7.2 or later, built with it".to_owned(),
         tests: "test(/^federation::grpc::/)",
     });
     let churn = (!matches!(part, Part::Real) && lacks_time_for("churn")).then(|| Missing {
@@ -85,14 +95,8 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         .chain(federation.or(grpc))
         .collect();
     let mysql = MYSQL.path(repo);
-    let (log, only) = match part {
-        Part::All => ("faults", None),
-        Part::Backups => ("faults-of-backups", Some("test(/^backup::/)")),
-        Part::Others => ("faults", Some("not test(/^backup::/)")),
-        Part::Real => ("faults", Some(real::TESTS)),
-    };
     let suite = Suite {
-        profile: "faults",
+        profile,
         log,
         environment: &[
             ("TEST_IMAGE", rootfs.as_os_str()),
