@@ -17,8 +17,9 @@ pub(crate) fn option_file(server: &MySql, socket: Option<&Path>) -> String {
             server.port()
         ),
     };
+    // Since MariaDB 11.4, the clients verify a certificate by default, and so refuse a peer without TLS. TLS is the proxy's job.
     format!(
-        "[client]\n{address}\nuser={}\npassword={}\n",
+        "[client]\n{address}\nloose-skip-ssl-verify-server-cert\nuser={}\npassword={}\n",
         quoted(server.user()),
         quoted(server.password().expose())
     )
