@@ -38,7 +38,7 @@ impl Login {
 
     /// Parses a line `name:password`. It splits at the first colon, as oned does.
     pub(crate) fn parse(line: &str) -> Option<Self> {
-        let (name, password) = line.trim_end().split_once(':')?;
+        let (name, password) = line.trim_ascii_end().split_once(':')?;
         Self::new(name, password)
     }
 

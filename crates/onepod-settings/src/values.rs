@@ -466,6 +466,14 @@ mod tests {
     }
 
     #[test]
+    fn a_password_keeps_a_final_no_break_space() {
+        assert_eq!(
+            Login::parse("oneadmin:a\u{a0}\r\n"),
+            Login::new("oneadmin", "a\u{a0}")
+        );
+    }
+
+    #[test]
     fn checks_passwords_and_keys() {
         assert_accepts(
             oneadmin_password,
