@@ -242,7 +242,12 @@ fn the_documentation_names_every_series_with_its_labels_and_no_other() {
             (bucket.or(histogram).unwrap_or(name), labels)
         })
         .collect();
-    assert_eq!(told, documented()[0]);
+    let [mut documented, _] = documented();
+    if crate::usage::of_container().is_none() {
+        println!("\nskipped: onepod_container_memory_bytes: no memory cgroup is mounted");
+        documented.retain(|(name, _)| *name != "onepod_container_memory_bytes");
+    }
+    assert_eq!(told, documented);
 }
 
 /// The same for `/metrics/opennebula`: the snapshots have the metrics of the pools, and the others are only looked for by their names.

@@ -72,6 +72,8 @@ fn a_default_charset_other_than_that_of_the_tables_is_refused() {
     let server = MariaDb::new();
     let front = FrontEnd::new();
     let _running = server.start(&front);
+    // The server's default is utf8mb4 since MariaDB 11.6.
+    server.sql("CREATE DATABASE opennebula CHARACTER SET latin1");
     front.configure(&server.vector(USER, mariadb::PASSWORD));
     front.up().stop();
     assert_eq!(front.run("onedb version").0, 0);

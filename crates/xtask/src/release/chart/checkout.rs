@@ -115,6 +115,20 @@ fn write(root: &Path, before: &Texts, after: &Texts) -> Result<Vec<String>> {
 }
 
 pub(crate) fn check(root: &Path) -> Result<String> {
+    let consistent = check_files(root)?;
+    let version = texts(root)?.version()?;
+    if let Some(tag) = published(root, &version)? {
+        let diff = cmd("git").args(["diff", "--quiet", &tag, "--", FOLDER]).dir(root);
+        ensure!(
+            diff.succeeds(),
+            "{FOLDER} changed since {tag} was published: set a newer version with `cargo xtask release chart version`"
+        );
+    }
+    Ok(consistent)
+}
+
+/// The part of [`check`] that needs no git history.
+fn check_files(root: &Path) -> Result<String> {
     let texts = texts(root)?;
     let versions = versions(root)?;
     let version = texts.version()?;
@@ -126,13 +140,6 @@ pub(crate) fn check(root: &Path) -> Result<String> {
          commit the changes",
         behind.join(", ")
     );
-    if let Some(tag) = published(root, &version)? {
-        let diff = cmd("git").args(["diff", "--quiet", &tag, "--", FOLDER]).dir(root);
-        ensure!(
-            diff.succeeds(),
-            "{FOLDER} changed since {tag} was published: set a newer version with `cargo xtask release chart version`"
-        );
-    }
     Ok(format!("chart {version} and OpenNebula {release} are consistent"))
 }
 

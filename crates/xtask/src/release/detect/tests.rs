@@ -105,9 +105,11 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
     let suite = vendor.repository("7.0").join("dists/stable");
     let [index, packages_file] =
         ["InRelease", "opennebula/binary-amd64/Packages"].map(|file| suite.join(file));
+    // `words` has alternatives, because apt 3 verifies with sqv instead of gpgv.
     let refused = |vendor: &LocalVendor, before: &Versions, words: &str| {
         let detected = detect(&vendor.options, before).unwrap();
-        assert!(detected.report.contains(words), "{words}: {}", detected.report);
+        let is_named = words.split('|').any(|words| detected.report.contains(words));
+        assert!(is_named, "{words}: {}", detected.report);
         assert_eq!(
             (detected.failed.len(), &detected.versions),
             (1, before),
@@ -129,7 +131,10 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
     vendor.publish("7.0", &[("amd64", &packages)]).unwrap();
     let signed = fs::read_to_string(&index).unwrap();
     for (replaced, words) in [
-        (signed.replace("Suite: stable", "Suite: stabler"), "BADSIG"),
+        (
+            signed.replace("Suite: stable", "Suite: stabler"),
+            "BADSIG|has been manipulated",
+        ),
         (
             "Suite: stable\nSHA256:\n".to_owned(),
             "Clearsigned file isn't valid",
@@ -167,10 +172,10 @@ fn refuses_indexes_that_are_not_authentic_and_current() {
     let other = LocalVendor::new().unwrap();
     let good = fs::read_to_string(vendor.key()).unwrap();
     fs::copy(other.key(), vendor.key()).unwrap();
-    refused(&vendor, &before, "NO_PUBKEY");
+    refused(&vendor, &before, "NO_PUBKEY|Missing key");
     write(&vendor.key(), &good).unwrap();
     vendor.options.fingerprint = crate::vendor::VENDOR_FINGERPRINT.to_owned();
-    refused(&vendor, &before, "GOODSIG");
+    refused(&vendor, &before, "GOODSIG|No good signature from required signer");
     fs::remove_file(vendor.key()).unwrap();
     let error = format!("{:#}", detect(&vendor.options, &before).unwrap_err());
     assert!(error.starts_with("cannot download the vendor's key"), "{error}");

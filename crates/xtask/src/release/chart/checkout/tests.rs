@@ -6,7 +6,13 @@ use super::*;
 
 #[test]
 fn this_repository_is_consistent() {
-    check(&Repo::find().unwrap().root).unwrap();
+    let root = Repo::find().unwrap().root;
+    if cmd("git").arg("rev-parse").dir(&root).succeeds() {
+        check(&root).unwrap();
+    } else {
+        println!("\nskipped: the comparison with the published chart: git cannot read this checkout");
+        check_files(&root).unwrap();
+    }
 }
 
 #[test]
