@@ -39,10 +39,8 @@ pub(crate) enum Part {
     /// They compute most of the time, and take about as long as the start of the cluster.
     Backups,
     Others,
-    /// Those that need real OpenNebula, however long they take, except for [`Self::Series`].
+    /// Those that need real OpenNebula, however long they take.
     Real,
-    /// The series of a federation, which takes about as long as all other tests with real OpenNebula together.
-    Series,
 }
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
@@ -54,15 +52,7 @@ pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
 }
 
 pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) -> Result<Counts> {
-    let real = format!("({}) - test(/^federation::series::/)", real::TESTS);
-    let (profile, log, only) = match part {
-        Part::All => ("faults", "faults", None),
-        Part::Backups => ("faults", "faults-of-backups", Some("test(/^backup::/)")),
-        Part::Others => ("faults", "faults", Some("not test(/^backup::/)")),
-        Part::Real => ("faults", "faults", Some(real.as_str())),
-        Part::Series => ("series", "series", None),
-    };
-    let _lock = Lock::take(repo, profile)?;
+    let _lock = Lock::take(repo, "faults")?;
     let lacks_time_for = |name: &str| {
         !matches!(repo.profile, Profile::Published)
             && !args.iter().any(|arg| arg.to_string_lossy().contains(name))
@@ -95,8 +85,14 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         .chain(federation.or(grpc))
         .collect();
     let mysql = MYSQL.path(repo);
+    let (log, only) = match part {
+        Part::All => ("faults", None),
+        Part::Backups => ("faults-of-backups", Some("test(/^backup::/)")),
+        Part::Others => ("faults", Some("not test(/^backup::/)")),
+        Part::Real => ("faults", Some(real::TESTS)),
+    };
     let suite = Suite {
-        profile,
+        profile: "faults",
         log,
         environment: &[
             ("TEST_IMAGE", rootfs.as_os_str()),

@@ -102,17 +102,9 @@ fn with_real_packages(repo: &Repo, progress: &mut Progress) -> Result<()> {
     let repo = &images::with_real_packages(repo)?;
     progress.step("packages of the system", || apt::install_for_system_tests(repo))?;
     let unpacked = offline::build_beside(repo, progress, |progress| images::unpacked(repo, progress))?;
-    let faults = |part| faults::test(repo, &unpacked.rootfs, part, &[]);
-    let (_, others) = progress.both(
-        |progress| progress.test("series of a federation", || faults(Part::Series)),
-        |progress| {
-            progress.test("faults", || faults(Part::Real));
-            let images = images::build(repo, progress)?;
-            OfflineCluster::start(repo, &images, progress).test(&Selection::only(real::TESTS), progress);
-            anyhow::Ok(())
-        },
-    );
-    others?;
+    progress.test("faults", || faults::test(repo, &unpacked.rootfs, Part::Real, &[]));
+    let images = images::build(repo, progress)?;
+    OfflineCluster::start(repo, &images, progress).test(&Selection::only(real::TESTS), progress);
     let skipping = progress.total().without_real_packages;
     progress.check("no test lacked real packages", || {
         real::require_none_skipped(&skipping)
