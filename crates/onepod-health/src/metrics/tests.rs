@@ -243,7 +243,7 @@ fn the_documentation_names_every_series_with_its_labels_and_no_other() {
         })
         .collect();
     let [mut documented, _] = documented();
-    if crate::usage::of_container().is_none() {
+    if usage::of_container().is_none() {
         println!("\nskipped: onepod_container_memory_bytes: no memory cgroup is mounted");
         documented.retain(|(name, _)| *name != "onepod_container_memory_bytes");
     }

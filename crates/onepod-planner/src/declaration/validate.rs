@@ -273,7 +273,7 @@ fn of_access(kind: Kind, declared: &Declared, findings: &mut Findings) {
         for (index, rule) in rules.iter().enumerate() {
             let Item::Vector(keys) = rule else { continue };
             of_rule(keys, |key, message| {
-                findings.add(&format!("RULE[{index}].{key}"), message)
+                findings.add(&format!("RULE[{index}].{key}"), message);
             });
         }
     }
