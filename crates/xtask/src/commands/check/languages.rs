@@ -9,7 +9,7 @@ use super::sources::Source;
 use crate::files;
 use crate::repo::Repo;
 use crate::sh::cmd;
-use crate::tools::{ESLINT, GOLANGCI_LINT, MYPY, RUBOCOP, RUFF, Tool, installers};
+use crate::tools::{ESLINT, GOLANGCI_LINT, MYPY, RUBOCOP, RUFF, Tool, UNOPTIMIZED, installers};
 
 const EXEMPT: &str = include_str!("../../../../../.config/lint-exempt.txt");
 
@@ -113,8 +113,14 @@ fn lint_go(repo: &Repo, files: &[&str]) -> Result<()> {
             .args(["--max-issues-per-linter=0", "--max-same-issues=0"])
             .args(["--output.text.print-issued-lines=false", "."])
             .env("PATH", &path)
-            // git refuses to describe another user's checkout.
-            .env("GOFLAGS", "-buildvcs=false")
+            // The linter compiles Kubernetes' client. With the options of `cluster/cluster build`, that happens once for both, and Go
+            // does not ask git, which refuses another user's checkout.
+            .env(
+                "GOFLAGS",
+                format!("-trimpath -buildvcs=false '{}'", UNOPTIMIZED.join("=")),
+            )
+            .env("CGO_ENABLED", "0")
+            .env("GOGC", "400")
             .dir(repo.root.join(package))
             .read()?;
         let is_exempt = |line: &str| exempt().any(|file| line.contains(&format!("/{file}:")));
