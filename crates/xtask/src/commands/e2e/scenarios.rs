@@ -18,6 +18,9 @@ use crate::tools::{HELM, HELM3};
 use crate::versions::Versions;
 
 const LAST_RELEASE: &str = "test(=upgrade::last_release)";
+/// The scenarios that `make test-system` has no time for.
+const LONG: &str = "test(/^(failed_upgrade|full_volumes|moved|nodes)::/) | test(/::series_of_/) \
+    | test(/::(clone_and_reinstallation|earlier_release|external_database|long_uploads|rollback_on_failure|valid_upgrades|ways_in)$/)";
 
 #[derive(Debug, Default)]
 pub(super) struct Target {
@@ -208,8 +211,7 @@ fn needs<'a>(
             value: (repo.profile == Profile::Published || !selection.args.is_empty())
                 .then_some(OsStr::new("1")),
             what: "time: `make test-all` runs it, and so does its name",
-            tests: "test(=failed_upgrade::failed_upgrades_with_helm3) | test(=backup::clone_and_reinstallation) | test(/::series_of_/) \
-             | test(/::(valid_upgrades|external_database|rollback_on_failure|earlier_release|long_uploads)$/) | test(/^(moved|full_volumes)::/)",
+            tests: LONG,
         },
         Need {
             variable: "TEST_EARLIER_TAG",
