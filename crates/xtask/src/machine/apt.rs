@@ -13,7 +13,7 @@ use crate::repo::Repo;
 use crate::sh::{Cmd, cmd, which};
 
 /// A program, or a file by its absolute path, and its package. If another package has installed the program, such as Docker's
-/// `containerd.io`, nothing is installed.
+/// `containerd.io`, nothing is installed. So the file must be one that no smaller package has, such as `mariadb-client-core`.
 pub(crate) type Requirement = (&'static str, &'static str);
 
 pub(crate) const CLUSTER: &[Requirement] = &[
@@ -43,6 +43,7 @@ pub(crate) const CLUSTER: &[Requirement] = &[
     ("dpkg-deb", "dpkg"),
     ("apt-ftparchive", "apt-utils"),
     ("gpg", "gnupg"),
+    ("gpg-agent", "gnupg"),
 ];
 
 pub(crate) const LINTERS: &[Requirement] = &[
@@ -52,8 +53,9 @@ pub(crate) const LINTERS: &[Requirement] = &[
 
 /// For the tests of the crates. Those that need a missing one are skipped.
 pub(crate) const CRATES: &[Requirement] = &[
-    ("mariadbd", "mariadb-server"),
-    ("mariadb", "mariadb-client"),
+    ("mariadbd", "mariadb-server-core"),
+    ("/usr/lib/mysql/plugin/auth_ed25519.so", "mariadb-server"),
+    ("mariadb-dump", "mariadb-client"),
     ("ruby", "ruby"),
     ("/usr/share/doc/ruby-webrick/copyright", "ruby-webrick"),
     ("/usr/share/doc/ruby-saml/copyright", "ruby-saml"),
@@ -67,6 +69,7 @@ pub(crate) const CRATES: &[Requirement] = &[
     ("dpkg-deb", "dpkg"),
     ("apt-ftparchive", "apt-utils"),
     ("gpg", "gnupg"),
+    ("gpg-agent", "gnupg"),
     ("gpgv", "gpgv"),
     ("curl", "curl"),
     ("git", "git"),
@@ -78,7 +81,10 @@ pub(crate) const CRATES: &[Requirement] = &[
 ];
 
 /// For all tests of an image and all scenarios, in addition to [`CLUSTER`].
-const SYSTEM: &[Requirement] = &[("mariadbd", "mariadb-server"), ("mariadb", "mariadb-client")];
+const SYSTEM: &[Requirement] = &[
+    ("mariadbd", "mariadb-server-core"),
+    ("mariadb-dump", "mariadb-client"),
+];
 
 /// For some of those, in addition to [`CRATES`].
 const SOME_SYSTEM_TESTS: &[Requirement] = &[

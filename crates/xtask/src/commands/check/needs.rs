@@ -18,14 +18,18 @@ const RECORDINGS: &str =
     "(package(one-xmlrpc) & test(/::recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
 
 /// Packages of the distribution, and the tests that need them.
-const PACKAGES: [(&[&str], &str); 10] = [
+const PACKAGES: [(&[&str], &str); 11] = [
     (
         &["git"],
         "package(xtask) & test(/^(release::(chart::checkout|report)|site::publish)::/)",
     ),
     (&["curl"], "package(xtask) & test(/^tools::installers::/)"),
     (
-        &["mariadb-server", "mariadb-client"],
+        &["mariadb-server"],
+        "binary_id(onepod::it) & test(no_authentication_plugin)",
+    ),
+    (
+        &["mariadb-server-core", "mariadb-client"],
         "(binary_id(onepod::it) & test(/^prepare::(database|import|lock|migrate)::/)) | (binary_id(onesim::it) & test(/^(database|migration)::/))",
     ),
     (
