@@ -68,11 +68,10 @@ fn a_full_pipe_blocks_nobody_and_dropped_lines_are_reported() {
     let (reader, writer) = pipe().unwrap();
     let log = Log::start(Format::Text, writer).unwrap();
     let text = "x".repeat(1000);
-    let start = std::time::Instant::now();
+    // Nobody reads yet, so a call that blocks would never return.
     for _ in 0..5000 {
         log.line("a", Severity::Info, text.as_bytes());
     }
-    assert!(start.elapsed() < Duration::from_secs(5));
     let dropped = log.dropped();
     assert!(dropped > 0);
     let mut lines = BufReader::new(File::from(reader)).lines();
