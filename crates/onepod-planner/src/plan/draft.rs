@@ -243,12 +243,14 @@ impl<'a> Draft<'a> {
     }
 
     /// Keeps the wrong quota of an existing user or group, with which a release may have run, from holding up other objects. A new
-    /// user or group is not created without its quota.
+    /// user or group is not created without its quota, and an existing one gets its other changes but never counts as in sync.
     pub(super) fn confine_quota_problems(&mut self, existing: Option<&Object>, warnings: &mut Vec<String>) {
+        if let Some(mistake) = &self.declared.invalid_quota
+            && (existing.is_none() || self.is_empty())
+        {
+            self.fail(mistake);
+        }
         if existing.is_none() {
-            if let Some(mistake) = &self.declared.invalid_quota {
-                self.fail(mistake);
-            }
             return;
         }
         let paths = quotas::ATTRIBUTES.map(|name| format!("{}.{name}", self.change.path));

@@ -123,6 +123,8 @@ fn a_wrong_quota_lifts_no_limit_and_holds_up_no_other_object() {
         .unwrap();
         assert_eq!(methods(&plan.changes), ["one.cluster.allocate"], "{user}");
         assert!(plan.warnings.concat().contains("_QUOTA"), "{user}");
+        let has_failed = |change: &Change| matches!(change.hold, Some(Hold::Failed(_)));
+        assert!(plan.changes.iter().any(has_failed), "{user}");
     }
 }
 
