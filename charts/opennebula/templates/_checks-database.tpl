@@ -29,7 +29,8 @@ externalDatabase.tls.clientSecret is {{ quote $tls.clientSecret }}, but external
 {{- end }}
 {{- with .Values.mariadbOperator }}
 {{- if and .enabled (ne .tls.mode "disabled") (not (dig "tls" "enabled" true .spec)) }}
-Doubt: mariadbOperator.tls.mode is {{ .tls.mode }}, but mariadbOperator.spec.tls.enabled is false, which leaves the connection without TLS. Set mariadbOperator.tls.mode=disabled too.
+{{- /* Releases that accepted this had no tls.mode, so only its default can be in their values. */}}
+{{ if eq .tls.mode "verify" }}Doubt: {{ end }}mariadbOperator.tls.mode is {{ .tls.mode }}, but mariadbOperator.spec.tls.enabled is false, which leaves the connection without TLS. Set mariadbOperator.tls.mode=disabled too.
 {{- end }}
 {{- end }}
 {{- end -}}

@@ -29,7 +29,9 @@ What an existing installation has, and what Kubernetes refuses to change in it. 
 {{- /* Every chart that writes this checksum knows all doubts. */ -}}
 {{- if and (hasKey $annotations "checksum/release") (not (hasKey $annotations "opennebula-warnings")) }}true{{ end -}}
 {{- else -}}
-{{- if .Release.IsInstall }}{{ include "opennebula.installed.isVisible" . }}{{ end -}}
+{{- /* An installation from a backup or on a kept volume brings the values of its earlier release. */ -}}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "opennebula.claimName" .) -}}
+{{- if and .Release.IsInstall (not .Values.restore.snapshot) (not $claim) }}{{ include "opennebula.installed.isVisible" . }}{{ end -}}
 {{- end -}}
 {{- end -}}
 

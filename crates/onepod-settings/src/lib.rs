@@ -151,12 +151,15 @@ impl Database {
 }
 
 #[derive(Debug, Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct MySql {
     host: String,
     port: u16,
     user: String,
     password: Secret,
     password_file: Option<PathBuf>,
+    /// `DB_KEEP_BOM`.
+    keeps_bom: bool,
     name: String,
     /// Boxed, because it is large.
     tls: Option<Box<Tls>>,

@@ -78,7 +78,8 @@ impl MySql {
         let password = || {
             let setting = table::find("DB_PASSWORD")?;
             let given = raw::from_file(setting, self.password_file.as_deref()?).ok()??;
-            values::database_password(&given.text).ok()
+            let text = values::database_password(&given.text).ok()?;
+            Some(format!("{}{text}", given.bom(self.keeps_bom)))
         };
         match password() {
             Some(password) => Self {

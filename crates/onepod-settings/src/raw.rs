@@ -23,6 +23,15 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 pub(super) struct Given {
     pub(super) text: String,
     pub(super) origin: Origin,
+    /// Whether a byte order mark was removed from the start of the text.
+    had_bom: bool,
+}
+
+impl Given {
+    /// The byte order mark that was before the text, if it `is_kept`. Otherwise it is empty.
+    pub(super) fn bom(&self, is_kept: bool) -> &'static str {
+        if is_kept && self.had_bom { "\u{feff}" } else { "" }
+    }
 }
 
 /// What was given, by the name of the setting; `None` if it cannot be used.
@@ -124,7 +133,12 @@ pub(super) fn from_file(setting: &Setting, path: &Path) -> Result<Option<Given>,
         ));
     };
     if !text.is_empty() {
-        return Ok(Some(Given { text, origin }));
+        let had_bom = bytes.starts_with(text::BYTE_ORDER_MARK);
+        return Ok(Some(Given {
+            text,
+            origin,
+            had_bom,
+        }));
     }
     if matches!(setting.form, Form::Line | Form::Text) {
         return Ok(None);
@@ -173,6 +187,7 @@ fn from_environment(setting: &Setting, text: &OsStr) -> Result<Option<Given>, Co
             advice,
         ))
     };
+    let had_bom = text.as_encoded_bytes().starts_with(text::BYTE_ORDER_MARK);
     let text = match setting.name {
         // Each counts once, so that one with another line end would count again.
         "ONEPOD_RESTORE_TOKEN" | "ONEPOD_START_EMPTY" => text.to_str().map(str::to_owned),
@@ -194,6 +209,7 @@ fn from_environment(setting: &Setting, text: &OsStr) -> Result<Option<Given>, Co
         _ => Ok(Some(Given {
             text,
             origin: Origin::Environment,
+            had_bom,
         })),
     }
 }

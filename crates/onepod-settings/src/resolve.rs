@@ -47,7 +47,7 @@ pub(super) fn resolve(
 /// How `onepod check` shows a setting.
 fn row(setting: &'static Setting, raw: &Raw, hostname: &str) -> Row {
     let (value, origin) = match raw.get(setting.name) {
-        Some(Given { text, origin }) => {
+        Some(Given { text, origin, .. }) => {
             let value = match (setting.form, text.lines().count()) {
                 (Form::Plain | Form::Line, _) => text.clone(),
                 (Form::Text, 1) => "1 line".to_owned(),
@@ -299,7 +299,8 @@ impl Resolver<'_> {
         let host = self.value("DB_HOST", values::database_host);
         let port = self.value_or_default("DB_PORT", values::port);
         let user = self.value_or_default("DB_USER", values::database_user);
-        let password = self.secret("DB_PASSWORD", values::database_password);
+        let password = self.value("DB_PASSWORD", values::database_password);
+        let keeps_bom = self.value_or_default("DB_KEEP_BOM", values::yes_or_no);
         let name = self.value_or_default("DB_NAME", values::database_name);
         let tls = self.database_tls();
         let has_cache = self.value_or_default("DB_CACHE", values::yes_or_no);
@@ -325,7 +326,8 @@ impl Resolver<'_> {
                 self.refuse(name, "it is required with DB_BACKEND=mysql", advice);
             }
         }
-        let password_file = match &self.raw.get("DB_PASSWORD")?.origin {
+        let given = self.raw.get("DB_PASSWORD")?;
+        let password_file = match &given.origin {
             Origin::File { path, .. } => Some(path.clone()),
             _ => None,
         };
@@ -333,8 +335,9 @@ impl Resolver<'_> {
             host: host?,
             port: port?,
             user: user?,
-            password: password?,
+            password: Secret::new(format!("{}{}", given.bom(keeps_bom?), password?)),
             password_file,
+            keeps_bom: keeps_bom?,
             name: name?,
             tls: tls.map(Box::new),
             has_proxy: false,

@@ -1,6 +1,6 @@
 //! Text as editors save it. Every text that a user gives passes through here, and leaves as UTF-8 with line feeds.
 
-const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+pub(crate) const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// The text of a file in UTF-8, or in UTF-16 with a byte order mark, which is what PowerShell's `>` writes.
 pub fn decode(bytes: &[u8]) -> Option<String> {

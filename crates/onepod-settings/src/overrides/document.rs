@@ -5,8 +5,8 @@ use serde_json::{Map, Value};
 
 use crate::vendor::UMASK;
 
-/// Bounds the time of a start. Each item of a list is a value.
-pub(crate) const MAX_VALUES: usize = 20_000;
+/// The parser's default, which the first releases had. Each name, value, list and map is a node.
+pub(crate) const MAX_NODES: usize = 250_000;
 
 const USUAL_FILE_BYTES: usize = 256 * 1024;
 const USUAL_VALUES: usize = 1000;
@@ -23,22 +23,16 @@ pub(crate) fn read(yaml: &str) -> Result<Map<String, Value>, BoxError> {
     if without_comments(yaml).all(|line| line.is_empty() || line == "---") {
         return Ok(Map::new());
     }
-    let too_many = || format!("the file has more than {MAX_VALUES} values and items of lists");
     let options = serde_saphyr::options! {
         leading_zero_numbers_as_strings: true,
-        // A value has a name, and can have maps of its own above it.
-        budget: serde_saphyr::budget! { max_nodes: 6 * MAX_VALUES },
+        budget: serde_saphyr::budget! { max_nodes: MAX_NODES },
     };
-    let sections = serde_saphyr::from_str_with_options(yaml, options).map_err(|error| {
-        match error.without_snippet() {
-            serde_saphyr::Error::Budget { .. } => too_many(),
-            _ => yaml_error(&error.to_string()),
+    serde_saphyr::from_str_with_options(yaml, options).or_else(|error| match error.without_snippet() {
+        serde_saphyr::Error::Budget { .. } => {
+            fail(format!("the file has more than {MAX_NODES} names and values"))
         }
-    })?;
-    if count_in(&sections) > MAX_VALUES {
-        return fail(too_many());
-    }
-    Ok(sections)
+        _ => fail(yaml_error(&error.to_string())),
+    })
 }
 
 /// The warnings about a file, whose `sections` are read.

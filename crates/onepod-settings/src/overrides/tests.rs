@@ -104,8 +104,12 @@ fn a_umask_keeps_its_digits_or_is_refused() {
 
 #[test]
 fn refuses_input_beyond_the_limit() {
-    let yaml = format!("oned:\n A_ATTR: [{}]\n", "a,".repeat(document::MAX_VALUES + 1));
-    assert!(errors(&yaml).concat().contains("more than 20000 values"));
+    let yaml = format!("oned:\n A_ATTR: [{}]\n", "a,".repeat(document::MAX_NODES + 1));
+    assert!(
+        errors(&yaml)
+            .concat()
+            .contains("more than 250000 names and values")
+    );
 }
 
 #[test]
@@ -117,6 +121,11 @@ fn values_that_a_release_has_accepted_get_a_warning() {
         ("oneform: {server: {bind: 0.0.0.0, port: 1}}", 0, "are ignored"),
         (
             &format!("oned: {{A_ATTR: [{}]}}", "a,".repeat(1001)),
+            1,
+            "1000 values",
+        ),
+        (
+            &format!("oned: {{A_ATTR: [{}]}}", "a,".repeat(20_001)),
             1,
             "1000 values",
         ),

@@ -1,6 +1,8 @@
 //! A value with which a release has run never blocks its upgrade. The tables of `validation` have the single values.
 
 use std::fs;
+use std::path::Path;
+use std::process::Command;
 
 use chart_tests::helm;
 use serde_json::json;
@@ -62,6 +64,53 @@ fn a_doubtful_value_is_refused_only_where_it_is_certain_to_be_new() {
 }
 
 #[test]
+fn a_cloud_is_installed_again_with_its_doubtful_values() {
+    let claim = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "kept"}});
+    let restore = json!({"backup": {"repository": "s3:x", "existingSecret": "restic"}, "restore": {"snapshot": "latest"}});
+    for (installed, mut values) in [
+        (vec![claim], json!({"persistence": {"existingClaim": "kept"}})),
+        (Vec::new(), restore),
+    ] {
+        values["resources"] = json!({"requests": {"memory": "512m"}});
+        for refusal in refusals(&installed, &values) {
+            assert_eq!(refusal, None, "{values}");
+        }
+    }
+}
+
+#[test]
+fn a_byte_order_mark_stays_in_the_password_of_an_installed_mariadb() {
+    let objects = render(&json!({"mariadb": {"auth": {"existingSecret": "db"}}}));
+    let job = find(&objects, "Job", "opennebula-preflight");
+    for workload in [job, find(&objects, "StatefulSet", RELEASE)] {
+        let variables = &workload.pod().unwrap()["containers"][0]["env"];
+        assert_eq!(named(variables, "DB_KEEP_BOM")["value"], "yes");
+    }
+
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("password"), "\u{feff}secret").unwrap();
+    let mut script = preflight(folder.path());
+    script
+        .env("PREFLIGHT_MARIADB_SOURCE", "db")
+        .env("DB_PASSWORD_FILE", folder.path().join("password"));
+    let mut is_refused = || {
+        support::process::run(&mut script)
+            .is_err_and(|error| format!("{error:#}").contains("would take for a part"))
+    };
+    assert!(is_refused());
+    fs::write(folder.path().join("installed"), "").unwrap();
+    assert!(!is_refused());
+}
+
+fn preflight(folder: &Path) -> Command {
+    let mut script = Command::new("sh");
+    script
+        .arg(helm::opennebula().join("files/preflight.sh"))
+        .env("PREFLIGHT", folder);
+    script
+}
+
+#[test]
 fn the_preflight_gets_the_warnings() {
     let objects = render(&json!({"resources": {"requests": {"cpu": "0"}}}));
     let job = find(&objects, "Job", "opennebula-preflight").pod().unwrap();
@@ -83,11 +132,8 @@ fn an_operator_without_tls_stays_reachable() {
 #[test]
 fn the_preflight_refuses_port_22_of_k3s_before_a_first_installation() {
     let folder = tempfile::tempdir().unwrap();
-    let mut script = std::process::Command::new("sh");
-    script
-        .arg(helm::opennebula().join("files/preflight.sh"))
-        .env("PREFLIGHT", folder.path())
-        .env("PREFLIGHT_TAKES_PORT_22", "yes");
+    let mut script = preflight(folder.path());
+    script.env("PREFLIGHT_TAKES_PORT_22", "yes");
     let error = support::process::run(&mut script).unwrap_err();
     assert!(format!("{error:#}").contains("sshPort=2222"), "{error:#}");
 }

@@ -201,6 +201,29 @@ async fn keeps_the_credentials_of_a_database_in_use() {
 }
 
 #[tokio::test]
+async fn logs_in_with_a_byte_order_mark_that_the_server_has_kept() {
+    let password = "\u{feff}secret";
+    let server = Server::with_user(password).await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("password");
+    fs::write(&file, password).unwrap();
+    let mut given = server.settings().to_vec();
+    given.retain(|(name, _)| *name != "DB_PASSWORD");
+    given.extend([
+        ("DB_PASSWORD_FILE", file.to_str().unwrap()),
+        ("DB_KEEP_BOM", "yes"),
+    ]);
+    let settings = settle(&given);
+    let onepod_settings::Database::MySql(account) = settings.database().clone() else {
+        panic!("no server");
+    };
+    assert_eq!(account.with_reloaded_password().password().expose(), password);
+    let front = Front::new();
+    let prepared = front.start(&settings, &StatusBoard::new()).await.unwrap();
+    assert!(prepared.database.lease_state().is_some());
+}
+
+#[tokio::test]
 async fn no_authentication_plugin_leads_to_a_start_without_the_lease() {
     let server = Server::with_user(PASSWORD).await;
     let user = format!("CREATE USER modern@'%' IDENTIFIED VIA ed25519 USING PASSWORD('{PASSWORD}')");

@@ -24,6 +24,9 @@ a client certificate without TLS:
 the operator's server without TLS:
   values: {mariadb: {enabled: false}, mariadbOperator: {enabled: true, spec: {tls: {enabled: false}}}}
   warned: [mariadbOperator.spec.tls.enabled is false]
+a chosen TLS mode for the operator's server without TLS:
+  values: {mariadb: {enabled: false}, mariadbOperator: {enabled: true, tls: {mode: require}, spec: {tls: {enabled: false}}}}
+  refused: [mariadbOperator.spec.tls.enabled is false]
 an unknown TLS mode:
   values: {externalDatabase: {tls: {mode: verify-full}}}
   refused: [/externalDatabase/tls/mode]
