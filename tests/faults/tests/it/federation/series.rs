@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
-use std::{env, fs};
+use std::{env, fs, thread};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use rand::prelude::*;
 use support::certificates::Authority;
 use support::opennebula::Value::{Int, Text};
@@ -141,6 +141,40 @@ impl Site {
     fn apply(&mut self) -> Result<String> {
         self.write_declaration()?;
         self.zone.onepod(&["cloud", "apply"])?.success()
+    }
+
+    /// Each user can work within a quota, and none of `everybody` sees the objects of others.
+    fn check(&self, is_as_declared: bool, everybody: &[User], admin: &str) -> Result<()> {
+        let Self {
+            zone, users, quotas, ..
+        } = self;
+        for user in users {
+            let quota = user.fill_quota(zone, admin)?;
+            let is_right = if is_as_declared {
+                quota == quotas[&user.group]
+            } else {
+                QUOTAS.contains(&quota)
+            };
+            ensure!(
+                is_right,
+                "{user:?} can have {quota} VMs in {}, where {quotas:?} is declared",
+                zone.name
+            );
+        }
+        let mut started = Vec::new();
+        for user in users {
+            started.push((user, user.start_vm(zone)?));
+        }
+        for user in everybody {
+            user.expect_nothing_of_others(zone, admin)?;
+        }
+        for (user, vm) in &started {
+            user.wait_for_vm(zone, *vm, tenant::RUNNING)?;
+            user.call(zone, "one.vm.action", &[Text("terminate-hard"), Int(*vm)])?;
+        }
+        started
+            .iter()
+            .try_for_each(|(user, vm)| user.wait_for_vm(zone, *vm, tenant::DONE))
     }
 }
 
@@ -363,43 +397,22 @@ impl<'a> Series<'a> {
         Ok(())
     }
 
+    /// A check changes nothing that the zones share, so both are checked at once.
     fn check(&self) -> Result<()> {
         let admin = self.bed.session();
-        let sites = [(&self.master, true), (&self.slave, self.is_slave_following())];
-        let mut started = Vec::new();
-        for (
-            Site {
-                zone, users, quotas, ..
-            },
-            is_as_declared,
-        ) in sites
-        {
-            for user in users {
-                let quota = user.fill_quota(zone, &admin)?;
-                let is_right = if is_as_declared {
-                    quota == quotas[&user.group]
-                } else {
-                    QUOTAS.contains(&quota)
-                };
-                ensure!(
-                    is_right,
-                    "{user:?} can have {quota} VMs in {}, where {quotas:?} is declared",
-                    zone.name
-                );
-            }
-            for user in users {
-                started.push((zone, user, user.start_vm(zone)?));
-            }
-            for user in &self.everybody {
-                user.expect_nothing_of_others(zone, &admin)?;
-            }
-        }
-        for (zone, user, vm) in &started {
-            user.wait_for_vm(zone, *vm, tenant::RUNNING)?;
-            user.call(zone, "one.vm.action", &[Text("terminate-hard"), Int(*vm)])?;
-        }
-        started
-            .iter()
-            .try_for_each(|(zone, user, vm)| user.wait_for_vm(zone, *vm, tenant::DONE))
+        let Self {
+            master,
+            slave,
+            everybody,
+            ..
+        } = self;
+        thread::scope(|scope| {
+            let of_master = scope.spawn(|| master.check(true, everybody, &admin));
+            let of_slave = slave.check(self.is_slave_following(), everybody, &admin);
+            of_master
+                .join()
+                .map_err(|_| anyhow!("the master's check panicked"))?
+                .and(of_slave)
+        })
     }
 }
