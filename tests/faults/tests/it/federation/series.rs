@@ -12,7 +12,7 @@ use support::opennebula::Value::{Int, Text};
 use support::testbed::TestBed;
 
 use self::tenant::{QUOTAS, User};
-use super::tenants::declare;
+use super::tenants::{DATASTORE_INTERVAL, declare};
 use super::tls;
 use super::zone::{self, Zone};
 use crate::declared::tenants::example;
@@ -102,9 +102,8 @@ fn tenants_stay_apart(bed: &mut TestBed) -> Result<()> {
 
 impl Site {
     fn new(mut zone: Zone) -> Result<Self> {
-        // A slave reads changed ACL rules at the first interval. The scheduler ignores the system datastore from the
-        // change of its driver until the second one is over.
-        zone.configure("MANAGER_TIMER: 1, MONITORING_INTERVAL_DATASTORE: 30,")?;
+        // A slave reads changed ACL rules at this interval.
+        zone.configure(&format!("MANAGER_TIMER: 1, {DATASTORE_INTERVAL}"))?;
         let quotas = ["developers", "analysts"]
             .map(|group| (group.to_owned(), *QUOTAS.start()))
             .into();

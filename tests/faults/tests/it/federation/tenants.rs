@@ -11,6 +11,10 @@ use crate::prelude::*;
 /// A slave reads the ACLs again every 15 s.
 const ACL_TIMEOUT: Duration = Duration::from_mins(1);
 
+/// For zones with [`example`], which changes the driver of the system datastore. The scheduler ignores that datastore until oned has
+/// monitored it again, by default after 300 s.
+pub(super) const DATASTORE_INTERVAL: &str = "MONITORING_INTERVAL_DATASTORE: 30,";
+
 const ALICE: &str = "alice:password-of-alice";
 const BOB: &str = "bob:password-of-bob";
 
@@ -51,6 +55,8 @@ fn same_cloud_twice(bed: &mut TestBed) -> Result<()> {
     let cloud = example().replace("VMS: 5", "VMS: 2");
     let mut main = Zone::new(bed, "main", 1)?;
     let mut edge = Zone::new(bed, "edge", 2)?;
+    main.configure(DATASTORE_INTERVAL)?;
+    edge.configure(DATASTORE_INTERVAL)?;
     declare(&mut main, &cloud)?;
     declare(&mut edge, "cloud: {}")?;
     main.make_master();
