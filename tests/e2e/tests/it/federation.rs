@@ -17,6 +17,9 @@ const PAGE: &str = include_str!("../../../../docs/federation.md");
 
 const TIMEOUT: Duration = Duration::from_mins(2);
 
+/// Only a build with gRPC generates this file.
+const GRPC_LIBRARY: &str = "shared_pb.rb";
+
 /// These functions name the namespaces of the slaves.
 fn edge() {}
 fn far() {}
@@ -97,6 +100,7 @@ fn zones_over_tls() -> Result<()> {
     })
 }
 
+#[expect(clippy::print_stdout, reason = "xtask counts the skipped parts")]
 fn link_over_tls(main: &mut Release, slave: &mut Release) -> Result<()> {
     const HEADING: &str = "## Link zones over TLS";
     let authority = Authority::new()?;
@@ -134,16 +138,20 @@ fn link_over_tls(main: &mut Release, slave: &mut Release) -> Result<()> {
         play_page(&page, main, slave, HEADING)
     })?;
     slave.step(
-        "a user who is created by gRPC starts a VM in each zone",
+        "a user whom the slave creates starts a VM in each zone",
         |slave| {
-            slave.exec(&[
-                "env",
-                "ONEAPI_PROTOCOL=grpc",
-                "oneuser",
-                "create",
-                "alice",
-                "her-password",
-            ])?;
+            let protocol = if slave
+                .exec(&["find", "/usr/lib/one/ruby", "-name", GRPC_LIBRARY])?
+                .is_empty()
+            {
+                println!(
+                    "\nskipped: a slave's call by gRPC: needs gRPC: OpenNebula 7.2 or later, built with it"
+                );
+                "ONEAPI_PROTOCOL=xmlrpc"
+            } else {
+                "ONEAPI_PROTOCOL=grpc"
+            };
+            slave.exec(&["env", protocol, "oneuser", "create", "alice", "her-password"])?;
             [&*main, slave].into_iter().try_for_each(start_vm)?;
             slave.helm.test()
         },

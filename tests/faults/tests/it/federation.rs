@@ -532,6 +532,8 @@ fn forgetful_master(bed: &mut TestBed) -> Result<()> {
     let backup = backup_steps::back_up(main.container()?)?;
     edge.make_slave(&main.link(&edge)?)?;
     edge.start(bed)?;
+    // A host whose first report is lost in a restart of oned stays in INIT for minutes, also with the plain packages.
+    edge.expect_running_vm(&admin)?;
     edge.stop()?;
     (0..5).try_for_each(|_| main.add_user(&admin, &word(8)).map(drop))?;
     until("the purge", TIMEOUT, || {

@@ -90,7 +90,8 @@ fn random_edits(bed: &mut TestBed) -> Result<()> {
 
 pub(super) fn with_dummy_driver(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_CONFIG", "/cloud/config.yaml");
-    let driver = "oned: {'VM_MAD[NAME=dummy]': {EXECUTABLE: one_vmm_dummy, TYPE: xml}, SCHED_RETRY_TIME: 10}\n\
+    let driver = "oned: {'VM_MAD[NAME=dummy]': {EXECUTABLE: one_vmm_dummy, TYPE: xml}, SCHED_RETRY_TIME: 10, \
+        MONITORING_INTERVAL_DATASTORE: 30}\n\
         monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: -r 3 -t 15 -w 90 dummy, THREADS: 0}}";
     write(bed, "config.yaml", driver)
 }
