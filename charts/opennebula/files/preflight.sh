@@ -63,10 +63,10 @@ fi
 
 # MariaDB's image takes these bytes for a part of the password. onepod can follow it only for the byte order mark of UTF-8.
 if [ -n "${PREFLIGHT_MARIADB_SOURCE:-}" ] && [ -f "${DB_PASSWORD_FILE:-}" ]; then
-  problem="The password in Secret $PREFLIGHT_MARIADB_SOURCE has a carriage return, a blank line or a byte order mark, which MariaDB would take for a part of it."
   case $(cat "$DB_PASSWORD_FILE") in
-    *[[:cntrl:]]* | "$(printf '\377\376')"*) refuse "$problem" ;;
-    "$(printf '\357\273\277')"*) is_there "$PREFLIGHT/installed" || refuse "$problem" ;;
+    *[[:cntrl:]]* | "$(printf '\377\376')"*)
+      refuse "The password in Secret $PREFLIGHT_MARIADB_SOURCE has a carriage return or a blank line, or is UTF-16, so MariaDB would read another password."
+      ;;
   esac
 fi
 

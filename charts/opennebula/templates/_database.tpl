@@ -93,15 +93,11 @@ files:
 {{- end -}}
 {{- end -}}
 
-{{/* The variables for the files below /run/secrets/database. */}}
+{{/* The variables that name the files below /run/secrets/database. */}}
 {{- define "opennebula.database.env" -}}
 {{- $variables := dict "password" "DB_PASSWORD_FILE" "ca.crt" "DB_TLS_CA_FILE" "tls.crt" "DB_TLS_CERT_FILE" "tls.key" "DB_TLS_KEY_FILE" -}}
 {{- range (include "opennebula.database" . | fromYaml).files }}
 - name: {{ get $variables .path }}
   value: /run/secrets/database/{{ .path }}
-{{- end }}
-{{- if and .Values.mariadb.enabled .Values.mariadb.auth.existingSecret }}
-- name: DB_KEEP_BOM
-  value: "yes"
 {{- end }}
 {{- end -}}

@@ -104,13 +104,13 @@ impl Traffic {
 
 impl Proxy {
     /// For one program, on a socket that only this user can use. One that writes while a front-end runs needs
-    /// the `lease_handle` of its lease. `None` if there is nothing to encrypt and no lease to follow.
+    /// the `lease_handle` of its lease. `None` if there is nothing to encrypt, no lease to follow and one password to try.
     pub fn start(
         server: &MySql,
         socket: PathBuf,
         lease_handle: Option<LeaseHandle>,
     ) -> Result<Option<Self>, FileError> {
-        if server.tls().is_none() && lease_handle.is_none() {
+        if server.tls().is_none() && lease_handle.is_none() && server.with_bom().is_none() {
             return Ok(None);
         }
         let acceptor = Acceptor {

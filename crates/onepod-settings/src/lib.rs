@@ -158,8 +158,8 @@ pub struct MySql {
     user: String,
     password: Secret,
     password_file: Option<PathBuf>,
-    /// `DB_KEEP_BOM`.
-    keeps_bom: bool,
+    /// Whether the password was given after a byte order mark.
+    had_bom: bool,
     name: String,
     /// Boxed, because it is large.
     tls: Option<Box<Tls>>,
@@ -479,6 +479,16 @@ impl MySql {
 
     pub fn password(&self) -> &Secret {
         &self.password
+    }
+
+    /// The same account with the byte order mark that was before its password, if there was one. MariaDB's image
+    /// reads the same file, and takes the mark for a part of the password.
+    pub fn with_bom(&self) -> Option<Self> {
+        self.had_bom.then(|| Self {
+            password: Secret::new(format!("\u{feff}{}", self.password.expose())),
+            had_bom: false,
+            ..self.clone()
+        })
     }
 
     pub fn name(&self) -> &str {

@@ -79,10 +79,11 @@ impl MySql {
             let setting = table::find("DB_PASSWORD")?;
             let given = raw::from_file(setting, self.password_file.as_deref()?).ok()??;
             let text = values::database_password(&given.text).ok()?;
-            Some(format!("{}{text}", given.bom(self.keeps_bom)))
+            Some((text, given.had_bom))
         };
         match password() {
-            Some(password) => Self {
+            Some((password, had_bom)) => Self {
+                had_bom,
                 password: Secret::new(password),
                 ..self
             },

@@ -24,14 +24,7 @@ pub(super) struct Given {
     pub(super) text: String,
     pub(super) origin: Origin,
     /// Whether a byte order mark was removed from the start of the text.
-    had_bom: bool,
-}
-
-impl Given {
-    /// The byte order mark that was before the text, if it `is_kept`. Otherwise it is empty.
-    pub(super) fn bom(&self, is_kept: bool) -> &'static str {
-        if is_kept && self.had_bom { "\u{feff}" } else { "" }
-    }
+    pub(super) had_bom: bool,
 }
 
 /// What was given, by the name of the setting; `None` if it cannot be used.

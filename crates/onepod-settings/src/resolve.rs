@@ -299,8 +299,7 @@ impl Resolver<'_> {
         let host = self.value("DB_HOST", values::database_host);
         let port = self.value_or_default("DB_PORT", values::port);
         let user = self.value_or_default("DB_USER", values::database_user);
-        let password = self.value("DB_PASSWORD", values::database_password);
-        let keeps_bom = self.value_or_default("DB_KEEP_BOM", values::yes_or_no);
+        let password = self.secret("DB_PASSWORD", values::database_password);
         let name = self.value_or_default("DB_NAME", values::database_name);
         let tls = self.database_tls();
         let has_cache = self.value_or_default("DB_CACHE", values::yes_or_no);
@@ -335,9 +334,9 @@ impl Resolver<'_> {
             host: host?,
             port: port?,
             user: user?,
-            password: Secret::new(format!("{}{}", given.bom(keeps_bom?), password?)),
+            password: password?,
             password_file,
-            keeps_bom: keeps_bom?,
+            had_bom: given.had_bom,
             name: name?,
             tls: tls.map(Box::new),
             has_proxy: false,

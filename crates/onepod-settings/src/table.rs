@@ -125,13 +125,6 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Secret,
     },
     Setting {
-        name: "DB_KEEP_BOM",
-        helm_values: &["mariadb.auth.existingSecret"],
-        default: "no",
-        description: "Whether a byte order mark before `DB_PASSWORD` is a part of the password, as it is for a MariaDB image that reads the same file.",
-        form: Form::Plain,
-    },
-    Setting {
         name: "DB_NAME",
         helm_values: &[
             "mariadb.auth.database",

@@ -247,9 +247,6 @@ pub(super) fn database_password(text: &str) -> Result<String, InvalidValue> {
 /// form (`CGI.escape`), and in its grammar of oned.conf a backslash is valid only before a quote or another backslash
 /// (`oned.aug`; both 7.0.2).
 pub(super) fn database_password_warning(text: &str) -> Option<&'static str> {
-    if text.starts_with('\u{feff}') {
-        return Some("DB_PASSWORD begins with a byte order mark, which nobody can type: change the password");
-    }
     if text.len() > USUAL_DATABASE_PASSWORD_BYTES {
         return Some("DB_PASSWORD has more than 1024 bytes: check that it is only the password");
     }

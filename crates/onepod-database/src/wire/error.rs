@@ -14,6 +14,18 @@ pub(crate) enum UpstreamError {
     Failed(MySqlError),
 }
 
+impl UpstreamError {
+    pub(crate) fn is_wrong_password(&self) -> bool {
+        let Self::Rejected(payload) = self else {
+            return false;
+        };
+        matches!(
+            server_error(payload).map(from_server),
+            Some(MySqlError::LoginRejected)
+        )
+    }
+}
+
 impl From<MySqlError> for UpstreamError {
     fn from(error: MySqlError) -> Self {
         Self::Failed(error)

@@ -118,6 +118,20 @@ impl Upstream {
         login: &Login,
         account: &MySql,
     ) -> Result<Session, UpstreamError> {
+        match (self.log_in_as(opened, login, account).await, account.with_bom()) {
+            (Err(error), Some(other)) if error.is_wrong_password() => {
+                Box::pin(async { self.log_in_as(self.open().await?, login, &other).await }).await
+            }
+            (outcome, _) => outcome,
+        }
+    }
+
+    async fn log_in_as(
+        &self,
+        opened: Opened,
+        login: &Login,
+        account: &MySql,
+    ) -> Result<Session, UpstreamError> {
         let mut exchange = self.exchange(account, &opened.greeting);
         let mut login = login.clone();
         login.user = account.user().into();

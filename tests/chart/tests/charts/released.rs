@@ -79,27 +79,22 @@ fn a_cloud_is_installed_again_with_its_doubtful_values() {
 }
 
 #[test]
-fn a_byte_order_mark_stays_in_the_password_of_an_installed_mariadb() {
-    let objects = render(&json!({"mariadb": {"auth": {"existingSecret": "db"}}}));
-    let job = find(&objects, "Job", "opennebula-preflight");
-    for workload in [job, find(&objects, "StatefulSet", RELEASE)] {
-        let variables = &workload.pod().unwrap()["containers"][0]["env"];
-        assert_eq!(named(variables, "DB_KEEP_BOM")["value"], "yes");
-    }
-
+fn only_a_password_with_which_no_release_could_log_in_is_refused() {
     let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("password"), "\u{feff}secret").unwrap();
-    let mut script = preflight(folder.path());
-    script
-        .env("PREFLIGHT_MARIADB_SOURCE", "db")
-        .env("DB_PASSWORD_FILE", folder.path().join("password"));
-    let mut is_refused = || {
-        support::process::run(&mut script)
-            .is_err_and(|error| format!("{error:#}").contains("would take for a part"))
-    };
-    assert!(is_refused());
-    fs::write(folder.path().join("installed"), "").unwrap();
-    assert!(!is_refused());
+    let file = folder.path().join("password");
+    // The test has no onepod, so a password that passes lets the script fail at its call.
+    for (password, words) in [
+        ("\u{feff}secret", "/usr/local/bin/onepod"),
+        ("secret\r\n", "carriage return"),
+    ] {
+        fs::write(&file, password).unwrap();
+        let mut script = preflight(folder.path());
+        script
+            .env("PREFLIGHT_MARIADB_SOURCE", "db")
+            .env("DB_PASSWORD_FILE", &file);
+        let error = format!("{:#}", support::process::run(&mut script).unwrap_err());
+        assert!(error.contains(words), "{error}");
+    }
 }
 
 fn preflight(folder: &Path) -> Command {

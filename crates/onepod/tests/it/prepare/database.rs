@@ -201,26 +201,19 @@ async fn keeps_the_credentials_of_a_database_in_use() {
 }
 
 #[tokio::test]
-async fn logs_in_with_a_byte_order_mark_that_the_server_has_kept() {
-    let password = "\u{feff}secret";
-    let server = Server::with_user(password).await;
+async fn logs_in_whether_or_not_the_server_has_kept_a_byte_order_mark() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("password");
-    fs::write(&file, password).unwrap();
-    let mut given = server.settings().to_vec();
-    given.retain(|(name, _)| *name != "DB_PASSWORD");
-    given.extend([
-        ("DB_PASSWORD_FILE", file.to_str().unwrap()),
-        ("DB_KEEP_BOM", "yes"),
-    ]);
-    let settings = settle(&given);
-    let onepod_settings::Database::MySql(account) = settings.database().clone() else {
-        panic!("no server");
-    };
-    assert_eq!(account.with_reloaded_password().password().expose(), password);
-    let front = Front::new();
-    let prepared = front.start(&settings, &StatusBoard::new()).await.unwrap();
-    assert!(prepared.database.lease_state().is_some());
+    fs::write(&file, "\u{feff}secret").unwrap();
+    for password in ["\u{feff}secret", "secret"] {
+        let server = Server::with_user(password).await;
+        let mut given = server.settings().to_vec();
+        given.retain(|(name, _)| *name != "DB_PASSWORD");
+        given.push(("DB_PASSWORD_FILE", file.to_str().unwrap()));
+        let front = Front::new();
+        let prepared = front.start(&settle(&given), &StatusBoard::new()).await.unwrap();
+        assert!(prepared.database.lease_state().is_some());
+    }
 }
 
 #[tokio::test]
