@@ -155,12 +155,14 @@ fn writes(settings: &Settings, paths: &Paths, rendered: Option<&render::Plan>) -
     rows
 }
 
-/// Rows of three columns, each as wide as its widest cell.
+/// Rows of three columns, each as wide as its widest cell that a line can hold.
 fn aligned(rows: &[[String; 3]]) -> String {
+    const MAX_WIDTH: usize = 500;
     let width = |column: usize| {
         rows.iter()
             .filter_map(|row| row.get(column))
             .map(|cell| cell.chars().count())
+            .filter(|width| *width <= MAX_WIDTH)
             .max()
     };
     let first = width(0).unwrap_or_default();
@@ -171,4 +173,15 @@ fn aligned(rows: &[[String; 3]]) -> String {
         let _ = writeln!(text, "{}", line.trim_end());
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_huge_value_widens_no_other_row() {
+        let rows = [["a", &"x".repeat(70_000), "c"], ["a", "b", "c"]].map(|row| row.map(str::to_owned));
+        assert!(aligned(&rows).ends_with("xx  c\n  a  b  c\n"));
+    }
 }
