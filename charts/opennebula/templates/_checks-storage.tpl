@@ -62,8 +62,9 @@ backup.repository and backup.existingSecretKeys.repository are both set. Remove 
 {{- if include "opennebula.isSensitive" (dict "name" "" "value" .repository) }}
 backup.repository contains a password in clear text. Put the address into the Secret and name its key in backup.existingSecretKeys.repository.
 {{- end }}
-{{- if and $.Values.restore.snapshot (not .existingSecret) }}
-restore.snapshot is {{ quote $.Values.restore.snapshot }}, but backup.existingSecret is empty: a backup can only be read with the password of its repository. Put it into a Secret and name that here.
+{{- $generated := dict "root" $ "kind" "Secret" "name" (include "opennebula.backup.secretName" $) }}
+{{- if and $.Values.restore.snapshot (not .existingSecret) (include "opennebula.installed.isVisible" $) (not (include "opennebula.installed.has" $generated)) }}
+restore.snapshot is {{ quote $.Values.restore.snapshot }}, but backup.existingSecret is empty and there is no Secret {{ $generated.name }}: a backup can only be read with the password of its repository. Put it into a Secret and name that here.
 {{- end }}
 {{- end }}
 {{- end -}}

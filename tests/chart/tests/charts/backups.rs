@@ -171,3 +171,21 @@ fn a_request_is_checked_although_all_secrets_are_the_users() {
     assert_eq!(named(&job["env"], "ONEPOD_RESTORE_SNAPSHOT")["value"], "latest");
     assert!(of_kind(&objects, "Role").all(|role| role.name() != "opennebula-secrets"));
 }
+
+#[test]
+fn a_restore_uses_the_generated_password_if_the_release_has_one() {
+    let values = values(&json!({"backup": {"repository": "s3:https://s3.example.org/one"}}));
+    let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "opennebula-backup"}});
+    for refusal in crate::api_server::refusals(&[secret], &values) {
+        assert_eq!(refusal, None);
+    }
+    for refusal in crate::api_server::refusals(&[], &values) {
+        assert!(refusal.unwrap().contains("there is no Secret opennebula-backup"));
+    }
+    // Argo CD does not show the Secret to the chart.
+    assert!(
+        readers(&render(&values))[0]
+            .to_string()
+            .contains("opennebula-backup")
+    );
+}
