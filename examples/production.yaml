@@ -15,6 +15,8 @@ externalDatabase:
 backup:
   repository: s3:https://s3.example.org/opennebula
   existingSecret: backup
+  # A restore then loses at most five minutes.
+  schedule: "*/5 * * * *"
 ingress:
   enabled: true
   hostname: cloud.example.org

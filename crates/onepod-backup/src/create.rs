@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
 use onepod_database::objects;
 use onepod_database::schema::Schema;
 use onepod_os::files::{self, versioned};
@@ -14,13 +14,14 @@ use onepod_settings::auth;
 use onepod_settings::backup::OPTIONAL_DIRECTORIES;
 use onepod_settings::{Backup, Database, Settings};
 use onepod_status::StatusBoard;
+use tokio::sync::Mutex;
 
 use crate::installation::Installation;
 use crate::installation::store;
 use crate::manifest::{self, Manifest};
-use crate::repository::drill_results;
 use crate::repository::list::{DUMP_TAG, Entry, MANUAL_TAG, TAG};
 use crate::repository::restic::{Restic, Snapshot};
+use crate::repository::{drill_results, used_ids};
 use crate::restore::volume;
 use crate::{BackupError, cloud_id, configured, dump};
 
@@ -38,6 +39,19 @@ pub enum Origin {
 /// repository has.
 const CHECKED_PART: &str = "5%";
 
+/// At 1,000 virtual machines these tables have over a million rows, many times the size of the rest.
+const MONITORING_HISTORY: &[&str] = &["vm_monitoring", "host_monitoring"];
+
+/// The check needs the repository for itself, and a frequent backup is due in the same minute.
+static REPOSITORY: Mutex<()> = Mutex::const_new(());
+
+/// Whether the schedule has backups that are less than an hour apart.
+fn is_frequent(backup: &Backup, now: Timestamp) -> bool {
+    let after = |time: Timestamp| backup.schedule.next(&time.to_zoned_datetime(TimeZone::system()));
+    let interval = after(now).and_then(|next| Some(after(next)?.duration_since(next)));
+    interval.is_some_and(|interval| interval < SignedDuration::from_hours(1))
+}
+
 /// Makes backups and checks the repository, for onepod's scheduled tasks `backup` and `backup-check`.
 #[derive(Debug, Clone)]
 pub struct Backups {
@@ -53,6 +67,7 @@ impl Backups {
         let settings = self.settings.reload()?;
         let backup = configured(&settings)?;
         let restic = Restic::new(backup, &self.paths, &self.tools)?;
+        let _turn = REPOSITORY.lock().await;
         self.open(&restic, backup).await?;
         restic.prune().await?;
         restic.check(CHECKED_PART).await?;
@@ -69,8 +84,13 @@ impl Backups {
         let settings = self.settings.reload()?;
         let backup = configured(&settings)?;
         let restic = Restic::new(backup, &self.paths, &self.tools)?;
+        let is_frequent = !is_manual && is_frequent(backup, started);
+        let hour = |time: Timestamp| time.as_second() / 3600;
+        let is_first_of_hour =
+            self.board.backup().and_then(|view| view.last_success).map(hour) != Some(hour(started));
         let running = Running(&self.board);
         running.step("waiting for the repository");
+        let _turn = REPOSITORY.lock().await;
         self.open(&restic, backup).await?;
         let installation = store::current(&settings, &self.paths).await?;
         if matches!(settings.database(), Database::MySql(_)) && store::in_database(&settings).await?.is_none()
@@ -92,6 +112,7 @@ impl Backups {
             &self.paths,
             &self.tools,
             &dump_tags,
+            if is_frequent { MONITORING_HISTORY } else { &[] },
             &running.progress(),
         )
         .await?;
@@ -121,6 +142,9 @@ impl Backups {
         )];
         tags.extend(crate::installation::tags_of(&installation));
         tags.extend(is_manual.then(|| MANUAL_TAG.to_owned()));
+        if !installation.is_clone {
+            tags.push(used_ids::tag(&settings, &self.paths).await?);
+        }
         let tags = tags.join(",");
         let excluded = self.excluded(backup);
         let data = self.paths.data();
@@ -148,6 +172,10 @@ impl Backups {
             view.added_bytes = added;
             view.total_bytes = dump.total_bytes_processed + files.total_bytes_processed;
         })?;
+        // Each run of restic spends half a second on deriving its key, and the retention needs up to four runs.
+        if is_frequent && !is_first_of_hour {
+            return Ok(());
+        }
         running.step("removing old backups");
         // The new backup is already complete, so a failure to remove old backups is only a warning.
         let removal = self.apply_retention(&restic, backup, &manifest.cloud, &installation);
@@ -199,7 +227,7 @@ impl Backups {
                 time: dump.time,
                 ..Entry::default()
             };
-            dump.has_tag(DUMP_TAG)
+            (dump.has_tag(DUMP_TAG) || dump.has_tag(used_ids::SKIP_TAG))
                 && installation.owns(&written)
                 && !needed.iter().any(|needed| dump.id.starts_with(needed))
         };
@@ -241,6 +269,8 @@ impl Backups {
             paths.own_data().join("cache"),
             paths.restore_record(),
             paths.installation(),
+            paths.highest_ids(),
+            paths.replaced_vms(),
             paths.timers(),
             // This name is not a path, so restic excludes directories of that name at any depth.
             volume::STAGING.into(),

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use onepod_database::dump::ClientPrograms;
 use onepod_database::sqlite;
+use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{Tools, pipe};
@@ -49,13 +50,15 @@ pub(super) async fn keep_old(
     Ok(path)
 }
 
-/// Saves a consistent dump of the database in the repository, while oned continues to write.
+/// Saves a consistent dump of the database in the repository, while oned continues to write. The dump of a server has
+/// no rows of the tables in `emptied`.
 pub(super) async fn save(
     restic: &Restic<'_>,
     settings: &Settings,
     paths: &Paths,
     tools: &Tools,
     tags: &str,
+    emptied: &[&str],
     progress: Progress<'_>,
 ) -> Result<Summary, BackupError> {
     let name = file_name(settings.database());
@@ -74,14 +77,14 @@ pub(super) async fn save(
     let (output, dump) = pipe()?;
     let programs = ClientPrograms::new(server, paths, tools)?;
     let (dumped, saved) = tokio::join!(
-        programs.dump(dump),
+        programs.dump_without_rows(emptied, dump),
         restic.save_stream(name, tags, output, progress)
     );
     // Report restic's error first: if restic fails, mysqldump fails too, only because its output is unread.
     let summary = saved?;
     if let Err(error) = dumped {
         restic.forget(&[summary.snapshot_id]).await?;
-        return Err(BackupError::new(error));
+        return Err(BoxError::from(error).into());
     }
     Ok(summary)
 }

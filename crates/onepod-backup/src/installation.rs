@@ -49,6 +49,16 @@ pub struct Installation {
     /// See [`Self::replaced_counters`].
     #[serde(skip_serializing_if = "Counters::is_empty")]
     pub(crate) replaced_counters: Counters,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) setback: Option<Setback>,
+}
+
+/// The database may be older than its guests, and no start has dealt with that yet.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Setback {
+    /// The counters of the replaced database, if that was the continuation of the restored one.
+    pub last_counters: Option<Counters>,
 }
 
 impl Versioned for Installation {
@@ -106,6 +116,7 @@ impl Installation {
         if self.name.as_deref().is_some_and(|own| own != name) {
             self.id = id;
             self.adopted.clear();
+            self.setback.get_or_insert_default();
         }
         self.name = Some(name.to_owned());
         self
@@ -130,13 +141,21 @@ impl Installation {
         backup.installation == self.id || backup.is_in(&self.adopted)
     }
 
-    /// The highest ids in the databases of zones that restores and imports have replaced here. The other zones of
-    /// the federation may still know these ids.
+    pub fn setback(&self) -> Option<&Setback> {
+        self.setback.as_ref()
+    }
+
+    pub fn clear_setback(&mut self) {
+        self.setback = None;
+    }
+
+    /// The highest ids in the databases that restores and imports have replaced here, and in their backups. Guests and
+    /// other zones may still use these ids.
     pub fn replaced_counters(&self) -> &Counters {
         &self.replaced_counters
     }
 
-    /// Whether the database has come from a backup, or has replaced the database of a zone.
+    /// Whether the database has come from a backup, or has replaced another database.
     pub fn is_restored(&self) -> bool {
         self.restored_from.is_some() || !self.replaced_counters.is_empty()
     }

@@ -5,3 +5,4 @@ pub mod drill_results;
 pub mod list;
 pub(crate) mod restic;
 pub mod select;
+pub mod used_ids;

@@ -15,6 +15,7 @@ use crate::installation::Installation;
 use crate::installation::replacement::Replacement;
 use crate::manifest::{self, Manifest};
 use crate::repository::list::Entry;
+use crate::repository::used_ids;
 use crate::{BackupError, Restic, cloud_id, dump};
 
 pub mod decision;
@@ -156,7 +157,11 @@ impl<'a> Candidate<'a> {
             report.warnings.extend(absent_images(settings, paths).await?);
             return Ok((installation, report));
         }
-        let replacement =
+        let snapshots = self
+            .restic
+            .snapshots(&[&format!("cloud={}", self.manifest.cloud)])
+            .await?;
+        let mut replacement =
             Replacement::begin((&self.request.token, &backup.id), installation, settings, paths).await?;
         let mut report = self.files.place(paths)?;
         let old = self.old.as_deref();
@@ -164,6 +169,10 @@ impl<'a> Candidate<'a> {
             .warnings
             .extend(old.map(|old| format!("the database that was replaced is in {}", old.display())));
         dump::restore(self.restic, settings, paths, tools, &self.manifest.dump, old).await?;
+        replacement.include_ids(&used_ids::highest(
+            &snapshots,
+            &used_ids::tag_name(settings, paths).await?,
+        ));
         let found = objects::count(settings, paths).await?;
         let differences = self.manifest.differences(&found);
         if !differences.is_empty() {

@@ -25,6 +25,7 @@ fields! {
         LCM_STATE = "LCM_STATE",
         TOTAL_MB = "TOTAL_MB",
         FREE_MB = "FREE_MB",
+        ZOMBIES = "TEMPLATE/ZOMBIES",
     }
 }
 
@@ -51,13 +52,25 @@ async fn read(oned: &Endpoint, paths: &Paths) -> Result<Inventory, BoxError> {
         ..exported
     };
     let mut found = Inventory::default();
-    let add_host = |host: &Object| count_host(&mut found.hosts, host.parse(field::STATE));
+    let add_host = |host: &Object| {
+        count_host(&mut found.hosts, host.parse(field::STATE));
+        found
+            .zombies
+            .extend(zombies(host.get(field::ZOMBIES).unwrap_or_default()));
+    };
     client.objects(&pool(Hosts::POOL), add_host).await?;
     let add_vm = |vm: &Object| count_vm(&mut found.vms, vm.parse(field::STATE), vm.parse(field::LCM_STATE));
     client.objects(&pool(VirtualMachines::POOL), add_vm).await?;
     let add_datastore = |datastore: &Object| found.datastores.extend(capacity(datastore));
     client.objects(&pool(Datastores::POOL), add_datastore).await?;
     Ok(found)
+}
+
+/// oned lists a domain that OpenNebula has not made with the id -1.
+fn zombies(list: &str) -> impl Iterator<Item = i32> {
+    list.split(',')
+        .filter_map(|id| id.trim().parse().ok())
+        .filter(|id| *id >= 0)
 }
 
 /// The numbers are those of `enum HostState`.
@@ -100,6 +113,11 @@ fn capacity(datastore: &Object) -> Option<Capacity> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_foreign_domain_is_no_zombie() {
+        assert_eq!(zombies("-1, 0, 12").collect::<Vec<_>>(), [0, 12]);
+    }
 
     #[test]
     fn a_host_is_counted_by_its_state() {

@@ -12,6 +12,7 @@ use onepod_settings::Settings;
 use onepod_status::StatusBoard;
 use tokio::time::sleep_until;
 
+use super::ids::high_water;
 use super::query::{self, QueryError};
 
 /// The last id that each pool has given out, by the name of the pool's table.
@@ -43,7 +44,7 @@ pub fn include(counters: &mut Counters, pool: &str, id: i32) {
     *last = id.max(*last);
 }
 
-/// Repairs the counters every minute, until it is dropped.
+/// Repairs the counters every minute and copies them to the volume, until it is dropped.
 pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
     loop {
         sleep_until(wakeups::next(BEAT * 15)).await;
@@ -54,6 +55,9 @@ pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
             }),
             // The lease and the probes report a database that cannot be read.
             Err(error) => tracing::debug!("database: cannot check the counters of ids: {error}"),
+        }
+        if let Err(error) = high_water::update(settings, paths).await {
+            tracing::debug!("database: cannot copy the counters of ids to the volume: {error}");
         }
     }
 }

@@ -55,8 +55,20 @@ impl<'a> ClientPrograms<'a> {
 
     /// Writes the database as it is at one moment, while oned writes to it.
     pub async fn dump(&self, output: OwnedFd) -> Result<(), String> {
+        self.dump_without_rows(&[], output)
+            .await
+            .map_err(|error| error.to_string())
+    }
+
+    /// The same with these tables empty.
+    pub async fn dump_without_rows(&self, emptied: &[&str], output: OwnedFd) -> Result<(), ToolError> {
         let name = self.server.name();
         let mut tool = self.tool("mysqldump");
+        tool.arguments.extend(
+            emptied
+                .iter()
+                .map(|table| format!("--ignore-table-data={name}.{table}").into()),
+        );
         tool.arguments.extend(
             [
                 // One transaction, without locks.
@@ -75,7 +87,7 @@ impl<'a> ClientPrograms<'a> {
             .map(Into::into),
         );
         tool.stdout = Some(output);
-        self.run(tool).await.map_err(|error| error.to_string())
+        self.run(tool).await
     }
 
     /// The same into a new file.

@@ -17,7 +17,7 @@ use onepod_status::Stage;
 
 use self::decision::{Decision, Wanted, decide};
 use crate::copy::Copy;
-use crate::ids::{self, Content};
+use crate::ids;
 use crate::logins::{self, Current, Master};
 use crate::registry::{self, Zone};
 
@@ -213,29 +213,11 @@ pub async fn enter(
     }
     rollback_guard::update(settings, paths).await;
     if matches!(decision, Decision::Lead(_) | Decision::Follow) {
-        ids::reserve(content(installation, settings, paths).await?, settings, paths).await?;
+        ids::reserve(settings, paths).await?;
     }
     if let Some(id) = settings.zone_id() {
         local::set_holder(&installation.id, settings, paths).await?;
         files::write(&paths.zone_id(), id.to_string().as_bytes(), 0o644)?;
     }
     Ok(())
-}
-
-/// A database counts as restored until [`enter`] has recorded its new holder.
-async fn content<'a>(
-    installation: &'a Installation,
-    settings: &Settings,
-    paths: &Paths,
-) -> Result<Content<'a>, BoxError> {
-    let is_restored = match local::holder(settings, paths).await? {
-        Some(holder) => holder != installation.id,
-        // The backup can be older than the cloud's role.
-        None => installation.is_restored(),
-    };
-    Ok(if is_restored {
-        Content::Restored(installation.replaced_counters())
-    } else {
-        Content::Kept
-    })
 }

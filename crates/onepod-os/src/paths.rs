@@ -126,6 +126,10 @@ paths! {
     restore_record = "var/lib/one/.onepod/restore.json"
     /// The files of a backup while it is restored.
     restored_files = "var/lib/one/.onepod/restored"
+    /// The highest ids that the database has given out.
+    highest_ids = "var/lib/one/.onepod/highest-ids.json"
+    /// The virtual machines of a database that a restore has replaced.
+    replaced_vms = "var/lib/one/.onepod/replaced-vms.json"
     /// Which installation this is.
     installation = "var/lib/one/.onepod/installation.json"
 

@@ -6,11 +6,13 @@
 use std::path::Path;
 
 use jiff::Timestamp;
+use onepod_backup::installation::store;
 use onepod_backup::repository::select::{self, Requester, SelectError};
 use onepod_backup::repository::{drill_results, list};
 use onepod_backup::{BackupError, Restic, cloud_id, configured, own_key};
 use onepod_database::{clone, encryption, federation};
 use onepod_os::error::{BoxError, fail};
+use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::auth;
@@ -90,6 +92,11 @@ pub async fn try_copy(
     Box::pin(import::run(&request, settings, paths, board, tools)).await?;
     // A start without a role refuses the database of a zone.
     federation::detach(settings, paths).await?;
+    // The hosts and the repository are those of the running original.
+    let mut installation = store::current(settings, paths).await?;
+    installation.clear_setback();
+    store::save(&installation, settings, paths).await?;
+    files::remove(&paths.highest_ids())?;
     try_backup(None, settings, paths, tools, board).await
 }
 

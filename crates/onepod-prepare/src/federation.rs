@@ -5,7 +5,7 @@ use onepod_database::federation as local;
 use onepod_database::state::DatabaseState;
 use onepod_federation::RoleError;
 use onepod_federation::role::{self, Admitted, Fit};
-use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_render as render;
@@ -53,12 +53,7 @@ pub(crate) async fn enter(
 ) -> Result<(), BoxError> {
     let settings = &database.settings;
     if database.is_bootstrapping() && settings.zone_id().is_some() {
-        // oned refuses to create its tables in a federation.
-        render::render(&settings.clone().with_zone(None, true), paths)?;
-        let created = oned::run_until_it_answers(paths, tools).await;
-        created.explain(|error| format!("cannot create OpenNebula's tables: {error}"))?;
-        database::confirm_bootstrap(settings, paths).await?;
-        render::render(settings, paths)?;
+        oned::create_tables(settings, paths, tools).await?;
     }
     role::enter(admitted, installation, settings, paths).await
 }

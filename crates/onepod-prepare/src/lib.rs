@@ -31,6 +31,7 @@ mod marker;
 mod migrate;
 mod oned;
 mod progress;
+mod recovery;
 mod remotes;
 pub(crate) mod restore;
 #[cfg(test)]
@@ -46,7 +47,7 @@ use database::OpenDatabase;
 pub use database::confirm_bootstrap;
 pub use error::PrepareError;
 pub use migrate::MigrateError;
-pub use migrate::{inconsistencies, provisional};
+pub use migrate::{inconsistencies, provisional, repair_inconsistencies};
 pub use onepod_database::lease::{Guard, LeaseState};
 pub use onepod_os::files::FileError;
 pub use onepod_os::process::tool::ToolError;
@@ -84,15 +85,29 @@ pub async fn prepare(
     let with_lease = async {
         let (interrupted, proxy) = start.validate_database(&mut content, stage).await?;
         let database = &mut content.database;
-        let installation = &content.ready.installation;
+        let installation = &mut content.ready.installation;
         let zone = Box::pin(start.admit_zone(database, &installation.id)).await?;
         // The configuration comes before the migration, because OpenNebula's migration tool reads oned.conf.
         start.render(database)?;
         start.migrate(database, interrupted).await?;
         start.credentials(database)?;
         start.ssh(database)?;
+        let was_set_back = Box::pin(start.recover(database, installation)).await?;
         if let Some(zone) = zone {
             Box::pin(start.enter_zone(zone, database, installation)).await?;
+        }
+        let recorded = recovery::record_skip(
+            installation.clone(),
+            database.settings.clone(),
+            paths.clone(),
+            tools.clone(),
+        );
+        let recording = tokio::spawn(recorded);
+        // A master also skips ids in a failover without one of its slaves, which must not wait for the repository.
+        if was_set_back {
+            recording
+                .await
+                .map_err(|error| PrepareError::Restore(error.into()))?;
         }
         Ok(proxy)
     };

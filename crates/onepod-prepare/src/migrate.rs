@@ -43,9 +43,19 @@ const MAX_FAILURES: u32 = 3;
 pub async fn inconsistencies(settings: &Settings, paths: &Paths, tools: &Tools) -> Result<u32, MigrateError> {
     let onedb = Onedb::new(settings, paths, tools, None)?;
     onedb
-        .fsck()
+        .fsck(&["--dry"])
         .await
         .map_err(|error| MigrateError::Failed(error.to_string()))
+}
+
+/// Lets `onedb fsck` derive the use of hosts, images, addresses and quotas from the virtual machines. oned must not run.
+pub async fn repair_inconsistencies(
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+) -> Result<(), BoxError> {
+    Onedb::new(settings, paths, tools, None)?.fsck(&[]).await?;
+    Ok(())
 }
 
 /// Restores and migrates as needed, and records the database's new state. `interrupted` is the result of [`OpenDatabase::interrupted_migration`].

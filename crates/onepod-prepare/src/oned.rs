@@ -4,10 +4,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use one_xmlrpc::{Client, Endpoint, UserRef};
+use onepod_os::error::Explain as _;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::files::regular;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Tool, Tools};
+use onepod_settings::Settings;
 use onepod_settings::auth;
 use tokio::time;
 
@@ -46,4 +48,14 @@ fn last_lines(path: &Path) -> String {
     let text = regular::read_text(path, u64::MAX).unwrap_or_default();
     let start = text.ceil_char_boundary(text.len().saturating_sub(LOG_TAIL));
     text.get(start..).unwrap_or_default().trim().to_owned()
+}
+
+/// Lets oned fill an empty database. The credentials must exist.
+pub(crate) async fn create_tables(settings: &Settings, paths: &Paths, tools: &Tools) -> Result<(), BoxError> {
+    // oned refuses to create its tables in a federation.
+    onepod_render::render(&settings.clone().with_zone(None, true), paths)?;
+    let created = run_until_it_answers(paths, tools).await;
+    created.explain(|error| format!("cannot create OpenNebula's tables: {error}"))?;
+    crate::database::confirm_bootstrap(settings, paths).await?;
+    Ok(onepod_render::render(settings, paths).map(drop)?)
 }

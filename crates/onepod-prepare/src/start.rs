@@ -11,7 +11,7 @@ use onepod_database::proxy::{Proxy, Supervision};
 use onepod_database::{counters, mysql};
 use onepod_federation::RoleError;
 use onepod_federation::role::{self, Admitted, Fit};
-use onepod_os::error::fail;
+use onepod_os::error::{BoxError, fail};
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_render as render;
@@ -22,7 +22,7 @@ use crate::database::{self, Oneadmin, OpenDatabase};
 use crate::error::PrepareError;
 use crate::marker::Marker;
 use crate::restore::{self, Outcome, Ready};
-use crate::{backup_directory, credentials, federation, layout, migrate, remotes, ssh};
+use crate::{backup_directory, credentials, federation, layout, migrate, oned, recovery, remotes, ssh};
 
 /// The settings and tools that all stages of one start use. Results of stages are passed on as values.
 pub(crate) struct Start<'a> {
@@ -353,6 +353,48 @@ impl<'a> Start<'a> {
             .map_err(PrepareError::Zone)?;
         stage.done();
         Ok(Some(admitted))
+    }
+
+    /// Returns whether the database was set back, and shows no stage otherwise.
+    pub(crate) async fn recover(
+        &self,
+        database: &mut OpenDatabase,
+        installation: &mut Installation,
+    ) -> Result<bool, PrepareError> {
+        let Self {
+            paths, board, tools, ..
+        } = *self;
+        let failed = |error: BoxError| PrepareError::Restore(error.into());
+        let is_due = async || recovery::is_due(database, installation, paths).await;
+        if matches!(is_due().await, Ok(false)) {
+            return Ok(false);
+        }
+        let stage = board.stage("recovery");
+        // As in the earlier stages, a server that is away for a moment does not end the start.
+        if !database.retry(&stage, |_| true, is_due).await.map_err(failed)? {
+            stage.done();
+            return Ok(false);
+        }
+        let work = async {
+            if database.is_bootstrapping() {
+                oned::create_tables(&database.settings, paths, tools).await?;
+            }
+            recovery::run(installation, &database.settings, paths, tools).await
+        };
+        let outcome = tokio::select! {
+            biased;
+            reason = database.guard.lost() => fail(reason),
+            outcome = work => outcome,
+        };
+        outcome.map_err(failed)?;
+        database.refresh(paths, board, &stage).await.map_err(failed)?;
+        installation.clear_setback();
+        database
+            .store(installation, paths, &stage)
+            .await
+            .map_err(PrepareError::Restore)?;
+        stage.done();
+        Ok(true)
     }
 
     pub(crate) async fn enter_zone(

@@ -37,6 +37,9 @@ pub struct Inventory {
     pub vms: VmCounts,
     /// The bytes of each datastore whose size oned knows.
     pub datastores: Vec<Capacity>,
+    /// The ids of guests that run on a host where oned does not have them.
+    #[serde(default)]
+    pub zombies: Vec<i32>,
 }
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]

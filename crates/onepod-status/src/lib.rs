@@ -18,6 +18,7 @@ use tokio::sync::Notify;
 pub mod declared;
 mod errors;
 pub mod growth;
+pub mod guests;
 pub mod inventory;
 pub mod probes;
 mod reasons;
@@ -75,6 +76,7 @@ struct Shared {
     /// No reading of the inventory starts before this time.
     next_inventory: Instant,
     failed_timers: BTreeSet<String>,
+    guests: guests::GuestsView,
 }
 
 impl Default for Shared {
@@ -95,6 +97,7 @@ impl Default for Shared {
             inventory: inventory::InventoryView::default(),
             next_inventory: Instant::now(),
             failed_timers: BTreeSet::new(),
+            guests: guests::GuestsView::default(),
         }
     }
 }

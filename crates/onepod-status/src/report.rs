@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::StatusBoard;
+use crate::guests::GuestsView;
 use crate::inventory::InventoryView;
 use crate::storage::StorageView;
 use crate::view::Status;
@@ -22,6 +23,8 @@ pub struct StatusReport {
     /// The timers whose last finished run has failed.
     #[serde(default)]
     pub failed_timers: BTreeSet<String>,
+    #[serde(default)]
+    pub guests: GuestsView,
 }
 
 impl From<Status> for StatusReport {
@@ -41,6 +44,7 @@ impl StatusBoard {
             storage: shared.storage.clone(),
             inventory: shared.inventory.clone(),
             failed_timers: shared.failed_timers.clone(),
+            guests: shared.guests.clone(),
         }
     }
 }

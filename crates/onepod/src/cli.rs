@@ -183,11 +183,13 @@ Exit codes:
 Examples:
   onepod resume")]
     Resume(quiesce::Api),
-    /// List operations that were interrupted when OpenNebula ended, and how to continue
+    /// List interrupted operations and guests that differ after a restore, and how to continue
     #[command(after_help = "\
 When a front-end is killed or replaced, the drivers end, and virtual machines and images stay in states such as PROLOG or LOCKED. This
 lists them with the commands that continue them, and changes nothing: which command is right depends on what had happened on the
 hypervisor. An operation that you continue stays in the list until it ends.
+
+After a restore, it also lists the guests that the database does not know, has elsewhere, or has lost. --json has only the operations.
 
 Exit codes:
    0  the list is printed, also if it is empty
@@ -197,6 +199,7 @@ Exit codes:
 Examples:
   onepod recover
   onepod recover --json
+  onepod recover adopt 12 14
   kubectl opennebula recover")]
     Recover(recover::Args),
     /// Restore a backup while the front-end does not run (for maintenance)

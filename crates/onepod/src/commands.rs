@@ -14,6 +14,7 @@ pub(crate) mod cloud;
 pub(crate) mod discover;
 pub(crate) mod drill;
 pub(crate) mod dump;
+mod front_end;
 pub(crate) mod guard_image;
 pub(crate) mod host;
 pub(crate) mod import;

@@ -2,8 +2,10 @@
 //! front-end starts on a half-loaded database.
 
 use jiff::Timestamp;
-use onepod_database::federation::Membership;
+use onepod_database::counters::Counters;
+use onepod_database::rows::{LIVE_VMS, Rows};
 use onepod_database::{counters, migration, restored, rollback_guard, zone};
+use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_settings::{Settings, text};
@@ -12,7 +14,7 @@ use crate::BackupError;
 use crate::installation::requests::RequestState;
 use crate::installation::restore_marker::RestoreMarker;
 use crate::installation::store;
-use crate::installation::{self, Installation};
+use crate::installation::{self, Installation, Setback};
 use crate::repository::list::Entry;
 
 /// A restore or import in progress. Until `finish` or `undo`, the database is marked as incomplete.
@@ -22,6 +24,8 @@ pub struct Replacement<'a> {
     /// they were before this restore or import began. `undo` puts both back.
     before: (Option<RestoreMarker>, Option<Installation>),
     installation: Installation,
+    /// The counters of the replaced database, if a front-end has last used it as it was.
+    last_counters: Option<Counters>,
     settings: &'a Settings,
     paths: &'a Paths,
 }
@@ -46,10 +50,17 @@ impl<'a> Replacement<'a> {
         installation.attempts.insert(marker.attempt.clone());
         installation.loading = Some(what.to_owned());
         // A database that cannot be read must not prevent its own restore.
-        if let Ok(Some(_)) = Membership::read(settings, paths).await {
-            for (pool, last) in counters::read(settings, paths).await.unwrap_or_default() {
-                counters::include(&mut installation.replaced_counters, &pool, last);
-            }
+        let found = counters::read(settings, paths).await.unwrap_or_default();
+        for (pool, last) in &found {
+            counters::include(&mut installation.replaced_counters, pool, *last);
+        }
+        // After an interrupted attempt, the database has a part of the backup.
+        let is_first_attempt = installation.setback.replace(Setback::default()).is_none();
+        let last_counters = (is_first_attempt && !found.is_empty()).then_some(found);
+        if last_counters.is_some()
+            && let Err(error) = keep_vms(settings, paths).await
+        {
+            tracing::warn!("restore: cannot keep the virtual machines of the replaced database: {error}");
         }
         store::save(&installation, settings, paths).await?;
         marker.save(paths)?;
@@ -57,9 +68,17 @@ impl<'a> Replacement<'a> {
             marker,
             before,
             installation,
+            last_counters,
             settings,
             paths,
         })
+    }
+
+    /// Adds ids that later states of the restored database have given out.
+    pub(crate) fn include_ids(&mut self, used: &Counters) {
+        for (pool, last) in used {
+            counters::include(&mut self.installation.replaced_counters, pool, *last);
+        }
     }
 
     /// Takes back the mark that the database is half-loaded, on the volume and in the database. Call this
@@ -94,6 +113,11 @@ impl<'a> Replacement<'a> {
             .installation
             .successor(installation::new_id(), backup, is_clone, Timestamp::now());
         let mut next = next.named(settings.installation_name(), installation::new_id());
+        let was_continued =
+            backup.is_some_and(|backup| self.installation.owns(backup)) && !self.installation.is_clone;
+        next.setback = (!is_clone).then(|| Setback {
+            last_counters: self.last_counters.filter(|_| was_continued),
+        });
         if let Some(request) = settings.restore() {
             next.requests.settle(request, RequestState::Done);
             // After a Helm rollback, an older onepod recognizes a finished restore only by the request's
@@ -107,6 +131,16 @@ impl<'a> Replacement<'a> {
         self.marker.save(paths)?;
         Ok(next)
     }
+}
+
+/// Saves the XML of the live virtual machines by their ids. It tells of guests on hosts that cannot be examined.
+async fn keep_vms(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+    let vms = Rows::new(settings, paths).bodies("vm_pool", LIVE_VMS).await?;
+    Ok(files::write(
+        &paths.replaced_vms(),
+        &serde_json::to_vec(&vms)?,
+        0o600,
+    )?)
 }
 
 /// Writes two facts into the restored database: whether the cloud is a clone (a copy beside the original),

@@ -36,9 +36,14 @@ pub async fn add(
     restic.save_stream(FILE, &tags, output, &|_| {}).await?;
     let results = restic.snapshots(&[&tags]).await?;
     let old = of(&results, name).rev().skip(KEPT);
-    restic
+    // A backup that runs meanwhile has a lock on the repository.
+    if let Err(error) = restic
         .forget(&old.map(|result| result.id.clone()).collect::<Vec<_>>())
         .await
+    {
+        tracing::warn!("drill: cannot remove old results, the next drill tries again: {error}");
+    }
+    Ok(())
 }
 
 /// Reads the newest result of a test restore among the `snapshots` of a cloud, if one has run.

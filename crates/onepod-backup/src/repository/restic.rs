@@ -319,6 +319,8 @@ impl<'a> Restic<'a> {
             "--json",
             "--tag",
             tags,
+            // A stream has no use for a parent, and the search for one reads every snapshot.
+            "--force",
             "--stdin",
             "--stdin-filename",
             name,

@@ -24,7 +24,12 @@ const OBJECT_DIRECTORIES: [&str; 4] = ["datastores", "vms", "oneform", "oneks"];
 
 /// These files describe the front-end that made the backup, and are not restored. `timers` says when each
 /// scheduled task last ran, so the next start would catch up on runs that were never missed.
-const NOT_RESTORED: [&str; 2] = ["/.onepod/timers", "/.onepod/installation.json"];
+const NOT_RESTORED: [&str; 4] = [
+    "/.onepod/timers",
+    "/.onepod/installation.json",
+    "/.onepod/highest-ids.json",
+    "/.onepod/replaced-vms.json",
+];
 
 /// What the files that already exist on the volume belong to. This decides whether a restore replaces them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use one_xmlrpc::{Client, Element, Error};
 use onepod_database::counters::{self, Counters};
+use onepod_database::ids;
 
-use super::MAX_RESERVED_ID;
 use crate::pools::{CLUSTERS, DATASTORES, HOSTS, LOCAL_POOLS, NETWORKS};
 
 /// The highest such id of each pool.
@@ -18,7 +18,7 @@ pub(super) async fn highest_ids(master: &Client, zone_id: i32) -> Result<Counter
     // A negative id stands for all objects.
     for (pool, id) in named
         .into_iter()
-        .filter(|(_, id)| (0..=MAX_RESERVED_ID).contains(id))
+        .filter(|(pool, id)| (0..=ids::limit(pool)).contains(id))
     {
         counters::include(&mut highest, pool, id);
     }

@@ -10,14 +10,13 @@ use std::path::PathBuf;
 
 use one_xmlrpc::Client;
 use onepod_database::counters::{self, Counters};
+use onepod_database::ids::ZONES as POOL;
 use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
 use crate::sql;
-
-pub(super) const POOL: &str = "zone_pool";
 
 /// The row of `pool_control` with the value to which the counter returns.
 const SAVED: &str = "onepod_zones";

@@ -84,11 +84,10 @@ impl<'a> Onedb<'a> {
         self.run(arguments, LONG_TIMEOUT).await?.success()
     }
 
-    /// Looks for inconsistencies, changes nothing, and returns their number.
-    pub(super) async fn fsck(&self) -> Result<u32, ToolError> {
-        let ended = self
-            .run(vec!["fsck".into(), "--dry".into()], LONG_TIMEOUT)
-            .await?;
+    /// Repairs inconsistencies, unless the options have `--dry`, and returns how many it has found.
+    pub(super) async fn fsck(&self, options: &[&str]) -> Result<u32, ToolError> {
+        let arguments = ["fsck"].iter().chain(options).map(OsString::from).collect();
+        let ended = self.run(arguments, LONG_TIMEOUT).await?;
         let total = |line: &String| line.split_once("Total errors found:")?.1.trim().parse().ok();
         // Since 7.2 the exit code is 1 if there are any.
         match ended.lines.iter().find_map(total) {

@@ -41,3 +41,22 @@ if File.file?(OnepodLogin::PASSWORD)
         end
     end.enable
 end
+
+# After an error, fsck would drop the database with the front-end's lease, and load a dump. Its repairs are transactions and can be
+# repeated, so it needs neither. The caller keeps oned stopped, which can leave the lock file that onedb takes for a running oned.
+module OnepodRepair
+
+    def backup(*); end
+
+    def restore(*); end
+
+    def one_not_running; end
+
+end
+
+TracePoint.new(:end) do |trace|
+    if trace.self.is_a?(Class) && trace.self.name == 'OneDB'
+        trace.self.prepend(OnepodRepair) if ARGV.first == 'fsck'
+        trace.disable
+    end
+end.enable

@@ -5,6 +5,7 @@ use onepod_os::format::{count, list, span};
 
 use self::Severity::{Critical, Notice, Warning};
 use crate::declared::DeclaredState;
+use crate::guests::GuestsView;
 use crate::inventory::Inventory;
 use crate::report::StatusReport;
 use crate::storage::{StorageView, VolumeState};
@@ -69,6 +70,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
             .into_iter()
             .map(|text| Critical.finding(text)),
     );
+    found.extend(guests(&report.guests, inventory));
     found.extend(replication(status));
     found.extend(inventory.into_iter().flat_map(objects));
     found.extend(services(status));
@@ -125,6 +127,35 @@ fn is_about(reason: &str, service: &str) -> bool {
     reason.split(':').next() == Some(service)
 }
 
+fn guests(view: &GuestsView, inventory: Option<&Inventory>) -> Vec<Finding> {
+    let named = |severity: Severity, ids: &[i32], what: &str, step: &str| {
+        let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
+        severity.counted(ids.len(), "VM", &format!("{what}: {}. Run `{step}`.", list(&ids)))
+    };
+    let mut zombies = inventory.map(|found| found.zombies.clone()).unwrap_or_default();
+    zombies.retain(|id| !view.unknown.contains(id) && !view.moved.contains(id));
+    let recover = "onepod recover";
+    let found = [
+        named(Critical, &view.unknown, "unknown to the database", recover),
+        named(Critical, &view.moved, "in another place than in the database", recover),
+        named(Warning, &view.changed, "with devices that the database lacks", recover),
+        named(Warning, &view.missing, "not found on any host", recover),
+        Critical.counted(
+            view.silent_hosts,
+            "host",
+            "not examined since the restore: addresses and persistent images of guests there may be given out again. Run `onepod recover`.",
+        ),
+        named(Warning, &zombies, "running where OpenNebula has none (zombies)", "onehost show HOST"),
+        (!view.long_ids.is_empty()).then(|| {
+            Warning.finding(format!(
+                "New ids in {} are too long for VXLAN or ipset, so guests fail to boot. See docs/restored-guests.md#ids-that-are-too-long.",
+                list(&view.long_ids)
+            ))
+        }),
+    ];
+    found.into_iter().flatten().collect()
+}
+
 fn replication(status: &Status) -> impl Iterator<Item = Finding> {
     // A slave that is only a moment behind has no reason.
     let zones = status
@@ -149,6 +180,7 @@ fn objects(inventory: &Inventory) -> Vec<Finding> {
         hosts,
         vms,
         datastores,
+        ..
     } = inventory;
     let short = datastores.iter().filter(|bytes| bytes.is_nearly_full());
     let full = short.clone().filter(|bytes| bytes.is_full()).count();

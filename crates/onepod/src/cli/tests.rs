@@ -166,7 +166,7 @@ fn documented_commands_are_valid() {
             let command = rest.split([';', '|', '#', '<', '>', '\'', '"']).next().unwrap();
             // The variables of the pages.
             let command = command.replace("$HOST", "kvm-").replace("$DRIVER", "kvm");
-            let command = command.replace("$ZONE", "edge");
+            let command = command.replace("$ZONE", "edge").replace("$ID", "7");
             let words: Vec<&str> = command.split_whitespace().collect();
             let is_command = (before.is_empty() || before.ends_with(' '))
                 && !before.contains('#')

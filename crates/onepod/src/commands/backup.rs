@@ -2,6 +2,7 @@
 //!
 //! The running pod makes backups, as it does on schedule. The other commands use the repository themselves.
 
+use std::collections::BTreeSet;
 use std::env;
 use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
@@ -24,7 +25,7 @@ use onepod_status::view::Status;
 use super::table::{Table, cell};
 use super::terminal::View;
 use super::tools::CommandTools;
-use super::{CommandResult, Failure, body, print, usage};
+use super::{CommandResult, Failure, body, print, print_error, usage};
 
 /// The time between two looks at the progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -43,7 +44,11 @@ pub(crate) enum Command {
     /// Make a backup now, and wait until it is complete
     Now,
     /// List the backups in the repository
-    List,
+    List {
+        /// Also list more than 100 backups in full, instead of one for each hour
+        #[arg(long)]
+        all: bool,
+    },
     /// Read all data of the repository and compare it with its checksums
     Verify,
     /// Remove a backup; the weekly check frees its space
@@ -75,7 +80,20 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
     let backup = backup.ok_or_else(|| usage("there are no backups: ONEPOD_BACKUP_REPOSITORY is not set"))?;
     let restic = Restic::new(backup, paths, &tools.tools)?;
     match command {
-        Command::Now | Command::List => print(&table(&list::all(&restic).await?, Timestamp::now())),
+        Command::Now | Command::List { all: true } => {
+            print(&table(&list::all(&restic).await?, Timestamp::now()));
+        }
+        Command::List { all: false } => {
+            let all = list::all(&restic).await?;
+            let shown = hourly(&all);
+            print(&table(&shown, Timestamp::now()));
+            if shown.len() < all.len() {
+                print_error(&format!(
+                    "{} scheduled backups in between are left out: --all lists them",
+                    all.len() - shown.len()
+                ));
+            }
+        }
         Command::Verify => {
             restic.verify().await?;
             print("all data of the repository is intact\n");
@@ -186,6 +204,20 @@ fn summary(backup: &BackupView) -> String {
     )
 }
 
+/// Of a long list: the newest backups, the manual ones, and each installation's last one in each hour.
+fn hourly(entries: &[list::Entry]) -> Vec<list::Entry> {
+    const SHORT_LIST: usize = 100;
+    const NEWEST: usize = 12;
+    let mut hours = BTreeSet::new();
+    let shown = entries.iter().rev().enumerate().filter(|(rank, entry)| {
+        let is_last = hours.insert((&entry.installation, entry.time.as_second() / 3600));
+        is_last || entry.is_manual || *rank < NEWEST || entries.len() <= SHORT_LIST
+    });
+    let mut shown: Vec<_> = shown.map(|(_, entry)| entry.clone()).collect();
+    shown.reverse();
+    shown
+}
+
 /// The newest backup first.
 fn table(entries: &[list::Entry], now: Timestamp) -> String {
     let mut table = Table::new(
@@ -221,4 +253,22 @@ fn table(entries: &[list::Entry], now: Timestamp) -> String {
         return "there are no backups yet\n".to_owned();
     }
     table.render(View::of_stdout())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_long_list_of_frequent_backups_is_shortened() {
+        for (minutes, count, expected) in [(5, 864, 72 + 11 + 1), (5, 100, 100), (60, 500, 500)] {
+            let entry = |number: i64| {
+                let mut entry = list::Entry::default();
+                entry.time = Timestamp::from_second(number * minutes * 60).unwrap();
+                entry.is_manual = number == 1;
+                entry
+            };
+            assert_eq!(hourly(&(0..count).map(entry).collect::<Vec<_>>()).len(), expected);
+        }
+    }
 }

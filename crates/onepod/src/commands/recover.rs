@@ -1,5 +1,5 @@
 //! `onepod recover`: lists operations that were interrupted when OpenNebula ended, and the commands that continue them. It changes
-//! nothing: whether a command is right depends on what has happened on the hypervisor.
+//! nothing: whether a command is right depends on what has happened on the hypervisor. `guests` adds what follows a restore.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -12,6 +12,8 @@ use onepod_os::error::Explain as _;
 use onepod_os::format;
 use onepod_os::http;
 use onepod_os::paths::Paths;
+use onepod_status::guests::GuestsView;
+use onepod_status::report::StatusReport;
 use onepod_status::view::Status;
 use onepod_status::{InterruptedView, OperationView, Phase};
 use serde::Serialize;
@@ -20,6 +22,8 @@ use super::quiesce::Api;
 use super::table::{Table, cell, sanitize};
 use super::terminal::View;
 use super::{CommandResult, Failure, body, print, print_error};
+
+mod guests;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -31,6 +35,8 @@ pub(crate) struct Args {
     json: bool,
     #[command(flatten)]
     api: Api,
+    #[command(subcommand)]
+    command: Option<guests::Command>,
 }
 
 /// An interrupted operation with the ways to continue.
@@ -44,9 +50,17 @@ struct Interrupted {
 
 pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let answer = http::through(&paths.control(), Method::GET, "/status", REQUEST_TIMEOUT).await;
-    let status: Status = serde_json::from_str(&body(answer)?)
+    let report: StatusReport = serde_json::from_str(&body(answer)?)
         .explain(|error| format!("cannot parse the pod's answer: {error}"))?;
-    let InterruptedView { since, operations } = known(status)?;
+    let InterruptedView { since, operations } = known(report.status)?;
+    if let Some(command) = &args.command {
+        return Box::pin(guests::run(command, &args.api, paths)).await;
+    }
+    let mut guests = String::new();
+    if !args.json && report.guests != GuestsView::default() {
+        guests = guests::describe(paths).await?;
+        print(&guests);
+    }
     let mut found = Vec::new();
     if !operations.is_empty() {
         let client = args.api.log_in(paths).await?;
@@ -63,7 +77,7 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let hooks = hooks::cut_off(paths)?;
     if args.json {
         print(&(serde_json::to_string(&found)? + "\n"));
-    } else if hooks.is_empty() || !found.is_empty() {
+    } else if hooks.is_empty() && guests.is_empty() || !found.is_empty() {
         print(&describe(&found, since, Timestamp::now(), View::of_stdout()));
     }
     if let Some(text) = hooks::describe_cut_off(&hooks) {

@@ -10,11 +10,9 @@ use onepod_os::paths::Paths;
 use onepod_settings::federation::{Role, zone_address, zone_name};
 use onepod_settings::{self as settings, Database};
 
-use self::front_end::LocalFrontEnd;
+use super::front_end::LocalFrontEnd;
 use super::quiesce::Api;
 use super::{CommandResult, print, usage};
-
-mod front_end;
 
 const NOT_A_MASTER: &str = "only the master links zones, and this front-end's ONEPOD_ZONE_ROLE (federation.role of the chart) is not master";
 

@@ -35,6 +35,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(|cx| cx.declared_cloud().run());
     tasks.background(async |cx| growth::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
+    tasks.background(watch_guests);
     tasks.background(report_missing_drivers);
     tasks.background(maintain_indexes);
     tasks.background(onepod_federation::watch::compare);
@@ -128,6 +129,14 @@ pub(super) fn start(paths: &Paths, context: Option<Arc<Context>>) -> (Builtins, 
 async fn watch_interrupted_operations(cx: Arc<Context>) {
     let services = cx.handle.services();
     recover::watch(&cx.paths, &cx.oned, services, &cx.board, &cx.interrupted).await;
+}
+
+async fn watch_guests(cx: Arc<Context>) {
+    // A clone has the record of its original's recovery, and must not act on it.
+    if matches!(store::is_clone(&cx.paths), Ok(false)) && !cx.is_bootstrapping() {
+        let settings = || cx.credentials.current_settings();
+        Box::pin(onepod_guests::watch(settings, &cx.paths, &cx.tools, &cx.board)).await;
+    }
 }
 
 async fn export_metrics(cx: Arc<Context>) {

@@ -25,6 +25,7 @@ pub(crate) const TESTS: &str = "\
     | test(=protected_paths::no_context_has_a_secret) \
     | test(=protected_paths::no_datastore_gives_a_tenant_a_secret) \
     | test(=recover::guests_that_a_hook_has_not_moved_are_named) \
+    | test(=setback::a_forgotten_guest_keeps_its_address_vlan_and_image) \
     | test(=stalls::clients_read_while_the_server_is_read_only) \
     | test(=sunstone::a_link_leads_to_its_page) \
     | test(=unfinished::a_resumed_service_gets_its_owner_back) \

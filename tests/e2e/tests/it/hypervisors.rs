@@ -8,6 +8,7 @@ mod guest;
 mod inspect;
 mod joining;
 mod restart;
+mod restores;
 mod tutorial;
 
 use std::fs;

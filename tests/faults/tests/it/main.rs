@@ -58,6 +58,7 @@ mod repository;
 mod restore;
 mod rollback;
 mod services;
+mod setback;
 mod stalls;
 mod status_summary;
 mod stops;

@@ -186,7 +186,7 @@ fn needs<'a>(
             variable: "TEST_HYPERVISORS",
             value: target.hypervisors.as_deref().map(AsRef::as_ref),
             what: "test hosts, which only the offline cluster has",
-            tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial)",
+            tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::restores::/)",
         },
         Need {
             variable: "TEST_WORKERS",
@@ -198,7 +198,7 @@ fn needs<'a>(
             variable: "TEST_REAL_PACKAGES",
             value: target.has_guest.then_some(OsStr::new("1")),
             what: "real packages on test hosts: set ONE_REPOSITORY",
-            tests: "test(=hypervisors::tutorial::tutorial) | test(/^federation::/)",
+            tests: "test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::restores::/) | test(/^federation::/)",
         },
         Need {
             variable: "TEST_OLDER_TAG",

@@ -1,4 +1,4 @@
-//! Gives the commands of a federation the terminal, and the supervisor of this container.
+//! Gives the commands that stop oned the terminal, and the supervisor of this container.
 
 use std::fs::File;
 use std::time::{Duration, Instant};

@@ -1,0 +1,82 @@
+//! Keeps the counters of ids in the repository, which is all that remains when the database and the volume are lost.
+//!
+//! Each backup has the counters as a tag. A skip of ids gets a snapshot of its own, which the next backup makes obsolete.
+
+use std::io::Write as _;
+use std::time::Duration;
+
+use onepod_database::counters::{self, Counters};
+use onepod_database::federation::Membership;
+use onepod_os::error::BoxError;
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::{Tools, pipe};
+use onepod_settings::Settings;
+use tokio::time::timeout;
+
+use crate::installation::Installation;
+use crate::repository::restic::{Restic, Snapshot};
+use crate::{cloud_id, configured, own_key};
+
+/// The restic tag of the snapshots that record a skip.
+pub(crate) const SKIP_TAG: &str = "opennebula-ids";
+
+/// How long a repository that is locked or does not answer delays a start.
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The zones of a federation have the same key, and may share a repository.
+pub(crate) async fn tag_name(settings: &Settings, paths: &Paths) -> Result<String, BoxError> {
+    let zone = Membership::read(settings, paths)
+        .await?
+        .map_or(0, |zone| zone.zone_id);
+    Ok(format!("ids-of-zone-{zone}"))
+}
+
+/// The tag with the database's present counters.
+pub(crate) async fn tag(settings: &Settings, paths: &Paths) -> Result<String, BoxError> {
+    let counters = counters::read(settings, paths).await?;
+    let entries: Vec<String> = counters
+        .iter()
+        .map(|(pool, last)| format!("{pool}:{last}"))
+        .collect();
+    Ok(format!(
+        "{}={}",
+        tag_name(settings, paths).await?,
+        entries.join("/")
+    ))
+}
+
+/// The highest counters in the tags with this name.
+pub(crate) fn highest(snapshots: &[Snapshot], name: &str) -> Counters {
+    let mut highest = Counters::new();
+    let tags = snapshots.iter().filter_map(|snapshot| snapshot.tag(name));
+    for entry in tags.flat_map(|tag| tag.split('/')) {
+        if let Some((pool, Ok(last))) = entry.split_once(':').map(|(pool, last)| (pool, last.parse())) {
+            counters::include(&mut highest, pool, last);
+        }
+    }
+    highest
+}
+
+/// Records the database's counters without a backup.
+pub async fn record_skip(
+    installation: &Installation,
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+) -> Result<(), BoxError> {
+    let restic = Restic::new(configured(settings)?, paths, tools)?;
+    let cloud = cloud_id(own_key(settings, paths)?.ok_or("there is no one_key")?.expose());
+    let counters = tag(settings, paths).await?;
+    let tags = format!(
+        "{SKIP_TAG},cloud={cloud},installation={},{counters}",
+        installation.id
+    );
+    // restic refuses an empty input. The text fits into the pipe's buffer.
+    let (output, input) = pipe()?;
+    std::fs::File::from(input).write_all(counters.as_bytes())?;
+    let late = |_| format!("it is locked, or has not answered within {} s", TIMEOUT.as_secs());
+    timeout(TIMEOUT, restic.save_stream("ids", &tags, output, &|_| {}))
+        .await
+        .map_err(late)??;
+    Ok(())
+}

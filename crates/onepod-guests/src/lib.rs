@@ -1,0 +1,30 @@
+//! Protects the guests that have kept running while the database was set back.
+//!
+//! An examination asks the hosts what they have (`scan`), compares that with the database (`compare`), and takes out of use whatever
+//! differs (`protect`). The first one runs before oned starts, and [`watch`] repeats it until nothing differs. [`adopt`] writes a guest
+//! back into the database. Nothing here changes a host.
+
+#![expect(
+    missing_docs,
+    clippy::must_use_candidate,
+    reason = "public only for the other crates of onepod"
+)]
+
+pub mod adopt;
+mod compare;
+mod examine;
+mod front_end;
+mod guest;
+mod protect;
+mod record;
+pub mod report;
+mod resolve;
+mod scan;
+mod traces;
+mod watch;
+mod xml;
+
+pub use examine::begin;
+pub use front_end::FrontEnd;
+pub use resolve::{dismiss, remove};
+pub use watch::watch;

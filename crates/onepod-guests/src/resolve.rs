@@ -1,0 +1,43 @@
+//! The administrator's decisions that need no restart of oned.
+
+use one_xmlrpc::Argument::Int;
+use one_xmlrpc::Client;
+use onepod_os::error::{BoxError, fail};
+
+use crate::FrontEnd;
+use crate::compare::Kind;
+use crate::examine::conclude;
+use crate::record::Record;
+
+/// The operation of `one.vm.recover` that calls no driver.
+const DELETE_FROM_DATABASE: i32 = 5;
+
+/// Stops reporting and protecting these guests.
+pub async fn dismiss(ids: &[i32], front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    let _lock = Record::lock(front_end.paths).await?;
+    let mut record = Record::load(front_end).await?.unwrap_or_default();
+    for id in ids {
+        record.difference(*id)?;
+    }
+    record.dismissed.extend(ids);
+    conclude(&mut record, front_end).await
+}
+
+/// Terminates virtual machines whose guests are gone, in the database alone.
+pub async fn remove(ids: &[i32], oned: &Client, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    let _lock = Record::lock(front_end.paths).await?;
+    let mut record = Record::load(front_end).await?.unwrap_or_default();
+    for id in ids {
+        if record.difference(*id)?.kind != Kind::Missing || !record.silent.is_empty() {
+            return fail(format!(
+                "the guest of VM {id} may still exist, so nothing was removed: see `onepod recover`"
+            ));
+        }
+    }
+    for id in ids {
+        oned.execute("one.vm.unlock", &[Int(*id)]).await?;
+        oned.execute("one.vm.recover", &[Int(*id), Int(DELETE_FROM_DATABASE)])
+            .await?;
+    }
+    conclude(&mut record, front_end).await
+}

@@ -1,0 +1,32 @@
+//! The field `guests` of `/status`: where a database that was set back differs from the hosts. It has ids and no names, because
+//! `/status` has no login.
+
+use serde::{Deserialize, Serialize};
+
+use crate::StatusBoard;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct GuestsView {
+    /// Guests that the database does not know.
+    pub unknown: Vec<i32>,
+    /// Guests that are not where the database has them.
+    pub moved: Vec<i32>,
+    /// Guests with an interface or a disk that the database does not know.
+    pub changed: Vec<i32>,
+    /// Virtual machines of the database that were found nowhere.
+    pub missing: Vec<i32>,
+    /// Hosts that have not been examined since the database was set back.
+    pub silent_hosts: usize,
+    /// Files that could not be read, and domains of others.
+    pub remarks: usize,
+    /// The pools whose new ids are too long for the network drivers.
+    pub long_ids: Vec<String>,
+}
+
+impl StatusBoard {
+    pub fn set_guests(&self, guests: GuestsView) {
+        self.lock().guests = guests;
+    }
+}

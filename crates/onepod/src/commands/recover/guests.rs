@@ -1,0 +1,132 @@
+//! The commands of `onepod recover` for guests that differ from a restored database.
+
+use std::process::ExitCode;
+use std::{env, io};
+
+use one_xmlrpc::Argument::Int;
+use onepod_backup::installation::store;
+use onepod_federation::commands::FrontEnd as _;
+use onepod_guests::FrontEnd;
+use onepod_guests::adopt::Adoption;
+use onepod_guests::report::Report;
+use onepod_os::error::{BoxError, Explain as _, fail};
+use onepod_os::paths::Paths;
+
+use crate::commands::front_end::LocalFrontEnd;
+use crate::commands::quiesce::Api;
+use crate::commands::table::sanitize;
+use crate::commands::tools::CommandTools;
+use crate::commands::{CommandResult, Failure, print};
+
+#[derive(Debug, clap::Subcommand)]
+pub(super) enum Command {
+    /// List only the guests that differ from a restored database
+    Guests {
+        /// Print JSON, on one line
+        #[arg(long)]
+        json: bool,
+    },
+    /// Give guests back to their owners, where they are now; restarts oned and no guest
+    Adopt {
+        /// Ids as in `onepod recover`
+        #[arg(required = true, value_name = "ID")]
+        ids: Vec<i32>,
+    },
+    /// Terminate virtual machines whose guests are gone, in the database alone
+    Remove {
+        /// Ids as in `onepod recover`
+        #[arg(required = true, value_name = "ID")]
+        ids: Vec<i32>,
+    },
+    /// Stop listing guests, unlock them, and free the addresses that were held for them
+    Dismiss {
+        /// Ids as in `onepod recover`
+        #[arg(required = true, value_name = "ID")]
+        ids: Vec<i32>,
+    },
+}
+
+pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandResult {
+    if store::is_clone(paths)? {
+        return Err("this is a clone, which leaves the guests to its original".into());
+    }
+    let tools = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
+    let front_end = FrontEnd::new(&tools.settings, paths, &tools.tools);
+    match command {
+        Command::Guests { json: true } => {
+            print(&(serde_json::to_string(&Report::read(front_end).await?)? + "\n"));
+        }
+        Command::Guests { json: false } => match text(&Report::read(front_end).await?).as_str() {
+            "" => print("No guest differs from the database\n"),
+            text => print(text),
+        },
+        Command::Adopt { ids } => adopt(ids, api, &tools, paths).await?,
+        Command::Remove { ids } => {
+            onepod_guests::remove(ids, &api.log_in(paths).await?, front_end).await?;
+            for id in ids {
+                print(&format!("VM {id} is removed\n"));
+            }
+        }
+        Command::Dismiss { ids } => {
+            onepod_guests::dismiss(ids, front_end).await?;
+            for id in ids {
+                print(&format!("VM {id} is no longer listed or protected\n"));
+            }
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The guests' part of plain `onepod recover`, which may be empty.
+pub(super) async fn describe(paths: &Paths) -> Result<String, Failure> {
+    let tools = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
+    Ok(text(
+        &Report::read(FrontEnd::new(&tools.settings, paths, &tools.tools)).await?,
+    ))
+}
+
+fn text(report: &Report) -> String {
+    report.lines().iter().map(|line| sanitize(line) + "\n").collect()
+}
+
+async fn adopt(
+    ids: &[i32],
+    api: &Api,
+    CommandTools { settings, tools }: &CommandTools,
+    paths: &Paths,
+) -> Result<(), BoxError> {
+    const REPEAT: &str = "Repeat the command in the active front-end";
+    let client = api.log_in(paths).await?;
+    let supervisor = LocalFrontEnd { settings, paths };
+    supervisor.wait_until_idle(&client).await?;
+    print("Examining the guests again\n");
+    let mut adoption = Adoption::prepare(ids, FrontEnd::new(settings, paths, tools)).await?;
+    let hold = supervisor.stop_oned().await?;
+    // The hold does not reach the oned of a standby that has taken over.
+    let expect_held = async || {
+        if supervisor.is_oned_held().await? {
+            Ok(())
+        } else {
+            fail(format!("oned no longer waits for the adoption. {REPEAT}"))
+        }
+    };
+    expect_held().await?;
+    adoption.write().await?;
+    print(
+        "Counting the use of hosts, images and quotas again with onedb fsck, which reports each correction as an error\n",
+    );
+    let repaired = onepod_prepare::repair_inconsistencies(settings, paths, tools).await;
+    repaired.explain(|error| format!("{error}. The guests stay locked. {REPEAT}"))?;
+    expect_held().await?;
+    adoption.finish().await?;
+    supervisor.start_oned(hold).await?;
+    for id in ids {
+        // A change of nothing lets oned write the columns for lists and searches. It fails if the owner has locked the guest.
+        let unchanged: Vec<_> = [*id].into_iter().chain([-1; 9]).map(Int).collect();
+        if let Err(error) = client.execute("one.vm.chmod", &unchanged).await {
+            tracing::warn!("recover: a search finds VM {id} only after its next change: {error}");
+        }
+        print(&format!("VM {id} is adopted\n"));
+    }
+    Ok(())
+}

@@ -1,0 +1,54 @@
+//! A cloud with two hosts, Ceph, two tenants and backups on a volume.
+
+use anyhow::Result;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use serde_json::json;
+use support::opennebula::Value::{Int, Text};
+use support::opennebula::new_user;
+
+use super::cloud::{TENANTS, TIMEOUT, as_admin};
+use crate::cluster::until;
+use crate::expect::expect_words;
+use crate::hypervisors::Hosts;
+use crate::release::Release;
+
+pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
+    let storage = &hosts.second.address;
+    let script = include_str!("../../../../scripts/ceph");
+    hosts
+        .second
+        .run(&format!("set -- {storage}\n{{\n{script}\n}} </dev/null"))?;
+    let configuration = hosts.second.run("cat /etc/ceph/ceph.conf")?;
+    hosts
+        .first
+        .run(&format!("echo '{configuration}' >/etc/ceph/ceph.conf"))?;
+    release.cluster.create::<PersistentVolumeClaim>(json!({
+        "metadata": {"name": "backups"},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
+    }))?;
+    let resources = json!({"requests": {"cpu": "50m"}});
+    release.install(&json!({
+        "service": {"hypervisors": {"type": "NodePort"}},
+        "backup": {"repository": "/backup", "volume": {"persistentVolumeClaim": {"claimName": "backups"}}},
+        "resources": resources,
+        "mariadb": {"resources": resources},
+        // The probes would keep the processors busy, and oned learns sooner of a guest that was powered off after the backup.
+        "config": {"monitord": {"PROBES_PERIOD": {"STATE_VM": 15, "SYNC_STATE_VM": 15, "EXEC_VM": 600, "MONITOR_VM": 600}}},
+    }))?;
+    hosts.run(&release.exec(&["onepod", "host", "join-script"])?)?;
+    for host in [&hosts.first, &hosts.second] {
+        release.exec(&["onepod", "host", "add", &host.address, "--driver", "qemu"])?;
+    }
+    for kind in ["NAME=ceph\nDS_MAD=ceph", "NAME=ceph-system\nTYPE=SYSTEM_DS"] {
+        let template = format!(
+            "{kind}\nTM_MAD=ceph\nDISK_TYPE=RBD\nPOOL_NAME=one\nCEPH_HOST={storage}\nBRIDGE_LIST={storage}"
+        );
+        as_admin(release, "one.datastore.allocate", &[Text(&template), Int(-1)])?;
+    }
+    for tenant in TENANTS {
+        as_admin(release, "one.user.allocate", &new_user(tenant, tenant))?;
+    }
+    until("Ceph's space", TIMEOUT, || {
+        expect_words(&hosts.first.run("ceph df")?, &["one"])
+    })
+}

@@ -1,0 +1,65 @@
+//! Hosts named `stand-in-…` that have only the folders of guests. Real OpenSSH reaches them through a pipe, so they need no network.
+
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::Result;
+
+use crate::opennebula::Value::{Int, Text};
+use crate::testbed::TestBed;
+
+const SERVE: &str = r#"#!/bin/sh
+touch /tmp/stand-in-was-asked
+[ ! -e "/hosts/$1/off" ] || { echo "No route to host" >&2; exit 1; }
+exec /usr/sbin/sshd -i -f /run/onepod/sshd_config -o "ForceCommand=/usr/local/bin/stand-in-shell $1"
+"#;
+
+const SHELL: &str = r#"#!/bin/sh
+eval "$(printf %s "$SSH_ORIGINAL_COMMAND" | sed "s,/var/lib/one/*datastores,/hosts/$1,")"
+"#;
+
+/// Call this before the first start.
+pub fn prepare(bed: &mut TestBed) -> Result<()> {
+    bed.pod.add_volume("/hosts")?;
+    bed.image.write("usr/local/bin/stand-in", SERVE, 0o755)?;
+    bed.image.write("usr/local/bin/stand-in-shell", SHELL, 0o755)?;
+    let client = "Host stand-in-*\n ProxyCommand /usr/local/bin/stand-in %h\n UserKnownHostsFile /dev/null\n";
+    bed.image
+        .write("etc/ssh/ssh_config.d/00-stand-ins.conf", client, 0o644)
+}
+
+/// One such host.
+#[derive(Debug)]
+pub struct StandIn(PathBuf);
+
+impl StandIn {
+    /// Registers a host that nothing monitors.
+    pub fn add(bed: &TestBed, number: u32) -> Result<Self> {
+        let name = format!("stand-in-{number}");
+        bed.call(
+            "one.host.allocate",
+            &[Text(&name), Text("dummy"), Text("kvm"), Int(-1)],
+        )?;
+        let folder = bed.pod.path("-hosts").join(name);
+        fs::create_dir(&folder)?;
+        Ok(Self(folder))
+    }
+
+    /// Gives it a guest's folder with a disk and this `vm.xml`.
+    pub fn add_guest(&self, id: i64, document: &str) -> Result<()> {
+        let folder = self.0.join(format!("0/{id}"));
+        fs::create_dir_all(&folder)?;
+        fs::write(folder.join("disk.0"), "")?;
+        Ok(fs::write(folder.join("vm.xml"), document)?)
+    }
+
+    /// Makes it unreachable.
+    pub fn cut_off(&self) -> Result<()> {
+        Ok(fs::write(self.0.join("off"), "")?)
+    }
+
+    /// Undoes [`Self::cut_off`].
+    pub fn reconnect(&self) -> Result<()> {
+        Ok(fs::remove_file(self.0.join("off"))?)
+    }
+}
