@@ -19,6 +19,7 @@ pub(crate) mod metrics;
 mod pair;
 pub(crate) mod plain;
 mod probe;
+pub(crate) mod recovery;
 pub(crate) mod scale;
 pub(crate) mod scheduler;
 pub(crate) mod start;
@@ -28,7 +29,7 @@ pub(crate) mod upgrade;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 12] = [
+const MEASUREMENTS: [Measurement; 13] = [
     ("calls", calls::measure),
     ("sunstone", sunstone::measure),
     ("scheduler", scheduler::measure),
@@ -39,6 +40,7 @@ const MEASUREMENTS: [Measurement; 12] = [
     ("idle", idle::measure),
     ("metrics", metrics::measure),
     ("backup", backup::measure),
+    ("recovery", recovery::measure),
     ("declared", declared::measure),
     ("probe", probe::measure),
 ];
