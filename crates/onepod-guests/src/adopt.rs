@@ -10,7 +10,7 @@ use std::fs::File;
 use onepod_database::ids::VMS;
 use onepod_os::error::{BoxError, Explain as _, fail};
 
-use crate::compare::{Difference, Kind};
+use crate::compare::{Difference, Kind, has_more_devices};
 use crate::examine::{self, Findings};
 use crate::guest::{Guest, Place, Vm};
 use crate::record::Record;
@@ -55,6 +55,11 @@ impl<'a> Adoption<'a> {
                     .await?
                     .filter(|_| difference.kind != Kind::Unknown);
                 let document = latest(guest, [on_host, own, replaced.remove(&guest.id)])?;
+                if difference.kind == Kind::Changed && has_more_devices(guest, &Vm::parse(&document)?) {
+                    return fail(
+                        "nothing describes the devices that were attached after its last boot. `onepod recover` has the steps by hand",
+                    );
+                }
                 rows::statements(guest, &document, front_end).await?;
                 Ok::<_, BoxError>(document)
             };
@@ -83,10 +88,16 @@ impl<'a> Adoption<'a> {
         examine::conclude(&mut self.record, self.front_end).await
     }
 
-    /// Gives the virtual machines to their owners, after `onedb fsck`.
-    pub async fn finish(mut self) -> Result<(), BoxError> {
+    /// Gives the virtual machines to their owners, after `onedb fsck`. Returns the ids that still differ.
+    pub async fn finish(mut self) -> Result<Vec<i32>, BoxError> {
         self.record.adopting.clear();
-        examine::conclude(&mut self.record, self.front_end).await
+        examine::conclude(&mut self.record, self.front_end).await?;
+        Ok(self
+            .record
+            .differences
+            .iter()
+            .map(|difference| difference.guest.id)
+            .collect())
     }
 }
 

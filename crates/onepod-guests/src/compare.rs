@@ -154,7 +154,7 @@ fn judge<'a>(vm: &'a Vm, seen: Option<&'a Guest>, record: &Record) -> Verdict<'a
     }
 }
 
-fn has_more_devices(seen: &Guest, vm: &Vm) -> bool {
+pub(crate) fn has_more_devices(seen: &Guest, vm: &Vm) -> bool {
     let own = &vm.guest;
     // What only an older `vm.xml` has was detached before the backup. An interface with a network is from that file.
     let is_newer = seen.deployed > own.deployed;

@@ -51,7 +51,7 @@ impl Report {
         })
     }
 
-    /// Empty if there is nothing to say.
+    /// The guests and hosts that need a step, and then the remarks.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for Entry {
@@ -78,7 +78,14 @@ impl Report {
                 "  next step: Repair it, and it is examined by itself. If it is switched off for good, set it offline.".to_owned(),
             ]);
         }
-        lines.extend(self.remarks.iter().map(|remark| format!("On {remark}")));
+        if lines.is_empty() {
+            lines.push("No guest differs from the database".to_owned());
+        }
+        lines.extend(
+            self.remarks
+                .iter()
+                .map(|remark| format!("Noted at the last examination of {remark}")),
+        );
         lines
     }
 }
@@ -146,7 +153,8 @@ fn next_step(Difference { kind, guest, .. }: &Difference, record: &Record) -> St
             format!("Move its folder back into the front-end's datastores, and run {adopt}")
         }
         (Kind::Changed, _) => format!(
-            "Run {adopt}. If it stays listed, copy the added disks, run `onepod recover dismiss {id}`, and power it off before you attach the devices again"
+            "Run {adopt}. If that is refused, run `onepod recover dismiss {id}`, power it off, and copy the added disks: attaching them again \
+             erases them. Then attach the devices, and copy the data back"
         ),
         (Kind::Unknown | Kind::Moved, _) => format!("Run {adopt}"),
     }

@@ -145,7 +145,7 @@ fn guests(view: &GuestsView, inventory: Option<&Inventory>) -> Vec<Finding> {
             "host",
             "not examined since the restore: addresses and persistent images of guests there may be given out again. Run `onepod recover`.",
         ),
-        named(Warning, &zombies, "running where OpenNebula has none (zombies)", "onehost show HOST"),
+        named(Warning, &zombies, "unexpected in a host's last report (zombies)", "onehost show HOST"),
         (!view.long_ids.is_empty()).then(|| {
             Warning.finding(format!(
                 "New ids in {} are too long for VXLAN or ipset, so guests fail to boot. See docs/restored-guests.md#ids-that-are-too-long.",

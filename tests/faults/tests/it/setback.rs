@@ -214,13 +214,17 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
     )?;
 
     expect_guests(&front_end, "moved", &json!([waiting]))?;
-    front_end.run(&[
-        "onepod",
-        "recover",
-        "adopt",
-        &waiting.to_string(),
-        &forgotten.to_string(),
-    ])?;
+    // This disk was attached after the boot.
+    fs::write(bed.pod.path("-hosts/stand-in-1/0/1/disk.1"), "")?;
+    let adopted = front_end.run(&["onepod", "recover", "adopt", "0", "1"])?;
+    expect(
+        &adopted,
+        &["VM 0 is adopted", "VM 1 is in the database, but still differs"],
+    )?;
+    front_end
+        .exec(&[], &["onepod", "recover", "adopt", "1"])?
+        .expect_error(1, &["attached after its last boot"])?;
+    front_end.run(&["onepod", "recover", "dismiss", "1"])?;
     expect_guests(&front_end, "unknown", &json!([9]))?;
     let image = bed.call("one.image.info", &[Int(0)])?;
     ensure!(

@@ -56,10 +56,7 @@ pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandR
         Command::Guests { json: true } => {
             print(&(serde_json::to_string(&Report::read(front_end).await?)? + "\n"));
         }
-        Command::Guests { json: false } => match text(&Report::read(front_end).await?).as_str() {
-            "" => print("No guest differs from the database\n"),
-            text => print(text),
-        },
+        Command::Guests { json: false } => print(&text(&Report::read(front_end).await?)),
         Command::Adopt { ids } => adopt(ids, api, &tools, paths).await?,
         Command::Remove { ids } => {
             onepod_guests::remove(ids, &api.log_in(paths).await?, front_end).await?;
@@ -77,7 +74,7 @@ pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandR
     Ok(ExitCode::SUCCESS)
 }
 
-/// The guests' part of plain `onepod recover`, which may be empty.
+/// The guests' part of plain `onepod recover`.
 pub(super) async fn describe(paths: &Paths) -> Result<String, Failure> {
     let tools = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
     Ok(text(
@@ -118,9 +115,15 @@ async fn adopt(
     let repaired = onepod_prepare::repair_inconsistencies(settings, paths, tools).await;
     repaired.explain(|error| format!("{error}. The guests stay locked. {REPEAT}"))?;
     expect_held().await?;
-    adoption.finish().await?;
+    let differing = adoption.finish().await?;
     supervisor.start_oned(hold).await?;
     for id in ids {
+        if differing.contains(id) {
+            print(&format!(
+                "VM {id} is in the database, but still differs and stays locked: run `onepod recover`\n"
+            ));
+            continue;
+        }
         // A change of nothing lets oned write the columns for lists and searches. It fails if the owner has locked the guest.
         let unchanged: Vec<_> = [*id].into_iter().chain([-1; 9]).map(Int).collect();
         if let Err(error) = client.execute("one.vm.chmod", &unchanged).await {
