@@ -184,7 +184,7 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
     until("a ready image", EXAMINATION_TIMEOUT, || {
         expect(&bed.call("one.image.info", &[Int(0)])?, &["<STATE>1<"])
     })?;
-    let waiting = new_vm(bed)?;
+    let waiting = allocate_vm(&bed.session(), "DISK=[TYPE=swap, SIZE=1]")?;
     let backup = back_up(&front_end)?;
     let forgotten = allocate_vm(&bed.session(), "NIC=[NETWORK=old]\nDISK=[IMAGE=data]")?;
     let history = "<HISTORY_RECORDS><HISTORY><STIME>1</STIME></HISTORY></HISTORY_RECORDS>";
