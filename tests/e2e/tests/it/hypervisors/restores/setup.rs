@@ -27,8 +27,11 @@ pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
     }))?;
     let resources = json!({"requests": {"cpu": "50m"}});
+    // Scenarios share the node's ports.
+    let port = 30_030 + 10 * u16::from(hosts.network);
     release.install(&json!({
         "service": {"hypervisors": {"type": "NodePort"}},
+        "hypervisors": {"nodePorts": {"ssh": port, "monitord": port + 1, "onegate": port + 2}},
         "backup": {"repository": "/backup", "volume": {"persistentVolumeClaim": {"claimName": "backups"}}},
         "resources": resources,
         "mariadb": {"resources": resources},
