@@ -33,6 +33,7 @@ parentPort.on("message", ({ id, message }) => {
 // The failure of one call must not end the calls of other users.
 process.on("uncaughtException", logFailure);
 
+// Libraries append the value that they refuse to their messages, and it can be a template with passwords.
 function logFailure(error) {
-  console.error(`workers: a call has failed: ${error.message}`);
+  console.error(`workers: a call has failed: ${/^[^:"'\n]{0,100}/.exec(error.message)[0]}`);
 }

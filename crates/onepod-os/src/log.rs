@@ -22,6 +22,7 @@ pub mod follow;
 mod formats;
 mod line;
 pub mod own;
+mod payloads;
 mod probe_lines;
 mod recent;
 mod record;

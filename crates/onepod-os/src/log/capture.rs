@@ -12,6 +12,7 @@ use tokio::net::unix::pipe::Receiver;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
+use super::payloads::Payloads;
 use super::probe_lines::ProbeLines;
 use super::record::{RecordParser, Sink};
 pub use super::tail::Tail;
@@ -38,6 +39,7 @@ pub struct Lines {
     tail: Tail,
     parser: RecordParser,
     probes: ProbeLines,
+    payloads: Payloads,
     pending: Option<Pending>,
 }
 
@@ -59,6 +61,7 @@ impl Lines {
             tail,
             parser: RecordParser::default(),
             probes: ProbeLines::default(),
+            payloads: Payloads::default(),
             pending: None,
         }
     }
@@ -113,6 +116,7 @@ impl Lines {
             batch: self.log.batch(&self.name),
             tail: self.tail.lock(),
             probes: &mut self.probes,
+            payloads: &mut self.payloads,
             pending_since: self.pending.as_ref().map(|pending| pending.time.as_str()),
         };
         work(&mut self.parser, &mut records);
@@ -128,17 +132,25 @@ struct Records<'a> {
     batch: Batch<'a>,
     tail: MutexGuard<'a, tail::TailLines>,
     probes: &'a mut ProbeLines,
+    payloads: &'a mut Payloads,
     /// The time of the first record, if it started in an earlier chunk.
     pending_since: Option<&'a str>,
 }
 
 impl Sink for Records<'_> {
+    fn begin_message(&mut self) {
+        self.payloads.begin_message();
+    }
+
     fn record(&mut self, severity: Severity, message: &[u8], headline: usize) {
         let time = self.pending_since.take();
         if self.probes.matches(message) {
             return;
         }
-        let message = self.batch.redact(message);
+        let Some(message) = self.payloads.omit(message) else {
+            return;
+        };
+        let message = self.batch.redact(&message);
         self.tail.push_record(severity, &message.0, headline);
         self.batch.push(time, severity, &message);
     }

@@ -23,6 +23,9 @@ const MAX_RECORD_LINES: usize = 500;
 const MAX_HEAD_LINES: usize = 16;
 
 pub(super) trait Sink {
+    /// Learns that the next record begins with a logger's time stamp.
+    fn begin_message(&mut self) {}
+
     /// Takes one record, with `\n` between its lines. `headline` is the index of the line that says what happened.
     fn record(&mut self, severity: Severity, message: &[u8], headline: usize);
 
@@ -152,6 +155,9 @@ impl Pending {
         };
         let Some(kind) = next else {
             self.complete(sink);
+            if parsed.message.len() < line.len() {
+                sink.begin_message();
+            }
             self.start(parsed);
             return;
         };

@@ -8,6 +8,7 @@ use std::collections::HashMap;
 
 mod encodings;
 mod fields;
+mod urls;
 
 use encodings::encodings;
 
@@ -84,7 +85,7 @@ impl Redactor {
 
     /// Replaces all secrets. A text without any, which is the usual case, is not copied.
     pub(super) fn redact<'a>(&self, text: &'a [u8]) -> Cow<'a, [u8]> {
-        fields::redact(self.redact_known(text))
+        urls::redact(fields::redact(self.redact_known(text)))
     }
 
     fn redact_known<'a>(&self, text: &'a [u8]) -> Cow<'a, [u8]> {

@@ -1,5 +1,5 @@
-//! Replaces the values of fields that hold users' password hashes and tokens, which onepod does not know. FireEdge logs the start of
-//! each answer of the API as JSON, and oned as XML.
+//! Replaces the values of fields that hold users' password hashes and tokens, which onepod does not know. Drivers and libraries quote
+//! objects of the API as XML or JSON in their errors.
 
 use std::borrow::Cow;
 use std::sync::LazyLock;
