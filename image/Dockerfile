@@ -66,7 +66,8 @@ RUN --mount=type=bind,source=image/compile_bytecode.rb,target=/mnt/compile_bytec
     install -D -m 0644 /mnt/bytecode.rb "${RUBYLIB}/rubygems.rb" && \
     LC_ALL=C.UTF-8 HOME=/var/lib/one ruby /mnt/compile_bytecode.rb
 COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
-COPY --chmod=0644 image/services.toml image/*.cjs image/guard_image.rb image/oneform.rb image/protected_paths.rb image/scheduler_input.rb /usr/share/onepod/
+COPY --chmod=0644 image/services.toml image/*.cjs image/drivers/* image/fireedge/* image/guard_image.rb image/oneform.rb \
+    image/check_guards.rb image/protected_paths.rb image/scheduler_input.rb /usr/share/onepod/
 # Fails if a program of an installed service is missing, or a key of a configuration file that onepod depends on.
 RUN ["/usr/local/bin/onepod", "check", "--image"]
 
@@ -78,6 +79,8 @@ LABEL org.opencontainers.image.title="OpenNebula front-end" \
       org.opencontainers.image.vendor="opennebula-kubernetes"
 
 USER 9869:9869
+# Fails if a guard against tenants' input does not attach to this release of OpenNebula. As root, FireEdge would leave caches.
+RUN ["/usr/bin/ruby", "/usr/share/onepod/check_guards.rb"]
 WORKDIR /var/lib/one
 ENV HOME=/var/lib/one
 # For `kubectl exec`: without them, OpenNebula's commands reject templates that are not ASCII, and call a missing vi.

@@ -1,54 +1,11 @@
 # frozen_string_literal: true
 
-# Refuses an image whose PATH is one of the front-end's secrets, before the datastore driver sees oned's request.
-#
-# Every request of every datastore passes here, so no datastore needs an attribute. The vendor's own check knows only
-# /var/lib/one and /etc/one, and the drivers lvm and dev do not make it (7.4.0, check_restricted in libfs.sh). The
-# filter runs inside the driver to have the XML parser and the working directory of the driver's scripts.
+# Finds out whether a path leads to the front-end's secrets. The vendor's own check knows only /var/lib/one and
+# /etc/one, and the drivers lvm and dev do not make it (7.4.0, check_restricted in libfs.sh).
 module OnepodProtectedPaths
   # Files in which each path ends with a zero byte; crates/onepod-render/src/protected.rs writes them.
   LIST = '/run/onepod/protected-paths'
   DUMPS = '/run/onepod/protected-dumps'
-  # oned sends STAT before it creates an image, and CP to fill it. An image from a marketplace has no STAT.
-  ACTIONS = %w[STAT CP].freeze
-  # Ruby writes a long line to a full pipe in parts.
-  WRITING = Thread::Mutex.new
-
-  def self.start
-    from_oned = $stdin.dup.binmode
-    # The driver's threads use the buffer of its standard output under a lock of their own.
-    @to_oned = $stdout.dup.binmode.tap { |pipe| pipe.sync = true }
-    reader, @to_driver = IO.pipe
-    $stdin.reopen(reader)
-    Thread.new { receive(from_oned) }
-  end
-
-  # Each check has a thread, so that a path on a file server that hangs delays no other request.
-  def self.receive(from_oned)
-    from_oned.each_line { |line| ACTIONS.include?(line[/\S+/]) ? Thread.new { filter(line) } : pass_on(line) }
-  ensure
-    @to_driver.close
-  end
-
-  def self.pass_on(line)
-    WRITING.synchronize { @to_driver.write(line) }
-  end
-
-  def self.filter(line)
-    action, id, request = line.split
-    reason = refusal(request) or return pass_on(line)
-    @to_oned.write("#{action} FAILURE #{id} #{reason.b[/.{,1000}/]}\n")
-  end
-
-  # The driver has loaded REXML from the vendor's gems before it answers oned's first request, INIT.
-  def self.refusal(request)
-    elements = REXML::Document.new(request.unpack1('m')).root.elements
-    path, safe_dirs = %w[IMAGE/PATH DATASTORE/TEMPLATE/SAFE_DIRS].map { |name| elements[name]&.text.to_s.b }
-    place = closed_place(path, safe_dirs.split) || closed_place(path.strip, safe_dirs.split)
-    place && "Not allowed to copy an image from #{place}, where the front-end keeps secrets. Use another PATH."
-  rescue StandardError => e
-    "onepod cannot check the PATH of the image: #{e.message}"
-  end
 
   # A safe directory opens only a place that it names, or a part of one: "/" and "/run" open nothing.
   def self.closed_place(path, safe_dirs)
@@ -57,6 +14,12 @@ module OnepodProtectedPaths
     places.find do |place|
       steps.any? { |step| within?(step, place) } && opened.none? { |safe| within?(safe, place) }
     end
+  end
+
+  # The same for a copy that includes everything below the path.
+  def self.closed_tree(path, safe_dirs)
+    top = real(path)
+    closed_place(path, safe_dirs) || (top && places.find { |place| place != top && within?(place, top) })
   end
 
   # Where the path and each of its parents lead. The parents count because links below /proc reach files that have no
@@ -98,5 +61,3 @@ module OnepodProtectedPaths
     path == directory || path.start_with?(File.join(directory, ''))
   end
 end
-
-OnepodProtectedPaths.start

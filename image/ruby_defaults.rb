@@ -2,7 +2,13 @@
 
 # The image has this file as rubygems/defaults/ruby.rb in Ruby's site directory, which RubyGems loads into every
 # program. Unlike a variable or a key of oned.conf, it is not lost when a user sets RUBYLIB or mounts that file.
-if File.binread('/proc/self/cmdline').include?("/mads/one_datastore.rb\0")
-  require '/usr/share/onepod/protected_paths'
+case File.binread('/proc/self/cmdline')
+when %r{/mads/one_datastore\.rb\0}
+  require '/usr/share/onepod/datastore_filter'
   require '/usr/share/onepod/guard_image'
+when %r{/mads/one_(tm|vmm_exec)\.rb\0}
+  require '/usr/share/onepod/guard_transfers'
+  require '/usr/share/onepod/guard_remote_commands'
+when %r{/tm/[^/\0]+/restore\0}
+  require '/usr/share/onepod/guard_restore'
 end

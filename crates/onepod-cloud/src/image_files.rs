@@ -21,6 +21,7 @@ use crate::fields::fields;
 
 pub mod guard;
 mod marker;
+pub mod references;
 
 use marker::Marker;
 

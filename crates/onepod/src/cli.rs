@@ -11,8 +11,8 @@ use onepod_settings::schema::schema;
 
 use crate::commands::{
     CommandResult, EXIT_USAGE, backup, check, cloud, discover, drill, dump, guard_image, host, import,
-    layout, logs, preflight, print, print_error, probe, proxy, quiesce, recover, render, restart, restore,
-    route, run, secrets, ssh_key, status, verify, zone,
+    inspect_image, layout, logs, preflight, print, print_error, probe, proxy, quiesce, recover, render,
+    restart, restore, route, run, secrets, ssh_key, status, verify, zone,
 };
 
 /// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
@@ -385,6 +385,12 @@ Examples:
     /// Run a script of the datastore driver, and keep it from filling the data volume
     #[command(hide = true)]
     GuardImage(guard_image::Args),
+    /// Fail if a disk image refers to another file
+    #[command(hide = true)]
+    InspectImage {
+        /// The image, or its first 64 KiB
+        file: PathBuf,
+    },
     /// Run the services of a services.toml without the start stages, to try it
     #[command(hide = true)]
     Supervise {
@@ -451,6 +457,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
     match command {
         Command::Run => block_on(run::run(None, paths)),
         Command::Supervise { services } => block_on(run::run(Some(services), paths)),
+        Command::InspectImage { file } => inspect_image::run(&file),
         Command::GuardImage(args) => block_on(guard_image::run(&args, &paths)),
         Command::Check(args) => check::run(&args, &paths),
         Command::Layout => block_on(layout::run(&paths)),

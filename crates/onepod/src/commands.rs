@@ -18,6 +18,7 @@ mod front_end;
 pub(crate) mod guard_image;
 pub(crate) mod host;
 pub(crate) mod import;
+pub(crate) mod inspect_image;
 pub(crate) mod layout;
 pub(crate) mod logs;
 pub(crate) mod preflight;

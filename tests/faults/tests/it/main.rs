@@ -63,6 +63,7 @@ mod stalls;
 mod status_summary;
 mod stops;
 mod sunstone;
+mod tenants;
 mod text;
 mod unfinished;
 mod unsteady;

@@ -67,8 +67,13 @@ pub(super) const DEPENDENTS: &[Dependent] = &[
     },
     Dependent {
         vendor_path: "one_datastore",
-        file: "image/protected_paths.rb",
-        check: "the name of the driver, and the requests that name the PATH of an image",
+        file: "image/drivers/image_request.rb",
+        check: "which attributes of an image the scripts put into commands",
+    },
+    Dependent {
+        vendor_path: "one_tm",
+        file: "image/drivers/transfer.rb",
+        check: "which attributes of a disk the scripts put into commands",
     },
     Dependent {
         vendor_path: "one_datastore",

@@ -20,6 +20,7 @@ use crate::shell::{Shell, blocks};
 mod cloud;
 mod disks;
 mod setup;
+mod tenants;
 
 const PAGE: &str = include_str!("../../../../../docs/restored-guests.md");
 const NETWORK: u8 = 3;

@@ -315,7 +315,12 @@ pub(super) fn as_admin(release: &Release, method: &str, arguments: &[Value<'_>])
     )
 }
 
-fn as_tenant(release: &Release, tenant: &str, method: &str, arguments: &[Value<'_>]) -> Result<String> {
+pub(super) fn as_tenant(
+    release: &Release,
+    tenant: &str,
+    method: &str,
+    arguments: &[Value<'_>],
+) -> Result<String> {
     call(release, &format!("{tenant}:{tenant}"), method, arguments)
 }
 
@@ -325,7 +330,7 @@ fn call(release: &Release, session: &str, method: &str, arguments: &[Value<'_>])
 }
 
 /// The text of the first element with this name, or an empty text.
-fn text<'a>(xml: &'a str, name: &str) -> &'a str {
+pub(super) fn text<'a>(xml: &'a str, name: &str) -> &'a str {
     let found = xml
         .split_once(&format!("<{name}>"))
         .and_then(|(_, rest)| rest.split_once(&format!("</{name}>")));

@@ -1,0 +1,31 @@
+# frozen_string_literal: true
+
+# What the guards ask oned. The vendor's own client would add its whole library to each lasting driver.
+module OnepodApi
+  ENDPOINT = 'http://127.0.0.1:2633/RPC2'
+  # oned's answer waits while the database proxy holds statements.
+  TIMEOUT_SECONDS = 300
+  # oned's error code for an object that does not exist.
+  NO_EXISTS = 0x400
+
+  # The object's XML element, or nil if there is no such object.
+  def self.info(kind, id)
+    require 'rexml/document'
+    require 'xmlrpc/client'
+    login = File.read(ENV.fetch('ONE_AUTH', '/var/lib/one/.one/one_auth'), encoding: 'UTF-8').strip
+    client = XMLRPC::Client.new2(ENDPOINT, nil, TIMEOUT_SECONDS)
+    # Unlike `call`, this closes its connection. oned serves only a few at a time.
+    is_granted, answer, code = client.call_async("one.#{kind}.info", login, Integer(id))
+    return REXML::Document.new(answer).root if is_granted
+
+    raise answer unless code == NO_EXISTS
+  end
+
+  # Whether the object's owner is known to be in the group oneadmin.
+  def self.of_administrator?(object)
+    owner = object&.text('UID') or return false
+    owner == '0' || info('user', owner).get_elements('GROUPS/ID').any? { |group| group.text == '0' }
+  rescue StandardError
+    false
+  end
+end

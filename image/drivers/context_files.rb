@@ -1,0 +1,65 @@
+# frozen_string_literal: true
+
+require_relative 'api'
+require_relative 'forms'
+require_relative 'protected_paths'
+
+# The files for the context CD of a virtual machine. oned's own checks cover only some of the ways into that list, so a
+# file counts as a tenant's choice unless an administrator's machine or template names it.
+class OnepodContextFiles
+  PATH = %r{(?!-)[\w./+@=,%[:^ascii:]-]+(\*[\w.*-]*)?}.freeze
+  # oned appends the name of an image to its file, and that is its name on the CD.
+  NAME = /(?!\.+'?\z)[\w.+@=,%~!^()\[\][:^ascii:]-]+/.freeze
+  FORM = OnepodForm.new(%r{https?://(?!.*/\.\.)[\w.:/+@=,%~?\[\]-]+|#{PATH}(:#{NAME}|:'#{NAME}')?},
+                        'named with letters, digits and _.+@=,%- only. Rename the file or its image')
+
+  def initialize(machine, datastores, safe_dirs)
+    @machine = machine
+    @datastores = datastores
+    @safe_dirs = safe_dirs
+  end
+
+  # Raises an OnepodRefusal.
+  def check(files)
+    files.each do |file|
+      FORM.check('Each file of CONTEXT/FILES and FILES_DS', file)
+      path = file.b[/[^:]*/]
+      place = closed_place(path.include?('*') ? File.dirname(path) : path) or next
+      raise OnepodRefusal, "CONTEXT/FILES cannot use #{place}. An administrator can allow it in CONTEXT_SAFE_DIRS."
+    rescue OnepodRefusal
+      raise unless chosen_by_administrator.include?(file.b)
+    end
+  end
+
+  private
+
+  def closed_place(path)
+    real = OnepodProtectedPaths.real(path)
+    return if real && (open?(real) || image?(real))
+
+    OnepodProtectedPaths.closed_tree(path, []) || (@datastores if real && among_disks?(real))
+  end
+
+  # Templates commonly take oneadmin's public key from the volume.
+  def open?(path)
+    own = %w[context.sh token.txt].map { |name| "/var/lib/one/vms/#{@machine.text('ID')}/#{name}".b }
+    own.any? { |file| OnepodProtectedPaths.real(file) == path } || path.start_with?(*@safe_dirs) ||
+      (path.end_with?('.pub') && File.file?(path))
+  end
+
+  # The files of images are directly in a datastore's folder, and the disks of guests are further down.
+  def image?(path)
+    File.file?(path) && File.dirname(path, 2) == OnepodProtectedPaths.real(@datastores)
+  end
+
+  def among_disks?(path)
+    root = OnepodProtectedPaths.real(@datastores) or return false
+    OnepodProtectedPaths.within?(root, path) || OnepodProtectedPaths.within?(path, root)
+  end
+
+  def chosen_by_administrator
+    template = @machine.text('TEMPLATE/TEMPLATE_ID')&.then { |id| OnepodApi.info('template', id.to_i) }
+    [@machine, template].select { |object| OnepodApi.of_administrator?(object) }
+                        .flat_map { |object| object.text('TEMPLATE/CONTEXT/FILES').to_s.b.split }
+  end
+end

@@ -1,0 +1,27 @@
+# frozen_string_literal: true
+
+require_relative 'forms'
+require_relative 'when_defined'
+
+# Keeps the commands that are meant for a hypervisor or a guest out of the front-end's shell.
+module OnepodGuardRemoteCommands
+  # The vendor's code puts the whole command between single quotes (7.0.2 to 7.4.0, CommandManager.rb).
+  module Quoting
+    def run(command, *arguments)
+      super(command.gsub("'") { "'\\''" }, *arguments)
+    end
+  end
+
+  # `onevm exec`, since 7.2. The driver escapes the command for the host's shell, but not its input.
+  module GuestInput
+    def exec(id, request)
+      OnepodForm.check_all(decode(request), 'VM/TEMPLATE/QEMU_GA_EXEC/STDIN' => OnepodForm::BASE64)
+      super
+    rescue OnepodRefusal => e
+      send_message('EXEC', 'FAILURE', id, e.message)
+    end
+  end
+end
+
+OnepodWhenDefined.of('RemotesCommand') { |command| command.singleton_class.prepend(OnepodGuardRemoteCommands::Quoting) }
+OnepodWhenDefined.of('ExecDriver') { |driver| driver.prepend(OnepodGuardRemoteCommands::GuestInput) }

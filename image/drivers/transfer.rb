@@ -1,0 +1,73 @@
+# frozen_string_literal: true
+
+require_relative 'api'
+require_relative 'context_files'
+require_relative 'forms'
+require_relative 'protected_paths'
+
+# A command of the transfer driver: ACTION DRIVER ARGUMENT... oned joins its words without escaping them, and the
+# scripts ask oned for further attributes, so the check covers the virtual machine's disks as well as the words.
+class OnepodTransfer
+  DISK_FORMS = {
+    OnepodForm::NAME => %w[TYPE FS FORMAT SIZE ORIGINAL_SIZE SPARSE TM_MAD TM_MAD_SYSTEM TARGET CLONE PERSISTENT
+                           CEPH_TRASH RBD_FORMAT LVM_THIN_ENABLE RECOVERY_SNAPSHOT_FREQ],
+    OnepodForm::NUMBER => %w[DISK_ID DATASTORE_ID DISK_SNAPSHOT_ID HOTPLUG_SAVE_AS_SNAPSHOT_ID],
+    OnepodForm::LOCATION => %w[SOURCE HOTPLUG_SAVE_AS_SOURCE POOL_NAME CEPH_USER CEPH_KEY CEPH_CONF]
+  }.flat_map { |form, names| names.product([form]) }.to_h.freeze
+  BOOT_FORMS = %w[KERNEL INITRD].product(%w[SOURCE TM DSID]).to_h do |file, part|
+    ["#{file}_DS_#{part}", OnepodForm::LOCATION]
+  end.freeze
+
+  # `config` is oned's configuration as the driver has read it.
+  def initialize(id, words, config)
+    @id = id
+    @action, @driver, *@arguments = words
+    @config = config
+    @datastores = File.expand_path(config.fetch('DATASTORE_LOCATION', '/var/lib/one/datastores')).b
+  end
+
+  # Raises an OnepodRefusal.
+  def check
+    OnepodForm::NAME.check('TM_MAD_SYSTEM', @action)
+    # The scripts of this driver do nothing.
+    return if @driver == 'dummy'
+
+    vm = OnepodApi.info('vm', @id) or raise 'it does not exist'
+    vm.each_element('TEMPLATE/DISK') { |disk| check_disk(disk) }
+    vm.each_element('TEMPLATE/OS') { |os| OnepodForm.check_all(os, BOOT_FORMS) }
+    check_arguments(vm)
+  end
+
+  private
+
+  def check_disk(disk)
+    OnepodForm.check_all(disk, DISK_FORMS)
+    type, save, source = %w[TYPE SAVE SOURCE].map { |name| disk.text(name).to_s.downcase }
+    is_saved = save == 'yes' && !source.empty?
+    raise OnepodRefusal, 'SAVE needs a persistent image.' if is_saved && %w[fs swap].include?(type)
+  rescue OnepodRefusal => e
+    raise OnepodRefusal, "DISK/#{e.message}"
+  end
+
+  # A context has its files before the destination and two ids.
+  def check_arguments(machine)
+    files = @action.match?(/\ACONTEXT\b/i) ? @arguments[0...-3] : []
+    OnepodContextFiles.new(machine, @datastores, @config['CONTEXT_SAFE_DIRS'].to_s.b.split).check(files)
+    @arguments.drop(files.size).each { |word| check_location(machine, word) }
+  end
+
+  def check_location(machine, word)
+    OnepodForm::LOCATION.check('The name of a host or of a path', word)
+    place = closed_place(word.b[%r{(?:\A|:)(/.*)}, 1])
+    return if !place || OnepodApi.of_administrator?(machine)
+
+    raise OnepodRefusal, "DISK/SOURCE cannot use #{place}, where the front-end keeps secrets."
+  end
+
+  # The usual path needs no look at the protected places, one of which may be on a file server that hangs.
+  def closed_place(path)
+    return if !path || File.expand_path(path).b.start_with?("#{@datastores}/")
+
+    OnepodProtectedPaths.closed_tree(path, [])
+  end
+end

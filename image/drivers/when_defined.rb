@@ -1,0 +1,21 @@
+# frozen_string_literal: true
+
+# Ruby loads the guards before a driver defines its classes, so each guard waits for its class by name.
+module OnepodWhenDefined
+  @waiting = {}
+
+  class << self
+    attr_reader :waiting
+
+    def of(name, &attach)
+      waiting[name] = attach
+    end
+  end
+
+  def inherited(subclass)
+    super
+    OnepodWhenDefined.waiting.delete(subclass.name)&.call(subclass)
+  end
+end
+
+Object.extend(OnepodWhenDefined)
