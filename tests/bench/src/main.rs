@@ -42,6 +42,9 @@ enum Verb {
     /// Backups of the image, in namespaces of their own
     #[command(hide = true)]
     Backups(front_end::Args),
+    /// One side of the imports, in namespaces of its own
+    #[command(hide = true)]
+    Import(front_end::Args),
     /// Frequent backups and the examination of hosts, in namespaces of their own
     #[command(hide = true)]
     Recovery(front_end::Args),
@@ -87,6 +90,7 @@ fn main() -> ExitCode {
         Verb::Starts(args) => measure::start::starts(&args),
         Verb::Idle(args) => measure::idle::watch(&args),
         Verb::Metrics(args) => measure::metrics::read(&args),
+        Verb::Import(args) => measure::import::serve(&args),
         Verb::Recovery(args) => measure::recovery::run(&args),
         Verb::Backups(args) => measure::backup::back_up(&args),
         Verb::Plain(args) => measure::plain::compare(&args),

@@ -15,6 +15,7 @@ pub(crate) mod declared;
 pub(crate) mod expiry;
 pub(crate) mod front_end;
 pub(crate) mod idle;
+pub(crate) mod import;
 pub(crate) mod metrics;
 mod pair;
 pub(crate) mod plain;
@@ -29,9 +30,10 @@ pub(crate) mod upgrade;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 13] = [
+const MEASUREMENTS: [Measurement; 14] = [
     ("calls", calls::measure),
     ("sunstone", sunstone::measure),
+    ("import", import::measure),
     ("scheduler", scheduler::measure),
     ("plain", plain::measure),
     ("expiry", expiry::measure),

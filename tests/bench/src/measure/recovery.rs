@@ -59,8 +59,21 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             lines: lines(&[
                 ("the stage recovery", "recovery"),
                 ("the stage restore", "restore"),
-                ("`backup list`", "list"),
             ]),
+        },
+        Table {
+            title: "Hosts that are examined before oned starts".to_owned(),
+            method: "The same run. The other hosts are examined after the start.".to_owned(),
+            unit: "hosts",
+            goal: None,
+            lines: lines(&[("of 200", "examined")]),
+        },
+        Table {
+            title: "The list of three days of frequent backups".to_owned(),
+            method: "The same repository.".to_owned(),
+            unit: "s",
+            goal: None,
+            lines: lines(&[("`backup list`", "list")]),
         },
     ])
 }
@@ -98,8 +111,20 @@ pub(crate) fn run(args: &Args) -> Result<()> {
             figure(name, seconds);
         }
     }
-    let asked = container.run(&["onepod", "recover", "guests", "--json"])?;
-    support::text::expect(&asked, &[r#""silent_hosts":{}"#])?;
+    let silent_hosts = || {
+        let report = container.run(&["onepod", "recover", "guests", "--json"])?;
+        anyhow::Ok(u32::try_from(report.matches("\"stand-in-").count())?)
+    };
+    figure("examined", f64::from(HOSTS - silent_hosts()?));
+    until_every(
+        Duration::from_secs(2),
+        "the other hosts",
+        Duration::from_mins(5),
+        || {
+            ensure!(silent_hosts()? == 0);
+            Ok(())
+        },
+    )?;
     for _ in 0..3 {
         wait_for_backup(&container, false)?;
         wait_for_backup(&container, true)?;
@@ -117,6 +142,11 @@ pub(crate) fn run(args: &Args) -> Result<()> {
         container.run(&["onepod", "backup", "list"])?;
         figure("list", start.elapsed().as_secs_f64());
     }
+    let kept = container
+        .run(&["onepod", "backup", "list", "--all"])?
+        .lines()
+        .count();
+    ensure!(kept > 1024, "the figures are those of only {kept} backups");
     container.stop()
 }
 
