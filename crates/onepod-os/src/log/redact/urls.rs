@@ -30,7 +30,9 @@ pub(super) fn redact(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
 
 fn query_start(word: &[u8]) -> Option<usize> {
     let (address, query) = word.split_at(memchr(b'?', word)? + 1);
-    (address.contains(&b'/') && query.iter().any(u8::is_ascii_alphanumeric)).then_some(address.len())
+    // After a space in a file's name, the word has no slash.
+    let is_url = address.contains(&b'/') || query.contains(&b'=');
+    (is_url && query.iter().any(u8::is_ascii_alphanumeric)).then_some(address.len())
 }
 
 /// Only on the web can a user's name be a token. That of ssh or SFTP helps to find a mistake.
@@ -56,6 +58,7 @@ mod tests {
             "Copying https://example.org/a@b.raw?{} to repository",
             "Copying https://anna:{}@example.org/a?{}\nnext",
             "https://{}@example.org",
+            "https://example.org/my disk?{}",
             "\"GET /fireedge/api/files/show?{} HTTP/1.1\" 400 \"http://example.org/?{}\"",
             "Is sftp://backup@example.org/a mounted at /backup? (Or /a?)",
         ] {
