@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-use memchr::memmem::{self, Finder};
+use memchr::memmem;
 
 const OMITTED: &[u8] = b"(omitted)";
 
@@ -62,8 +62,16 @@ const MARKS: [(&str, Keep); 27] = [
 /// The arguments of this call are only the action, such as `terminate`, and an id.
 const VM_ACTION: &[u8] = b" one.vm.action invoked ";
 
-static FINDERS: LazyLock<[Finder<'static>; MARKS.len()]> =
-    LazyLock::new(|| MARKS.map(|(mark, _)| Finder::new(mark)));
+/// The marks by their first byte, so that one pass over a record finds all of them.
+static BY_FIRST_BYTE: LazyLock<Vec<Vec<(&str, Keep)>>> = LazyLock::new(|| {
+    let marks_of = |byte| {
+        MARKS
+            .into_iter()
+            .filter(move |(mark, _)| mark.as_bytes().starts_with(&[byte]))
+            .collect()
+    };
+    (0..=u8::MAX).map(marks_of).collect()
+});
 
 /// Filters the records of one source. A long or slow message arrives as several records, of which only the first has a time stamp.
 #[derive(Debug, Default)]
@@ -110,10 +118,17 @@ impl Payloads {
 
 /// Where the first mark ends.
 fn first_mark(text: &[u8]) -> Option<(usize, Keep)> {
-    let marks = FINDERS.iter().zip(MARKS);
-    marks
-        .filter_map(|(finder, (mark, keep))| Some((finder.find(text)? + mark.len(), keep)))
-        .min_by_key(|(end, _)| *end)
+    let by_first_byte = BY_FIRST_BYTE.as_slice();
+    let mut rest = text;
+    while let [first, after @ ..] = rest {
+        for (mark, keep) in by_first_byte.get(usize::from(*first))? {
+            if rest.starts_with(mark.as_bytes()) {
+                return Some((text.len() - rest.len() + mark.len(), *keep));
+            }
+        }
+        rest = after;
+    }
+    None
 }
 
 impl Keep {
