@@ -1,7 +1,7 @@
 //! Takes out of use what the differing guests have, and gives it back when they no longer differ.
 //!
 //! The changes are those of `onevnet hold` and `onevm lock`. They go directly into the database, because the first ones must precede
-//! oned's start. oned reads an object anew for each request, and may overwrite a later change, so every examination makes them again.
+//! oned's start. oned rereads an object for each request, and may overwrite a later change, so every examination makes them again.
 
 use std::collections::{BTreeMap, BTreeSet};
 

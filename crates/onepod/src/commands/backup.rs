@@ -45,7 +45,7 @@ pub(crate) enum Command {
     Now,
     /// List the backups in the repository
     List {
-        /// Also list more than 100 backups in full, instead of one for each hour
+        /// List more than 100 backups in full on a terminal too, instead of one for each hour
         #[arg(long)]
         all: bool,
     },
@@ -80,12 +80,10 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
     let backup = backup.ok_or_else(|| usage("there are no backups: ONEPOD_BACKUP_REPOSITORY is not set"))?;
     let restic = Restic::new(backup, paths, &tools.tools)?;
     match command {
-        Command::Now | Command::List { all: true } => {
-            print(&table(&list::all(&restic).await?, Timestamp::now()));
-        }
-        Command::List { all: false } => {
+        Command::Now | Command::List { .. } => {
             let all = list::all(&restic).await?;
-            let shown = hourly(&all);
+            let may_shorten = io::stdout().is_terminal() && matches!(command, Command::List { all: false });
+            let shown = listed(&all, may_shorten);
             print(&table(&shown, Timestamp::now()));
             if shown.len() < all.len() {
                 print_error(&format!(
@@ -205,13 +203,16 @@ fn summary(backup: &BackupView) -> String {
 }
 
 /// Of a long list: the newest backups, the manual ones, and each installation's last one in each hour.
-fn hourly(entries: &[list::Entry]) -> Vec<list::Entry> {
+fn listed(entries: &[list::Entry], may_shorten: bool) -> Vec<list::Entry> {
     const SHORT_LIST: usize = 100;
     const NEWEST: usize = 12;
+    if !may_shorten || entries.len() <= SHORT_LIST {
+        return entries.to_vec();
+    }
     let mut hours = BTreeSet::new();
     let shown = entries.iter().rev().enumerate().filter(|(rank, entry)| {
         let is_last = hours.insert((&entry.installation, entry.time.as_second() / 3600));
-        is_last || entry.is_manual || *rank < NEWEST || entries.len() <= SHORT_LIST
+        is_last || entry.is_manual || *rank < NEWEST
     });
     let mut shown: Vec<_> = shown.map(|(_, entry)| entry.clone()).collect();
     shown.reverse();
@@ -268,7 +269,9 @@ mod tests {
                 entry.is_manual = number == 1;
                 entry
             };
-            assert_eq!(hourly(&(0..count).map(entry).collect::<Vec<_>>()).len(), expected);
+            let all: Vec<_> = (0..count).map(entry).collect();
+            assert_eq!(listed(&all, true).len(), expected);
+            assert_eq!(listed(&all, false).len(), all.len(), "a script gets every backup");
         }
     }
 }
