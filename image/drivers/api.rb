@@ -10,22 +10,31 @@ module OnepodApi
 
   # The object's XML element, or nil if there is no such object.
   def self.info(kind, id)
+    call("one.#{kind}.info", Integer(id))
+  end
+
+  def self.templates
+    call('one.templatepool.info', -2, -1, -1).elements.to_a
+  end
+
+  def self.call(method, *arguments)
     require 'rexml/document'
     require 'xmlrpc/client'
     login = File.read(ENV.fetch('ONE_AUTH', '/var/lib/one/.one/one_auth'), encoding: 'UTF-8').strip
     client = XMLRPC::Client.new2(ENDPOINT, nil, TIMEOUT_SECONDS)
     # Unlike `call`, this closes its connection. oned serves only a few at a time.
-    is_granted, answer, code = client.call_async("one.#{kind}.info", login, Integer(id))
+    is_granted, answer, code = client.call_async(method, login, *arguments)
     return REXML::Document.new(answer).root if is_granted
 
     raise answer unless code == NO_EXISTS
   end
 
-  # Whether the object's owner is known to be in the group oneadmin.
+  # Whether the object's owner is in the group oneadmin. An object outlives a deleted owner.
   def self.of_administrator?(object)
     owner = object&.text('UID') or return false
-    owner == '0' || info('user', owner).get_elements('GROUPS/ID').any? { |group| group.text == '0' }
-  rescue StandardError
-    false
+    return true if owner == '0'
+
+    user = info('user', owner) or return false
+    user.get_elements('GROUPS/ID').any? { |group| group.text == '0' }
   end
 end

@@ -1,11 +1,11 @@
 # frozen_string_literal: true
 
-require_relative 'api'
 require_relative 'forms'
+require_relative 'granted_files'
 require_relative 'protected_paths'
 
 # The files for the context CD of a virtual machine. oned's own checks cover only some of the ways into that list, so a
-# file counts as a tenant's choice unless an administrator's machine or template names it.
+# file counts as a tenant's choice unless an administrator has granted it.
 class OnepodContextFiles
   PATH = %r{(?!-)[\w./+@=,%[:^ascii:]-]+(\*[\w.*-]*)?}.freeze
   # oned appends the name of an image to its file, and that is its name on the CD.
@@ -27,7 +27,7 @@ class OnepodContextFiles
       place = closed_place(path.include?('*') ? File.dirname(path) : path) or next
       raise OnepodRefusal, "CONTEXT/FILES cannot use #{place}. An administrator can allow it in CONTEXT_SAFE_DIRS."
     rescue OnepodRefusal
-      raise unless chosen_by_administrator.include?(file.b)
+      raise unless OnepodGrantedFiles.claim(@machine, file)
     end
   end
 
@@ -55,11 +55,5 @@ class OnepodContextFiles
   def among_disks?(path)
     root = OnepodProtectedPaths.real(@datastores) or return false
     OnepodProtectedPaths.within?(root, path) || OnepodProtectedPaths.within?(path, root)
-  end
-
-  def chosen_by_administrator
-    template = @machine.text('TEMPLATE/TEMPLATE_ID')&.then { |id| OnepodApi.info('template', id.to_i) }
-    [@machine, template].select { |object| OnepodApi.of_administrator?(object) }
-                        .flat_map { |object| object.text('TEMPLATE/CONTEXT/FILES').to_s.b.split }
   end
 end

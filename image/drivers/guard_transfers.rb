@@ -10,8 +10,8 @@ module OnepodGuardTransfers
   rescue OnepodRefusal => e
     return ['FAILURE', e.message] unless words.first.match?(/\ADELETE\b/i)
 
-    # A refused virtual machine has got no disks, and its owner must be able to terminate it.
-    log(id, "Nothing is deleted on the host: #{e.message}")
+    # The owner must be able to terminate a refused machine. A disk that is a file goes with the machine's folder.
+    log(id, "A deletion is skipped: #{e.message}")
     ['SUCCESS', '-']
   rescue StandardError => e
     ['FAILURE', "onepod cannot check the disks of the virtual machine: #{e.message[/.*/]}"]
@@ -20,4 +20,6 @@ module OnepodGuardTransfers
   end
 end
 
+# The image's build runs the drivers in another location, without a volume.
+OnepodGrantedFiles.start_record unless ENV.key?('ONE_LOCATION')
 OnepodWhenDefined.of('TransferManagerDriver') { |driver| driver.prepend(OnepodGuardTransfers) }

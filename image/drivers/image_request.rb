@@ -58,7 +58,7 @@ class OnepodImageRequest
   def shell_guard
     case @action
     when 'STAT' then 'guard_size.sh'
-    when 'CP' then 'guard_disks.sh' if from_marketplace? || !of_administrator?
+    when 'CP' then 'guard_disks.sh' unless may_refer_to_files?
     when 'CLONE', 'SNAP_FLATTEN' then 'guard_disks.sh' unless CONTAINERS.include?(@root.text('IMAGE/FORMAT'))
     end
   end
@@ -115,6 +115,14 @@ class OnepodImageRequest
 
   def from_marketplace?
     !@root.elements['MARKETPLACE'].nil?
+  end
+
+  # An exception would end the driver's thread without an answer to oned.
+  def may_refer_to_files?
+    !from_marketplace? && of_administrator?
+  rescue StandardError => e
+    warn "onepod checks the image as a tenant's, because it cannot look up the owner: #{e.message}"
+    false
   end
 
   def of_administrator?

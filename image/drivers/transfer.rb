@@ -17,6 +17,8 @@ class OnepodTransfer
   BOOT_FORMS = %w[KERNEL INITRD].product(%w[SOURCE TM DSID]).to_h do |file, part|
     ["#{file}_DS_#{part}", OnepodForm::LOCATION]
   end.freeze
+  # The scripts `delete` and `mvds` of these drivers read only the disk of their first argument (7.0.2 to 7.4.0).
+  SINGLE_DISK_DRIVERS = %w[local ssh shared qcow2 ceph].freeze
 
   # `config` is oned's configuration as the driver has read it.
   def initialize(id, words, config)
@@ -33,12 +35,25 @@ class OnepodTransfer
     return if @driver == 'dummy'
 
     vm = OnepodApi.info('vm', @id) or raise 'it does not exist'
-    vm.each_element('TEMPLATE/DISK') { |disk| check_disk(disk) }
-    vm.each_element('TEMPLATE/OS') { |os| OnepodForm.check_all(os, BOOT_FORMS) }
+    disks_read(vm).each { |disk| check_disk(disk) }
+    vm.each_element('TEMPLATE/OS') { |os| OnepodForm.check_all(os, BOOT_FORMS) } unless clean_up?
     check_arguments(vm)
   end
 
   private
+
+  # One malformed disk must not keep a terminated machine's other disks from being saved or deleted.
+  def disks_read(machine)
+    disks = machine.get_elements('TEMPLATE/DISK')
+    return disks unless clean_up?
+
+    id = @arguments.first.to_s[%r{/disk\.(\d+)\z}, 1]
+    disks.select { |disk| id && disk.text('DISK_ID').to_i == id.to_i }
+  end
+
+  def clean_up?
+    @action.match?(/\A(DELETE|MVDS)\b/i) && SINGLE_DISK_DRIVERS.include?(@driver)
+  end
 
   def check_disk(disk)
     OnepodForm.check_all(disk, DISK_FORMS)

@@ -229,6 +229,13 @@ pub fn allocate_vm(session: &str, template: &str) -> Result<i64> {
     id.parse().with_context(|| format!("id of a VM: {id}"))
 }
 
+/// The text of the first element with this name, or an empty text.
+pub fn text<'a>(xml: &'a str, name: &str) -> &'a str {
+    let start = xml.split_once(&format!("<{name}>")).unwrap_or_default().1;
+    let content = start.split_once(&format!("</{name}>")).unwrap_or_default().0;
+    content.trim_start_matches("<![CDATA[").trim_end_matches("]]>")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

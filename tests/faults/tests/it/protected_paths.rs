@@ -87,7 +87,7 @@ fn start_with_canaries(bed: &mut TestBed, config: &str) -> Result<Container> {
     Ok(front_end)
 }
 
-fn create_datastore(bed: &TestBed, attributes: &str) -> Result<i64> {
+pub(crate) fn create_datastore(bed: &TestBed, attributes: &str) -> Result<i64> {
     let template = format!("NAME = {} DATASTORE_CAPACITY_CHECK = NO {attributes}", word(8));
     Ok(bed
         .call("one.datastore.allocate", &[Text(&template), Int(-1)])?

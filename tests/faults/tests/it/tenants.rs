@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 use support::http::{self, Answer};
-use support::opennebula::{self, FIREEDGE};
+use support::opennebula::{self, FIREEDGE, text};
 
 use crate::prelude::*;
+use crate::protected_paths::create_datastore;
 
 mod images;
 mod log;
@@ -81,13 +82,6 @@ impl Tenant {
     }
 }
 
-/// The text of the first element with this name, or an empty text.
-fn text<'a>(xml: &'a str, name: &str) -> &'a str {
-    let start = xml.split_once(&format!("<{name}>")).unwrap_or_default().1;
-    let content = start.split_once(&format!("</{name}>")).unwrap_or_default().0;
-    content.trim_start_matches("<![CDATA[").trim_end_matches("]]>")
-}
-
 /// Waits until the object has this text in an element, and returns its XML. An error of the object is the error of this call.
 fn wait_for(bed: &TestBed, kind: &str, id: i64, (name, value): (&str, &str)) -> Result<String> {
     let xml = until(
@@ -110,15 +104,8 @@ fn expect_refusal<T: std::fmt::Debug>(result: Result<T>, words: &str) -> Result<
     }
 }
 
-fn create_datastore(bed: &TestBed, attributes: &str) -> Result<i64> {
-    let template = format!("NAME = {} DATASTORE_CAPACITY_CHECK = NO {attributes}", word(8));
-    Ok(bed
-        .call("one.datastore.allocate", &[Text(&template), Int(-1)])?
-        .parse()?)
-}
-
 /// The front-end's own sshd is the host of real transfers, and its hypervisor is a dummy.
-fn start_with_host(bed: &mut TestBed) -> Result<Container> {
+pub(crate) fn start_with_host(bed: &mut TestBed) -> Result<Container> {
     bed.pod.set_config(DUMMY_HYPERVISOR)?;
     let client = "Host self\n HostName 127.0.0.1\n Port 2222\n";
     bed.image

@@ -72,6 +72,8 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
         return Ok(());
     }
     bed.pod.add_own_secret("/srv/own", "canary", "canary")?;
+    bed.pod.add_own_secret("/srv/more", "older", "canary")?;
+    bed.pod.add_own_secret("/srv/keys", "first.key", "canary")?;
     let front_end = start_with_host(bed)?;
     let tenant = Tenant::create(bed)?;
     let context = format!("CONTEXT = [FILES = {OWN_SECRET}]");
@@ -86,26 +88,97 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
         .parse()?;
     let of_administrator = allocate_vm(&bed.session(), &context)?;
     let of_tenant = allocate_vm(&tenant.login(), "")?;
-    for (id, file, answer) in [
-        (of_administrator, OWN_SECRET, "SUCCESS"),
-        (from_template, OWN_SECRET, "SUCCESS"),
-        (
-            of_tenant,
-            "/var/lib/one/.ssh/id_ed25519.pub:'Schlüssel(1).pub'",
-            "SUCCESS",
-        ),
-        (of_tenant, OWN_SECRET, "CONTEXT/FILES cannot use /srv/own"),
-        (of_tenant, "/srv/o*", "CONTEXT/FILES cannot use /srv/own"),
-        (of_tenant, "/srv", "CONTEXT/FILES cannot use /srv/own"),
-        (of_tenant, "/var/lib/one/datastores/0", "CONTEXT/FILES cannot use"),
-        (of_administrator, "/etc/hosts:'what?'", "FILES_DS must be"),
-    ] {
+    let expect_answer = |id: i64, file: &str, answer: &str| {
         let command = format!("CONTEXT local {file} self:/var/lib/one/datastores/0/{id}/disk.1 {id} 0");
         expect(
             &front_end.run(&["ruby", "-e", TRANSFER, &id.to_string(), &command])?,
             &[answer],
         )
-        .context(command)?;
+        .context(command)
+    };
+    // A machine has booted under a release that kept no record.
+    let older = allocate_vm(&tenant.login(), "")?;
+    front_end.run(&["sh", "-c", &format!(
+        "cd /var/lib/one && rm .one/context-files && mkdir -p vms/{older} && echo \"FILES='/srv/more/older'\" >vms/{older}/context.sh"
+    )])?;
+    let from_copy = allocate_vm(&tenant.login(), "")?;
+    for id in [from_template, from_copy] {
+        expect_answer(id, OWN_SECRET, "SUCCESS")?;
+    }
+    bed.call(
+        "one.template.update",
+        &[
+            Int(0),
+            Text("CONTEXT = [FILES = \"/srv/keys/$NAME.key\"]"),
+            Int(0),
+        ],
+    )?;
+    for (id, file, answer) in [
+        (of_administrator, OWN_SECRET, "SUCCESS"),
+        (from_template, OWN_SECRET, "SUCCESS"),
+        (older, "/srv/more/older", "SUCCESS"),
+        (of_tenant, "/srv/keys/first.key", "SUCCESS"),
+        (
+            of_tenant,
+            "/var/lib/one/.ssh/id_ed25519.pub:'Schlüssel(1).pub'",
+            "SUCCESS",
+        ),
+        (
+            of_tenant,
+            "/srv/keys/a/b.key",
+            "CONTEXT/FILES cannot use /srv/keys",
+        ),
+        (of_tenant, "/srv/more/older", "CONTEXT/FILES cannot use /srv/more"),
+        (of_tenant, OWN_SECRET, "CONTEXT/FILES cannot use /srv/own"),
+        (of_tenant, "/srv/o*", "CONTEXT/FILES cannot use /srv/"),
+        (of_tenant, "/srv", "CONTEXT/FILES cannot use /srv/"),
+        (of_tenant, "/var/lib/one/datastores/0", "CONTEXT/FILES cannot use"),
+        (of_administrator, "/etc/hosts:'what?'", "FILES_DS must be"),
+    ] {
+        expect_answer(id, file, answer)?;
     }
     Ok(())
+}
+
+/// An earlier release has deployed the machine.
+#[fault]
+fn a_malformed_disk_leaves_the_others_alone(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("the transfer driver") {
+        return Ok(());
+    }
+    let front_end = start_with_host(bed)?;
+    let tenant = Tenant::create(bed)?;
+    let system = create_datastore(bed, "TYPE = SYSTEM_DS TM_MAD = ssh")?;
+    let images = create_datastore(bed, "DS_MAD = fs TM_MAD = ssh")?;
+    tenant.call(
+        "one.image.allocate",
+        &[
+            Text("NAME = kept TYPE = DATABLOCK SIZE = 1 FORMAT = raw PERSISTENT = YES"),
+            Int(images),
+        ],
+    )?;
+    let image = wait_for(bed, "image", 0, ("STATE", "1"))?;
+    let id = allocate_vm(
+        &tenant.login(),
+        "DISK = [IMAGE_ID = 0] DISK = [TYPE = fs, SIZE = 1, FORMAT = raw, SPARSE = earlier]",
+    )?;
+    bed.call("one.vm.deploy", &[Int(id), Int(0), Bool(false), Int(system)])?;
+    wait_for(bed, "vm", id, ("LCM_STATE", "3"))?;
+    bed.call(
+        "one.system.sql",
+        &[
+            Text("UPDATE vm_pool SET body = REPLACE(body, 'earlier', 'yes?')"),
+            Bool(false),
+        ],
+    )?;
+    let folder = bed.pod.volume().join(format!("datastores/{system}/{id}"));
+    std::fs::write(folder.join("disk.0"), "written by the guest")?;
+
+    tenant.call("one.vm.action", &[Text("terminate-hard"), Int(id)])?;
+    expect(&wait_for(bed, "vm", id, ("STATE", "6"))?, &["yes?"])?;
+    ensure!(!folder.exists(), "the disks are still on the host");
+    expect(
+        &front_end.run(&["cat", text(&image, "SOURCE")])?,
+        &["written by the guest"],
+    )
 }

@@ -1,6 +1,6 @@
 //! The routes of FireEdge that open files or run commands.
 
-use super::{Tenant, create_datastore, start_with_host, text, wait_for};
+use super::{DRIVER_TIMEOUT, Tenant, create_datastore, start_with_host, text, wait_for};
 use crate::prelude::*;
 
 #[fault]
@@ -22,7 +22,7 @@ fn check(bed: &mut TestBed) -> Result<()> {
     let tenants = [Tenant::create(bed)?, Tenant::create(bed)?];
     check_files(&front_end, &tenants)?;
     check_forms(&tenants[0])?;
-    check_machines(bed, &tenants)
+    check_machines(bed, &front_end, &tenants)
 }
 
 fn check_files(front_end: &Container, [owner, other]: &[Tenant; 2]) -> Result<()> {
@@ -102,11 +102,19 @@ fn check_forms(tenant: &Tenant) -> Result<()> {
         .map(drop)
 }
 
-fn check_machines(bed: &TestBed, [owner, other]: &[Tenant; 2]) -> Result<()> {
+fn check_machines(bed: &TestBed, front_end: &Container, [owner, other]: &[Tenant; 2]) -> Result<()> {
     let system = create_datastore(bed, "TYPE = SYSTEM_DS TM_MAD = dummy")?;
+    let images = create_datastore(bed, "DS_MAD = dummy TM_MAD = dummy")?;
+    owner.call(
+        "one.image.allocate",
+        &[Text("NAME = disk TYPE = DATABLOCK SIZE = 1"), Int(images)],
+    )?;
+    wait_for(bed, "image", 0, ("STATE", "1"))?;
     owner.call(
         "one.template.allocate",
-        &[Text("NAME = own CPU = 1 MEMORY = 64 GRAPHICS = [TYPE = VNC]")],
+        &[Text(
+            "NAME = own CPU = 1 MEMORY = 64 GRAPHICS = [TYPE = VNC] DISK = [IMAGE_ID = 0]",
+        )],
     )?;
     owner.call(
         "one.template.instantiate",
@@ -128,7 +136,20 @@ fn check_machines(bed: &TestBed, [owner, other]: &[Tenant; 2]) -> Result<()> {
         ensure!(answer.status != 200, "{request}: {answer:?}");
         owner.sunstone(request, body)?.success().context(request)?;
     }
-    let saved = bed.call("one.template.info", &[Int(1)])?;
-    ensure!(text(&saved, "UNAME") == owner.name, "{saved}");
-    Ok(())
+    for kind in ["template", "image"] {
+        wait_for(bed, kind, 1, ("UNAME", &owner.name))?;
+    }
+    wait_for(bed, "vm", 0, ("STATE", "8"))?;
+    let market = "NAME = own MARKET_MAD = http BASE_URL = \"http://127.0.0.1:1/\" PUBLIC_DIR = /var/lib/one/datastores";
+    let market: i64 = bed.call("one.market.allocate", &[Text(market)])?.parse()?;
+    bed.call("one.market.chmod", &[market, 1, 1, 0, 1, 1, 0, 1, 1, 0].map(Int))?;
+    front_end.run(&["oneacl", "create", "* MARKETPLACEAPP/* CREATE"])?;
+    until("the marketplace's capacity", DRIVER_TIMEOUT, || {
+        ensure!(text(&bed.call("one.market.info", &[Int(market)])?, "TOTAL_MB") != "0");
+        Ok(())
+    })?;
+    let body = format!(r#"{{"marketId": "{market}", "vmname": "published"}}"#);
+    ensure!(other.sunstone("POST marketapp/vmimport/0", &body)?.status != 200);
+    owner.sunstone("POST marketapp/vmimport/0", &body)?.success()?;
+    wait_for(bed, "marketapp", 0, ("UNAME", &owner.name)).map(drop)
 }

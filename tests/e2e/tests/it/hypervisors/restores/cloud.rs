@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use rand::rngs::StdRng;
 use support::opennebula::Value::{self, Bool, Int, Text};
 use support::opennebula::call_at;
+pub(super) use support::opennebula::text;
 use support::random::word;
 use support::wait::GiveUp;
 
@@ -327,16 +328,4 @@ pub(super) fn as_tenant(
 fn call(release: &Release, session: &str, method: &str, arguments: &[Value<'_>]) -> Result<String> {
     let forward = release.cluster.forward(FRONT_END, 2633)?;
     call_at(forward.address, session, method, arguments)
-}
-
-/// The text of the first element with this name, or an empty text.
-pub(super) fn text<'a>(xml: &'a str, name: &str) -> &'a str {
-    let found = xml
-        .split_once(&format!("<{name}>"))
-        .and_then(|(_, rest)| rest.split_once(&format!("</{name}>")));
-    found
-        .unwrap_or_default()
-        .0
-        .trim_start_matches("<![CDATA[")
-        .trim_end_matches("]]>")
 }
