@@ -46,6 +46,7 @@ mod fail_stop;
 mod insert;
 mod link;
 mod pause;
+mod pending_calls;
 mod pool;
 mod request;
 mod serve;

@@ -1,8 +1,8 @@
 //! Tells oned's own writes and lookups from those that oneadmin sends through oned (`one.system.sql` and `sqlquery`). Pure.
 //!
-//! Both arrive on the same sessions, so only the form can decide. oned's statements name OpenNebula's tables, and consist of columns,
-//! literals and a few keywords (7.4.0). A statement of oneadmin in that form has no room for a mistake other than in its syntax, columns
-//! or values, and `statement` passes those errors on. oned's read of a record in `logdb` joins two tables, and counts as oneadmin's.
+//! Both arrive on the same sessions. oned's statements name OpenNebula's tables, and consist of columns, literals and a few keywords
+//! (7.4.0), so any other form is oneadmin's. `pending_calls` recognizes the rest. oned's read of a record in `logdb` joins two tables,
+//! and counts as oneadmin's.
 
 /// The tables of OpenNebula 7.4.0. A fault test compares the list with the tables that the image's oned creates.
 const TABLES: &[&str] = &[
@@ -114,12 +114,31 @@ impl Author {
             }
             previous = token;
         }
-        if has_table {
+        if has_table && !has_row_as_value(&words) {
             Self::Oned
         } else {
             Self::Administrator
         }
     }
+}
+
+/// oned has a list in parentheses only in an insertion, after `IN`, and for `coalesce`.
+fn has_row_as_value(words: &str) -> bool {
+    let inserts = words.starts_with("INSERT ") || words.starts_with("REPLACE ");
+    let mut may_be_list = Vec::new();
+    let mut previous = "";
+    for word in words.split_ascii_whitespace() {
+        match word {
+            "(" => {
+                may_be_list.push(inserts && may_be_list.is_empty() || ["IN", "coalesce"].contains(&previous))
+            }
+            ")" => _ = may_be_list.pop(),
+            "," if may_be_list.last() == Some(&false) => return true,
+            _ => {}
+        }
+        previous = word;
+    }
+    false
 }
 
 /// The statement with blanks around each sign, and with a number in the place of each text, because texts are those of users.
@@ -179,6 +198,8 @@ mod tests {
             "SELECT oid FROM vm_pool WHERE oid IN (SELECT 1 FROM mysql.user)",
             "SELECT oid FROM vm_pool INTO OUTFILE '/tmp/x'",
             "delete from typo",
+            "DELETE FROM vm_pool WHERE oid = (77,78)",
+            "SELECT oid FROM vm_pool WHERE (oid, uid) = 1",
         ] {
             assert_eq!(
                 Author::of(statement.as_bytes()),

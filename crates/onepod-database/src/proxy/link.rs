@@ -100,6 +100,9 @@ impl<'a> Link<'a> {
             if verdict == Verdict::ReadBack {
                 (verdict, sent) = read_back(request, &mut connection.session, sent).await;
             }
+            if verdict == Verdict::Kill && super::pending_calls::has_caller(attempts.statement()).await {
+                verdict = Verdict::Report;
+            }
             let obstacle = match (verdict, sent) {
                 (Verdict::Report, sent) => {
                     let packets = sent?;

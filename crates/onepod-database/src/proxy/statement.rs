@@ -155,6 +155,10 @@ impl<'a> Attempts<'a> {
         }
     }
 
+    pub(super) fn statement(&self) -> &[u8] {
+        self.statement
+    }
+
     /// Reads the whole statement, so it is asked only after a failure.
     pub(super) fn author(&self) -> Author {
         Author::of(self.statement)

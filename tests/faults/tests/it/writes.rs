@@ -64,7 +64,7 @@ fn a_write_that_keeps_failing_restarts_oned(bed: &mut TestBed) -> Result<()> {
 }
 
 /// Plain oned answers each of these with an error.
-const MISTAKES: [&str; 22] = [
+const MISTAKES: [&str; 23] = [
     "UPDATE vm_pol SET uid = 0",
     "update user_pool set name = typo(name)",
     "UPDATE user_pool SET uid = MAX(uid)",
@@ -81,6 +81,7 @@ const MISTAKES: [&str; 22] = [
     "SELECT oid FROM user_pool WHERE MAX(oid) = 0",
     "SELECT oid FROM user_pool WHERE MATCH (name) AGAINST ('a')",
     "(SELECT 1 FROM typo)",
+    "DELETE FROM vm_pool WHERE oid = (77,78)",
     "TRUNCATE typo",
     "CALL typo()",
     "FLUSH TABLES",
@@ -109,6 +110,11 @@ fn a_mistake_in_oneadmins_sql_is_only_an_error(bed: &mut TestBed) -> Result<()> 
     let mut front_end = bed.start_with_data()?;
     let oned = front_end.service("oned")?;
     send_all(bed)?;
+    if bed.has_real_packages_for("oned's log of calls") {
+        bed.query("CREATE TRIGGER opennebula.refusal BEFORE DELETE ON opennebula.user_pool FOR EACH ROW SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 4242")?;
+        let as_oned_writes = [Text("DELETE FROM user_pool WHERE oid = 1"), Bool(false)];
+        ensure!(bed.call("one.system.sql", &as_oned_writes).is_err());
+    }
     bed.check_data()?;
     front_end.expect_not_restarted(&oned)?;
 
