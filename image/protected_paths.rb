@@ -32,7 +32,15 @@ module OnepodProtectedPaths
   # Links are followed for each request, because the rotation of a secret changes their targets.
   def self.places
     lists = File.binread(LIST) + (File.exist?(DUMPS) ? File.binread(DUMPS) : '')
-    lists.split("\0").filter_map { |place| real(place) }
+    remote = file_servers
+    lists.split("\0").filter_map { |place| remote.any? { |mount| within?(place, mount) } ? place : real(place) }
+  end
+
+  # A file server with backups must not block every image when it hangs. The list has the targets of its links from
+  # the pod's start. Without the volume, nothing works anyway.
+  def self.file_servers
+    mounts = File.binread('/proc/self/mounts').scan(/^\S+ (\S+) (?:nfs|cifs|smb|ceph|fuse)/).flatten
+    mounts.reject { |mount| within?('/var/lib/one', mount) }
   end
 
   # The last part of the path need not exist. Ruby 3.1's File.realdirpath does the same, but returns wrong paths when

@@ -542,6 +542,8 @@ upgrade:
   # Before each installation, upgrade and rollback, validate values, files and Secrets with the new image, check that the cloud keeps its
   # data, and try the new pods beside the running ones. On failure, nothing is changed. Requires Helm hooks (secretsJob.hook).
   preflight: true
+  # Let the preflight try the database login, the admission and the start of the new pods. Without that, it still checks values and data.
+  trials: true
   # Places whose data the upgrade may leave behind, as the preflight names them, such as claim/opennebula-data.
   # @schema {"items": {"type": "string"}}
   abandon: []

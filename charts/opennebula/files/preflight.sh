@@ -19,7 +19,7 @@ is_there() {
 preflight_with() {
   /usr/local/bin/onepod preflight --help 2>&1 | grep -q -e "$1" || return 0
   /usr/local/bin/onepod preflight "$PREFLIGHT/release/release.json" --installed "$PREFLIGHT/installed" ${PREFLIGHT_OPTIONS:+"$PREFLIGHT_OPTIONS"} 2>&1 ||
-    refuse "If the preflight is wrong about this, skip it with upgrade.preflight=false."
+    refuse "If a trial of the new pods is wrong, skip the trials with upgrade.trials=false. upgrade.preflight=false also skips the data check."
 }
 
 [ -z "${PREFLIGHT_WARNINGS:-}" ] || printf '%s\n' "$PREFLIGHT_WARNINGS" | sed 's/^/Warning: /'

@@ -3,6 +3,7 @@
 {{/* The data of configmap.yaml. The StatefulSet has a checksum of this text, so any change of it, even a YAML comment, restarts the pods. */}}
 {{- define "opennebula.environment" -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
+CHART_DATABASE: {{ if .Values.mariadb.enabled }}mariadb{{ else if .Values.mariadbOperator.enabled }}mariadbOperator{{ else }}externalDatabase{{ end }}
 DB_BACKEND: mysql
 DB_HOST: {{ $database.host | quote }}
 DB_PORT: {{ $database.port | int | quote }}

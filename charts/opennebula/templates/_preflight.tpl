@@ -95,6 +95,7 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
       "abandon" .Values.upgrade.abandon
       "trialLabels" (include "opennebula.preflight.trialLabels" . | fromYaml) -}}
 {{- with include "opennebula.preflight.balancers" . }}{{ $_ := set $inventory "unconfirmedBalancers" (splitList " " .) }}{{ end -}}
+{{- if not .Values.upgrade.trials }}{{ $_ := set $inventory "skipsTrials" true }}{{ end -}}
 {{- set $release "inventory" $inventory | toJson -}}
 {{- end -}}
 

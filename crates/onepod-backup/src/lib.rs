@@ -28,6 +28,7 @@ mod dump;
 mod error;
 pub mod installation;
 mod manifest;
+pub mod password;
 #[cfg(test)]
 mod property_tests;
 pub mod repository;

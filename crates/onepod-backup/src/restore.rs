@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 
+use onepod_database::local_files;
 use onepod_database::schema::Schema;
 use onepod_database::{clone, objects};
 use onepod_os::files::versioned;
@@ -10,6 +11,7 @@ use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::{Restore, Settings};
+use onepod_status::ObjectKind;
 
 use crate::installation::Installation;
 use crate::installation::replacement::Replacement;
@@ -154,7 +156,7 @@ impl<'a> Candidate<'a> {
         } = self.plan;
         if self.request.is_volume_only {
             let mut report = self.files.place(paths)?;
-            report.warnings.extend(absent_images(settings, paths).await?);
+            report.warnings.extend(absent_files(settings, paths).await?);
             return Ok((installation, report));
         }
         let snapshots = self
@@ -181,7 +183,7 @@ impl<'a> Candidate<'a> {
                 differences.join(", ")
             ));
         }
-        report.warnings.extend(absent_images(settings, paths).await?);
+        report.warnings.extend(absent_files(settings, paths).await?);
         report.warnings.extend(newer.clone());
         if newer.is_some() && !is_clone {
             report.warnings.push(
@@ -203,27 +205,33 @@ impl<'a> Candidate<'a> {
     }
 }
 
-/// A warning about disk images whose files are missing, which OpenNebula would still show as ready. The
-/// warning names the first few images, and the log names all of them.
-async fn absent_images(settings: &Settings, paths: &Paths) -> Result<Option<String>, BackupError> {
-    let images = objects::local_images(settings, paths).await?;
-    let is_absent = |source: &str| !paths.root().join(source.trim_start_matches('/')).exists();
-    let mut absent = Vec::new();
-    for image in images.iter().filter(|image| is_absent(&image.source)) {
-        tracing::warn!(
-            "restore: image {} ({}) has no file {}",
-            image.id,
-            image.name,
-            image.source
-        );
-        absent.push(format!("{} (id {})", image.name, image.id));
+/// Warnings about the images and guests whose files are missing, which OpenNebula would still show as usable. They name the first
+/// few, and the log names all.
+async fn absent_files(settings: &Settings, paths: &Paths) -> Result<Vec<String>, BackupError> {
+    let location = local_files::location(settings, paths)?;
+    let mut absent = local_files::list(&location, settings, paths).await?;
+    absent.retain(|file| file.is_missing(paths));
+    for file in &absent {
+        tracing::warn!("restore: {file} has no file {}", file.path.display());
     }
-    Ok((!absent.is_empty()).then(|| {
-        format!(
-            "the files of {} are absent: {}. Copy them to the paths in the log, or delete the images. Backups have them only with \
-             datastores in ONEPOD_BACKUP_INCLUDE",
-            format::count(absent.len(), "image", "images"),
-            format::list(&absent)
-        )
-    }))
+    absent.dedup_by_key(|file| (file.object, file.id));
+    let warning = |object: ObjectKind| {
+        let of_kind = absent.iter().filter(|file| file.object == object);
+        let names: Vec<_> = of_kind
+            .map(|file| format!("{} (id {})", file.name, file.id))
+            .collect();
+        let plural = format!("{}s", object.name());
+        (!names.is_empty()).then(|| {
+            format!(
+                "the files of {} are absent: {}. Copy them to the paths in the log, or delete the {plural}. Backups have them only with \
+                 datastores in ONEPOD_BACKUP_INCLUDE",
+                format::count(names.len(), object.name(), &plural),
+                format::list(&names)
+            )
+        })
+    };
+    Ok([ObjectKind::Image, ObjectKind::Vm]
+        .into_iter()
+        .filter_map(warning)
+        .collect())
 }

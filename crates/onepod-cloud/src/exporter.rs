@@ -19,7 +19,7 @@ use onepod_settings::auth;
 use onepod_status::{ServiceState, ServiceView, StatusBoard};
 use tokio::time::sleep_until;
 
-mod backups;
+pub(crate) mod backups;
 pub(crate) mod pools;
 mod raft;
 mod text;
@@ -197,7 +197,7 @@ fn texts(metrics: Vec<Gauge>) -> impl Iterator<Item = Bytes> {
     texts.filter(|text| !text.is_empty()).map(Bytes::from)
 }
 
-async fn read<M: PoolMetrics>(client: &Client, mut metrics: M) -> Result<M, BoxError> {
+pub(crate) async fn read<M: PoolMetrics>(client: &Client, mut metrics: M) -> Result<M, BoxError> {
     client.objects(&M::POOL, |object| metrics.add(object)).await?;
     Ok(metrics)
 }

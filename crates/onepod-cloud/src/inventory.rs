@@ -1,8 +1,11 @@
-//! Counts hosts, virtual machines and datastores for the summary of the status, each time that the status board requests it.
+//! Reads OpenNebula's pools and tries the services' login for the summary of the status, each time that the status board requests it.
 
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use one_xmlrpc::{Endpoint, Object, Pool};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use one_xmlrpc::{Client, Endpoint, Object, Pool};
 use onepod_os::error::BoxError;
 use onepod_os::files::space::{Capacity, Space};
 use onepod_os::paths::Paths;
@@ -11,12 +14,22 @@ use onepod_status::StatusBoard;
 use onepod_status::inventory::{HostCounts, Inventory, VmCounts};
 use tokio::time::timeout;
 
-use crate::exporter::pools::{Datastores, Hosts, PoolMetrics as _};
+use crate::exporter;
+use crate::exporter::backups::{Backups, Jobs};
+use crate::exporter::pools::{Datastores, Hosts, Networks, PoolMetrics};
 use crate::exporter::vms::VirtualMachines;
 use crate::fields::fields;
 use crate::operations::lcm_states;
 
+mod login;
+
 const READING_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A younger image may be newer than the last look at its driver.
+const LOCKED_IMAGE_SECONDS: i64 = 120;
+
+/// As in the alert `OpenNebulaVmBackupsOverdue`: after two weeks, a machine's backups count as ended on purpose.
+const OVERDUE_BACKUP_DAYS: Range<i64> = 8..14;
 
 fields! {
     mod field {
@@ -26,6 +39,14 @@ fields! {
         TOTAL_MB = "TOTAL_MB",
         FREE_MB = "FREE_MB",
         ZOMBIES = "TEMPLATE/ZOMBIES",
+        TYPE = "TYPE",
+        REGTIME = "REGTIME",
+        ERROR = "USER_TEMPLATE/ERROR",
+        SCHED_MESSAGE = "USER_TEMPLATE/SCHED_MESSAGE",
+        MEM_USAGE = "HOST_SHARE/MEM_USAGE",
+        MAX_MEM = "HOST_SHARE/MAX_MEM",
+        CPU_USAGE = "HOST_SHARE/CPU_USAGE",
+        MAX_CPU = "HOST_SHARE/MAX_CPU",
     }
 }
 
@@ -47,23 +68,94 @@ async fn read(oned: &Endpoint, paths: &Paths) -> Result<Inventory, BoxError> {
     let client = auth::log_in(oned, None, paths)
         .await?
         .with_timeout(READING_TIMEOUT);
-    let pool = |exported: Pool| Pool {
-        wanted: field::PATHS,
-        ..exported
-    };
+    let (mut found, login) = tokio::try_join!(read_pools(&client), login::check(&client, paths))?;
+    found.service_login = login;
+    Ok(found)
+}
+
+async fn read_pools(client: &Client) -> Result<Inventory, BoxError> {
+    const BACKUP_DATASTORE: u8 = 3;
+    let now = Timestamp::now().as_second();
     let mut found = Inventory::default();
+    let zone = client.own_zone().await?;
+    found.disabled_zone = (!zone.is_enabled).then_some(zone.id);
+    read_hosts(client, &mut found).await?;
+    let mut backups = None;
+    let add_datastore = |datastore: &Object| {
+        found.datastores.extend(capacity(datastore));
+        if datastore.parse(field::TYPE) == Some(BACKUP_DATASTORE) {
+            backups = Some(Backups::new(TimeZone::system()));
+        }
+    };
+    client.objects(&pool_of::<Datastores>(), add_datastore).await?;
+    let add_vm = |vm: &Object| {
+        count_vm(&mut found.vms, vm.parse(field::STATE), vm.parse(field::LCM_STATE));
+        if vm.get(field::STATE) == Some("1") && vm.get(field::SCHED_MESSAGE).is_none() {
+            found.pending_without_reason.extend(vm.parse::<i32>(field::ID));
+        }
+        if let Some(backups) = &mut backups {
+            backups.expect(vm.get(field::ID).unwrap_or_default(), "", vm.get(field::ERROR));
+        }
+    };
+    client.objects(&pool_of::<VirtualMachines<'_>>(), add_vm).await?;
+    client
+        .objects(&pool_of::<Backups>(), |image| add_image(&mut found, image, now))
+        .await?;
+    let networks = exporter::read(client, Networks::default()).await?;
+    found.nearly_full_networks.extend(networks.nearly_full);
+    if let Some(backups) = backups {
+        let jobs = Jobs(exporter::read(client, backups).await?);
+        for (id, time, has_succeeded) in exporter::read(client, jobs).await?.0.results() {
+            if !has_succeeded {
+                found.failed_vm_backups.push(id);
+            } else if OVERDUE_BACKUP_DAYS.contains(&((now - time) / 86_400)) {
+                found.overdue_vm_backups.push(id);
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn pool_of<P: PoolMetrics>() -> Pool {
+    Pool {
+        wanted: field::PATHS,
+        ..P::POOL
+    }
+}
+
+async fn read_hosts(client: &Client, found: &mut Inventory) -> Result<(), BoxError> {
+    let mut sums = [0_u64; 4];
     let add_host = |host: &Object| {
         count_host(&mut found.hosts, host.parse(field::STATE));
         found
             .zombies
             .extend(zombies(host.get(field::ZOMBIES).unwrap_or_default()));
+        if host.get(field::STATE) == Some("2") {
+            for (sum, field) in
+                sums.iter_mut()
+                    .zip([field::MEM_USAGE, field::MAX_MEM, field::CPU_USAGE, field::MAX_CPU])
+            {
+                *sum = sum.saturating_add(host.parse(field).unwrap_or(0));
+            }
+        }
     };
-    client.objects(&pool(Hosts::POOL), add_host).await?;
-    let add_vm = |vm: &Object| count_vm(&mut found.vms, vm.parse(field::STATE), vm.parse(field::LCM_STATE));
-    client.objects(&pool(VirtualMachines::POOL), add_vm).await?;
-    let add_datastore = |datastore: &Object| found.datastores.extend(capacity(datastore));
-    client.objects(&pool(Datastores::POOL), add_datastore).await?;
-    Ok(found)
+    client.objects(&pool_of::<Hosts>(), add_host).await?;
+    let [used_memory, memory, used_cpu, cpu] = sums;
+    let percent = |used: u64, all| used.saturating_mul(100).checked_div(all).unwrap_or(0);
+    found.allocated_percent = percent(used_memory, memory).max(percent(used_cpu, cpu));
+    Ok(())
+}
+
+/// The numbers are those of `enum ImageState`.
+fn add_image(found: &mut Inventory, image: &Object, now: i64) {
+    let is_old = image
+        .parse::<i64>(field::REGTIME)
+        .is_some_and(|time| now - time > LOCKED_IMAGE_SECONDS);
+    match image.parse::<u8>(field::STATE) {
+        Some(5) => found.failed_images.extend(image.parse::<i32>(field::ID)),
+        Some(4 | 9 | 10) if is_old => found.locked_images.extend(image.parse::<i32>(field::ID)),
+        _ => {}
+    }
 }
 
 /// oned lists a domain that OpenNebula has not made with the id -1.

@@ -6,6 +6,7 @@
     reason = "public only for the other crates of onepod"
 )]
 
+pub mod checks;
 pub mod datastores;
 pub mod declared;
 pub mod exporter;

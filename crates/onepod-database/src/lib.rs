@@ -12,6 +12,7 @@
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 
+pub mod activity;
 pub mod bootstrap;
 mod bootstrap_mark;
 mod cache;
@@ -30,6 +31,7 @@ pub mod ids;
 pub mod installation;
 pub mod lease;
 mod lease_handle;
+pub mod local_files;
 mod membership;
 pub mod migration;
 pub mod monitoring;

@@ -43,25 +43,16 @@ pub struct LocalImage {
     pub source: String,
 }
 
+/// Part of the released interface. [`crate::local_files::list`] also has the disks of guests.
 pub async fn local_images(settings: &Settings, paths: &Paths) -> Result<Vec<LocalImage>, String> {
-    let datastores = datastores(settings, paths).await?;
-    let local: Vec<i64> = datastores
-        .iter()
-        .filter(|(body, _)| is_local(body))
-        .map(|(_, id)| *id)
-        .collect();
-    let rows = query::pairs("SELECT name, body FROM image_pool ORDER BY oid", settings, paths).await?;
-    let image = |(name, body): (String, String)| {
-        let source = element(&body, "SOURCE").filter(|source| source.starts_with('/'))?;
-        local
-            .contains(&element(&body, "DATASTORE_ID")?.parse().ok()?)
-            .then_some(LocalImage {
-                id: element(&body, "ID")?.to_owned(),
-                name,
-                source: source.to_owned(),
-            })
-    };
-    Ok(rows.into_iter().filter_map(image).collect())
+    let images = crate::local_files::images(settings, paths).await?.into_iter();
+    Ok(images
+        .map(|file| LocalImage {
+            id: file.id.to_string(),
+            name: file.name,
+            source: file.path.display().to_string(),
+        })
+        .collect())
 }
 
 /// XML and id of each datastore.
@@ -81,7 +72,7 @@ pub(super) fn is_local(datastore: &str) -> bool {
 }
 
 /// The text of the first element with this name. oned writes its own elements before those of the template.
-fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
     let (_, rest) = xml.split_once(&format!("<{name}>"))?;
     let (text, _) = rest.split_once(&format!("</{name}>"))?;
     Some(text.trim_start_matches("<![CDATA[").trim_end_matches("]]>"))

@@ -9,7 +9,17 @@ pub fn add_to(status: &mut Status) {
         .iter_mut()
         .flat_map(|stage| stage.cause.iter_mut().chain(&mut stage.notes));
     let errors = status.errors.iter_mut().map(|error| &mut error.text);
-    for message in status.reasons.iter_mut().chain(of_stages).chain(errors) {
+    let of_database = status
+        .database
+        .iter_mut()
+        .flat_map(|database| &mut database.cause);
+    for message in status
+        .reasons
+        .iter_mut()
+        .chain(of_stages)
+        .chain(errors)
+        .chain(of_database)
+    {
         *message = helm::annotate(message);
     }
 }

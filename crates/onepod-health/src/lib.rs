@@ -224,6 +224,7 @@ async fn status(
     }
     rendered(move || {
         let mut report = sources.board.report(sources.status().without_lines());
+        report.checks.files.remove_names();
         if html {
             helm_values::add_to(&mut report.status);
             page::response(&report, query.refresh)

@@ -4,12 +4,13 @@
 //! 2. Would the new pods work? A StatefulSet deletes its pod before it creates the next one, so `admission`, `database` and `trial` try them
 //!    first. Pods that are not ready are not protected in this way, because an upgrade must be able to repair them.
 //!
-//! `cluster` reads all objects into an `Upgrade`, on which the decisions are pure functions. Only what is certain is refused. Whatever
-//! cannot be found out gives a warning.
+//! `cluster` reads all objects into an `Upgrade`, on which the decisions are pure functions. The data check refuses if it cannot
+//! look. A trial refuses only what is certain, and otherwise warns.
 
 use std::path::Path;
 use std::time::Duration;
 
+use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::jiff::Timestamp;
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
@@ -32,6 +33,7 @@ mod data;
 mod database;
 #[cfg(test)]
 mod fixture;
+mod installed_files;
 mod objects;
 mod outcome;
 mod quantity;
@@ -134,10 +136,17 @@ async fn check(
     paths: &Paths,
     report: Report,
 ) -> Result<(), Stop> {
-    let namespace = Namespace::own().await?;
-    report.conclude(ssh_port::check(release, &namespace).await)?;
-    let upgrade = cluster::read(release, &namespace).await?;
-    let job = namespace.own_pod().await?;
+    // A first installation has no data, and an older chart grants no look at it.
+    let has_data = release.has_inventory() && installed.join("DB_HOST").exists();
+    let (namespace, upgrade, job) = match Box::pin(read(release, report)).await {
+        Err(Stop::Kubernetes(error)) if has_data => {
+            return Err(Stop::Refused(format!(
+                "Cannot check that the release keeps the cloud's data, because the Kubernetes API cannot be used: {error}. Try again, \
+                 or let the Job reach the API."
+            )));
+        }
+        read => read?,
+    };
     let settings = match scope {
         Scope::All(settings) | Scope::WithoutLogin(settings) => Some(settings),
         Scope::Data(settings) => settings,
@@ -156,9 +165,9 @@ async fn check(
     let deadline = Instant::now() + Duration::from_secs(release.deadline_seconds).saturating_sub(spent);
     let trials = Trials::new(&upgrade, &namespace, &job, deadline, report);
     if release.has_inventory() {
-        report.conclude(check_data(&upgrade, &login, &trials, &namespace).await)?;
+        report.conclude(check_data(&upgrade, &login, &trials, &namespace, paths, report).await)?;
     }
-    if matches!(scope, Scope::Data(_)) {
+    if matches!(scope, Scope::Data(_)) || release.inventory.skips_trials {
         return Ok(());
     }
     let mut replacements = cluster::replacements(&upgrade, &namespace).await?;
@@ -183,18 +192,35 @@ async fn check(
     Ok(())
 }
 
+async fn read(release: &Release, report: Report) -> Result<(Namespace, Upgrade<'_>, Pod), Stop> {
+    let namespace = Namespace::own().await?;
+    report.conclude(ssh_port::check(release, &namespace).await)?;
+    let upgrade = cluster::read(release, &namespace).await?;
+    let job = namespace.own_pod().await?;
+    Ok((namespace, upgrade, job))
+}
+
 /// Looks into each place to which data moves, and judges the moves.
 async fn check_data(
     upgrade: &Upgrade<'_>,
     login: &Login<'_>,
     trials: &Trials<'_>,
     namespace: &Namespace,
+    paths: &Paths,
+    report: Report,
 ) -> Vec<Finding> {
-    let mut moves = data::moves(upgrade, &[]);
+    let mut moves = data::moves(upgrade, None);
     let mut handled = Handled::default();
     if !moves.is_empty() && !upgrade.is_broken() {
         handled = login.handled_requests().await.unwrap_or_default();
-        moves = data::moves(upgrade, &login.image_files().await);
+    }
+    if moves.iter().any(data::Move::is_of_files) {
+        match installed_files::list(upgrade, login, paths).await {
+            Ok(files) => moves = data::moves(upgrade, Some(&files)),
+            Err(error) => report.warn(&format!(
+                "every datastore counts as in use, because its images and disks cannot be listed: {error}"
+            )),
+        }
     }
     let since = async |component| cluster::writing_since(upgrade, component, namespace).await;
     let mut found = Vec::new();
@@ -202,6 +228,7 @@ async fn check_data(
         let content = match &moved.evidence {
             Evidence::Known(content) => content.clone(),
             Evidence::Volume(search) => trials.search(search, since(search.component).await).await,
+            Evidence::Repository => Box::pin(trials.open_repository()).await,
             Evidence::Database { if_unreachable } => {
                 login
                     .content(if_unreachable.as_ref(), since(Component::FrontEnd).await)
@@ -218,7 +245,7 @@ async fn check_data(
 pub fn endangered_data(release_json: &str, namespace: &[Value]) -> Result<Vec<String>, BoxError> {
     let release = serde_json::from_str(release_json)?;
     let upgrade = Upgrade::among(&release, namespace)?;
-    let found = data::moves(&upgrade, &[]).into_iter().map(|moved| {
+    let found = data::moves(&upgrade, Some(&[])).into_iter().map(|moved| {
         let content = moved.evidence.or(Content::Empty);
         (moved, content)
     });

@@ -1,6 +1,7 @@
 //! The pod's processes: starts, signals and reaps them, and decides which user name they see. It knows nothing about services.
 
 pub mod drain;
+pub mod drivers;
 pub mod family;
 pub mod identity;
 pub mod idle;

@@ -300,11 +300,11 @@ impl Restoring<'_> {
             result = crate::progress::with_progress("restore: still running", work, || None) => result,
         };
         if let Ok(Attempt::Restored { report, .. }) = &result {
+            report.problems.iter().for_each(|text| stage.note(text));
             report
-                .problems
+                .warnings
                 .iter()
-                .chain(&report.warnings)
-                .for_each(|text| stage.note(text));
+                .for_each(|text| stage.remark_on_restore(text));
             tracing::info!("restore: backup {} is restored", plan.backup.id);
         }
         result

@@ -6,6 +6,9 @@ use std::env;
 
 use crate::table::{self, TABLE};
 
+/// The sections of the values that exclude each other.
+const DATABASES: [&str; 3] = ["mariadb", "mariadbOperator", "externalDatabase"];
+
 /// The variable of each setting, with the values of the chart that set it.
 pub fn values() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     TABLE.iter().map(|setting| (setting.name, setting.helm_values))
@@ -17,17 +20,23 @@ pub fn annotate(message: &str) -> String {
     if env::var_os("KUBERNETES_SERVICE_HOST").is_none() {
         return message.to_owned();
     }
-    let lines: Vec<_> = message.split('\n').map(annotate_line).collect();
+    let database = env::var("CHART_DATABASE").ok();
+    let lines: Vec<_> = message
+        .split('\n')
+        .map(|line| annotate_line(line, database.as_deref()))
+        .collect();
     lines.join("\n")
 }
 
-fn annotate_line(line: &str) -> String {
+/// `database` is the one of [`DATABASES`] that the release uses, if the chart says so.
+fn annotate_line(line: &str, database: Option<&str>) -> String {
     // A value without a dot, such as `files`, may be in the line as an ordinary word.
     let is_named = |value: &&str| value.contains('.') && line.contains(*value);
     let mut annotated = line.to_owned();
     for word in line.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_') {
         let variable = word.strip_suffix("_FILE").unwrap_or(word);
-        let values = values_of(variable);
+        let mut values = values_of(variable).to_vec();
+        values.retain(|value| database.is_none_or(|database| applies(value, database)));
         if values.iter().all(is_named) {
             continue;
         }
@@ -37,6 +46,12 @@ fn annotate_line(line: &str) -> String {
         }
     }
     annotated
+}
+
+/// Nobody repairs a database by switching to another one.
+fn applies(value: &str, database: &str) -> bool {
+    let (section, key) = value.split_once('.').unwrap_or_default();
+    !DATABASES.contains(&section) || section == database && key != "enabled"
 }
 
 fn values_of(variable: &str) -> &'static [&'static str] {
@@ -50,6 +65,16 @@ fn values_of(variable: &str) -> &'static [&'static str] {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_values_of_the_database_in_use_are_named() {
+        let line = "check DB_HOST and DB_USER";
+        assert_eq!(
+            annotate_line(line, Some("mariadb")),
+            format!("{line} (Helm value for DB_USER: mariadb.auth.username)")
+        );
+        assert!(!annotate_line(line, Some("externalDatabase")).contains("mariadb"));
+    }
 
     #[test]
     fn a_line_ends_with_the_value_of_each_variable_once() {
@@ -77,10 +102,10 @@ mod tests {
             ("ONEPOD_RESTORE_TOKEN (Helm: restore.token)", ""),
             ("MARIADB_USER and ONEPOD_POD_UID", ""),
         ] {
-            let annotated = annotate_line(line);
+            let annotated = annotate_line(line, None);
             assert_eq!(annotated, format!("{line}{note}"));
             // The preflight quotes the messages of its trial pods.
-            assert_eq!(annotate_line(&annotated), annotated);
+            assert_eq!(annotate_line(&annotated, None), annotated);
         }
     }
 }

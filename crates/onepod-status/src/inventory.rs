@@ -3,6 +3,7 @@
 //! oned is asked only after somebody has asked for the inventory, so an idle front-end makes no calls. The inventory has no names,
 //! because `/status` has no login.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use jiff::{SignedDuration, Timestamp};
@@ -10,6 +11,7 @@ use onepod_os::files::space::Capacity;
 use serde::{Deserialize, Serialize};
 
 use crate::view::Status;
+use crate::words::words;
 use crate::{Phase, ServiceState, StatusBoard};
 
 /// An older measurement says nothing about the present.
@@ -31,6 +33,7 @@ pub struct InventoryView {
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 #[non_exhaustive]
 pub struct Inventory {
     pub hosts: HostCounts,
@@ -38,8 +41,33 @@ pub struct Inventory {
     /// The bytes of each datastore whose size oned knows.
     pub datastores: Vec<Capacity>,
     /// The ids of guests that run on a host where oned does not have them.
-    #[serde(default)]
     pub zombies: Vec<i32>,
+    /// `None` if the services do not log in with a secret.
+    pub service_login: Option<ServiceLogin>,
+    /// The id of this zone, if it refuses changes.
+    pub disabled_zone: Option<i32>,
+    /// Of the monitored hosts' memory or CPU, whichever is more.
+    pub allocated_percent: u64,
+    /// The ids of pending machines on which the scheduler has left no message.
+    pub pending_without_reason: BTreeSet<i32>,
+    pub failed_images: Vec<i32>,
+    /// Images that have been waiting for their content for minutes.
+    pub locked_images: Vec<i32>,
+    pub nearly_full_networks: Vec<i32>,
+    /// The ids of machines.
+    pub failed_vm_backups: Vec<i32>,
+    pub overdue_vm_backups: Vec<i32>,
+}
+
+words! {
+    /// The result of a login as serveradmin, with which the services act for their users.
+    #[non_exhaustive]
+    ServiceLogin {
+        Works "works"
+        Rejected "rejected"
+        Disabled "disabled"
+        Unanswered "unanswered"
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]

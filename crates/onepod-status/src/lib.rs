@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 
+pub mod checks;
 pub mod declared;
 mod errors;
 pub mod growth;
@@ -77,6 +78,7 @@ struct Shared {
     next_inventory: Instant,
     failed_timers: BTreeSet<String>,
     guests: guests::GuestsView,
+    checks: checks::ChecksView,
 }
 
 impl Default for Shared {
@@ -98,6 +100,7 @@ impl Default for Shared {
             next_inventory: Instant::now(),
             failed_timers: BTreeSet::new(),
             guests: guests::GuestsView::default(),
+            checks: checks::ChecksView::default(),
         }
     }
 }

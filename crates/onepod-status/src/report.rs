@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::StatusBoard;
+use crate::checks::ChecksView;
 use crate::guests::GuestsView;
 use crate::inventory::InventoryView;
 use crate::storage::StorageView;
@@ -25,6 +26,8 @@ pub struct StatusReport {
     pub failed_timers: BTreeSet<String>,
     #[serde(default)]
     pub guests: GuestsView,
+    #[serde(default)]
+    pub checks: ChecksView,
 }
 
 impl From<Status> for StatusReport {
@@ -45,6 +48,7 @@ impl StatusBoard {
             inventory: shared.inventory.clone(),
             failed_timers: shared.failed_timers.clone(),
             guests: shared.guests.clone(),
+            checks: shared.checks.clone(),
         }
     }
 }

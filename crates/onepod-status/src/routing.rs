@@ -157,6 +157,21 @@ impl StatusBoard {
         self.lock().routing.record(report, Instant::now());
     }
 
+    /// Whether Kubernetes has other pods for front-ends, and none of them is ready.
+    pub fn lacks_standby(&self) -> bool {
+        let shared = self.lock();
+        let Some(report) = shared.routing.fresh(Instant::now()) else {
+            return false;
+        };
+        let mut others = report
+            .pods
+            .iter()
+            .filter(|(name, _)| **name != report.own)
+            .peekable();
+        others.peek().is_some()
+            && others.all(|(_, pod)| pod.as_ref().is_none_or(|pod| pod.route != Route::Routed))
+    }
+
     /// Records that the kubelet has asked for the pod's readiness.
     pub fn record_kubelet_probe(&self) {
         let probe = &mut self.lock().routing.probe;

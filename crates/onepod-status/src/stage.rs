@@ -121,6 +121,13 @@ impl Stage {
         });
     }
 
+    /// A note that belongs to a successful restore, and is no problem of the cloud.
+    pub fn remark_on_restore(&self, text: &str) {
+        self.note(text);
+        self.board
+            .update_checks(|checks| _ = checks.restore_remarks.insert(text.to_owned()));
+    }
+
     /// Records and logs that the stage has succeeded, with its duration.
     pub fn done(self) {
         self.update(|stage| {

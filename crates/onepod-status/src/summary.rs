@@ -2,10 +2,11 @@
 //!
 //! The page has no login, so the summary quotes no output of a service, and counts OpenNebula's objects instead of naming them.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use onepod_os::format::{bytes, span};
 
 use crate::Phase;
+use crate::checks::{FilesView, ProgressView};
 use crate::inventory::{HostCounts, Inventory, MAX_MEASUREMENT_AGE, VmCounts};
 use crate::report::StatusReport;
 use crate::storage::StorageView;
@@ -36,10 +37,11 @@ impl Summary {
         let mut findings = findings::problems(report, inventory, now);
         findings.extend(current.err());
         findings.sort_by_key(|finding| finding.severity);
-        if findings.is_empty() {
-            findings.push(Severity::Good.finding("No problems found."));
+        if findings.iter().all(|finding| finding.severity == Severity::Good) {
+            findings.insert(0, Severity::Good.finding("No problems found."));
         }
-        let counted = |describe: fn(&Inventory) -> String| match inventory.zip(report.inventory.read_at) {
+        let counted = |describe: &dyn Fn(&Inventory) -> String| match inventory.zip(report.inventory.read_at)
+        {
             Some((inventory, time)) if now.duration_since(time).as_secs() > 0 => {
                 format!("{} ({} ago)", describe(inventory), span(now.duration_since(time)))
             }
@@ -47,9 +49,15 @@ impl Summary {
             None => UNKNOWN.to_owned(),
         };
         let facts = [
-            ("Hosts", counted(hosts)),
-            ("VMs", counted(vms)),
-            ("Last backup", last_backup(&report.status, now)),
+            ("Hosts", counted(&hosts)),
+            (
+                "VMs",
+                counted(&|inventory| vms(inventory, &report.checks.progress)),
+            ),
+            (
+                "Last backup",
+                last_backup(&report.status, now) + &unsaved(&report.checks.files),
+            ),
             ("Free space", free_space(&report.storage, inventory, now)),
         ];
         Self { findings, facts }
@@ -106,7 +114,14 @@ fn hosts(inventory: &Inventory) -> String {
     ])
 }
 
-fn vms(inventory: &Inventory) -> String {
+fn vms(inventory: &Inventory, progress: &ProgressView) -> String {
+    let with_age = |state: &str, seconds: u64| match seconds {
+        0 => state.to_owned(),
+        _ => format!(
+            "{state} for up to {}",
+            span(SignedDuration::from_secs(seconds.cast_signed()))
+        ),
+    };
     let VmCounts {
         running,
         failed,
@@ -119,8 +134,8 @@ fn vms(inventory: &Inventory) -> String {
         (running, "running"),
         (failed, "failed"),
         (unknown, UNKNOWN),
-        (pending, "pending"),
-        (busy, "busy"),
+        (pending, &with_age("pending", progress.longest_pending_seconds)),
+        (busy, &with_age("busy", progress.longest_busy_seconds)),
         (off, "off"),
     ])
 }
@@ -147,6 +162,13 @@ fn last_backup(status: &Status, now: Timestamp) -> String {
     }
 }
 
+fn unsaved(files: &FilesView) -> String {
+    match files.bytes_without_backup {
+        0 => String::new(),
+        size => format!("; {} of local images and disks are in no backup", bytes(size)),
+    }
+}
+
 fn free_space(storage: &StorageView, inventory: Option<&Inventory>, now: Timestamp) -> String {
     let size = |free: Option<u64>| free.map_or_else(|| UNKNOWN.to_owned(), bytes);
     let volume = |directory| {
@@ -157,11 +179,13 @@ fn free_space(storage: &StorageView, inventory: Option<&Inventory>, now: Timesta
         size(measured.map(|volume| volume.space.bytes.free))
     };
     let datastores = inventory.iter().flat_map(|inventory| &inventory.datastores);
+    let fullest =
+        datastores.min_by_key(|bytes| (u128::from(bytes.free) * 1000).checked_div(bytes.total.into()));
     format!(
         "data {}, uploads {}, fullest datastore {}",
         volume("/var/lib/one"),
         volume("/var/tmp"),
-        size(datastores.map(|datastore| datastore.free).min())
+        size(fullest.map(|datastore| datastore.free))
     )
 }
 

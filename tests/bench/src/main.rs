@@ -69,6 +69,9 @@ enum Verb {
     /// Clouds of growing size, in namespaces of their own
     #[command(hide = true)]
     Scale(front_end::Args),
+    /// The status of a large cloud, in namespaces of its own
+    #[command(hide = true)]
+    Status(front_end::Args),
 }
 
 #[derive(Debug, clap::Args)]
@@ -98,6 +101,7 @@ fn main() -> ExitCode {
         Verb::Sunstone(args) => measure::sunstone::serve(&args),
         Verb::Scheduler(args) => measure::scheduler::run_case(&args),
         Verb::Expiry(args) => measure::expiry::compare(&args),
+        Verb::Status(args) => measure::status::run(&args),
         Verb::Scale(args) => measure::scale::grow(&args),
         Verb::Declared(args) => measure::declared::apply(&args),
     };

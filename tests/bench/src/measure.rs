@@ -24,13 +24,14 @@ pub(crate) mod recovery;
 pub(crate) mod scale;
 pub(crate) mod scheduler;
 pub(crate) mod start;
+pub(crate) mod status;
 pub(crate) mod sunstone;
 pub(crate) mod upgrade;
 
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 14] = [
+const MEASUREMENTS: [Measurement; 15] = [
     ("calls", calls::measure),
     ("sunstone", sunstone::measure),
     ("import", import::measure),
@@ -44,6 +45,7 @@ const MEASUREMENTS: [Measurement; 14] = [
     ("backup", backup::measure),
     ("recovery", recovery::measure),
     ("declared", declared::measure),
+    ("status", status::measure),
     ("probe", probe::measure),
 ];
 

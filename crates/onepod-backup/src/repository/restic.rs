@@ -211,6 +211,20 @@ impl<'a> Restic<'a> {
         Ok(text)
     }
 
+    /// Any other failure says nothing about the password.
+    pub(crate) async fn rejects_password(&self) -> Result<bool, BackupError> {
+        let mut output = tempfile::tempfile_in(self.files.path())?;
+        let mut tool = self.reader(&["cat", "config"]);
+        // A repository that the first backup has yet to create is no error for the log.
+        tool.stdout = Some(output.try_clone()?.into());
+        tool.stderr = Some(output.try_clone()?.into());
+        tool::run(self.tools, tool).await?;
+        output.rewind()?;
+        let mut text = String::new();
+        output.take(MAX_MESSAGE).read_to_string(&mut text)?;
+        Ok(text.contains("wrong password"))
+    }
+
     /// Runs `restic backup`. If a file cannot be read, restic still saves the other files. This function then
     /// removes the incomplete snapshot and fails.
     async fn save(&self, mut tool: Tool, progress: Progress<'_>) -> Result<Summary, BackupError> {

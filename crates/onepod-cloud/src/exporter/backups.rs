@@ -12,7 +12,7 @@ use super::pools::PoolMetrics;
 use super::text::{Gauge, float, quoted};
 use crate::fields::fields;
 
-pub(super) struct Backups {
+pub(crate) struct Backups {
     /// By their numbers.
     machines: BTreeMap<String, Machine>,
     /// That of oned's messages.
@@ -27,7 +27,7 @@ struct Machine {
 }
 
 impl Backups {
-    pub(super) fn new(time_zone: TimeZone) -> Self {
+    pub(crate) fn new(time_zone: TimeZone) -> Self {
         Self {
             machines: BTreeMap::new(),
             time_zone,
@@ -35,13 +35,21 @@ impl Backups {
     }
 
     /// Adds a virtual machine. `error` is the last error of any operation, which stays when a later one succeeds.
-    pub(super) fn expect(&mut self, id: &str, name: &str, error: Option<&str>) {
+    pub(crate) fn expect(&mut self, id: &str, name: &str, error: Option<&str>) {
         let machine = Machine {
             name: name.to_owned(),
             succeeded: None,
             failed: error.and_then(|error| self.failure(error)),
         };
         self.machines.insert(id.to_owned(), machine);
+    }
+
+    /// For each machine that had a backup: its id, the time of the last one, and whether that has succeeded.
+    pub(crate) fn results(&self) -> impl Iterator<Item = (i32, i64, bool)> {
+        self.machines.iter().filter_map(|(id, machine)| {
+            let last = machine.succeeded.max(machine.failed)?;
+            Some((id.parse().ok()?, last, machine.succeeded == Some(last)))
+        })
     }
 
     pub(super) fn end(self) -> Vec<Gauge> {
@@ -110,7 +118,7 @@ impl PoolMetrics for Backups {
 }
 
 /// Backup jobs list the machines whose last backup failed.
-pub(super) struct Jobs(pub(super) Backups);
+pub(crate) struct Jobs(pub(crate) Backups);
 
 fields! {
     mod job {

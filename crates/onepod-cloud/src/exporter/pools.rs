@@ -1,5 +1,7 @@
 //! The metrics of hosts, datastores and networks. Names, labels and units are those of OpenNebula's exporter (`src/oneprometheus`, 7.4.0).
 
+use std::collections::BTreeSet;
+
 use one_xmlrpc::{Object, Pool};
 
 use super::text::{Gauge, KIB, MIB, Sample, Table, quoted};
@@ -209,14 +211,21 @@ impl Datastores {
     }
 }
 
-pub(super) struct Networks(Gauge);
+pub(crate) struct Networks {
+    free: Gauge,
+    /// The ids of those with a range that has less than a tenth left. A range of a few addresses is meant to be full.
+    pub(crate) nearly_full: BTreeSet<i32>,
+}
 
 impl Default for Networks {
     fn default() -> Self {
-        Self(Gauge::new(
-            "opennebula_vnet_free_lease_ratio",
-            "Fraction of free leases in each VNet Address Range",
-        ))
+        Self {
+            free: Gauge::new(
+                "opennebula_vnet_free_lease_ratio",
+                "Fraction of free leases in each VNet Address Range",
+            ),
+            nearly_full: BTreeSet::new(),
+        }
     }
 }
 
@@ -273,13 +282,16 @@ impl PoolMetrics for Networks {
                 range.id
             );
             let free = ((range.size - used) / range.size).clamp(0.0, 1.0);
-            self.0.add(labels, (free * 100.0).round() / 100.0);
+            self.free.add(labels, (free * 100.0).round() / 100.0);
+            if free < 0.1 && range.size > 10.0 {
+                self.nearly_full.extend(network.parse::<i32>(network::ID));
+            }
         }
     }
 }
 
 impl Networks {
     pub(super) fn end(self) -> Vec<Gauge> {
-        vec![self.0]
+        vec![self.free]
     }
 }

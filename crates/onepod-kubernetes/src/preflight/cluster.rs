@@ -81,9 +81,9 @@ async fn complete(new: &mut Workload, release: &Release, namespace: &Namespace) 
         Err(RequestError::Status(422, message)) if message.contains("is invalid") => Err(Stop::Refused(
             format!("Kubernetes would refuse the new StatefulSet: {message}"),
         )),
-        // A policy may reserve changes for Helm's own account. The template then counts as changed, which costs a trial.
-        Err(RequestError::Status(..)) => Ok(()),
-        Err(error) => Err(error.into()),
+        // A policy may reserve changes for Helm's own account, and a webhook may hang. The template then counts as changed, which
+        // costs a trial.
+        Err(_) => Ok(()),
     }
 }
 

@@ -7,6 +7,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
 
+use onepod_database::local_files::LocalFile;
+use onepod_os::format;
+
 use super::objects::{Id, Kind, Object};
 use super::upgrade::Upgrade;
 use super::workload::{Component, Side};
@@ -24,6 +27,9 @@ pub(super) use intent::Handled;
 use intent::Intent;
 pub(super) use volumes::Search;
 
+pub(super) const UNTRIED_PASSWORD: &str =
+    "backups fail unless the repository has that password too, which `onepod status` shows after the upgrade";
+
 /// A part of the cloud's data.
 #[derive(PartialEq, Eq)]
 enum Data {
@@ -33,7 +39,10 @@ enum Data {
     Key(&'static str),
     Files {
         path: PathBuf,
+        /// Whether images or disks of guests are among them, or may be.
         has_images: bool,
+        /// Those images and guests, as far as they are known.
+        owners: Vec<String>,
     },
 }
 
@@ -43,6 +52,12 @@ impl fmt::Display for Data {
             Self::Database => write!(f, "its database"),
             Self::EncryptionKey => write!(f, "its encryption key"),
             Self::Key(name) => write!(f, "{name}"),
+            Self::Files { path, owners, .. } if !owners.is_empty() => write!(
+                f,
+                "the files of {}, with {},",
+                path.display(),
+                format::list(owners)
+            ),
             Self::Files { path, .. } => write!(f, "the files of {}", path.display()),
         }
     }
@@ -59,10 +74,18 @@ pub(super) struct Move {
     is_essential: bool,
 }
 
+impl Move {
+    pub(super) fn is_of_files(&self) -> bool {
+        matches!(self.data, Data::Files { .. })
+    }
+}
+
 /// How to learn what the new place holds.
 pub(super) enum Evidence {
     Known(Content),
     Volume(Box<Search>),
+    /// A login to the backup repository shows it.
+    Repository,
     /// A login with the new settings shows it.
     Database {
         if_unreachable: Option<Content>,
@@ -73,6 +96,7 @@ impl Evidence {
     pub(super) fn or(&self, otherwise: Content) -> Content {
         match self {
             Self::Known(content) => content.clone(),
+            Self::Repository => Content::Unknown(UNTRIED_PASSWORD.to_owned()),
             Self::Volume(_) | Self::Database { .. } => otherwise,
         }
     }
@@ -89,18 +113,22 @@ pub(super) enum Content {
     Generated,
     /// Another key, or the database of another cloud.
     Other,
-    /// The reason why nobody can tell.
+    /// A password that the backup repository rejects.
+    Rejected,
+    /// The reason why nobody can tell before the upgrade, as for a place that the release itself fills.
     Unknown(String),
+    /// The reason why the look has failed.
+    Unreadable(String),
 }
 
-/// `images` are the files of the cloud's disk images, as far as they are known.
-pub(super) fn moves(upgrade: &Upgrade<'_>, images: &[PathBuf]) -> Vec<Move> {
+/// `files` are the images and disks on the installed front-end, if they are known.
+pub(super) fn moves(upgrade: &Upgrade<'_>, files: Option<&[LocalFile]>) -> Vec<Move> {
     let mut moves = Vec::from_iter(address::moved(upgrade));
     for (installed, new) in Component::ALL
         .into_iter()
         .filter_map(|component| upgrade.both(component))
     {
-        moves.extend(volumes::moves(upgrade, installed, new, images));
+        moves.extend(volumes::moves(upgrade, installed, new, files));
         moves.extend(keys::moves(upgrade, installed, new));
     }
     moves
@@ -115,6 +143,7 @@ pub(super) fn judge(upgrade: &Upgrade<'_>, moves: &[(Move, Content)], handled: H
     for (moved, content) in moves {
         let Move { data, from, to, .. } = moved;
         let fate = match content {
+            Content::Copy if matches!(moved.evidence, Evidence::Repository) => continue,
             Content::Copy => {
                 findings.push(Finding::Warning(format!("the release takes {data} from {to}. If that is a copy, later changes in {from} are missing there.")));
                 continue;
@@ -124,13 +153,16 @@ pub(super) fn judge(upgrade: &Upgrade<'_>, moves: &[(Move, Content)], handled: H
                 findings.push(Finding::Warning(format!("the release looks for {data} in {to} instead of {from}. That place was not checked: {reason}")));
                 continue;
             }
+            Content::Unreadable(reason) => format!("no copy could be seen in {to}: {reason}"),
+            Content::Rejected => format!("{to} does not open the repository"),
             Content::Empty => format!("{to} has no copy"),
             Content::Generated => format!("{to} would get a new one"),
             Content::Other => format!("{to} would have another one"),
         };
         let may_be_repair = *content == Content::Other && upgrade.is_broken();
         // No front-end starts with an empty database or another key.
-        let may_abandon = *content == Content::Stale || !matches!(data, Data::Database | Data::EncryptionKey);
+        let may_abandon = matches!(content, Content::Stale | Content::Unreadable(_))
+            || !matches!(data, Data::Database | Data::EncryptionKey);
         let is_intended = may_abandon && intent.abandons(from) || intent.replaces(data);
         if moved.is_essential && !may_be_repair && !is_intended {
             findings.push(Finding::Refusal(format!(
@@ -179,7 +211,7 @@ fn deletions(upgrade: &Upgrade<'_>, intent: &Intent<'_>) -> Vec<Finding> {
     let mut needed: BTreeSet<_> = upgrade.default_claims().into_iter().filter(has_data).collect();
     for workload in &upgrade.workloads {
         match workload.side {
-            Side::Installed => needed.extend(volumes::claims(workload).filter(has_data)),
+            Side::Installed => needed.extend(volumes::claims(upgrade, workload).filter(has_data)),
             Side::New => {
                 let required = references::of_pod(&workload.pod(0))
                     .into_iter()

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
@@ -10,7 +10,7 @@ use mysql_async::prelude::Queryable as _;
 use onepod_backup::installation::requests::RequestState;
 use onepod_backup::installation::store;
 use onepod_database::mysql::{self, MySqlError};
-use onepod_database::{encryption, objects, tables};
+use onepod_database::{encryption, tables};
 use onepod_os::paths::Paths;
 use onepod_prepare::inspection::{self, Inspection};
 use onepod_settings::{Database, MySql, Settings};
@@ -27,6 +27,9 @@ use super::workload::{Component, Workload};
 const NETWORK_TIMEOUT: Duration = Duration::from_secs(10);
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+
+/// oned writes a VM as XML, as short XML and as JSON in one statement. This suffices for one with a few disks and a context.
+const VM_ROW_BYTES: usize = 32 << 10;
 
 pub(super) struct Login<'a> {
     upgrade: &'a Upgrade<'a>,
@@ -64,7 +67,10 @@ impl<'a> Login<'a> {
             return unknown("the preflight cannot log in with the new settings".to_owned());
         };
         match self.inspection(settings, server).await {
-            Err(error) => unknown(error.describe(server)),
+            Err(error) if if_unreachable.is_some() || self.may_be_created(server) => {
+                unknown(error.describe(server))
+            }
+            Err(error) => Content::Unreadable(error.describe(server)),
             Ok(found) if found.is_empty => Content::Empty,
             Ok(_)
                 if last_use(server)
@@ -84,19 +90,6 @@ impl<'a> Login<'a> {
                 }
                 _ => Content::Copy,
             },
-        }
-    }
-
-    /// The disk images that are files of the front-end; none if the database cannot be read.
-    pub(super) async fn image_files(&self) -> Vec<PathBuf> {
-        match self.server() {
-            Some((settings, server)) if self.inspection(settings, server).await.is_ok() => {
-                let images = objects::local_images(settings, self.paths)
-                    .await
-                    .unwrap_or_default();
-                images.into_iter().map(|image| image.source.into()).collect()
-            }
-            _ => Vec::new(),
         }
     }
 
@@ -131,7 +124,6 @@ impl<'a> Login<'a> {
         let found = match self.inspection(settings, server).await {
             Ok(found) => found,
             Err(error) => {
-                let first_label = server.host().split('.').next().unwrap_or_default();
                 let is_certain = match error {
                     MySqlError::LoginRejected
                     | MySqlError::NoPrivileges
@@ -140,7 +132,7 @@ impl<'a> Login<'a> {
                     // The Job's pod already has the new name servers.
                     MySqlError::HostUnknown(_) if !is_other => self.resolves_names_differently(),
                     // The running front-end reaches its server, so the trouble is this pod's own.
-                    _ => is_other && !self.upgrade.release.may_create(first_label),
+                    _ => is_other && !self.may_be_created(server),
                 };
                 if is_certain {
                     return refuse(&error.describe(server));
@@ -209,7 +201,7 @@ impl<'a> Login<'a> {
                 None => match write(&server).await {
                     Ok(()) => return Outcome::Passed,
                     Err(error) => format!(
-                        "it accepts no write: {}. Check mariadb.options",
+                        "it cannot store the row of a VM: {}. Check mariadb.options, such as max-allowed-packet",
                         error.describe(&server)
                     ),
                 },
@@ -230,6 +222,14 @@ impl<'a> Login<'a> {
             Database::MySql(server) if !is_in_pod(server.host()) => Some((self.settings?, server)),
             _ => None,
         }
+    }
+
+    fn may_be_created(&self, server: &MySql) -> bool {
+        let name = server.host().split('.').next().unwrap_or_default();
+        // mariadb-operator has a second Service for a server.
+        [name, name.trim_end_matches("-primary")]
+            .iter()
+            .any(|name| self.upgrade.release.may_create(name))
     }
 
     /// Whether the running front-end uses another address.
@@ -260,7 +260,11 @@ impl<'a> Login<'a> {
             .await
     }
 
-    async fn inspect(&self, settings: &Settings, server: &MySql) -> Result<Inspection, MySqlError> {
+    pub(super) async fn inspect(
+        &self,
+        settings: &Settings,
+        server: &MySql,
+    ) -> Result<Inspection, MySqlError> {
         let deadline = Instant::now() + NETWORK_TIMEOUT;
         loop {
             match inspection::inspect(server, settings, self.paths).await {
@@ -308,7 +312,10 @@ async fn write(trial: &MySql) -> Result<(), MySqlError> {
             ))
             .await?;
         Ok(connection
-            .query_drop(format!("REPLACE INTO {table} VALUES (0, 'text')"))
+            .query_drop(format!(
+                "REPLACE INTO {table} VALUES (0, '{}')",
+                "x".repeat(VM_ROW_BYTES)
+            ))
             .await?)
     })
     .await

@@ -69,6 +69,37 @@ impl Fixture {
             .push(item);
     }
 
+    /// Gives the new pod lasting storage at this path.
+    pub(super) fn mount(&mut self, path: &str) {
+        self.push(
+            "/volumes",
+            json!({"name": "nfs", "nfs": {"server": "nas", "path": "/one"}}),
+        );
+        self.push(
+            "/containers/0/volumeMounts",
+            json!({"name": "nfs", "mountPath": path}),
+        );
+    }
+
+    /// Gives the new pod these overrides.
+    pub(super) fn configure(&mut self, yaml: &str) {
+        self.objects.push(
+            json!({"kind": "ConfigMap", "metadata": {"name": "config"}, "data": {"config.yaml": yaml}}),
+        );
+        self.push(
+            "/volumes",
+            json!({"name": "config", "configMap": {"name": "config"}}),
+        );
+        self.push(
+            "/containers/0/volumeMounts",
+            json!({"name": "config", "mountPath": "/etc/onepod"}),
+        );
+        self.push(
+            "/containers/0/env",
+            json!({"name": "ONEPOD_CONFIG", "value": "/etc/onepod/config.yaml"}),
+        );
+    }
+
     /// Makes the new pod the installed one.
     pub(super) fn install(&mut self) {
         self.installed = self.release["frontEnd"].clone();

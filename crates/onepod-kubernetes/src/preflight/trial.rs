@@ -16,7 +16,7 @@ use self::placement::Placement;
 use self::readiness::{Client, Readiness};
 use self::runner::{Patience, Runner};
 use self::start::{SKIP_ANNOTATION, Start};
-use super::data::{Content, Search};
+use super::data::{Content, Search, UNTRIED_PASSWORD};
 use super::database::Login;
 use super::objects::{Id, Kind, Object};
 use super::outcome::Outcome;
@@ -25,9 +25,11 @@ use super::workload::{self, Component, Side, Workload};
 use super::{Finding, Report, references};
 use crate::namespace::Namespace;
 
+mod gaps;
 mod observation;
 mod placement;
 mod readiness;
+mod repository;
 mod runner;
 mod services;
 mod start;
@@ -58,13 +60,7 @@ impl<'a> Trials<'a> {
             password: hexadecimal(&rand::random::<[u8; 16]>()),
             secret: OnceCell::new(),
             job: job.spec.clone().unwrap_or_default(),
-            runner: Runner::new(
-                namespace,
-                job,
-                &upgrade.release.inventory.trial_labels,
-                deadline,
-                report,
-            ),
+            runner: Runner::new(namespace, job, upgrade, deadline, report),
             report,
         }
     }
@@ -82,13 +78,7 @@ impl<'a> Trials<'a> {
             .progress(&format!("Looking for a copy of the data in {place}"));
         let installed = self.upgrade.workload(Side::Installed, search.component);
         let spec = placement::search(search, since, new, installed, &self.job);
-        let mut code = None;
-        let has_ended = async |seen: &Observation| {
-            code = seen.exit_code();
-            code.map(|_| Outcome::Passed)
-        };
-        let outcome = self.runner.run(new.name(), spec, Patience::None, has_ended).await;
-        match (code, outcome) {
+        match self.run_to_end(new.name(), spec).await {
             (Some(0), _) => Content::Copy,
             (Some(placement::STALE), _) => Content::Stale,
             (Some(placement::NOT_FOUND), _) => Content::Empty,
@@ -100,10 +90,40 @@ impl<'a> Trials<'a> {
                 Content::Empty
             }
             (_, Outcome::Failed(reason) | Outcome::NoNode(reason) | Outcome::Undecided(reason)) => {
-                Content::Unknown(reason)
+                Content::Unreadable(reason)
             }
-            _ => Content::Unknown("the search has failed".to_owned()),
+            _ => Content::Unreadable("the search has failed".to_owned()),
         }
+    }
+
+    /// Tries the new password of the backups. A NetworkPolicy keeps the trial from a repository outside of the cluster.
+    pub(super) async fn open_repository(&self) -> Content {
+        let Some((installed, new)) = self.upgrade.both(Component::FrontEnd) else {
+            return Content::Empty;
+        };
+        self.report.progress("Trying the new password of the backups");
+        match self
+            .run_to_end(
+                new.name(),
+                repository::login(self.upgrade, installed, new, &self.job),
+            )
+            .await
+        {
+            (Some(0), _) => Content::Copy,
+            (Some(placement::NOT_FOUND), _) => Content::Rejected,
+            _ => Content::Unknown(UNTRIED_PASSWORD.to_owned()),
+        }
+    }
+
+    /// Returns the exit code, if the pod has run.
+    async fn run_to_end(&self, name: &str, spec: PodSpec) -> (Option<i32>, Outcome) {
+        let mut code = None;
+        let has_ended = async |seen: &Observation| {
+            code = seen.exit_code();
+            code.map(|_| Outcome::Passed)
+        };
+        let outcome = self.runner.run(name, spec, Patience::None, has_ended).await;
+        (code, outcome)
     }
 
     /// Tries the place of each new pod, and one start. `login` judges a database server.
@@ -154,6 +174,12 @@ impl<'a> Trials<'a> {
                 ));
             }
             Outcome::Failed(reason) => return refuse(&reason),
+            Outcome::ContainerFailed { name, reason } if is_killed(&reason) => {
+                return refuse(&format!(
+                    "container {name}: {reason}\n{}",
+                    memory_advice(replacement.new, &name)
+                ));
+            }
             Outcome::ContainerFailed { name, reason } if name == replacement.new.main.name => {
                 return refuse(&format!("container {name}: {reason}"));
             }
@@ -211,6 +237,13 @@ impl<'a> Trials<'a> {
         };
         if name == start::INSTALLED_SERVER {
             return Outcome::Undecided(format!("the installed server fails in a trial too: {reason}"));
+        }
+        if let Some(missing) =
+            gaps::missing_storage(self.upgrade, installed, new, name).filter(|_| !is_killed(reason))
+        {
+            return Outcome::Undecided(format!(
+                "its trial lacks {missing}, and the container {name} fails there: {reason}"
+            ));
         }
         let is_main = *name == new.main.name;
         let existed = workload::containers(&installed.pod(0)).any(|container| container.name == *name);
@@ -327,5 +360,29 @@ impl<'a> Trials<'a> {
                     .any(|used| used.id == *id)
                     .then(|| Outcome::Undecided(format!("{missing} does not exist yet")))
             })
+    }
+}
+
+/// With cgroups v1, the kernel kills only one process for want of memory, and Kubernetes does not report that.
+fn is_killed(reason: &str) -> bool {
+    reason.contains("OOMKilled") || reason.contains("killed by SIGKILL")
+}
+
+fn memory_advice(workload: &Workload, container: &str) -> String {
+    let pod = workload.pod(0);
+    let resources = workload::containers(&pod)
+        .find(|found| found.name == container)
+        .and_then(|found| found.resources.as_ref());
+    let value = match workload.component {
+        _ if container != workload.main.name => "the container's limit",
+        Component::FrontEnd => "resources.limits.memory",
+        Component::Database => "mariadb.resources.limits.memory",
+    };
+    match resources.and_then(|resources| resources.limits.as_ref()?.get("memory")) {
+        Some(limit) => format!(
+            "Its memory limit of {} is probably too low: raise {value}.",
+            limit.0
+        ),
+        None => "Check the node's free memory, and the namespace's default memory limit.".to_owned(),
     }
 }

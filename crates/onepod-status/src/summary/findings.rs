@@ -11,11 +11,24 @@ use crate::report::StatusReport;
 use crate::storage::{StorageView, VolumeState};
 use crate::view::Status;
 use crate::zones::ZoneState;
-use crate::{Phase, Role, ServiceState};
+use crate::{DatabaseLock, Phase, Role, ServiceState};
+
+mod results;
 
 /// The stages whose notes count, and for how long, as in the alert `OpenNebulaStartWarnings`.
 const WARNING_STAGES: [&str; 5] = ["restore", "database", "migrate", "credentials", "ssh"];
 const START_WARNING_TIME: SignedDuration = SignedDuration::from_hours(1);
+
+/// The limits of the alerts of the same subjects.
+const MAX_ZONE_LAG_SECONDS: u64 = 60;
+const MAX_FINISHED_VMS: u64 = 100_000;
+const MAX_CHECK_AGE: SignedDuration = SignedDuration::from_hours(15 * 24);
+
+/// A backup that is due begins within this time, also right after a start.
+const BACKUP_DELAY: SignedDuration = SignedDuration::from_mins(2);
+
+/// A longer reason is cut, so that its line has room for the next step.
+const MAX_REASON_BYTES: usize = 120;
 
 /// The subject of the reason that a front-end gives without its database.
 const DATABASE: &str = "database";
@@ -47,6 +60,16 @@ impl Severity {
         }
     }
 
+    fn when(self, applies: bool, text: impl Into<String>) -> Option<Finding> {
+        applies.then(|| self.finding(text))
+    }
+
+    /// A finding such as "2 images failed: 4, 7. Step.", unless there are no ids.
+    fn listed(self, ids: &[i32], noun: &str, what: &str, step: &str) -> Option<Finding> {
+        let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
+        self.counted(ids.len(), noun, &format!("{what}: {}. {step}.", list(&ids)))
+    }
+
     /// A finding such as "2 hosts in error", unless the number is 0.
     fn counted(self, number: usize, noun: &str, rest: &str) -> Option<Finding> {
         (number > 0).then(|| self.finding(format!("{} {rest}", count(number, noun, &format!("{noun}s")))))
@@ -72,8 +95,14 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
     );
     found.extend(guests(&report.guests, inventory));
     found.extend(replication(status));
+    found.extend(database(status));
+    found.extend(results::problems(report, inventory, now));
     found.extend(inventory.into_iter().flat_map(objects));
     found.extend(services(status));
+    found.extend(Critical.when(
+        report.checks.is_backup_password_wrong,
+        "Backups fail: their password does not open the repository. Set the earlier password again.",
+    ));
     found.extend(backups(status, now));
     found.extend(Warning.counted(
         status.unusable_datastores.len(),
@@ -85,7 +114,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
         Warning.finding(format!("The last run of the timer {name} has failed. Its error is below; `onepod restart {name}` repeats it."))
     }));
     found.extend(status.node_warning().map(|text| Warning.finding(text)));
-    found.extend(start_warnings(status, now));
+    found.extend(start_warnings(report, now));
     found
 }
 
@@ -109,18 +138,58 @@ fn unready(status: &Status, reason: &str) -> Finding {
         .iter()
         .find(|service| is_about(reason, &service.name));
     let lacks_database = status.reasons.iter().any(|reason| is_about(reason, DATABASE));
+    let short = shortened(reason);
     match (status.phase, service) {
         (Phase::Standby, _) if status.role == Some(Role::Standby) => Notice.finding(reason),
         (Phase::Running, _) if is_about(reason, DATABASE) => {
-            Critical.finding(format!("{reason}. If its volume is lost, see docs/restore.md."))
+            let cause = short
+                .split("; ")
+                .next()
+                .unwrap_or_default()
+                .replace("database: database ", "database ");
+            Critical.finding(format!(
+                "{cause}. Check its server; if its volume is lost, see docs/restore.md."
+            ))
         }
         // A service's log would only show the effects of the missing database.
         (Phase::Running, Some(service)) if !lacks_database => {
-            Critical.finding(format!("{reason}. Run `onepod logs {}`.", service.name))
+            Critical.finding(format!("{short}. Run `onepod logs {}`.", service.name))
+        }
+        // The tables of the stages and of the services have the whole text.
+        (Phase::Preparing, _) | (_, Some(_)) if short != reason => {
+            Critical.finding(format!("{short}. The rest is below."))
         }
         // The other reasons are onepod's own messages, which say what the front-end waits for.
         _ => Critical.finding(reason),
     }
+}
+
+/// The first clauses of a long reason.
+fn shortened(reason: &str) -> &str {
+    if reason.len() <= MAX_REASON_BYTES {
+        return reason;
+    }
+    let head = reason
+        .get(..reason.floor_char_boundary(MAX_REASON_BYTES))
+        .unwrap_or(reason);
+    let cut = [". ", "; ", ", ", " "]
+        .into_iter()
+        .find_map(|mark| head.rsplit_once(mark));
+    cut.map_or(head, |(clauses, _)| clauses)
+}
+
+fn database(status: &Status) -> impl Iterator<Item = Finding> {
+    let is_unprotected = status.ready
+        && status
+            .database
+            .as_ref()
+            .is_some_and(|database| database.lock == DatabaseLock::Lost);
+    let finished = status.growth.as_ref().map_or(0, |growth| growth.finished_vms);
+    let found = [
+        Warning.when(is_unprotected, "This front-end cannot renew its lease. See docs/runbooks/OpenNebulaDatabaseUnprotected.md."),
+        Warning.when(finished > MAX_FINISHED_VMS, format!("The database keeps {finished} finished VMs. See docs/runbooks/OpenNebulaFinishedVmsPileUp.md.")),
+    ];
+    found.into_iter().flatten()
 }
 
 fn is_about(reason: &str, service: &str) -> bool {
@@ -129,8 +198,7 @@ fn is_about(reason: &str, service: &str) -> bool {
 
 fn guests(view: &GuestsView, inventory: Option<&Inventory>) -> Vec<Finding> {
     let named = |severity: Severity, ids: &[i32], what: &str, step: &str| {
-        let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
-        severity.counted(ids.len(), "VM", &format!("{what}: {}. Run `{step}`.", list(&ids)))
+        severity.listed(ids, "VM", what, &format!("Run `{step}`"))
     };
     let mut zombies = inventory.map(|found| found.zombies.clone()).unwrap_or_default();
     zombies.retain(|id| !view.unknown.contains(id) && !view.moved.contains(id));
@@ -158,10 +226,10 @@ fn guests(view: &GuestsView, inventory: Option<&Inventory>) -> Vec<Finding> {
 
 fn replication(status: &Status) -> impl Iterator<Item = Finding> {
     // A slave that is only a moment behind has no reason.
-    let zones = status
-        .zones
-        .iter()
-        .filter(|zone| zone.state != ZoneState::InSync && !zone.reason.is_empty());
+    let zones = status.zones.iter().filter(|zone| {
+        zone.state != ZoneState::InSync
+            && (!zone.reason.is_empty() || zone.lag_seconds > Some(MAX_ZONE_LAG_SECONDS))
+    });
     let zones = Critical.counted(
         zones.count(),
         "zone",
@@ -211,11 +279,6 @@ fn objects(inventory: &Inventory) -> Vec<Finding> {
             "host",
             "not monitored yet. If that lasts, run `onepod host check`.",
         ),
-        Notice.counted(
-            vms.pending,
-            "VM",
-            "pending. If that lasts, `onevm show ID` says why.",
-        ),
     ];
     found.into_iter().flatten().collect()
 }
@@ -259,12 +322,22 @@ fn backups(status: &Status, now: Timestamp) -> Vec<Finding> {
     let Some(backup) = &status.backup else {
         return found;
     };
-    if let Some(due) = backup.due.filter(|due| *due < now && backup.running.is_none()) {
+    if let Some(due) = backup.due.filter(|due| {
+        now.duration_since(*due.max(&status.started_at)) > BACKUP_DELAY && backup.running.is_none()
+    }) {
         let delay = span(now.duration_since(due));
         found.push(Warning.finding(format!(
             "The backup is overdue by {delay}. Run `onepod backup now`."
         )));
     }
+    found.extend(
+        Warning.when(
+            backup
+                .last_check
+                .is_some_and(|time| now.duration_since(time) > MAX_CHECK_AGE),
+            "The backups were not checked for two weeks. Run `onepod restart backup-check`.",
+        ),
+    );
     if backup
         .last_drill
         .as_ref()
@@ -290,19 +363,29 @@ fn declared(status: &Status) -> Option<Finding> {
     )))
 }
 
-fn start_warnings(status: &Status, now: Timestamp) -> Option<Finding> {
+fn start_warnings(report: &StatusReport, now: Timestamp) -> Option<Finding> {
+    let (status, expected) = (&report.status, &report.checks.restore_remarks);
     if now.duration_since(status.started_at) > START_WARNING_TIME {
         return None;
     }
+    // A note may end with the names of Helm values.
+    let is_expected = |note: &str| expected.iter().any(|remark| note.starts_with(remark));
     let names: Vec<_> = status
         .stages
         .iter()
-        .filter(|stage| WARNING_STAGES.contains(&stage.name.as_str()) && !stage.notes.is_empty())
+        .filter(|stage| {
+            WARNING_STAGES.contains(&stage.name.as_str()) && stage.notes.iter().any(|note| !is_expected(note))
+        })
         .map(|stage| &stage.name)
         .collect();
     let text = format!(
         "The start has left remarks on {}. Read them with the stages below; this line stays for an hour.",
         list(&names)
     );
-    (!names.is_empty()).then(|| Notice.finding(text))
+    Notice.when(!names.is_empty(), text).or_else(|| {
+        Severity::Good.when(
+            !expected.is_empty(),
+            "A backup was restored. Read its remarks with the stages below.",
+        )
+    })
 }

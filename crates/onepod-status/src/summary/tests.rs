@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use jiff::SignedDuration;
 use onepod_os::files::space::Space;
+use serde_json::{Value, json};
 
 use super::*;
 use crate::declared::{DeclaredState, DeclaredView};
@@ -24,7 +25,7 @@ fn counts(report: &mut StatusReport) -> &mut Inventory {
     report.inventory.counts.as_mut().unwrap()
 }
 
-fn summary_after(change: Change) -> Summary {
+fn summary_after(change: impl FnOnce(&mut StatusReport)) -> Summary {
     let board = StatusBoard::new();
     let space = Space::new([5 * GIB, 20 * GIB], [0, 0]);
     let ready = |name: &str| ServiceView {
@@ -189,11 +190,14 @@ fn a_timer_counts_as_failed_until_a_run_succeeds() {
 #[test]
 fn a_lost_database_leads_to_the_restore_and_not_to_the_log_of_oned() {
     let summary = summary_after(|it| {
-        it.status.reasons = vec!["database: refused".to_owned(), "oned: unready".to_owned()];
+        it.status.reasons = vec![
+            format!("database: database db:3306: refused; {}", "advice ".repeat(50)),
+            "oned: unready".to_owned(),
+        ];
     });
     assert_eq!(
         summary.findings[0].text,
-        "database: refused. If its volume is lost, see docs/restore.md."
+        "database db:3306: refused. Check its server; if its volume is lost, see docs/restore.md."
     );
     assert_eq!(summary.findings[1].text, "oned: unready");
 }
@@ -220,4 +224,83 @@ fn a_guest_is_named_once_as_a_zombie_or_after_a_restore() {
         report.guests.unknown = vec![4];
     });
     assert_only_finding(&restored, "1 VM unknown to the database: 4. Run `onepod recover`");
+}
+
+#[test]
+fn a_planned_restore_and_a_young_operation_are_no_problems() {
+    let summary = summary_after(|it| {
+        let board = StatusBoard::new();
+        board.stage("restore").remark_on_restore("moved files aside");
+        it.checks = board.report(board.status()).checks;
+        it.status.stages = board.stages();
+        it.status.started_at = NOW;
+        it.status.backup.as_mut().unwrap().due = Some(hour_ago());
+        counts(it).vms.pending = 1;
+        it.checks.progress.longest_pending_seconds = 16;
+    });
+    assert_eq!(summary.findings[0].text, "No problems found.");
+    assert_eq!(summary.facts[1].1, "7 running, 1 pending for up to 16s, 1 off");
+}
+
+#[test]
+fn the_scheduler_is_blamed_only_if_it_gives_no_reason() {
+    for (unexplained, text) in [
+        (7, "without an answer of the scheduler: 7"),
+        (8, "`onevm show ID` says why"),
+    ] {
+        let summary = summary_after(|it| {
+            it.checks.progress.unplaced = vec![7];
+            counts(it).pending_without_reason.insert(unexplained);
+        });
+        assert_only_finding(&summary, text);
+    }
+}
+
+#[test]
+fn a_small_empty_datastore_is_not_the_fullest() {
+    let summary = summary_after(|it| counts(it).datastores.push(Space::new([GIB, GIB], [0, 0]).bytes));
+    assert!(summary.facts[3].1.ends_with("datastore 5.0 GiB"), "{summary:?}");
+}
+
+/// A case of `alerts.yaml`, whose header explains the fields.
+#[derive(serde::Deserialize)]
+struct Alert {
+    #[serde(default)]
+    report: Value,
+    finding: Option<String>,
+    unknown: Option<String>,
+}
+
+fn merge(into: &mut Value, changes: Value) {
+    match changes {
+        Value::Object(fields) if into.is_object() => fields
+            .into_iter()
+            .for_each(|(name, value)| merge(&mut into[name], value)),
+        value => *into = value,
+    }
+}
+
+#[test]
+fn each_alert_has_a_short_finding_or_a_reason() {
+    const TABLE: &str = include_str!("alerts.yaml");
+    let rules = include_str!("../../../../charts/opennebula/files/alerts.yaml").lines();
+    let alerts: Vec<_> = rules
+        .filter_map(|line| line.trim().strip_prefix("- alert: OpenNebula"))
+        .collect();
+    let covered: Vec<_> = cases::load::<Alert>(TABLE)
+        .into_iter()
+        .map(|(name, _)| name)
+        .collect();
+    assert_eq!(covered, alerts);
+    cases::check(TABLE, |alert: Alert| {
+        assert_ne!(alert.finding.is_some(), alert.unknown.is_some());
+        let Some(words) = alert.finding else { return };
+        let summary = summary_after(|report| {
+            let mut json = json!(report);
+            merge(&mut json, alert.report);
+            *report = serde_json::from_value(json).unwrap();
+        });
+        let first = &summary.findings[0].text;
+        assert!(first.contains(&words) && first.len() <= 200, "{summary:?}");
+    });
 }

@@ -109,10 +109,11 @@ pub fn is_passed(name: &str) -> bool {
         || (PROXIES.contains(&upper.as_str()) && (name == upper || is_lower))
 }
 
-/// Kubernetes sets variables for each Service.
+/// Kubernetes sets variables for each Service, and the chart has two that are no settings.
 fn is_set_by_platform(name: &str) -> bool {
     let of_service = |part: &str| name.ends_with(part) || name.contains(&format!("{part}_"));
     USUAL.contains(&name)
+        || ["CHART_DATABASE", "INSTALLATION_NAMESPACE"].contains(&name)
         || name.starts_with("KUBERNETES_")
         || name.ends_with("_SERVICE_HOST")
         || of_service("_SERVICE_PORT")
@@ -175,6 +176,8 @@ mod tests {
             ("ONEADMIN_PASSWORD_FILE", "/run/secrets/x"),
             ("ONE_XMLRPC", "http://elsewhere"),
             ("https_proxy", "http://u:hunter3@proxy:3128"),
+            ("CHART_DATABASE", "mariadb"),
+            ("INSTALLATION_NAMESPACE", "one"),
             ("KUBERNETES_PORT", "tcp://10.0.0.1:443"),
             ("MY_DB_SERVICE_HOST", "10.0.0.2"),
             ("MY_DB_SERVICE_PORT_SQL", "3306"),

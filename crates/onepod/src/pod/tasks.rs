@@ -36,6 +36,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(async |cx| growth::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(watch_guests);
+    tasks.background(check_results);
     tasks.background(report_missing_drivers);
     tasks.background(maintain_indexes);
     tasks.background(onepod_federation::watch::compare);
@@ -136,6 +137,23 @@ async fn watch_guests(cx: Arc<Context>) {
     if matches!(store::is_clone(&cx.paths), Ok(false)) && !cx.is_bootstrapping() {
         let settings = || cx.credentials.current_settings();
         Box::pin(onepod_guests::watch(settings, &cx.paths, &cx.tools, &cx.board)).await;
+    }
+}
+
+async fn check_results(cx: Arc<Context>) {
+    if cx.is_ready().await {
+        let settings = || cx.credentials.current_settings();
+        tokio::join!(
+            Box::pin(onepod_cloud::checks::watch(
+                settings,
+                &cx.paths,
+                &cx.board,
+                &cx.tools.log
+            )),
+            Box::pin(onepod_backup::password::watch(
+                settings, &cx.paths, &cx.tools, &cx.board
+            )),
+        );
     }
 }
 

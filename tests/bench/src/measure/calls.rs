@@ -148,10 +148,7 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
     if args.setup == Setup::Onepod {
         front_end.bed.encrypt_database()?;
     }
-    // The chart's size. The tests' database is smaller, and would read each list from its files.
-    front_end
-        .bed
-        .query("SET GLOBAL innodb_buffer_pool_size = 128 * 1024 * 1024")?;
+    cloud::enlarge_buffer_pool(&front_end.bed)?;
     let mut container = front_end.bed.start_services()?;
     let tenant = Tenant::create(&front_end.bed, &container)?;
     container.stop()?;

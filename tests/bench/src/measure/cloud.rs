@@ -219,6 +219,29 @@ pub(super) fn fill_history(bed: &TestBed, hours: u32) -> Result<()> {
     Ok(())
 }
 
+/// Adds copies of the machine `model` and of its history. `ids` is a table of MariaDB's sequences with a condition, and `owner` an
+/// expression of its column `seq`. oned would need an hour to create so many.
+pub(super) fn copy_vm(bed: &TestBed, model: u32, ids: &str, owner: &str) -> Result<()> {
+    let renumbered =
+        |column: &str, tag: &str| format!("REPLACE({column}, '{tag}{model}<', CONCAT('{tag}', seq_id, '<'))");
+    let numbers = format!("(SELECT seq AS seq_id, {owner} AS seq_owner FROM {ids}) AS numbers");
+    bed.database.query(&format!(
+        "USE opennebula; INSERT INTO vm_pool SELECT seq_id, name, {}, seq_owner, gid, state, lcm_state, resched, owner_u, group_u, other_u, {}, \
+         body_json FROM vm_pool JOIN {numbers} WHERE oid = {model}; \
+         INSERT INTO history SELECT seq_id, seq, {}, stime, etime FROM history JOIN {numbers} WHERE vid = {model}; \
+         UPDATE pool_control SET last_oid = (SELECT MAX(oid) FROM vm_pool) WHERE tablename = 'vm_pool'; ANALYZE TABLE vm_pool, history",
+        renumbered("body", "<VM><ID>"),
+        renumbered("short_body", "<VM><ID>"),
+        renumbered("body", "<OID>"),
+    )).map(drop)
+}
+
+/// The chart's size. The tests' database is smaller, and would read each list from its files.
+pub(super) fn enlarge_buffer_pool(bed: &TestBed) -> Result<()> {
+    bed.query("SET GLOBAL innodb_buffer_pool_size = 128 * 1024 * 1024")
+        .map(drop)
+}
+
 pub(super) fn clear_history(bed: &TestBed) -> Result<()> {
     bed.database
         .query("USE opennebula; TRUNCATE vm_monitoring; TRUNCATE host_monitoring")

@@ -225,6 +225,11 @@ mount over the datastores:
   values:
     extraVolumes: [{name: images, persistentVolumeClaim: {claimName: bigger}}]
     extraVolumeMounts: [{name: images, mountPath: /var/lib/one/datastores}]
+datastores leave the volume:
+  words: [would lose, DATASTORE_LOCATION /srv/datastores]
+  sample: true
+  volume: true
+  values: {config: {oned: {DATASTORE_LOCATION: /srv/datastores}}, upgrade: {trials: false}}
 renamed one-key:
   words: [would lose, secret/opennebula/one-key]
   long: true

@@ -2,6 +2,8 @@
 
 use crate::prelude::*;
 
+mod faults;
+
 const TIMEOUT: Duration = Duration::from_mins(1);
 
 fn wait_for_summary(front_end: &Container, parts: &[&str]) -> Result<String> {

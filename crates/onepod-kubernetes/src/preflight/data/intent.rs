@@ -57,7 +57,7 @@ impl<'a> Intent<'a> {
     pub(super) fn may_delete(&self, claim: &str) -> bool {
         let is_unchecked = |(moved, content): &(Move, Content)| {
             let is_in_claim = Path::new(&moved.from).starts_with(claim) || moved.data == Data::Database;
-            is_in_claim && matches!(content, Content::Unknown(_))
+            is_in_claim && matches!(content, Content::Unknown(_) | Content::Unreadable(_))
         };
         self.abandons(claim) && !self.moves.iter().any(is_unchecked)
     }
@@ -114,7 +114,10 @@ impl<'a> Intent<'a> {
     /// A front-end keeps a database that has a cloud, unless it may overwrite it.
     fn may_find_empty_database(&self) -> bool {
         match self.moves.iter().find(|(moved, _)| moved.data == Data::Database) {
-            Some((_, content)) => matches!(content, Content::Empty | Content::Unknown(_)),
+            Some((_, content)) => matches!(
+                content,
+                Content::Empty | Content::Unknown(_) | Content::Unreadable(_)
+            ),
             // SQLite's file moves with the volume.
             None => {
                 !self.upgrade.is_serving() || self.value(Side::New, "DB_BACKEND").as_deref() == Some("sqlite")

@@ -83,12 +83,19 @@ pub(super) fn moves(upgrade: &Upgrade<'_>, installed: &Workload, new: &Workload)
             (None, _) => Content::Unknown("the preflight cannot read the installed key".to_owned()),
             (_, None) => Content::Unknown("the key is not there yet".to_owned()),
         };
+        let is_tried = content == Content::Other && name == "ONEPOD_BACKUP_PASSWORD";
         Some(Move {
             data,
             from: before.map_or_else(|| format!("volume/{name}"), |before| place(&before, name)),
             to: place(&after, name),
-            is_essential: content == Content::Generated || rotation == Rotation::Impossible && !joins,
-            evidence: Evidence::Known(content),
+            is_essential: is_tried
+                || content == Content::Generated
+                || rotation == Rotation::Impossible && !joins,
+            evidence: if is_tried {
+                Evidence::Repository
+            } else {
+                Evidence::Known(content)
+            },
         })
     };
     KEYS.into_iter().filter_map(moved).collect()

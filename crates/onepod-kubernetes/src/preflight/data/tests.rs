@@ -1,3 +1,4 @@
+use onepod_status::ObjectKind;
 use serde_json::json;
 
 use super::*;
@@ -16,14 +17,30 @@ fn verdict(fixture: &Fixture, content: &Content) -> Verdict {
     verdict_after(Handled::default(), fixture, content)
 }
 
+fn image(path: &str) -> LocalFile {
+    LocalFile::new(ObjectKind::Image, 0, "debian", path)
+}
+
 fn verdict_after(handled: Handled, fixture: &Fixture, content: &Content) -> Verdict {
+    verdict_with(
+        Some(&[image("/var/lib/one/datastores/1/disk")]),
+        handled,
+        fixture,
+        content,
+    )
+}
+
+fn verdict_with(
+    files: Option<&[LocalFile]>,
+    handled: Handled,
+    fixture: &Fixture,
+    content: &Content,
+) -> Verdict {
     let findings = fixture.with(|upgrade| {
-        let found = moves(upgrade, &["/var/lib/one/datastores/1/disk".into()])
-            .into_iter()
-            .map(|moved| {
-                let content = moved.evidence.or(content.clone());
-                (moved, content)
-            });
+        let found = moves(upgrade, files).into_iter().map(|moved| {
+            let content = moved.evidence.or(content.clone());
+            (moved, content)
+        });
         judge(upgrade, &found.collect::<Vec<_>>(), handled)
     });
     match findings
@@ -49,8 +66,8 @@ fn a_volume_moves_only_to_a_copy() {
     assert_eq!(verdict(&fixture, &Content::Stale), Verdict::Refuses);
     assert_eq!(verdict(&fixture, &Content::Copy), Verdict::Warns);
     assert_eq!(
-        verdict(&fixture, &Content::Unknown("no room".to_owned())),
-        Verdict::Warns
+        verdict(&fixture, &Content::Unreadable("no room".to_owned())),
+        Verdict::Refuses
     );
 }
 
@@ -96,14 +113,7 @@ fn a_mount_must_not_hide_disk_images() {
         ("/var/lib/one-backups", Verdict::Passes),
     ] {
         let mut fixture = Fixture::new();
-        fixture.push(
-            "/volumes",
-            json!({"name": "nfs", "nfs": {"server": "nas", "path": "/one"}}),
-        );
-        fixture.push(
-            "/containers/0/volumeMounts",
-            json!({"name": "nfs", "mountPath": path}),
-        );
+        fixture.mount(path);
         assert_eq!(verdict(&fixture, &Content::Empty), expected, "{path} is added");
         fixture.install();
         fixture.release = Fixture::new().release;
@@ -270,7 +280,7 @@ fn an_original_is_not_deleted_while_its_copy_is_unchecked() {
     fixture.release["inventory"]["abandon"] = json!(["claim/data"]);
     assert_eq!(verdict(&fixture, &Content::Copy), Verdict::Warns);
     assert_eq!(
-        verdict(&fixture, &Content::Unknown("no room".to_owned())),
+        verdict(&fixture, &Content::Unreadable("no room".to_owned())),
         Verdict::Refuses
     );
 }
@@ -339,4 +349,58 @@ fn without_a_dry_run_another_spelling_of_a_quantity_proves_no_replacement() {
             assert_eq!(rendered.may_equal(installed), may_equal, "{requests}");
         });
     }
+}
+
+fn verdict_for(files: Option<&[LocalFile]>, fixture: &Fixture) -> Verdict {
+    verdict_with(files, Handled::default(), fixture, &Content::Empty)
+}
+
+fn guest() -> [LocalFile; 1] {
+    [LocalFile::new(
+        ObjectKind::Vm,
+        7,
+        "web",
+        "/var/lib/one/datastores/0/7/disk.0",
+    )]
+}
+
+#[test]
+fn a_mount_must_not_hide_a_guest_or_unknown_files() {
+    let mut fixture = Fixture::new();
+    assert_eq!(verdict_for(None, &fixture), Verdict::Passes);
+    fixture.mount("/var/lib/one/datastores/0");
+    assert_eq!(verdict_for(Some(&[]), &fixture), Verdict::Warns);
+    assert_eq!(verdict_for(Some(&guest()), &fixture), Verdict::Refuses);
+    assert_eq!(verdict_for(None, &fixture), Verdict::Refuses);
+}
+
+#[test]
+fn a_backup_without_datastores_does_not_replace_unknown_files() {
+    let mut fixture = Fixture::new();
+    set(&mut fixture, &[RESTORE, OTHER_DATABASE]);
+    move_volume(&mut fixture);
+    assert_eq!(verdict_for(Some(&[]), &fixture), Verdict::Warns);
+    assert_eq!(verdict_for(None, &fixture), Verdict::Refuses);
+}
+
+#[test]
+fn the_datastores_move_only_to_lasting_storage_and_with_their_guests() {
+    let mut fixture = Fixture::new();
+    fixture.configure("oned: {DATASTORE_LOCATION: /srv/datastores}");
+    assert_eq!(verdict_for(Some(&[]), &fixture), Verdict::Refuses);
+    let without_mount = fixture.release.clone();
+    fixture.mount("/srv");
+    assert_eq!(verdict(&fixture, &Content::Empty), Verdict::Warns);
+    assert_eq!(verdict_for(Some(&guest()), &fixture), Verdict::Refuses);
+
+    fixture.install();
+    assert_eq!(verdict_for(None, &fixture), Verdict::Passes);
+    fixture.release = without_mount;
+    assert_eq!(verdict_for(Some(&[]), &fixture), Verdict::Refuses);
+    fixture.release = Fixture::new().release;
+    assert_eq!(verdict_for(Some(&[]), &fixture), Verdict::Warns);
+    assert_eq!(
+        verdict_for(Some(&[image("/srv/datastores/1/disk")]), &fixture),
+        Verdict::Refuses
+    );
 }

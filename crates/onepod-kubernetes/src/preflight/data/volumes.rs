@@ -3,7 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use onepod_database::local_files::LocalFile;
+use onepod_status::ObjectKind;
+
 use super::{Content, Data, Evidence, Move};
+use crate::preflight::installed_files::datastore_location;
 use crate::preflight::objects::{Id, Object};
 use crate::preflight::upgrade::Upgrade;
 use crate::preflight::workload::{
@@ -11,7 +15,9 @@ use crate::preflight::workload::{
 };
 
 const HOME: &str = "/var/lib/one";
-const DATASTORES: &str = "/var/lib/one/datastores";
+
+/// So many files are looked for in a copy.
+const MAX_SAMPLES: usize = 100;
 
 /// The files of a table that every database of OpenNebula has.
 const DATABASE_FILES: &str = "*/user_pool.*";
@@ -24,6 +30,8 @@ pub(in crate::preflight) struct Search {
     pub(in crate::preflight) location: Location,
     /// A pattern of the shell, relative to the location.
     pub(in crate::preflight) pattern: &'static str,
+    /// Images and disks, relative to the location. One of them suffices, because the original may lack some too.
+    pub(in crate::preflight) samples: Vec<PathBuf>,
     /// Whether an installed pod has its data in another folder of the volume.
     pub(in crate::preflight) is_in_use: bool,
 }
@@ -49,17 +57,16 @@ fn root(workload: &Workload) -> PathBuf {
     }
 }
 
-/// The root and the mount points below it, relative to the root.
-fn directories(workload: &Workload) -> BTreeSet<PathBuf> {
-    let root = root(workload);
+/// `top` and the mount points below it, relative to `top`.
+fn directories(workload: &Workload, top: &Path) -> BTreeSet<PathBuf> {
     let below = workload
         .mounts()
-        .filter_map(|mount| Path::new(&mount.mount_path).strip_prefix(&root).ok());
+        .filter_map(|mount| Path::new(&mount.mount_path).strip_prefix(top).ok());
     below.map(Path::to_owned).chain([PathBuf::new()]).collect()
 }
 
 fn locations(workload: &Workload) -> impl Iterator<Item = Location> {
-    directories(workload)
+    directories(workload, &root(workload))
         .into_iter()
         .filter_map(|directory| workload.locate(&root(workload).join(directory)))
 }
@@ -71,66 +78,174 @@ pub(super) fn has_lasting_root(workload: &Workload) -> bool {
 }
 
 /// The claims that have the workload's data.
-pub(super) fn claims(workload: &Workload) -> impl Iterator<Item = Id> {
-    locations(workload).filter_map(|location| workload::claim(&location.volume))
+pub(super) fn claims(upgrade: &Upgrade<'_>, workload: &Workload) -> impl Iterator<Item = Id> {
+    locations(workload)
+        .chain(workload.locate(&datastore_location(upgrade, workload)))
+        .filter_map(|location| workload::claim(&location.volume))
+}
+
+/// A directory of the installed pod, and the path at which the new pod expects its content.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Directory {
+    old: PathBuf,
+    new: PathBuf,
+}
+
+/// Compares the directories with data in two workloads.
+struct Comparison<'a> {
+    upgrade: &'a Upgrade<'a>,
+    installed: &'a Workload,
+    new: &'a Workload,
+    /// `None` if they are unknown.
+    files: Option<&'a [LocalFile]>,
+    datastores: Directory,
+    directories: BTreeSet<Directory>,
 }
 
 pub(super) fn moves(
     upgrade: &Upgrade<'_>,
     installed: &Workload,
     new: &Workload,
-    images: &[PathBuf],
+    files: Option<&[LocalFile]>,
 ) -> Vec<Move> {
-    let moved = |directory: &PathBuf| {
-        let is_root = directory.as_os_str().is_empty();
-        let path: PathBuf = root(installed).join(directory).components().collect();
+    let mut comparison = Comparison {
+        upgrade,
+        installed,
+        new,
+        files: if new.component == Component::FrontEnd {
+            files
+        } else {
+            Some(&[])
+        },
+        datastores: Directory {
+            old: datastore_location(upgrade, installed),
+            new: datastore_location(upgrade, new),
+        },
+        directories: BTreeSet::new(),
+    };
+    comparison.add_directories();
+    comparison
+        .directories
+        .iter()
+        .filter_map(|directory| comparison.moved(directory))
+        .collect()
+}
+
+impl Comparison<'_> {
+    fn add_directories(&mut self) {
+        let Directory { old, new } = &self.datastores;
+        let mut trees = vec![(root(self.installed), root(self.new))];
+        if old != new || !old.starts_with(HOME) {
+            trees.push((old.clone(), new.clone()));
+        }
+        // An image keeps its path when the datastores get another location.
+        for mount in self.installed.mounts().map(|mount| Path::new(&mount.mount_path)) {
+            if self
+                .files
+                .is_none_or(|files| files.iter().any(|file| file.path.starts_with(mount)))
+            {
+                trees.push((mount.into(), mount.into()));
+            }
+        }
+        for (old, new) in trees {
+            for below in &directories(self.installed, &old) | &directories(self.new, &new) {
+                let [old, new] = [&old, &new].map(|top| top.join(&below).components().collect());
+                self.directories.insert(Directory { old, new });
+            }
+        }
+    }
+
+    /// The known files for which this is the innermost directory. A guest's disk follows the location of the datastores.
+    fn files_in(&self, directory: &Directory) -> Vec<&LocalFile> {
+        let is_here = |file: &&LocalFile| {
+            let is_relocated = file.object == ObjectKind::Vm && self.datastores.old != self.datastores.new;
+            let leads_there =
+                |it: &&Directory| file.path.starts_with(&it.old) && (it.old != it.new) == is_relocated;
+            self.directories.iter().rfind(leads_there) == Some(directory)
+        };
+        self.files.into_iter().flatten().filter(is_here).collect()
+    }
+
+    fn may_have_unknown_files(&self, path: &Path, from: &Location) -> bool {
+        let datastores = &self.datastores.old;
+        let is_above = datastores.starts_with(path)
+            && self
+                .installed
+                .locate(datastores)
+                .is_some_and(|found| found.volume == from.volume);
+        self.files.is_none() && (is_above || path.starts_with(datastores))
+    }
+
+    fn moved(&self, directory: &Directory) -> Option<Move> {
+        let Self {
+            upgrade,
+            installed,
+            new,
+            ..
+        } = *self;
+        let path = directory.old.clone();
+        let is_root = path == root(installed);
         let from = installed
             .locate(&path)
             .filter(|from| holds_data(upgrade, installed, from))?;
-        let to = new.locate(&root(new).join(directory));
+        let to = new.locate(&directory.new);
         let kind = to.as_ref().map(|to| storage(&to.volume));
         let is_same = to
             .as_ref()
             .is_some_and(|to| is_same_storage(&from.volume, &to.volume) && from.path == to.path);
         let stays = is_same && (kind == Some(Storage::Lasting) || !upgrade.replaces(new.component));
-        let is_shared = from.volume.name == "shared-data";
-        let has_images = images.iter().any(|image| {
-            image.starts_with(&path)
-                && installed
-                    .locate(image)
-                    .is_some_and(|found| found.volume == from.volume)
+        let files = self.files_in(directory);
+        let has_images = !files.is_empty() || self.may_have_unknown_files(&path, &from);
+        let has_tables = upgrade.value(installed, "MARIADB_DATABASE").is_some_and(|name| {
+            [&name, "mysql"]
+                .iter()
+                .any(|name| path == root(installed).join(name))
         });
-        let has_tables = upgrade
-            .value(installed, "MARIADB_DATABASE")
-            .is_some_and(|name| directory == Path::new(&name) || directory == Path::new("mysql"));
-        let is_essential = is_root || has_images || has_tables || path == Path::new(DATASTORES);
+        // A new location may begin empty, but new images must last there.
+        let has_datastores =
+            *directory == self.datastores && (path == directory.new || kind != Some(Storage::Lasting));
+        let is_essential = is_root || has_images || has_tables || has_datastores;
         // A mounted ConfigMap is meant to hide a file. The shared folders move together with the datastores.
-        if stays || !is_essential && (kind == Some(Storage::Projected) || is_shared) {
+        if stays || !is_essential && (kind == Some(Storage::Projected) || from.volume.name == "shared-data") {
             return None;
         }
+        let samples = files
+            .iter()
+            .filter_map(|file| Some(file.path.strip_prefix(&path).ok()?.to_owned()));
+        let samples = samples.take(MAX_SAMPLES).collect();
+        let mut owners: Vec<_> = files.iter().rev().map(ToString::to_string).collect();
+        owners.dedup();
+        let files = Data::Files {
+            path,
+            has_images,
+            owners,
+        };
         let (data, pattern) = match new.component {
             Component::Database if is_root => (Data::Database, DATABASE_FILES),
-            Component::FrontEnd if is_root => (Data::Files { path, has_images }, ".one/*"),
-            _ => (Data::Files { path, has_images }, ANY_FILE),
+            Component::FrontEnd if is_root => (files, ".one/*"),
+            _ => (files, ANY_FILE),
         };
+        let mut destination = new_place(to.as_ref(), new);
+        if new.component == Component::FrontEnd && directory.old != directory.new {
+            destination = format!(
+                "DATASTORE_LOCATION {}, {destination},",
+                self.datastores.new.display()
+            );
+        }
         Some(Move {
             data,
             from: place(&from, installed),
-            to: new_place(to.as_ref(), new),
+            to: destination,
             evidence: if is_same && new.may_equal(installed) {
                 Evidence::Known(Content::Unknown(
                     "without a dry run, it is unknown whether the pod is replaced".to_owned(),
                 ))
             } else {
-                evidence(upgrade, new.component, to, pattern)
+                evidence(upgrade, new.component, to, pattern, samples)
             },
             is_essential,
         })
-    };
-    directories(installed)
-        .union(&directories(new))
-        .filter_map(moved)
-        .collect()
+    }
 }
 
 /// What a MariaDB holds that the upgrade adds.
@@ -140,6 +255,7 @@ pub(super) fn evidence_of_server(upgrade: &Upgrade<'_>, server: &Workload) -> Ev
         Component::Database,
         server.locate(&root(server)),
         DATABASE_FILES,
+        Vec::new(),
     )
 }
 
@@ -160,6 +276,7 @@ fn evidence(
     component: Component,
     location: Option<Location>,
     pattern: &'static str,
+    samples: Vec<PathBuf>,
 ) -> Evidence {
     let Some(location) = location.filter(|location| storage(&location.volume) == Storage::Lasting) else {
         return Evidence::Known(Content::Empty);
@@ -181,6 +298,7 @@ fn evidence(
             component,
             location,
             pattern,
+            samples,
             is_in_use,
         })),
         Some(id)

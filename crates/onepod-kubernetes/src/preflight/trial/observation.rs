@@ -3,7 +3,8 @@
 use std::net::IpAddr;
 
 use k8s_openapi::api::core::v1::{
-    ContainerState, ContainerStateTerminated, ContainerStatus, Event, Pod, PodCondition,
+    ContainerState, ContainerStateTerminated, ContainerStateWaiting, ContainerStatus, Event, Pod,
+    PodCondition,
 };
 
 use crate::preflight::outcome::Outcome;
@@ -125,6 +126,7 @@ impl Observation {
                 waiting.message.as_deref().unwrap_or_default()
             );
             match waiting.reason.as_deref() {
+                _ if lacks_true(waiting) => {}
                 Some("InvalidImageName" | "ErrImageNeverPull") => {
                     return Some(Obstacle::Final(Outcome::Failed(message)));
                 }
@@ -168,9 +170,7 @@ impl Observation {
             let is_killed = self.event_of(&container.name, "Killing").is_some();
             let reason = match self.event_of(&container.name, "Unhealthy").filter(|_| is_killed) {
                 Some(probe) => format!("the kubelet has ended it; check its probes: {}", probe.trim()),
-                None if ended.reason.as_deref() == Some("OOMKilled") => {
-                    "it was OOMKilled; raise its limit of memory".to_owned()
-                }
+                None if ended.reason.as_deref() == Some("OOMKilled") => "it was OOMKilled".to_owned(),
                 None => format!(
                     "it has ended ({}, exit code {}): {}",
                     ended.reason.as_deref().unwrap_or_default(),
@@ -217,11 +217,21 @@ impl Observation {
     }
 
     pub(super) fn has_created_containers(&self) -> bool {
-        self.states().next().is_some() && self.states().all(|state| state.waiting.is_none())
+        self.states().next().is_some()
+            && self
+                .states()
+                .all(|state| state.waiting.as_ref().is_none_or(lacks_true))
     }
 
     pub(super) fn is_running(&self) -> bool {
         self.states().any(|state| state.running.is_some())
+    }
+
+    pub(super) fn lacks_image(&self) -> bool {
+        let mut reasons = self
+            .states()
+            .filter_map(|state| state.waiting.as_ref()?.reason.as_deref());
+        reasons.any(|reason| ["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull"].contains(&reason))
     }
 
     /// Whether the kubelet is pulling an image. The container's status still has the failure of the pull before.
@@ -295,6 +305,20 @@ fn condition<'a>(pod: &'a Pod, kind: &str) -> Option<&'a PodCondition> {
         .as_ref()?
         .iter()
         .find(|condition| condition.type_ == kind)
+}
+
+/// Whether an image lacks the program of the placement's trial. CRI-O says so at the creation, in the words of runc or crun, and
+/// containerd only at the start. Either way, the image is pulled.
+fn lacks_true(waiting: &ContainerStateWaiting) -> bool {
+    let message = waiting
+        .message
+        .as_deref()
+        .unwrap_or_default()
+        .replace(['"', '`', '\\'], "");
+    waiting.reason.as_deref() == Some("CreateContainerError")
+        && ["true: executable file not found", "file true not found"]
+            .iter()
+            .any(|words| message.contains(words))
 }
 
 fn ending(state: Option<&ContainerState>) -> Option<&ContainerStateTerminated> {

@@ -223,7 +223,7 @@ impl<'a> Placement<'a> {
     }
 }
 
-/// A pod that ends with 0 if the volume has one of the files. It prefers the installed pod's node, which may have the volume attached.
+/// A pod that ends with 0 if the volume has one of the files.
 pub(super) fn search(
     search: &Search,
     since: Option<Timestamp>,
@@ -240,7 +240,13 @@ pub(super) fn search(
         None => "true".to_owned(),
     };
     let script = format!(
-        r#"for file in "$1"/{pattern}; do
+        r#"has_sample() (
+  cd "$1" && shift || exit
+  for file; do [ ! -e "$file" ] && [ ! -L "$file" ] || exit 0; done
+  [ $# = 0 ]
+)
+has_sample "$@" || exit {NOT_FOUND}
+for file in "$1"/{pattern}; do
   [ -e "$file" ] && [ "${{file##*/}}" != lost+found ] || continue
   {is_current} || exit {STALE}
   exit 0
@@ -260,12 +266,29 @@ exit {NOT_FOUND}"#
     let directory = format!("{}/{}", mount.mount_path, search.location.path.display());
     let container = Container {
         volume_mounts: Some(vec![mount]),
+        args: Some(
+            search
+                .samples
+                .iter()
+                .map(|file| file.display().to_string())
+                .collect(),
+        ),
         ..small(&new.main, job, &["sh", "-c", &script, "search", &directory])
     };
+    beside_installed(container, vec![volume], new, installed)
+}
+
+/// A pod that prefers the installed pod's node, which may have its volumes attached.
+pub(super) fn beside_installed(
+    container: Container,
+    volumes: Vec<Volume>,
+    new: &Workload,
+    installed: Option<&Workload>,
+) -> PodSpec {
     let mut spec = PodSpec {
         containers: vec![container],
         init_containers: None,
-        volumes: Some(vec![volume]),
+        volumes: Some(volumes),
         service_account: None,
         service_account_name: installed.and_then(|installed| installed.pod(0).service_account_name),
         ..new.pod(0)
@@ -332,7 +355,7 @@ fn beside(pods: LabelSelector) -> PodAffinityTerm {
 }
 
 /// A container with the resources of the Job's, which the namespace's `LimitRange` and quota have admitted.
-fn small(model: &Container, job: &PodSpec, command: &[&str]) -> Container {
+pub(super) fn small(model: &Container, job: &PodSpec, command: &[&str]) -> Container {
     Container {
         name: model.name.clone(),
         image: model.image.clone(),

@@ -14,6 +14,7 @@ use super::placement;
 use crate::client::RequestError;
 use crate::namespace::{Namespace, owner_reference};
 use crate::preflight::outcome::Outcome;
+use crate::preflight::upgrade::Upgrade;
 use crate::preflight::{Report, workload};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -58,6 +59,8 @@ pub(super) struct Runner<'a> {
     deadline: Instant,
     report: Report,
     last_deletion: Cell<Option<Instant>>,
+    /// The front-end's image in the chart and in the Job's pod, if a post-renderer or a webhook has replaced it.
+    replaced_image: Option<(String, String)>,
 }
 
 impl<'a> Runner<'a> {
@@ -65,7 +68,7 @@ impl<'a> Runner<'a> {
     pub(super) fn new(
         namespace: &'a Namespace,
         job: &Pod,
-        own_labels: &BTreeMap<String, String>,
+        upgrade: &Upgrade<'_>,
         deadline: Instant,
         report: Report,
     ) -> Self {
@@ -74,7 +77,7 @@ impl<'a> Runner<'a> {
         labels.retain(|name, _| {
             !name.ends_with("job-name") && !name.ends_with("controller-uid") && name != "opennebula-job"
         });
-        labels.extend(own_labels.clone());
+        labels.extend(upgrade.release.inventory.trial_labels.clone());
         let metadata = ObjectMeta {
             labels: Some(labels),
             annotations: Some(BTreeMap::from([(
@@ -90,6 +93,7 @@ impl<'a> Runner<'a> {
             deadline,
             report,
             last_deletion: Cell::new(None),
+            replaced_image: super::gaps::replaced_image(upgrade, job),
         }
     }
 
@@ -212,6 +216,11 @@ impl<'a> Runner<'a> {
             .iter_mut()
             .chain(spec.init_containers.iter_mut().flatten())
         {
+            if let Some((rendered, real)) = &self.replaced_image
+                && container.image.as_ref() == Some(rendered)
+            {
+                container.image = Some(real.clone());
+            }
             container.termination_message_policy = Some("FallbackToLogsOnError".to_owned());
         }
         let pod = Pod {
@@ -249,6 +258,13 @@ impl<'a> Runner<'a> {
                 return Ok(Outcome::Undecided("the trial pod was deleted".to_owned()));
             };
             match seen.obstacle() {
+                Some(Obstacle::Final(Outcome::Failed(failure)) | Obstacle::Repeated(failure))
+                    if self.replaced_image.is_some() && seen.lacks_image() =>
+                {
+                    return Ok(Outcome::Undecided(format!(
+                        "a post-renderer may replace an image that its trial cannot pull: {failure}"
+                    )));
+                }
                 Some(Obstacle::Final(outcome)) => return Ok(outcome),
                 Some(Obstacle::Unschedulable(_))
                     if patience == Patience::ForAutoscaler && began.elapsed() < AUTOSCALER_TIME => {}

@@ -99,6 +99,12 @@ pub(super) fn extra_containers(upgrade: &Upgrade<'_>, installed: &Workload, new:
     extras
 }
 
+pub(super) fn is_withheld(setting: &str) -> bool {
+    WITHHELD_SETTINGS
+        .iter()
+        .any(|beginning| setting.starts_with(beginning))
+}
+
 fn is_skipped(workload: &Workload, container: &str) -> bool {
     workload
         .pod_annotation(SKIP_ANNOTATION)
@@ -196,11 +202,6 @@ impl Start<'_> {
             format!("ONEADMIN_PASSWORD_FILE={PASSWORD_DIRECTORY}/{PASSWORD_KEY}"),
             "DB_BACKEND=sqlite".to_owned(),
         ];
-        let is_withheld = |name: &str| {
-            WITHHELD_SETTINGS
-                .iter()
-                .any(|beginning| name.starts_with(beginning))
-        };
         for (name, input) in self.upgrade.variables(self.workload) {
             let is_discovered = input
                 .value
@@ -334,7 +335,7 @@ fn fit_requests(resources: &mut ResourceRequirements) {
     }
 }
 
-fn drop_unused_volumes(spec: &mut PodSpec) {
+pub(super) fn drop_unused_volumes(spec: &mut PodSpec) {
     let mounts = containers(spec).flat_map(|container| container.volume_mounts.iter().flatten());
     let used: BTreeSet<_> = mounts.map(|mount| mount.name.clone()).collect();
     spec.volumes

@@ -260,3 +260,43 @@ fn no_trial_has_an_anti_affinity_for_which_a_pod_could_be_evicted() {
     fixture.install();
     placement(&fixture, |placement| assert!(!placement.has_new_anti_affinity()));
 }
+
+#[test]
+fn a_trial_knows_which_storage_it_lacks() {
+    let missing = |fixture: &Fixture| {
+        fixture.with(|upgrade| {
+            let (installed, new) = upgrade.both(Component::FrontEnd).unwrap();
+            gaps::missing_storage(upgrade, installed, new, "opennebula")
+        })
+    };
+    let mut fixture = Fixture::new();
+    fixture.mount("/backup");
+    fixture.push(
+        "/containers/0/env",
+        json!({"name": "ONEPOD_BACKUP_REPOSITORY", "value": "/backup"}),
+    );
+    assert_eq!(missing(&fixture), None);
+    fixture.configure("oned: {VM_MAD: {EXECUTABLE: /var/lib/one/driver}}");
+    assert_eq!(missing(&fixture).unwrap(), "/var/lib/one/driver");
+    fixture.install();
+    assert_eq!(missing(&fixture), None);
+    fixture.push("/volumes", json!({"name": "ca", "csi": {"driver": "store"}}));
+    fixture.push(
+        "/containers/0/volumeMounts",
+        json!({"name": "ca", "mountPath": "/ca"}),
+    );
+    assert_eq!(missing(&fixture).unwrap(), "the volume ca");
+}
+
+#[test]
+fn an_image_needs_no_program_true() {
+    for (message, is_obstacle) in [
+        ("executable file `true` not found in $PATH", false),
+        (r#"exec: \"true\": executable file not found in $PATH"#, false),
+        ("cannot load the seccomp profile", true),
+    ] {
+        let state = json!({"waiting": {"reason": "CreateContainerError", "message": message}});
+        let status = json!({"containerStatuses": [{"name": "side", "state": state}]});
+        assert_eq!(obstacle(&status, json!([])).is_some(), is_obstacle, "{message}");
+    }
+}

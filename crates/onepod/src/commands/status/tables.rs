@@ -19,8 +19,8 @@ use crate::commands::terminal::View;
 /// `--json` has all errors.
 const SHOWN_ERRORS: usize = 5;
 
-/// `--json` has all unused files.
-const SHOWN_UNUSED_FILES: usize = 10;
+/// `--json` has all unused and missing files.
+const SHOWN_FILES: usize = 10;
 
 pub(super) fn all(report: &StatusReport, now: Timestamp, view: View) -> String {
     let StatusReport { status, storage, .. } = report;
@@ -36,6 +36,7 @@ pub(super) fn all(report: &StatusReport, now: Timestamp, view: View) -> String {
         remotes(status, view),
         files(status, view),
         datastores(status, view),
+        missing_files(report, view),
         unused_image_files(storage, view),
         declared(status, now, view),
         zones(status, view),
@@ -267,6 +268,12 @@ fn database(status: &Status, view: View) -> String {
             "dumps kept"
         ),
     );
+    out.extend(
+        database
+            .cause
+            .iter()
+            .map(|cause| indented(&sanitize(cause), Colour::Bad, view)),
+    );
     out
 }
 
@@ -334,6 +341,22 @@ fn datastores(status: &Status, view: View) -> String {
 }
 
 /// The largest files first.
+fn missing_files(report: &StatusReport, view: View) -> String {
+    let missing = &report.checks.files.missing;
+    if missing.is_empty() {
+        return String::new();
+    }
+    let mut table = Table::new(["MISSING FILE OF", "NAME", "PATH"], &[]);
+    for file in missing.iter().take(SHOWN_FILES) {
+        table.push([
+            cell(format!("{} {}", file.object.name(), file.id)),
+            cell(&file.name),
+            cell(&file.path),
+        ]);
+    }
+    table.render(view)
+}
+
 fn unused_image_files(storage: &StorageView, view: View) -> String {
     let mut files: Vec<_> = storage.unused_image_files.iter().collect();
     if files.is_empty() {
@@ -341,7 +364,7 @@ fn unused_image_files(storage: &StorageView, view: View) -> String {
     }
     files.sort_by_key(|(_, size)| std::cmp::Reverse(**size));
     let mut table = Table::new(["FILES WITHOUT AN IMAGE", "SIZE"], &[]);
-    for (path, size) in files.iter().take(SHOWN_UNUSED_FILES) {
+    for (path, size) in files.iter().take(SHOWN_FILES) {
         table.push([cell(*path), cell(bytes(**size))]);
     }
     let advice = format!(

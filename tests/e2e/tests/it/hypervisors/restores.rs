@@ -19,8 +19,10 @@ use crate::shell::{Shell, blocks};
 
 mod cloud;
 mod disks;
+mod ordinary_work;
 mod setup;
 mod tenants;
+mod upgrades;
 
 const PAGE: &str = include_str!("../../../../../docs/restored-guests.md");
 const NETWORK: u8 = 3;

@@ -172,7 +172,7 @@ fn a_malformed_disk_leaves_the_others_alone(bed: &mut TestBed) -> Result<()> {
         ],
     )?;
     let folder = bed.pod.volume().join(format!("datastores/{system}/{id}"));
-    std::fs::write(folder.join("disk.0"), "written by the guest")?;
+    fs::write(folder.join("disk.0"), "written by the guest")?;
 
     tenant.call("one.vm.action", &[Text("terminate-hard"), Int(id)])?;
     expect(&wait_for(bed, "vm", id, ("STATE", "6"))?, &["yes?"])?;

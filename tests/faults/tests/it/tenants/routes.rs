@@ -144,6 +144,10 @@ fn check_machines(bed: &TestBed, front_end: &Container, [owner, other]: &[Tenant
     let market: i64 = bed.call("one.market.allocate", &[Text(market)])?.parse()?;
     bed.call("one.market.chmod", &[market, 1, 1, 0, 1, 1, 0, 1, 1, 0].map(Int))?;
     front_end.run(&["oneacl", "create", "* MARKETPLACEAPP/* CREATE"])?;
+    // oned would otherwise measure it after ten minutes.
+    for is_enabled in [false, true] {
+        bed.call("one.market.enable", &[Int(market), Bool(is_enabled)])?;
+    }
     until("the marketplace's capacity", DRIVER_TIMEOUT, || {
         ensure!(text(&bed.call("one.market.info", &[Int(market)])?, "TOTAL_MB") != "0");
         Ok(())
