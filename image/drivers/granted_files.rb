@@ -6,8 +6,9 @@ require_relative 'forms'
 # The context files that an administrator has given to a virtual machine. A grant is recorded, because the machine must
 # still boot after its template has changed.
 module OnepodGrantedFiles
-  # Each line has the id of a machine and one file.
-  RECORD = '/var/lib/one/.one/context-files'
+  # Each line has the id of a machine and one file. The record is shared, saved and lost together with the contexts,
+  # which oned also writes for a machine that is then refused.
+  RECORD = '/var/lib/one/vms/.context-files'
   CONTEXTS = '/var/lib/one/vms/*/context.sh'
   VARIABLE = /\$\{?\w+(?:\[[^\]]*\])?\}?/.freeze
   # A tenant may choose a variable's value, which therefore stays within one folder.
@@ -47,11 +48,12 @@ module OnepodGrantedFiles
   def self.named_by_administrator?(machine, file)
     [machine, *OnepodApi.templates].any? do |object|
       words = object.text('TEMPLATE/CONTEXT/FILES').to_s.split
-      words.any? { |word| form_of(word).match?(file) } && OnepodApi.of_administrator?(object)
+      words.any? { |word| form_of(word, machine).match?(file) } && OnepodApi.of_administrator?(object)
     end
   end
 
-  def self.form_of(word)
+  def self.form_of(word, machine)
+    word = word.gsub(/\$\{?([UG](?:ID|NAME))\b\}?/) { machine.text(Regexp.last_match(1)).to_s.delete('$/') }
     parts = word.start_with?('$') ? [word] : word.split(VARIABLE, -1)
     OnepodForm.new(parts.map { |part| Regexp.escape(part) }.join(VALUE), word)
   end

@@ -96,6 +96,7 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
       "trialLabels" (include "opennebula.preflight.trialLabels" . | fromYaml) -}}
 {{- with include "opennebula.preflight.balancers" . }}{{ $_ := set $inventory "unconfirmedBalancers" (splitList " " .) }}{{ end -}}
 {{- if not .Values.upgrade.trials }}{{ $_ := set $inventory "skipsTrials" true }}{{ end -}}
+{{- if .Release.IsUpgrade }}{{ $_ := set $inventory "isUpgrade" true }}{{ end -}}
 {{- set $release "inventory" $inventory | toJson -}}
 {{- end -}}
 

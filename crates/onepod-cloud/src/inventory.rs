@@ -60,17 +60,23 @@ pub async fn serve(oned: &Endpoint, paths: &Paths, board: &StatusBoard) {
         if let Err(error) = &result {
             tracing::warn!("status: cannot list hosts, virtual machines and datastores: {error}");
         }
-        board.set_inventory(result.ok(), started.elapsed());
+        match result {
+            Ok((found, time)) => board.set_inventory(Some(found), time),
+            Err(_) => board.set_inventory(None, started.elapsed()),
+        }
     }
 }
 
-async fn read(oned: &Endpoint, paths: &Paths) -> Result<Inventory, BoxError> {
+/// Also returns the time for the pools. The login may take longer, but costs oned little.
+async fn read(oned: &Endpoint, paths: &Paths) -> Result<(Inventory, Duration), BoxError> {
+    let started = Instant::now();
     let client = auth::log_in(oned, None, paths)
         .await?
         .with_timeout(READING_TIMEOUT);
-    let (mut found, login) = tokio::try_join!(read_pools(&client), login::check(&client, paths))?;
+    let pools = async { Ok((read_pools(&client).await?, started.elapsed())) };
+    let ((mut found, time), login) = tokio::try_join!(pools, login::check(&client, paths))?;
     found.service_login = login;
-    Ok(found)
+    Ok((found, time))
 }
 
 async fn read_pools(client: &Client) -> Result<Inventory, BoxError> {

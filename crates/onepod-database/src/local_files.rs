@@ -21,13 +21,16 @@ pub const DEFAULT_LOCATION: &str = "/var/lib/one/datastores";
 /// Bounds the memory for a large pool.
 const PAGE_ROWS: usize = 500;
 
-/// READY, USED, DISABLED, CLONE and `USED_PERS` of `enum ImageState`. In the other states, the file is being made or removed.
+/// READY, USED, DISABLED, CLONE and `USED_PERS` of `enum ImageState`.
 const COMPLETE_IMAGES: [&str; 5] = ["1", "2", "3", "6", "8"];
 
-/// STOPPED and UNDEPLOYED; waiting for a host after one of the actions undeploy, undeploy-hard and stop; and the failures of the
-/// transfer back to a host (7.0.2 to 7.4.0, `enum VmState`, `VMActions::Action` and `LcmState`).
-const WITHOUT_HOST: &str = "(state IN (4, 9) OR state = 3 AND lcm_state IN (49, 50) OR state IN (1, 2) AND (\
+/// STOPPED and UNDEPLOYED; waiting for a host after one of the actions undeploy, undeploy-hard and stop; and the transfers
+/// to and from the front-end, with their failures (7.0.2 to 7.4.0, `enum VmState`, `VMActions::Action` and `LcmState`).
+const WITHOUT_HOST: &str = "(state IN (4, 9) OR state = 3 AND lcm_state IN (9, 10, 30, 31, 41, 42, 49, 50) OR state IN (1, 2) AND (\
     short_body LIKE '%<ACTION><![CDATA[5]]>%' OR short_body LIKE '%<ACTION><![CDATA[6]]>%' OR short_body LIKE '%<ACTION><![CDATA[9]]>%'))";
+
+/// No transfer, or a failed one back to a host.
+const AT_REST: [&str; 3] = ["0", "49", "50"];
 
 /// These transfer drivers move a guest without a host to the front-end. The others leave its disks on their storage.
 const MOVING_DRIVERS: [&str; 2] = ["local", "ssh"];
@@ -40,6 +43,8 @@ pub struct LocalFile {
     pub id: i32,
     pub name: String,
     pub path: PathBuf,
+    /// Whether the file must exist now. Otherwise it is being made, moved or removed.
+    pub is_settled: bool,
 }
 
 impl LocalFile {
@@ -49,6 +54,7 @@ impl LocalFile {
             id,
             name: name.to_owned(),
             path: path.as_ref().components().collect(),
+            is_settled: true,
         }
     }
 
@@ -57,7 +63,7 @@ impl LocalFile {
         let path = paths
             .root()
             .join(self.path.strip_prefix("/").unwrap_or(&self.path));
-        !(path.exists() || self.object == ObjectKind::Vm && path.is_symlink())
+        self.is_settled && !(path.exists() || self.object == ObjectKind::Vm && path.is_symlink())
     }
 }
 
@@ -134,13 +140,11 @@ async fn each_row(
 fn image(id: i32, body: &str, local_datastores: &BTreeSet<i64>) -> Option<LocalFile> {
     let source = element(body, "SOURCE").filter(|source| source.starts_with('/'))?;
     let is_here = local_datastores.contains(&element(body, "DATASTORE_ID")?.parse().ok()?);
-    let is_complete = COMPLETE_IMAGES.contains(&element(body, "STATE")?);
-    (is_here && is_complete).then_some(LocalFile::new(
-        ObjectKind::Image,
-        id,
-        element(body, "NAME")?,
-        source,
-    ))
+    let is_settled = COMPLETE_IMAGES.contains(&element(body, "STATE")?);
+    is_here.then_some(LocalFile {
+        is_settled,
+        ..LocalFile::new(ObjectKind::Image, id, element(body, "NAME")?, source)
+    })
 }
 
 /// A user's text comes before the history, and only numbers become a part of a path.
@@ -156,12 +160,10 @@ fn disks(id: i32, vm: &str, location: &Path) -> Vec<LocalFile> {
             number(history, "DS_ID")?,
             number(disk, "DISK_ID")?
         );
-        Some(LocalFile::new(
-            ObjectKind::Vm,
-            id,
-            element(vm, "NAME")?,
-            location.join(path),
-        ))
+        Some(LocalFile {
+            is_settled: AT_REST.contains(&element(vm, "LCM_STATE")?),
+            ..LocalFile::new(ObjectKind::Vm, id, element(vm, "NAME")?, location.join(path))
+        })
     };
     let disks = element(vm, "TEMPLATE").unwrap_or_default().split("</DISK>");
     disks.filter_map(file).collect()
@@ -181,7 +183,7 @@ mod tests {
             ("ceph", "RBD", 0),
         ] {
             let vm = format!(
-                "<VM><NAME>web</NAME><TEMPLATE><DISK><DISK_ID>2</DISK_ID><TYPE><![CDATA[{kind}]]></TYPE></DISK></TEMPLATE>\
+                "<VM><NAME>web</NAME><LCM_STATE>0</LCM_STATE><TEMPLATE><DISK><DISK_ID>2</DISK_ID><TYPE><![CDATA[{kind}]]></TYPE></DISK></TEMPLATE>\
                  <HISTORY><DS_ID>100</DS_ID><TM_MAD><![CDATA[{driver}]]></TM_MAD></HISTORY></VM>"
             );
             let expected = LocalFile::new(ObjectKind::Vm, 7, "web", "/srv/100/7/disk.2");
@@ -201,7 +203,11 @@ mod tests {
             let body = format!(
                 "<NAME>a</NAME><SOURCE>/a</SOURCE><STATE>{state}</STATE><DATASTORE_ID>{datastore}</DATASTORE_ID>"
             );
-            assert_eq!(image(0, &body, &[1].into()).is_some(), has_file, "{body}");
+            assert_eq!(
+                image(0, &body, &[1].into()).is_some_and(|file| file.is_settled),
+                has_file,
+                "{body}"
+            );
         }
     }
 }

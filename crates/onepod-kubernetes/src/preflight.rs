@@ -137,7 +137,8 @@ async fn check(
     report: Report,
 ) -> Result<(), Stop> {
     // A first installation has no data, and an older chart grants no look at it.
-    let has_data = release.has_inventory() && installed.join("DB_HOST").exists();
+    let has_data =
+        release.has_inventory() && (release.inventory.is_upgrade || installed.join("DB_HOST").exists());
     let (namespace, upgrade, job) = match Box::pin(read(release, report)).await {
         Err(Stop::Kubernetes(error)) if has_data => {
             return Err(Stop::Refused(format!(
@@ -151,7 +152,8 @@ async fn check(
         Scope::All(settings) | Scope::WithoutLogin(settings) => Some(settings),
         Scope::Data(settings) => settings,
     };
-    let login = Login::new(&upgrade, settings, installed, paths);
+    let mut login = Login::new(&upgrade, settings, installed, paths);
+    login.is_provisional = matches!(scope, Scope::WithoutLogin(_));
     // The Job's deadline includes the pull of its image.
     let age = job
         .metadata

@@ -301,10 +301,15 @@ impl Restoring<'_> {
         };
         if let Ok(Attempt::Restored { report, .. }) = &result {
             report.problems.iter().for_each(|text| stage.note(text));
-            report
-                .warnings
-                .iter()
-                .for_each(|text| stage.remark_on_restore(text));
+            // Beside another front-end, a warning can be about its hosts or its files.
+            let is_own = !plan.is_clone && plan.backup.name.as_deref() == settings.installation_name();
+            for text in &report.warnings {
+                if is_own {
+                    stage.remark_on_restore(text);
+                } else {
+                    stage.note(text);
+                }
+            }
             tracing::info!("restore: backup {} is restored", plan.backup.id);
         }
         result

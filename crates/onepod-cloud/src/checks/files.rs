@@ -57,7 +57,11 @@ async fn check(
     if !view.missing.is_empty() {
         // Meanwhile a user may have deleted the image, or resumed the guest.
         let files = local_files::list(&location, settings, paths).await?;
-        let expected: BTreeSet<&Path> = files.iter().map(|file| file.path.as_path()).collect();
+        let expected: BTreeSet<&Path> = files
+            .iter()
+            .filter(|file| file.is_settled)
+            .map(|file| file.path.as_path())
+            .collect();
         view.missing
             .retain(|file| expected.contains(Path::new(&file.path)));
     }

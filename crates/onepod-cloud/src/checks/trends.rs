@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use onepod_os::log::Log;
 use onepod_os::wakeups;
-use onepod_status::StatusBoard;
 use onepod_status::checks::TrendsView;
 use onepod_status::probes::BOUNDS;
+use onepod_status::{Kind, StatusBoard};
 use tokio::time::sleep_until;
 
 const RESTART_WINDOW: Duration = Duration::from_mins(30);
@@ -52,11 +52,12 @@ fn read(board: &StatusBoard, log: &Log) -> Counters {
         .iter()
         .zip(BOUNDS)
         .filter(|(_, bound)| *bound <= SLOW_PROBE_SECONDS);
-    // A task has no process between its runs, which count as restarts.
+    // Each run of a task counts as a restart.
+    let units = board.units();
     let restarted = board
         .services()
         .into_iter()
-        .filter(|service| service.restarts > 0 && service.pid.is_some());
+        .filter(|service| service.restarts > 0 && units.contains(&(service.name.clone(), Kind::Service)));
     Counters {
         restarts: restarted
             .map(|service| (service.name, service.restarts))

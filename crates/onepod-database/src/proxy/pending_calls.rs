@@ -1,6 +1,6 @@
 //! Recognizes a statement of oneadmin that has the form of oned's own, by the call that waits for it.
 //!
-//! At its default level, oned logs each call before it runs, with the first 20 bytes of each argument, and again with its result
+//! At its default level, oned logs each call before it runs, with the beginning of its arguments, and again with its result
 //! (7.0.2 to 7.4.0, `RequestLogger.cc`).
 
 use std::collections::BTreeSet;
@@ -13,7 +13,8 @@ use onepod_os::paths::Paths;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-const LOGGED_BYTES: usize = 20;
+/// 7.4 has 20 bytes, of which three are dots.
+const LOGGED_BYTES: usize = 17;
 
 /// The call is a few seconds old.
 const TAIL_BYTES: u64 = 2 << 20;
@@ -46,19 +47,19 @@ fn tail(log: &Path) -> io::Result<String> {
 /// The request numbers of oneadmin's calls that have this statement and no result yet.
 fn callers(log: &str, statement: &[u8]) -> BTreeSet<String> {
     let beginning = String::from_utf8_lossy(statement.get(..LOGGED_BYTES).unwrap_or(statement));
-    let argument = format!("\"{}", beginning.lines().next().unwrap_or_default());
+    let argument = beginning.lines().next().unwrap_or_default();
     let this_run = log
         .rsplit("[ONE][I]: Starting OpenNebula")
         .next()
         .unwrap_or_default();
     let mut pending = BTreeSet::new();
     for (request, event) in this_run.lines().filter_map(sql_call) {
-        // 7.0 has a comma before the first argument.
+        // 7.0 has a comma and a quote before the first argument.
         let arguments = event
             .strip_prefix("invoked ")
             .unwrap_or_default()
-            .trim_start_matches(", ");
-        if arguments.starts_with(&argument) {
+            .trim_start_matches(", \"");
+        if arguments.starts_with(argument) {
             pending.insert(request.to_owned());
         } else {
             pending.remove(request);
@@ -90,7 +91,10 @@ mod tests {
         for (log, is_found) in [
             (call.to_owned(), true),
             (call.replace("sql ", "sqlquery "), true),
-            (call.replace("invoked ,", "invoked"), true),
+            (
+                call.replace(", \"DELETE FROM vm_pool ", "DELETE FROM vm_po"),
+                true,
+            ),
             (call.replace("UID:0", "UID:2"), false),
             (call.replace("vm_pool", "history"), false),
             (

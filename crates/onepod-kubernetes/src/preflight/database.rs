@@ -37,6 +37,8 @@ pub(super) struct Login<'a> {
     /// The directory with the variables of the installed front-end.
     installed: &'a Path,
     paths: &'a Paths,
+    /// Whether the new login may work only after the upgrade.
+    pub(super) is_provisional: bool,
     found: OnceCell<Result<Inspection, MySqlError>>,
 }
 
@@ -52,6 +54,7 @@ impl<'a> Login<'a> {
             settings,
             installed,
             paths,
+            is_provisional: false,
             found: OnceCell::new(),
         }
     }
@@ -67,7 +70,7 @@ impl<'a> Login<'a> {
             return unknown("the preflight cannot log in with the new settings".to_owned());
         };
         match self.inspection(settings, server).await {
-            Err(error) if if_unreachable.is_some() || self.may_be_created(server) => {
+            Err(error) if if_unreachable.is_some() || self.is_provisional || self.may_be_created(server) => {
                 unknown(error.describe(server))
             }
             Err(error) => Content::Unreadable(error.describe(server)),
@@ -226,10 +229,12 @@ impl<'a> Login<'a> {
 
     fn may_be_created(&self, server: &MySql) -> bool {
         let name = server.host().split('.').next().unwrap_or_default();
+        let may_be_service = server.host().split('.').count() <= 2 || server.host().contains(".svc");
         // mariadb-operator has a second Service for a server.
-        [name, name.trim_end_matches("-primary")]
-            .iter()
-            .any(|name| self.upgrade.release.may_create(name))
+        may_be_service
+            && [name, name.trim_end_matches("-primary")]
+                .iter()
+                .any(|name| self.upgrade.release.may_create(name))
     }
 
     /// Whether the running front-end uses another address.

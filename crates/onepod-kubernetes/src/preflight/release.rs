@@ -45,6 +45,8 @@ pub(super) struct Inventory {
     pub(super) abandon: BTreeSet<String>,
     /// The Services that are load balancers on port 22 by default, if the chart could not see whether they exist.
     pub(super) unconfirmed_balancers: Vec<String>,
+    /// Whether Helm has an earlier revision, whose objects may have other names. Argo CD cannot tell.
+    pub(super) is_upgrade: bool,
     /// The opposite of the value `upgrade.trials`.
     pub(super) skips_trials: bool,
     /// The labels that give trial pods their NetworkPolicy.

@@ -404,3 +404,16 @@ fn the_datastores_move_only_to_lasting_storage_and_with_their_guests() {
         Verdict::Refuses
     );
 }
+
+#[test]
+fn an_empty_datastore_must_not_become_temporary() {
+    for (folder, expected) in [("0", Verdict::Refuses), (".isofiles", Verdict::Warns)] {
+        let mut fixture = Fixture::new();
+        fixture.push("/volumes", json!({"name": "own", "emptyDir": {}}));
+        fixture.push(
+            "/containers/0/volumeMounts",
+            json!({"name": "own", "mountPath": format!("/var/lib/one/datastores/{folder}")}),
+        );
+        assert_eq!(verdict_for(Some(&[]), &fixture), expected, "{folder}");
+    }
+}

@@ -1,6 +1,6 @@
 //! Directories with data that the new pod has on another volume, or hides below another mount.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use onepod_database::local_files::LocalFile;
@@ -16,8 +16,8 @@ use crate::preflight::workload::{
 
 const HOME: &str = "/var/lib/one";
 
-/// So many files are looked for in a copy.
-const MAX_SAMPLES: usize = 100;
+/// So many files of each datastore are looked for in a copy.
+const MAX_SAMPLES: usize = 20;
 
 /// The files of a table that every database of OpenNebula has.
 const DATABASE_FILES: &str = "*/user_pool.*";
@@ -30,8 +30,8 @@ pub(in crate::preflight) struct Search {
     pub(in crate::preflight) location: Location,
     /// A pattern of the shell, relative to the location.
     pub(in crate::preflight) pattern: &'static str,
-    /// Images and disks, relative to the location. One of them suffices, because the original may lack some too.
-    pub(in crate::preflight) samples: Vec<PathBuf>,
+    /// Files of each datastore, relative to the location. One of each suffices, because the original may lack some too.
+    pub(in crate::preflight) samples: Vec<Vec<String>>,
     /// Whether an installed pod has its data in another folder of the volume.
     pub(in crate::preflight) is_in_use: bool,
 }
@@ -176,6 +176,12 @@ impl Comparison<'_> {
         self.files.is_none() && (is_above || path.starts_with(datastores))
     }
 
+    /// Whether the new pod has all datastores at this path, or one of them.
+    fn is_for_datastores(&self, path: &Path) -> bool {
+        let id = path.strip_prefix(&self.datastores.new);
+        id.is_ok_and(|id| id.to_string_lossy().bytes().all(|byte| byte.is_ascii_digit()))
+    }
+
     fn moved(&self, directory: &Directory) -> Option<Move> {
         let Self {
             upgrade,
@@ -201,18 +207,15 @@ impl Comparison<'_> {
                 .iter()
                 .any(|name| path == root(installed).join(name))
         });
-        // A new location may begin empty, but new images must last there.
-        let has_datastores =
-            *directory == self.datastores && (path == directory.new || kind != Some(Storage::Lasting));
-        let is_essential = is_root || has_images || has_tables || has_datastores;
+        let has_datastores = *directory == self.datastores && path == directory.new;
+        // A new location or datastore may begin empty, but its files must last.
+        let becomes_temporary = kind != Some(Storage::Lasting) && self.is_for_datastores(&directory.new);
+        let is_essential = is_root || has_images || has_tables || has_datastores || becomes_temporary;
         // A mounted ConfigMap is meant to hide a file. The shared folders move together with the datastores.
         if stays || !is_essential && (kind == Some(Storage::Projected) || from.volume.name == "shared-data") {
             return None;
         }
-        let samples = files
-            .iter()
-            .filter_map(|file| Some(file.path.strip_prefix(&path).ok()?.to_owned()));
-        let samples = samples.take(MAX_SAMPLES).collect();
+        let samples = samples(&files, &path);
         let mut owners: Vec<_> = files.iter().rev().map(ToString::to_string).collect();
         owners.dedup();
         let files = Data::Files {
@@ -248,6 +251,21 @@ impl Comparison<'_> {
     }
 }
 
+fn samples(files: &[&LocalFile], directory: &Path) -> Vec<Vec<String>> {
+    let mut by_datastore = BTreeMap::<_, Vec<_>>::new();
+    for file in files.iter().filter(|file| file.is_settled) {
+        let depth = if file.object == ObjectKind::Vm { 2 } else { 1 };
+        let samples = by_datastore.entry(file.path.ancestors().nth(depth)).or_default();
+        samples.extend(
+            file.path
+                .strip_prefix(directory)
+                .map(|path| path.display().to_string()),
+        );
+        samples.truncate(MAX_SAMPLES);
+    }
+    by_datastore.into_values().collect()
+}
+
 /// What a MariaDB holds that the upgrade adds.
 pub(super) fn evidence_of_server(upgrade: &Upgrade<'_>, server: &Workload) -> Evidence {
     evidence(
@@ -276,7 +294,7 @@ fn evidence(
     component: Component,
     location: Option<Location>,
     pattern: &'static str,
-    samples: Vec<PathBuf>,
+    samples: Vec<Vec<String>>,
 ) -> Evidence {
     let Some(location) = location.filter(|location| storage(&location.volume) == Storage::Lasting) else {
         return Evidence::Known(Content::Empty);

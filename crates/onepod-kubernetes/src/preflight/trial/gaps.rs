@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use k8s_openapi::api::core::v1::Pod;
+use onepod_database::local_files::LOCATION_KEY;
 
 use super::start::is_withheld;
 use crate::preflight::upgrade::Upgrade;
@@ -77,9 +78,12 @@ fn named_paths(upgrade: &Upgrade<'_>, workload: &Workload) -> BTreeSet<String> {
     let texts: Vec<String> = inputs
         .chain(workload.main.args.iter().flatten().cloned())
         .collect();
-    let words = texts
+    // oned opens none of these directories at its start.
+    let lines = texts
         .iter()
-        .flat_map(|text| text.split(|c: char| c.is_whitespace() || "\"'=,:[]{}".contains(c)));
+        .flat_map(|text| text.lines())
+        .filter(|line| !line.contains("_DIRS") && !line.contains(LOCATION_KEY));
+    let words = lines.flat_map(|text| text.split(|c: char| c.is_whitespace() || "\"'=,:[]{}".contains(c)));
     words
         .filter(|word| word.starts_with('/'))
         .map(str::to_owned)

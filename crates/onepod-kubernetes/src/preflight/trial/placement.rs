@@ -240,12 +240,15 @@ pub(super) fn search(
         None => "true".to_owned(),
     };
     let script = format!(
-        r#"has_sample() (
+        r#"has_samples() (
   cd "$1" && shift || exit
-  for file; do [ ! -e "$file" ] && [ ! -L "$file" ] || exit 0; done
-  [ $# = 0 ]
+  IFS=:
+  for files; do
+    for file in $files; do [ ! -e "$file" ] && [ ! -L "$file" ] || continue 2; done
+    exit 1
+  done
 )
-has_sample "$@" || exit {NOT_FOUND}
+has_samples "$@" || exit {NOT_FOUND}
 for file in "$1"/{pattern}; do
   [ -e "$file" ] && [ "${{file##*/}}" != lost+found ] || continue
   {is_current} || exit {STALE}
@@ -266,13 +269,7 @@ exit {NOT_FOUND}"#
     let directory = format!("{}/{}", mount.mount_path, search.location.path.display());
     let container = Container {
         volume_mounts: Some(vec![mount]),
-        args: Some(
-            search
-                .samples
-                .iter()
-                .map(|file| file.display().to_string())
-                .collect(),
-        ),
+        args: Some(search.samples.iter().map(|files| files.join(":")).collect()),
         ..small(&new.main, job, &["sh", "-c", &script, "search", &directory])
     };
     beside_installed(container, vec![volume], new, installed)

@@ -61,6 +61,8 @@ pub(super) struct Runner<'a> {
     last_deletion: Cell<Option<Instant>>,
     /// The front-end's image in the chart and in the Job's pod, if a post-renderer or a webhook has replaced it.
     replaced_image: Option<(String, String)>,
+    /// Whether the last trial has kept its image. What a webhook replaces there, it replaces in the real pod too.
+    is_image_admitted: Cell<bool>,
 }
 
 impl<'a> Runner<'a> {
@@ -93,6 +95,7 @@ impl<'a> Runner<'a> {
             deadline,
             report,
             last_deletion: Cell::new(None),
+            is_image_admitted: Cell::new(true),
             replaced_image: super::gaps::replaced_image(upgrade, job),
         }
     }
@@ -239,7 +242,12 @@ impl<'a> Runner<'a> {
                 {
                     sleep(POLL_INTERVAL).await;
                 }
-                result => return result,
+                Ok(created) => {
+                    let image = |pod: &Pod| pod.spec.as_ref()?.containers.first()?.image.clone();
+                    self.is_image_admitted.set(image(&created) == image(&pod));
+                    return Ok(created);
+                }
+                Err(error) => return Err(error),
             }
         }
     }
@@ -259,7 +267,9 @@ impl<'a> Runner<'a> {
             };
             match seen.obstacle() {
                 Some(Obstacle::Final(Outcome::Failed(failure)) | Obstacle::Repeated(failure))
-                    if self.replaced_image.is_some() && seen.lacks_image() =>
+                    if self.replaced_image.is_some()
+                        && self.is_image_admitted.get()
+                        && seen.lacks_image() =>
                 {
                     return Ok(Outcome::Undecided(format!(
                         "a post-renderer may replace an image that its trial cannot pull: {failure}"

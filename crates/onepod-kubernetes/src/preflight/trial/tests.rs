@@ -1,11 +1,14 @@
 //! The pure parts. `tests/e2e` runs trials with a real scheduler and kubelet.
 
+use onepod_database::local_files::LocalFile;
+use onepod_status::ObjectKind;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
 use super::observation::{Obstacle, Room};
 use super::*;
+use crate::preflight::data::{self, Evidence};
 use crate::preflight::fixture::Fixture;
 use crate::preflight::resources::amount;
 
@@ -298,5 +301,42 @@ fn an_image_needs_no_program_true() {
         let state = json!({"waiting": {"reason": "CreateContainerError", "message": message}});
         let status = json!({"containerStatuses": [{"name": "side", "state": state}]});
         assert_eq!(obstacle(&status, json!([])).is_some(), is_obstacle, "{message}");
+    }
+}
+
+#[test]
+fn a_copy_needs_a_file_of_each_datastore() {
+    let mut fixture = Fixture::new();
+    fixture.mount("/var/lib/one/datastores");
+    let files = [
+        (ObjectKind::Image, "1/gone"),
+        (ObjectKind::Image, "1/my image"),
+        (ObjectKind::Vm, "0/7/disk.0"),
+    ]
+    .map(|(kind, path)| LocalFile::new(kind, 7, "a", format!("/var/lib/one/datastores/{path}")));
+    let container = fixture.with(|upgrade| {
+        let Evidence::Volume(search) = data::moves(upgrade, Some(&files)).remove(0).evidence else {
+            panic!("no search");
+        };
+        let new = upgrade.workload(Side::New, Component::FrontEnd).unwrap();
+        placement::search(&search, None, new, None, &PodSpec::default())
+            .containers
+            .remove(0)
+    });
+    assert_eq!(container.args.unwrap(), ["0/7/disk.0", "1/gone:1/my image"]);
+}
+
+#[test]
+fn a_post_renderer_shows_in_the_image_of_the_job() {
+    for (image, is_replaced) in [("one:7", false), ("mirror/one:7", true)] {
+        let job =
+            serde_json::from_value(json!({"spec": {"containers": [{"name": "preflight", "image": image}]}}))
+                .unwrap();
+        assert_eq!(
+            Fixture::new()
+                .with(|upgrade| gaps::replaced_image(upgrade, &job))
+                .is_some(),
+            is_replaced
+        );
     }
 }

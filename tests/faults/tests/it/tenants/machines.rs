@@ -99,7 +99,7 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
     // A machine has booted under a release that kept no record.
     let older = allocate_vm(&tenant.login(), "")?;
     front_end.run(&["sh", "-c", &format!(
-        "cd /var/lib/one && rm .one/context-files && mkdir -p vms/{older} && echo \"FILES='/srv/more/older'\" >vms/{older}/context.sh"
+        "cd /var/lib/one && rm vms/.context-files && mkdir -p vms/{older} && echo \"FILES='/srv/more/older'\" >vms/{older}/context.sh"
     )])?;
     let from_copy = allocate_vm(&tenant.login(), "")?;
     for id in [from_template, from_copy] {
@@ -109,7 +109,7 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
         "one.template.update",
         &[
             Int(0),
-            Text("CONTEXT = [FILES = \"/srv/keys/$NAME.key\"]"),
+            Text("CONTEXT = [FILES = \"/srv/keys/$NAME.key /srv/more/$UNAME\"]"),
             Int(0),
         ],
     )?;

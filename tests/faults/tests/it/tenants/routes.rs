@@ -152,7 +152,7 @@ fn check_machines(bed: &TestBed, front_end: &Container, [owner, other]: &[Tenant
         ensure!(text(&bed.call("one.market.info", &[Int(market)])?, "TOTAL_MB") != "0");
         Ok(())
     })?;
-    let body = format!(r#"{{"marketId": "{market}", "vmname": "published"}}"#);
+    let body = format!(r#"{{"resource": "vm", "marketId": "{market}", "vmname": "published"}}"#);
     ensure!(other.sunstone("POST marketapp/vmimport/0", &body)?.status != 200);
     owner.sunstone("POST marketapp/vmimport/0", &body)?.success()?;
     wait_for(bed, "marketapp", 0, ("UNAME", &owner.name)).map(drop)
