@@ -1,6 +1,7 @@
 // A thread of workers.cjs. It evaluates FireEdge's worker script again for each call, with a `postMessage` that belongs to that call.
 // Calls therefore share no variable of the script, and an answer cannot reach another call. They share only the libraries, as the
 // requests in FireEdge's main thread do.
+const { AsyncLocalStorage } = require("node:async_hooks");
 const { readFileSync } = require("node:fs");
 const http = require("node:http");
 const https = require("node:https");
@@ -8,12 +9,34 @@ const { createRequire } = require("node:module");
 const { compileFunction } = require("node:vm");
 const { parentPort, workerData } = require("node:worker_threads");
 
-const { script, connectionsPerZone } = workerData;
+const { script } = workerData;
 
-// oned serves a limited number of connections at a time. Idle ones, or a burst of calls, would keep other clients waiting.
-for (const { globalAgent } of [http, https]) {
-  globalAgent.keepAlive = false;
-  globalAgent.maxSockets = connectionsPerZone;
+// Calls that only read, so a process can repeat them.
+const LIST = /pool\.(info\w*|monitoring|accounting|showback)$|\.monitoring$|^hooklog\.info$/;
+
+// Converting this much takes about as long as the start of a process.
+const MAX_LIST_BYTES = 512 * 1024;
+
+// Without TCP's probes, a connection to a zone whose node is lost would stay open for ever.
+const KEEP_ALIVE_MILLISECONDS = 15_000;
+
+// During a call for a list: the function that leaves the list to a process.
+const currentList = new AsyncLocalStorage();
+
+for (const protocol of [http, https]) {
+  // oned serves a limited number of connections at a time. Idle ones would keep other clients waiting.
+  protocol.globalAgent.keepAlive = false;
+  const { request } = protocol;
+  protocol.request = (...args) => watch(request(...args), currentList.getStore());
+}
+
+function watch(request, giveUp) {
+  request.setSocketKeepAlive(true, KEEP_ALIVE_MILLISECONDS);
+  return request.on("response", (response) => {
+    if (!giveUp || Number(response.headers["content-length"]) <= MAX_LIST_BYTES) return;
+    giveUp();
+    response.destroy();
+  });
 }
 
 const requireOfScript = createRequire(script);
@@ -23,7 +46,9 @@ const evaluate = compileFunction(source, ["require", "postMessage", "onmessage"]
 parentPort.on("message", ({ id, message }) => {
   const postMessage = (data) => parentPort.postMessage({ id, answer: JSON.stringify({ data }) });
   try {
-    evaluate(requireOfScript, postMessage)(JSON.parse(message));
+    const event = JSON.parse(message);
+    const giveUp = LIST.test(event.data?.config?.command) && (() => parentPort.postMessage({ id, answer: "null" }));
+    currentList.run(giveUp, evaluate(requireOfScript, postMessage), event);
   } catch (error) {
     logFailure(error);
     postMessage({ err: error.message });

@@ -1,5 +1,6 @@
 // Loaded into FireEdge. FireEdge starts a Node.js process for each call that it relays to oned, with the library tiny-worker. This file
 // replaces the library's class by one that runs the same script in a few lasting threads (worker-thread.cjs).
+// Long lists keep their process, which delays no other call and gives its memory back.
 const { readFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const { dirname, join } = require("node:path");
@@ -9,13 +10,40 @@ const { Worker } = require("node:worker_threads");
 const KNOWN_RELEASES = /^7\.[024]\./;
 const KNOWN_LIBRARY = "2.3.0";
 
-// One thread can convert a long list while the other answers small calls.
+// One thread can convert a list while the other answers small calls.
 const DEFAULT_THREADS = 2;
 const MAX_THREADS = 16;
 
 // oned serves `MAX_CONN` connections at a time. The rest of them stays free for probes, drivers and other clients.
 const SHARE_OF_CONNECTIONS = 0.8;
 const DEFAULT_MAX_CONN = 15;
+
+// A call that takes longer waits for something else than oned, such as a web server or a lost zone.
+const SLOT_MILLISECONDS = 1000;
+
+// For this long, a user's list that was too long goes straight to a process, so that oned does not make it twice.
+const LONG_LIST_MILLISECONDS = 10 * 60 * 1000;
+
+// Spreads a burst of calls to one zone. A slow call gives its slot up, so that it blocks nobody.
+class Slots {
+  #free;
+  #waiting = [];
+
+  constructor(count) {
+    this.#free = count;
+  }
+
+  async during(work) {
+    if (this.#free-- <= 0) await new Promise((resolve) => this.#waiting.push(resolve));
+    const result = work();
+    let timer;
+    await Promise.race([result.catch(() => {}), new Promise((resolve) => (timer = setTimeout(resolve, SLOT_MILLISECONDS)))]);
+    clearTimeout(timer);
+    this.#free++;
+    this.#waiting.shift()?.();
+    return result;
+  }
+}
 
 // A thread has any number of calls at a time, so calls to a zone that does not answer delay no others.
 class Thread {
@@ -40,11 +68,12 @@ class Thread {
     return this.#waiting.size;
   }
 
-  call(data, onAnswer) {
+  // The answer is null for a list that is too long for a thread.
+  call(data) {
     const id = this.#nextId++;
-    this.#waiting.set(id, onAnswer);
     // tiny-worker passes messages as JSON too.
     this.#worker.postMessage({ id, message: JSON.stringify({ data }) });
+    return new Promise((resolve) => this.#waiting.set(id, resolve));
   }
 
   #finish(id, answer) {
@@ -56,15 +85,35 @@ class Thread {
 
 // Returns a class with the part of tiny-worker's interface that FireEdge uses. Other scripts get the library's own class.
 function sharedWorkerClass(ForkedWorker, script, maxThreads) {
-  const connectionsPerZone = Math.max(1, Math.floor((configuredMaxConn() * SHARE_OF_CONNECTIONS) / maxThreads));
+  const slotsPerZone = Math.max(1, Math.floor(configuredMaxConn() * SHARE_OF_CONNECTIONS));
+  const zones = new Map();
+  const longLists = new Set();
   let threads = [];
 
   function leastBusyThread() {
     threads = threads.filter((thread) => !thread.hasExited);
     if (threads.length < maxThreads && threads.every((thread) => thread.calls > 0)) {
-      threads.push(new Thread({ script, connectionsPerZone }));
+      threads.push(new Thread({ script }));
     }
     return threads.reduce((best, thread) => (thread.calls < best.calls ? thread : best));
+  }
+
+  function callInProcess(data) {
+    const worker = new ForkedWorker(script);
+    worker.postMessage(data);
+    return new Promise((resolve) => (worker.onmessage = resolve)).finally(() => worker.terminate());
+  }
+
+  async function call(data) {
+    const { rpc, user, command, paramsCommand } = data?.config ?? {};
+    const key = JSON.stringify([rpc, user, command, paramsCommand]);
+    if (longLists.has(key)) return callInProcess(data);
+    if (!zones.has(rpc)) zones.set(rpc, new Slots(slotsPerZone));
+    const answer = await zones.get(rpc).during(async () => leastBusyThread().call(data));
+    if (answer) return answer;
+    longLists.add(key);
+    setTimeout(() => longLists.delete(key), LONG_LIST_MILLISECONDS).unref();
+    return callInProcess(data);
   }
 
   return class {
@@ -73,7 +122,9 @@ function sharedWorkerClass(ForkedWorker, script, maxThreads) {
     }
 
     postMessage(data) {
-      leastBusyThread().call(data, (answer) => this.onmessage?.(answer));
+      call(data)
+        .catch((error) => ({ data: { err: error.message } }))
+        .then((answer) => this.onmessage?.(answer));
     }
 
     terminate() {

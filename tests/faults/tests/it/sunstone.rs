@@ -97,7 +97,7 @@ fn two_users_get_their_own_answers_without_new_processes(bed: &mut TestBed) -> R
 }
 
 #[fault]
-fn a_hung_zone_gets_a_share_of_max_conn(bed: &mut TestBed) -> Result<()> {
+fn calls_that_hang_block_no_other(bed: &mut TestBed) -> Result<()> {
     let zone = TcpListener::bind("127.0.0.1:0")?;
     zone.set_nonblocking(true)?;
     let to_zone = format!(
@@ -110,18 +110,45 @@ fn a_hung_zone_gets_a_share_of_max_conn(bed: &mut TestBed) -> Result<()> {
     );
     let script = bed.image.read(WORKER_SCRIPT)? + &to_zone;
     bed.image.write(WORKER_SCRIPT, &script, 0o644)?;
-    bed.pod.set_config("oned: {MAX_CONN: 30}")?;
     let _front_end = bed.start_services()?;
     let user = User::create(bed)?;
 
-    let unanswered = (0..60).map(|_| user.begin("vmpool/info"));
+    let unanswered = (0..30).map(|_| user.begin("vmpool/info"));
     let _unanswered = unanswered.collect::<Result<Vec<_>>>()?;
     let accept = |_| until("a connection", Duration::from_secs(30), || Ok(zone.accept()?));
-    let _connections = (0..24).map(accept).collect::<Result<Vec<_>>>()?;
+    let _connections = (0..30).map(accept).collect::<Result<Vec<_>>>()?;
 
-    user.expect_own_answer()?;
-    ensure!(zone.accept().is_err(), "the zone has got a 25th connection");
-    Ok(())
+    user.expect_own_answer()
+}
+
+#[fault]
+fn only_a_long_list_gets_a_process(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("the lists of FireEdge") {
+        return Ok(());
+    }
+    let front_end = bed.start_services()?;
+    let session = opennebula::login("oneadmin", &bed.oneadmin)?;
+    let list = || get_from_fireedge(&session, "templatepool/info")?.success();
+    let before = work_of_children(&front_end)?;
+    list()?;
+    for number in 0..6 {
+        bed.call(
+            "one.template.allocate",
+            &[Text(&format!("NAME = long-{number} TEXT = {}", word(100_000)))],
+        )?;
+    }
+    ensure!(
+        work_of_children(&front_end)? == before,
+        "a short list has got a process"
+    );
+    // The second call does not try a thread first.
+    for _ in 0..2 {
+        ensure!(list()?.matches("long-").count() == 6);
+    }
+    until("the end of a worker's process", Duration::from_secs(30), || {
+        ensure!(work_of_children(&front_end)? > before);
+        Ok(())
+    })
 }
 
 fn expect_a_process_for_each_call(bed: &TestBed, front_end: &Container) -> Result<()> {
