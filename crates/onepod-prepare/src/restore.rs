@@ -302,7 +302,8 @@ impl Restoring<'_> {
         if let Ok(Attempt::Restored { report, .. }) = &result {
             report.problems.iter().for_each(|text| stage.note(text));
             // Beside another front-end, a warning can be about its hosts or its files.
-            let is_own = !plan.is_clone && plan.backup.name.as_deref() == settings.installation_name();
+            let is_own = matches!(store::is_clone(paths), Ok(false))
+                && plan.backup.name.as_deref() == settings.installation_name();
             for text in &report.warnings {
                 if is_own {
                     stage.remark_on_restore(text);

@@ -45,7 +45,7 @@ a transfer fails:
 a network has no free address:
   series: quick
   cause: |
-    printf 'NAME=full\nVN_MAD=dummy\nAR=[TYPE=IP4,IP=192.0.2.1,SIZE=50]' | onevnet create; reach vnet full rdy
+    printf 'NAME=full\nVN_MAD=dummy\nBRIDGE=br0\nAR=[TYPE=IP4,IP=192.0.2.1,SIZE=50]' | onevnet create; reach vnet full rdy
     onevnet reserve full --name taken --size 50
   words: [nearly full address range]
   repair: reach vnet taken rdy; onevnet delete taken
@@ -97,6 +97,6 @@ monitord is frozen:
   repair: driver CONT onemonitord
 a host's monitoring driver is absent:
   series: monitoring
-  cause: echo IM_MAD=absent | onehost update 0 --append
+  cause: echo IM_MAD=absent | onehost update 0 --append; pkill -f 'monitord-client[.]rb'
   words: [1 host, onepod host check]
   repair: onehost delete 0

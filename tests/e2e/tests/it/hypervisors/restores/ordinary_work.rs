@@ -15,7 +15,7 @@ use crate::expect::expect_words;
 use crate::hypervisors::Hosts;
 use crate::release::{FRONT_END, Release, scenario};
 
-const NETWORK: u8 = 5;
+const NETWORK: u8 = 7;
 const HEALTHY: &str = "No problems found.";
 const WORK_TIME: Duration = Duration::from_hours(1);
 const ACTION_INTERVAL: Duration = Duration::from_mins(1);
