@@ -23,4 +23,5 @@ pub mod quiesce;
 pub mod raft;
 pub mod recover;
 pub mod settle;
+pub mod showback;
 pub mod uploads;

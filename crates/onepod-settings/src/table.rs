@@ -146,7 +146,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "DB_MONITORING_INDEXES",
         helm_values: &["extraEnv"],
         default: "yes",
-        description: "Whether onepod adds an index on the time to each of the two tables of the monitoring history, so that their expiry need not read all rows. With no, it drops these indexes.",
+        description: "Whether onepod adds indexes to the tables of virtual machines, accounting and monitoring, so that OpenNebula need not read their whole past. With no, it drops these indexes.",
         form: Form::Plain,
     },
     Setting {

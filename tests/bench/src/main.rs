@@ -69,6 +69,12 @@ enum Verb {
     /// Clouds of growing size, in namespaces of their own
     #[command(hide = true)]
     Scale(front_end::Args),
+    /// A cloud with a history in one setup, in namespaces of its own
+    #[command(hide = true)]
+    OldCloud(front_end::Args),
+    /// Long lists of Sunstone in one setup, in namespaces of their own
+    #[command(hide = true)]
+    LongLists(front_end::Args),
     /// The status of a large cloud, in namespaces of its own
     #[command(hide = true)]
     Status(front_end::Args),
@@ -102,6 +108,8 @@ fn main() -> ExitCode {
         Verb::Scheduler(args) => measure::scheduler::run_case(&args),
         Verb::Expiry(args) => measure::expiry::compare(&args),
         Verb::Status(args) => measure::status::run(&args),
+        Verb::OldCloud(args) => measure::old_cloud::serve(&args),
+        Verb::LongLists(args) => measure::long_lists::serve(&args),
         Verb::Scale(args) => measure::scale::grow(&args),
         Verb::Declared(args) => measure::declared::apply(&args),
     };

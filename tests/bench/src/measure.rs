@@ -16,7 +16,9 @@ pub(crate) mod expiry;
 pub(crate) mod front_end;
 pub(crate) mod idle;
 pub(crate) mod import;
+pub(crate) mod long_lists;
 pub(crate) mod metrics;
+pub(crate) mod old_cloud;
 mod pair;
 pub(crate) mod plain;
 mod probe;
@@ -31,9 +33,11 @@ pub(crate) mod upgrade;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 15] = [
+const MEASUREMENTS: [Measurement; 17] = [
     ("calls", calls::measure),
     ("sunstone", sunstone::measure),
+    ("old-cloud", old_cloud::measure),
+    ("long-lists", long_lists::measure),
     ("import", import::measure),
     ("scheduler", scheduler::measure),
     ("plain", plain::measure),

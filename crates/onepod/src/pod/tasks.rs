@@ -59,6 +59,9 @@ fn register(tasks: &mut Tasks) {
         cx.resume.after_deadline().await
     });
     tasks.builtin("rotate-vm-logs", |cx, _| rotate::shorten_vm_logs(cx.paths.vms()));
+    tasks.builtin("showback", async |cx, _| {
+        onepod_cloud::showback::calculate(&cx.credentials.current_settings(), &cx.oned, &cx.paths).await
+    });
     tasks.builtin("sync-hosts", |cx, _| sync_hosts(cx));
     tasks.builtin(EXPECT_NO_DATABASE_WORK, async |cx, _| {
         expect_no_database_work(&cx)

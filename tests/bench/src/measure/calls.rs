@@ -147,6 +147,8 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
     front_end.bed.pod.set_config(cloud::DUMMY_DRIVERS)?;
     if args.setup == Setup::Onepod {
         front_end.bed.encrypt_database()?;
+    } else {
+        front_end.bed.pod.set("DB_MONITORING_INDEXES", "no");
     }
     cloud::enlarge_buffer_pool(&front_end.bed)?;
     let mut container = front_end.bed.start_services()?;
@@ -163,7 +165,7 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
     })
 }
 
-fn rate(calls: u32, work: impl Fn(u32) -> Result<()>) -> Result<f64> {
+pub(super) fn rate(calls: u32, work: impl Fn(u32) -> Result<()>) -> Result<f64> {
     let start = Instant::now();
     (0..calls).try_for_each(work)?;
     Ok(f64::from(calls) / start.elapsed().as_secs_f64())

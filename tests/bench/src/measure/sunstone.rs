@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use support::browser::Browser;
+use support::container::Container;
 use support::opennebula::{self, get_from_fireedge};
 use support::process;
+use support::testbed::TestBed;
 use support::wait::{pause, until, until_every};
 
 use super::Bench;
@@ -81,24 +83,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
 pub(crate) fn serve(args: &Args) -> Result<()> {
     let turns = Turns::connect(args)?;
     let FrontEnd { mut bed } = FrontEnd::new(args)?;
-    bed.pod.set_config(cloud::DUMMY_DRIVERS)?;
-    let mut container = bed.start_services()?;
-    Cloud::new(&bed)?.grow(&bed, VMS)?;
-    if args.setup == Setup::Plain {
-        container.stop()?;
-        container = bed.start_command(&["/bin/sh", "-c", PLAIN_SERVICES])?;
-    }
-    let session = until("a login", TIMEOUT, || {
-        opennebula::login("oneadmin", &bed.oneadmin)
-    })?;
-    let is_node = |pid: &u32| process::name(*pid).is_some_and(|name| name == "node");
-    let fireedge = FireEdge {
-        pid: family(container.pid()?)
-            .into_iter()
-            .find(is_node)
-            .context("FireEdge does not run")?,
-        session,
-    };
+    let (_container, fireedge) = FireEdge::start(&mut bed, args.setup, VMS)?;
     let browser = Browser::open_on_localhost()?;
     browser.log_in(SUNSTONE, "oneadmin", &bed.oneadmin)?;
     fireedge.load_page(&browser, "vm")?;
@@ -122,12 +107,32 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
     browser.close()
 }
 
-struct FireEdge {
-    pid: u32,
-    session: (&'static str, String),
+pub(super) struct FireEdge {
+    pub(super) pid: u32,
+    pub(super) session: (&'static str, String),
 }
 
 impl FireEdge {
+    /// Starts a cloud with so many machines, and logs in as oneadmin.
+    pub(super) fn start(bed: &mut TestBed, setup: Setup, vms: u32) -> Result<(Container, Self)> {
+        bed.pod.set_config(cloud::DUMMY_DRIVERS)?;
+        let mut container = bed.start_services()?;
+        Cloud::new(bed)?.grow(bed, vms)?;
+        if setup == Setup::Plain {
+            container.stop()?;
+            container = bed.start_command(&["/bin/sh", "-c", PLAIN_SERVICES])?;
+        }
+        let session = until("a login", TIMEOUT, || {
+            opennebula::login("oneadmin", &bed.oneadmin)
+        })?;
+        let is_node = |pid: &u32| process::name(*pid).is_some_and(|name| name == "node");
+        let pid = family(container.pid()?)
+            .into_iter()
+            .find(is_node)
+            .context("FireEdge does not run")?;
+        Ok((container, Self { pid, session }))
+    }
+
     fn read(&self, vm: u32) -> Result<()> {
         get_from_fireedge(&self.session, &format!("vm/info/{vm}"))?
             .success()
