@@ -81,6 +81,8 @@ async fn sample(oned: u32, settings: &Settings, paths: &Paths) -> Result<progres
         vms: activity::unsettled_vms(settings, paths).await?,
         hosts: activity::last_monitored(settings, paths).await?,
         max_monitoring_age: progress::max_monitoring_age(&monitord),
+        zombies: activity::zombies(settings, paths).await?,
+        zombie_time: progress::zombie_time(&monitord),
         connections_percent: activity::used_connections(settings, paths).await?,
         drivers: spawn_blocking(move || drivers::idle_cpu_times(oned, &progress::DRIVERS)).await?,
     })

@@ -38,7 +38,6 @@ fields! {
         LCM_STATE = "LCM_STATE",
         TOTAL_MB = "TOTAL_MB",
         FREE_MB = "FREE_MB",
-        ZOMBIES = "TEMPLATE/ZOMBIES",
         TYPE = "TYPE",
         REGTIME = "REGTIME",
         ERROR = "USER_TEMPLATE/ERROR",
@@ -133,9 +132,6 @@ async fn read_hosts(client: &Client, found: &mut Inventory) -> Result<(), BoxErr
     let mut sums = [0_u64; 4];
     let add_host = |host: &Object| {
         count_host(&mut found.hosts, host.parse(field::STATE));
-        found
-            .zombies
-            .extend(zombies(host.get(field::ZOMBIES).unwrap_or_default()));
         if host.get(field::STATE) == Some("2") {
             for (sum, field) in
                 sums.iter_mut()
@@ -162,13 +158,6 @@ fn add_image(found: &mut Inventory, image: &Object, now: i64) {
         Some(4 | 9 | 10) if is_old => found.locked_images.extend(image.parse::<i32>(field::ID)),
         _ => {}
     }
-}
-
-/// oned lists a domain that OpenNebula has not made with the id -1.
-fn zombies(list: &str) -> impl Iterator<Item = i32> {
-    list.split(',')
-        .filter_map(|id| id.trim().parse().ok())
-        .filter(|id| *id >= 0)
 }
 
 /// The numbers are those of `enum HostState`.
@@ -211,11 +200,6 @@ fn capacity(datastore: &Object) -> Option<Capacity> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_foreign_domain_is_no_zombie() {
-        assert_eq!(zombies("-1, 0, 12").collect::<Vec<_>>(), [0, 12]);
-    }
 
     #[test]
     fn a_host_is_counted_by_its_state() {

@@ -1,10 +1,11 @@
-//! What changes in a working cloud, read from columns of the database so that no object has to be parsed.
+//! What changes in a working cloud, read from the database at little cost.
 
 use std::collections::BTreeMap;
 
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 
+use crate::objects::element;
 use crate::query::{self, QueryError};
 
 /// By id, the `LCM_STATE` of each virtual machine that is active but not running, and 0 for a pending one.
@@ -18,6 +19,20 @@ pub async fn last_monitored(settings: &Settings, paths: &Paths) -> Result<BTreeM
     let query = "SELECT CAST(oid AS CHAR), CAST(COALESCE(newest, 0) AS CHAR) FROM host_pool LEFT JOIN \
         (SELECT hid, MAX(last_mon_time) AS newest FROM host_monitoring GROUP BY hid) AS history ON hid = oid WHERE state = 2";
     Ok(by_id(query::numbers(query, settings, paths).await?))
+}
+
+/// The ids of the guests that a host has reported although oned does not have them there. A foreign domain has the id -1.
+pub async fn zombies(settings: &Settings, paths: &Paths) -> Result<Vec<i32>, QueryError> {
+    let rows = query::pairs(
+        "SELECT body, '' FROM host_pool WHERE body LIKE '%<ZOMBIES>%'",
+        settings,
+        paths,
+    )
+    .await?;
+    let ids = rows
+        .iter()
+        .flat_map(|(host, _)| element(host, "ZOMBIES").unwrap_or_default().split(','));
+    Ok(ids.filter_map(|id| id.trim().parse().ok()).collect())
 }
 
 /// How many percent of the server's `max_connections` are in use.

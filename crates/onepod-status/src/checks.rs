@@ -39,6 +39,8 @@ pub struct ProgressView {
     pub is_datastore_driver_idle: bool,
     /// Hosts that count as monitored, and have no new monitoring data.
     pub stale_hosts: Vec<i32>,
+    /// Guests that a host keeps reporting although oned does not have them there.
+    pub zombies: Vec<i32>,
     /// Of the database server's limit.
     pub connections_percent: u64,
 }

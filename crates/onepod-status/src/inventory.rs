@@ -40,8 +40,6 @@ pub struct Inventory {
     pub vms: VmCounts,
     /// The bytes of each datastore whose size oned knows.
     pub datastores: Vec<Capacity>,
-    /// The ids of guests that run on a host where oned does not have them.
-    pub zombies: Vec<i32>,
     /// `None` if the services do not log in with a secret.
     pub service_login: Option<ServiceLogin>,
     /// The id of this zone, if it refuses changes.

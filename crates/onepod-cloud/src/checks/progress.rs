@@ -33,6 +33,8 @@ pub(super) struct Sample {
     pub(super) vms: BTreeMap<i32, usize>,
     pub(super) hosts: BTreeMap<i32, i64>,
     pub(super) max_monitoring_age: Option<Duration>,
+    pub(super) zombies: Vec<i32>,
+    pub(super) zombie_time: Duration,
     pub(super) connections_percent: u64,
     pub(super) drivers: BTreeMap<&'static str, Option<Duration>>,
 }
@@ -43,6 +45,7 @@ pub(super) struct Tracker {
     vms: Ages<i32, usize>,
     hosts: Ages<i32, i64>,
     drivers: Ages<&'static str, Duration>,
+    zombies: Ages<i32, ()>,
     pending: Vec<i32>,
     last_deployment: Option<Instant>,
 }
@@ -95,6 +98,20 @@ impl Tracker {
             sample.max_monitoring_age.unwrap_or(Duration::MAX),
             &self.hosts.observe(sample.hosts, now),
         );
+        // A guest that migrates is on two hosts.
+        let is_busy = |id: &i32| {
+            sample
+                .vms
+                .get(id)
+                .filter(|state| **state != PENDING)
+                .and_then(|state| lcm_states::name(*state))
+                .is_some_and(is_operation)
+        };
+        let zombies = sample.zombies.into_iter().filter(|id| *id >= 0 && !is_busy(id));
+        view.zombies = older_than(
+            sample.zombie_time,
+            &self.zombies.observe(zombies.map(|id| (id, ())), now),
+        );
         view.is_datastore_driver_idle = is_idle(DATASTORE_DRIVER);
         view.connections_percent = sample.connections_percent;
         view
@@ -110,6 +127,14 @@ pub(super) fn max_monitoring_age(monitord: &Document) -> Option<Duration> {
     let age = reports.saturating_mul(2).max(polls).saturating_add(60);
     (seconds(monitord.get("HOST_MONITORING_EXPIRATION_TIME"), 43_200) >= age)
         .then_some(Duration::from_secs(age))
+}
+
+/// A host's list of guests may be from just before a migration or a shutdown has ended, so the next list must confirm a zombie.
+pub(super) fn zombie_time(monitord: &Document) -> Duration {
+    let period = monitord
+        .get_in("PROBES_PERIOD", "SYNC_STATE_VM")
+        .and_then(|text| text.parse().ok());
+    Duration::from_secs(period.unwrap_or(180_u64).saturating_add(60))
 }
 
 fn older_than(limit: Duration, ages: &BTreeMap<i32, Duration>) -> Vec<i32> {
@@ -200,6 +225,19 @@ mod tests {
             sample.vms = (minute.cast_signed()..20).map(|id| (id, PENDING)).collect()
         });
         assert_eq!(shrinking.unplaced, [0; 0]);
+    }
+
+    #[test]
+    fn a_zombie_outlasts_one_report_and_any_operation() {
+        const MIGRATE: usize = 4;
+        for (minutes, expected) in [(3, &[][..]), (4, &[7])] {
+            let view = after(minutes, |sample, _| {
+                sample.vms.insert(6, MIGRATE);
+                sample.zombies = vec![-1, 6, 7];
+                sample.zombie_time = zombie_time(&Document::parse("").unwrap());
+            });
+            assert_eq!(view.zombies, expected);
+        }
     }
 
     #[test]

@@ -363,9 +363,11 @@ impl<'a> Trials<'a> {
     }
 }
 
-/// With cgroups v1, the kernel kills only one process for want of memory, and Kubernetes does not report that.
+/// With cgroups v1, the kernel kills only one process for want of memory, and Kubernetes does not report that. Where onepod has killed
+/// a service itself, its own reason comes first.
 fn is_killed(reason: &str) -> bool {
-    reason.contains("OOMKilled") || reason.contains("killed by SIGKILL")
+    reason.contains("OOMKilled")
+        || reason.contains("killed by SIGKILL") && !reason.contains("; killed by SIGKILL")
 }
 
 fn memory_advice(workload: &Workload, container: &str) -> String {

@@ -93,7 +93,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
             .into_iter()
             .map(|text| Critical.finding(text)),
     );
-    found.extend(guests(&report.guests, inventory));
+    found.extend(guests(&report.guests, report.checks.progress.zombies.clone()));
     found.extend(replication(status));
     found.extend(database(status));
     found.extend(results::problems(report, inventory, now));
@@ -196,11 +196,10 @@ fn is_about(reason: &str, service: &str) -> bool {
     reason.split(':').next() == Some(service)
 }
 
-fn guests(view: &GuestsView, inventory: Option<&Inventory>) -> Vec<Finding> {
+fn guests(view: &GuestsView, mut zombies: Vec<i32>) -> Vec<Finding> {
     let named = |severity: Severity, ids: &[i32], what: &str, step: &str| {
         severity.listed(ids, "VM", what, &format!("Run `{step}`"))
     };
-    let mut zombies = inventory.map(|found| found.zombies.clone()).unwrap_or_default();
     zombies.retain(|id| !view.unknown.contains(id) && !view.moved.contains(id));
     let recover = "onepod recover";
     let found = [
@@ -213,7 +212,7 @@ fn guests(view: &GuestsView, inventory: Option<&Inventory>) -> Vec<Finding> {
             "host",
             "not examined since the restore: addresses and persistent images of guests there may be given out again. Run `onepod recover`.",
         ),
-        named(Warning, &zombies, "unexpected in a host's last report (zombies)", "onehost show HOST"),
+        named(Warning, &zombies, "unexpected in a host's reports (zombies)", "onehost show HOST"),
         (!view.long_ids.is_empty()).then(|| {
             Warning.finding(format!(
                 "New ids in {} are too long for VXLAN or ipset, so guests fail to boot. See docs/restored-guests.md#ids-that-are-too-long.",

@@ -340,3 +340,13 @@ fn a_post_renderer_shows_in_the_image_of_the_job() {
         );
     }
 }
+
+#[test]
+fn only_a_kill_by_the_kernel_suggests_the_memory_limit() {
+    assert!(is_killed(
+        "fireedge fails again and again (killed by SIGKILL after 3.1 s)"
+    ));
+    assert!(!is_killed(
+        "hangs at its start, without progress for 20 s; killed by SIGKILL after 28.3 s"
+    ));
+}

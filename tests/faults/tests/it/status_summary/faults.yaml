@@ -52,7 +52,7 @@ a network has no free address:
 OneFlow does not start:
   series: quick
   cause: |
-    echo ':broken: [' >>/etc/one/oneflow-server.conf; pkill -f 'oneflow-server[.]rb'
+    echo ':broken: [' >>/etc/one/oneflow-server.conf; timeout 5 onepod restart oneflow || true
   words: [oneflow is failing]
   repair: sed -i '$d' /etc/one/oneflow-server.conf
 oneadmin's password is changed:

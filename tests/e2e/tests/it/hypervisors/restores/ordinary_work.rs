@@ -80,6 +80,8 @@ fn act(release: &Release, cloud: &mut Cloud<'_>) -> Result<()> {
     let Some(id) = chosen.filter(|_| cloud.guests.len() >= 3) else {
         return cloud.create(release, TENANTS[tenant], storage, host, 0);
     };
+    // A late report of its host can show a guest that was just powered off as running, until the next one.
+    cloud.wait_for(release, id)?;
     match cloud.random.random_range(0..6) {
         _ if cloud.guests[&id].state != State::Running => cloud.bring(release, id, State::Running),
         0 => cloud.add_image(release, storage),
