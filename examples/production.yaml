@@ -1,6 +1,9 @@
 # A production setup: a standby, a database of your own, backups, TLS and alerts, and a cloud on VLANs with two tenants.
 # It needs these Secrets: database (password), backup (see docs/backups.md), cloud-tls, and opennebula-cloud (alice, bob).
 replicas: 2
+# Calls wait during an upgrade or a drain, instead of failing.
+apiProxy:
+  enabled: true
 persistence:
   shared:
     enabled: true

@@ -605,6 +605,44 @@ service:
   # @schema service
   ssh: {}
 
+# An HAProxy behind the Services of the API, OneFlow and OneGate, in which calls wait while the front-end restarts. See docs/api-proxy.md.
+apiProxy:
+  # A change restarts the front-end, and fails calls for that time.
+  enabled: false
+  # How long a call waits for a front-end, before it gets the status 503.
+  # @schema {"minimum": 1, "maximum": 1800}
+  waitSeconds: 120
+  # Calls that wait or run, for each pod and service. Further calls get the status 503 at once.
+  # @schema {"minimum": 1, "maximum": 2000}
+  maxCalls: 500
+  # @schema {"minimum": 1, "maximum": 20}
+  replicas: 2
+  image:
+    registry: docker.io
+    # The official image, or one with HAProxy 2.6 or later, a shell, getent and grep.
+    # @schema notEmpty
+    repository: library/haproxy
+    # A long-term support series.
+    # @schema notEmpty
+    tag: "3.0"
+    # sha256:…; takes precedence over the tag.
+    # @schema digest
+    digest: ""
+    # @schema pullPolicy
+    pullPolicy: IfNotPresent
+  # @schema resources
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+      ephemeral-storage: 16Mi
+    limits:
+      memory: 512Mi
+  # @schema stringMap
+  podAnnotations: {}
+  # @schema labels
+  podLabels: {}
+
 # How hypervisors reach the Service of service.hypervisors.
 hypervisors:
   # Address or DNS name that leads to this Service, whose type is then NodePort by default. Empty: the address of the load balancer,
@@ -729,7 +767,7 @@ networkPolicy:
   # Networks that the front-end may reach on ports 80 and 443, for marketplaces and S3. Cloud metadata addresses are excluded.
   # @schema cidrs
   web: [0.0.0.0/0, "::/0"]
-  # Additional rules for the front-end, in NetworkPolicy syntax.
+  # Additional rules for the front-end, in NetworkPolicy syntax. The API proxy gets those for ingress too.
   # @schema objects
   extraIngress: []
   # @schema objects

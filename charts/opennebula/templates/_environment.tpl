@@ -82,7 +82,7 @@ OPENNEBULA_ADVERTISED_ONEGATE_PORT: {{ int $ports.onegate | quote }}
 {{- if .Values.hypervisors.onegateProxy }}
 OPENNEBULA_ONEGATE_PROXY: "yes"
 {{- end }}
-OPENNEBULA_SERVICE_URL: http://{{ include "opennebula.fullname" . }}-api:2633/RPC2
+OPENNEBULA_SERVICE_URL: http://{{ include "opennebula.directService" (dict "root" . "name" "api") }}:2633/RPC2
 {{- with .Values.opennebula.hostname }}
 OPENNEBULA_HOSTNAME: {{ . | quote }}
 {{- end }}

@@ -13,6 +13,47 @@
 {{- end }}
 {{- end -}}
 
+{{/* The rules for connections from clients and other zones. Call with a dict: root, ports (as YAML). */}}
+{{- define "opennebula.clientRules" -}}
+# Clients. Without a list, all addresses.
+- ports:
+    {{- .ports | nindent 4 }}
+  {{- with .root.Values.networkPolicy.clients }}
+  from:
+    {{- toYaml . | nindent 4 }}
+    # `helm test`
+    - podSelector:
+        matchLabels:
+          {{- include "opennebula.componentLabels" (dict "root" $.root "component" "verify") | nindent 10 }}
+    # The front-end itself, through the Service of the API
+    - podSelector:
+        matchLabels:
+          {{- include "opennebula.selectorLabels" $.root | nindent 10 }}
+  {{- end }}
+{{- if and .root.Values.federation.role .root.Values.networkPolicy.clients }}
+# The other zones of the federation. Without a list, all addresses.
+- ports:
+    - port: 2633
+      protocol: TCP
+  {{- with .root.Values.federation.peers }}
+  from:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* The field `from` of a rule for hypervisors. Call with their networks. */}}
+{{- define "opennebula.fromHypervisors" -}}
+{{- /* Without `from`: some network plugins do not include pods and nodes in 0.0.0.0/0. */}}
+{{- if not (and (has "0.0.0.0/0" .) (has "::/0" .)) -}}
+from:
+  {{- range . }}
+  - ipBlock:
+      cidr: {{ . | quote }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
 {{/* The rules for DNS. They allow all addresses, because name servers can be pods, nodes or link-local caches. */}}
 {{- define "opennebula.egress.dns" -}}
 - ports:

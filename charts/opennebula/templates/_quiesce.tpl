@@ -1,6 +1,5 @@
 {{/* The pod of quiesce.yaml, without what opennebula.jobPod adds. */}}
 {{- define "opennebula.quiesce.podSpec" -}}
-{{- $fullname := include "opennebula.fullname" . -}}
 {{- $password := include "opennebula.password" . | fromYaml -}}
 {{- $database := include "opennebula.database" . | fromYaml -}}
 {{- /* Maintenance and a restore over the database are the ways back from a newer schema. */ -}}
@@ -10,7 +9,7 @@ containers:
     args:
       - quiesce
       - --before-upgrade
-      - --api=http://{{ $fullname }}-api:2633/RPC2
+      - --api=http://{{ include "opennebula.directService" (dict "root" . "name" "api") }}:2633/RPC2
       - --timeout={{ int .Values.upgrade.quiesce.timeout }}
       {{- if .Values.upgrade.quiesce.force }}
       - --force

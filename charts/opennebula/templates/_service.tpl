@@ -79,9 +79,13 @@ spec:
   publishNotReadyAddresses: true
   {{- end }}
   selector:
+    {{- if and .root.Values.apiProxy.enabled (has .name (list "api" "oneflow" "onegate")) }}
+    {{- include "opennebula.apiProxy.selectorLabels" .root | nindent 4 }}
+    {{- else }}
     {{- include "opennebula.selectorLabels" .root | nindent 4 }}
     {{- if include "opennebula.hasStandby" .root }}
     opennebula-role: active
+    {{- end }}
     {{- end }}
   ports:
     {{- range $ports }}

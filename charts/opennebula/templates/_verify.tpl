@@ -10,12 +10,12 @@ containers:
   - name: verify
     args:
       - verify
-      - --api=http://{{ $fullname }}-api:2633/RPC2
+      - --api=http://{{ include "opennebula.directService" (dict "root" . "name" "api") }}:2633/RPC2
       {{- if .Values.oneflow.enabled }}
-      - --oneflow=http://{{ $fullname }}-oneflow:2474
+      - --oneflow=http://{{ include "opennebula.directService" (dict "root" . "name" "oneflow") }}:2474
       {{- end }}
       {{- if .Values.onegate.enabled }}
-      - --onegate=http://{{ $fullname }}-onegate:5030
+      - --onegate=http://{{ include "opennebula.directService" (dict "root" . "name" "onegate") }}:5030
       {{- end }}
       {{- if .Values.fireedge.enabled }}
       - --fireedge=http://{{ $fullname }}-fireedge:2616

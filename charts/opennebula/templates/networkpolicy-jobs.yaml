@@ -38,6 +38,10 @@ spec:
   policyTypes: [Ingress, Egress]
   egress:
     {{- include "opennebula.egress.database" . | nindent 4 }}
+    {{- if .Values.apiProxy.enabled }}
+    # The Job of a revision without the API proxy runs while the Service of the API still leads there.
+    {{- include "opennebula.egress.apiProxy" . | nindent 4 }}
+    {{- end }}
 ---
 {{- end }}
 # `helm test` connects only to the front-end's Services, and to the Kubernetes API to get an owner.

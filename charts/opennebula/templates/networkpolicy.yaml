@@ -14,30 +14,17 @@ spec:
       {{- include "opennebula.selectorLabels" $ | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
-    # Clients. Without a list, all addresses.
+    {{- include "opennebula.clientRules" (dict "root" $ "ports" $clientPorts) | nindent 4 }}
+    {{- if $.Values.apiProxy.enabled }}
+    # The API proxy, which also asks whether the front-end is ready
     - ports:
-        {{- $clientPorts | nindent 8 }}
-      {{- with .clients }}
-      from:
-        {{- toYaml . | nindent 8 }}
-        # `helm test`
-        - podSelector:
-            matchLabels:
-              {{- include "opennebula.componentLabels" (dict "root" $ "component" "verify") | nindent 14 }}
-        # The front-end itself, through the Service of the API
-        - podSelector:
-            matchLabels:
-              {{- include "opennebula.selectorLabels" $ | nindent 14 }}
-      {{- end }}
-    {{- if and $.Values.federation.role .clients }}
-    # The other zones of the federation. Without a list, all addresses.
-    - ports:
-        - port: 2633
+        {{- include "opennebula.apiProxy.policyPorts" $ | trim | nindent 8 }}
+        - port: 8080
           protocol: TCP
-      {{- with $.Values.federation.peers }}
       from:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        - podSelector:
+            matchLabels:
+              {{- include "opennebula.apiProxy.selectorLabels" $ | nindent 14 }}
     {{- end }}
     {{- with .hypervisors }}
     # Hypervisors: monitoring, image transfers, and VMs that access OneGate through them.
@@ -52,14 +39,7 @@ spec:
         - port: 5030
           protocol: TCP
         {{- end }}
-      {{- /* Without `from`: some network plugins do not include pods and nodes in 0.0.0.0/0. */}}
-      {{- if not (and (has "0.0.0.0/0" .) (has "::/0" .)) }}
-      from:
-        {{- range . }}
-        - ipBlock:
-            cidr: {{ . | quote }}
-        {{- end }}
-      {{- end }}
+      {{- with include "opennebula.fromHypervisors" . }}{{ nindent 6 . }}{{ end }}
     {{- end }}
     # Metrics and status. The kubelet's probes need no rule.
     - ports:
@@ -88,6 +68,10 @@ spec:
       ports:
         - port: 2633
           protocol: TCP
+    {{- if $.Values.apiProxy.enabled }}
+    # The Service of the API, which can be the address of its own zone
+    {{- include "opennebula.egress.apiProxy" $ | nindent 4 }}
+    {{- end }}
     {{- if $.Values.federation.role }}
     # The other zones of the federation
     {{- include "opennebula.egress.zones" $ | trim | nindent 4 }}

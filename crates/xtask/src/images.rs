@@ -1,4 +1,4 @@
-//! The images of the development cluster: the stand-in for MariaDB's image, and the front-end's image from `image/Dockerfile`
+//! The images of the development cluster: the stand-ins for official images, and the front-end's image from `image/Dockerfile`
 //! with a compiled onepod. Every part is built again only when its inputs change.
 
 mod front_end;
@@ -32,6 +32,7 @@ pub(crate) const OLDER_TAG: &str = "older";
 pub(crate) struct Images {
     store: Store,
     pub(crate) mariadb: Image,
+    pub(crate) haproxy: Image,
     pub(crate) front_end: Image,
     pub(crate) origin: Origin,
     /// The store keeps one image of a name, so nobody else may build one until this one is loaded.
@@ -70,9 +71,9 @@ pub(crate) fn build(repo: &Repo, progress: &mut Progress) -> Result<Images> {
     let lock = lock(repo)?;
     let origin = Origin::choose(repo);
     let store = Store::open(repo);
-    let (mariadb, front_end) = progress.beside(
-        "database image",
-        || store.mariadb(),
+    let ((mariadb, haproxy), front_end) = progress.beside(
+        "images of MariaDB and HAProxy",
+        || Ok((store.mariadb()?, store.haproxy()?)),
         |progress| {
             let parts = Parts::prepare(repo, &origin, progress)?;
             progress.step("front-end image", || parts.front_end())
@@ -81,6 +82,7 @@ pub(crate) fn build(repo: &Repo, progress: &mut Progress) -> Result<Images> {
     Ok(Images {
         store,
         mariadb,
+        haproxy,
         front_end,
         origin,
         _lock: lock,

@@ -10,11 +10,17 @@ import json
 import sys
 import time
 import xmlrpc.client
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pyone
 
 ACTIVE, RUNNING = 3, 3  # VM STATE and LCM_STATE
 MONITORED = 2  # host STATE
+DOCUMENT_TYPE = 9000  # no service of OpenNebula uses it
+WRITERS = 4
+CALL_ERRORS = (pyone.OneException, xmlrpc.client.Error, OSError)
 
 
 class NotMet(Exception):
@@ -122,13 +128,54 @@ def hypervisors(one, _args):
     return {"names": [driver.NAME for driver in one.system.config().VM_MAD]}
 
 
+def writes(one, args):
+    """Creates documents with several clients while a file exists, and repeats no call.
+
+    Documents may have equal names, so a call that is executed twice leaves two. The file grows by a byte for each
+    accepted call.
+    """
+    marker = Path(args.while_exists)
+    accepted, failed, seconds = [], [], []
+
+    def write(client):
+        own = connect(args)
+        number = 0
+        while marker.exists():
+            number += 1
+            name, start = f"{marker.name}-{client}-{number}", time.monotonic()
+            try:
+                own.document.allocate(f'NAME="{name}"', DOCUMENT_TYPE)
+                accepted.append(name)
+                progress.write(b".")
+            except CALL_ERRORS as error:
+                failed.append(f"{time.strftime('%X')} {name}: {error!r}")
+            seconds.append(time.monotonic() - start)
+            time.sleep(0.2)
+
+    with marker.open("ab", buffering=0) as progress, ThreadPoolExecutor(WRITERS) as pool:
+        list(pool.map(write, range(WRITERS)))
+    stored = Counter(document.NAME for document in one.documentpool.info(-2, -1, -1, DOCUMENT_TYPE).DOCUMENT)
+    return {
+        "accepted": len(accepted),
+        "failed": failed,
+        "lost": [name for name in accepted if name not in stored],
+        "twice": [name for name, count in stored.items() if count > 1],
+        "slowest_seconds": round(max(seconds), 1),
+    }
+
+
+def connect(args):
+    with open(args.session_file, encoding="utf-8") as file:
+        return pyone.OneServer(args.endpoint, session=file.readline().rstrip("\n"))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--endpoint", required=True, help="URL of the XML-RPC API")
     parser.add_argument("--session-file", required=True, help="file with user:password")
     parser.add_argument("--seconds", type=float, default=120, help="timeout of each condition")
     verbs = parser.add_subparsers(required=True)
-    for verb in (login, logins, create, known, config, hypervisors):
+    for verb in (login, logins, create, known, config, hypervisors, writes):
         sub = verbs.add_parser(verb.__name__)
         sub.set_defaults(verb=verb)
         if verb is logins:
@@ -140,12 +187,12 @@ def main():
             sub.add_argument("--vm", type=int, required=True)
         if verb is config:
             sub.add_argument("--attribute", required=True)
+        if verb is writes:
+            sub.add_argument("--while-exists", required=True)
     args = parser.parse_args()
-    with open(args.session_file, encoding="utf-8") as file:
-        session = file.readline().rstrip("\n")
     try:
-        answer = args.verb(pyone.OneServer(args.endpoint, session=session), args)
-    except (NotMet, pyone.OneException, xmlrpc.client.Error, OSError, AttributeError) as error:
+        answer = args.verb(connect(args), args)
+    except (NotMet, AttributeError, *CALL_ERRORS) as error:
         print(f"{type(error).__name__}: {error}", file=sys.stderr)
         return 1
     print(json.dumps(answer))

@@ -89,9 +89,12 @@ impl Cluster {
     /// Loads the images that the cluster does not have.
     pub(crate) fn load(&self, images: &Images) -> Result<()> {
         thread::scope(|scope| {
-            let mariadb = scope.spawn(|| self.load_image(images, &images.mariadb));
+            let stand_ins = scope.spawn(|| {
+                self.load_image(images, &images.mariadb)?;
+                self.load_image(images, &images.haproxy)
+            });
             self.load_image(images, &images.front_end)?;
-            (mariadb.join()).map_err(|_| anyhow!("the thread that loads MariaDB panicked"))?
+            (stand_ins.join()).map_err(|_| anyhow!("the thread that loads the stand-ins panicked"))?
         })
     }
 

@@ -20,8 +20,10 @@ use crate::sh::{Cmd, cmd};
 
 /// The tag of MariaDB's image in the chart's values, which the stand-in has inside the cluster.
 const MARIADB_SERIES: &str = "11.8";
-/// The release of Debian that has this series.
-const MARIADB_DEBIAN: &str = "trixie";
+/// The same for the image of the API proxy.
+const HAPROXY_SERIES: &str = "3.0";
+/// The release of Debian that has both series.
+const STAND_IN_DEBIAN: &str = "trixie";
 
 /// The time stamp of the files in a build, in seconds since 1970: 2025-07-01, when `OpenNebula` 7.0.0 was released. Builds from the same
 /// inputs are identical.
@@ -227,29 +229,33 @@ impl Store {
         })
     }
 
-    /// The stand-in for MariaDB's image.
     pub(super) fn mariadb(&self) -> Result<Image> {
+        self.stand_in("mariadb", MARIADB_SERIES)
+    }
+
+    pub(super) fn haproxy(&self) -> Result<Image> {
+        self.stand_in("haproxy", HAPROXY_SERIES)
+    }
+
+    /// The stand-in for an official image, from Debian's package of the same series.
+    fn stand_in(&self, name: &str, series: &str) -> Result<Image> {
         let debian = Distribution {
             id: "debian".to_owned(),
-            codename: MARIADB_DEBIAN.to_owned(),
+            codename: STAND_IN_DEBIAN.to_owned(),
             ..Distribution::default()
         };
         let base = self.bootstrap("opennebula-database-base", &debian)?;
-        let recipe = self.repo.root.join("cluster/images/mariadb");
-        let number = Inputs::default()
-            .word(&base)
-            .word(MARIADB_SERIES)
-            .path(&recipe)?
-            .number();
-        let stored = self.build("opennebula-mariadb", &number, |stored| {
+        let recipe = self.repo.root.join("cluster/images").join(name);
+        let number = Inputs::default().word(&base).word(series).path(&recipe)?.number();
+        let stored = self.build(&format!("opennebula-{name}"), &number, |stored| {
             self.bud(stored)?
                 .args(["--build-arg", &format!("BASE_IMAGE={base}")])
-                .args(["--build-arg", &format!("SERIES={MARIADB_SERIES}")])
+                .args(["--build-arg", &format!("SERIES={series}")])
                 .arg(&recipe)
-                .run(&self.log("mariadb"))
+                .run(&self.log(name))
         })?;
         Ok(Image {
-            name: format!("docker.io/library/mariadb:{MARIADB_SERIES}"),
+            name: format!("docker.io/library/{name}:{series}"),
             stored,
             number,
         })

@@ -58,6 +58,8 @@ mariadb:
   commonLabels:
     owner: platform
 replicas: 2
+apiProxy:
+  enabled: true
 persistence:
   accessModes: [ReadWriteMany]
   size: 100Gi

@@ -72,6 +72,11 @@ fn values_of_a_federation_reach_their_fields() {
 }
 
 #[test]
+fn values_of_the_api_proxy_reach_their_fields() {
+    check(include_str!("fields/api_proxy.yaml"));
+}
+
+#[test]
 #[should_panic = "Service/opennebula-api at /sepc/nodePort: the parent /sepc is absent"]
 fn null_below_a_misspelt_parent_fails() {
     check("rule: [{values: {}, objects: {Service/opennebula-api: {equals: {/sepc/nodePort: null}}}}]");

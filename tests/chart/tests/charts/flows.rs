@@ -278,6 +278,65 @@ fn the_release_works_in_a_namespace_that_denies_everything_else() {
     }
 }
 
+/// The proxy must neither admit a client that the table refuses at the front-end, nor refuse one that the table admits.
+#[test]
+fn the_api_proxy_has_the_clients_of_the_front_end() {
+    const PORTS: [u16; 4] = [2633, 2634, 2474, 5030];
+    for Variant {
+        title,
+        mut values,
+        flows,
+    } in variants()
+    {
+        values["apiProxy"] = json!({"enabled": true});
+        let objects = render(&values);
+        let policies = policies(&objects);
+        if policies.is_empty() {
+            continue;
+        }
+        let wrong = wrong(&flows, &objects, &policies);
+        assert!(wrong.is_empty(), "{title}, not true:\n{}", wrong.join("\n"));
+
+        let at = |place| endpoint(place, &objects).unwrap();
+        let deployment = find(&objects, "Deployment", "opennebula-api-proxy");
+        let Endpoint::Pod(mut pod) = at(Place::Neighbour) else {
+            panic!("the neighbour is not a pod")
+        };
+        deployment.name().clone_into(&mut pod.name);
+        pod.labels = serde_json::from_value(deployment.at("/spec/template/metadata/labels").clone()).unwrap();
+        let proxy = Endpoint::Pod(pod);
+        let tcp = |from: &Endpoint, to: &Endpoint, port| decide(&policies, from, to, Protocol::Tcp, port);
+        for flow in &flows {
+            let is_call =
+                matches!(flow.to, Place::FrontEnd | Place::OwnService) && PORTS.contains(&flow.port);
+            // `helm test` goes past the proxy.
+            if is_call && flow.from != Place::Verify {
+                assert_eq!(
+                    tcp(&at(flow.from), &proxy, flow.port),
+                    flow.verdict,
+                    "{title}: {flow:?}"
+                );
+            }
+        }
+        for port in find(&objects, "Service", "opennebula-direct").list("/spec/ports") {
+            let port = u16::try_from(port["port"].as_u64().unwrap()).unwrap();
+            assert_eq!(
+                tcp(&proxy, &at(Place::FrontEnd), port),
+                Verdict::Passes,
+                "{title}: {port}"
+            );
+        }
+        for (place, port, verdict) in [
+            (Place::NameServer, 53, Verdict::Passes),
+            (Place::FrontEnd, 2222, Verdict::Refused),
+            (Place::OtherFrontEnd, 2633, Verdict::Refused),
+            (Place::Website, 443, Verdict::Refused),
+        ] {
+            assert_eq!(tcp(&proxy, &at(place), port), verdict, "{title}: {place:?}");
+        }
+    }
+}
+
 /// The Job runs as a hook: of the release only the other hooks exist then.
 #[test]
 fn the_policy_of_the_job_exists_when_the_job_runs() {

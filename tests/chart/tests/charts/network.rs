@@ -8,22 +8,21 @@ use serde_json::{Value, json};
 use crate::{find, names, of_kind, render, selects, settings};
 
 #[test]
-fn every_service_leads_to_a_port_of_the_front_end() {
+fn every_service_leads_to_a_port_of_the_front_end_or_its_proxy() {
     for (values, fullname) in [
         (json!({}), "opennebula"),
         (crate::defaults::everything(), "cloud"),
     ] {
         let objects = render(&values);
         let set = find(&objects, "StatefulSet", fullname);
-        let ports = items(&set.pod().unwrap()["containers"][0]["ports"]);
         let mut seen = 0;
         for service in of_kind(&objects, "Service").filter(|object| !object.name().contains("-mariadb")) {
-            let labels = set.at("/spec/template/metadata/labels");
-            assert!(
-                selects(service.at("/spec/selector"), labels),
-                "{}",
-                service.name()
-            );
+            let selector = service.at("/spec/selector");
+            let selected = of_kind(&objects, "Deployment")
+                .chain([set])
+                .find(|object| selects(selector, object.at("/spec/template/metadata/labels")))
+                .unwrap_or_else(|| panic!("{} selects no pod", service.name()));
+            let ports = items(&selected.pod().unwrap()["containers"][0]["ports"]);
             for port in service.list("/spec/ports") {
                 seen += 1;
                 let target = &port["targetPort"];

@@ -24,8 +24,8 @@ static PODS: LazyLock<Vec<Object>> = LazyLock::new(|| {
 
 #[test]
 fn every_pod_passes_the_restricted_standard() {
-    // Front-end, database, four Jobs and test; no database with an external one.
-    assert_eq!(PODS.len(), 7 + 7 + 6 + 7 + 7);
+    // Front-end, database, four Jobs and test; the API proxy with everything; no database with an external one.
+    assert_eq!(PODS.len(), 7 + 8 + 6 + 7 + 7);
     for object in &*PODS {
         assert_eq!(
             violations(object.pod().unwrap()),

@@ -17,6 +17,7 @@ use crate::release::{Release, scenario};
 use crate::shell::Shell;
 use crate::writer::Writer;
 
+mod api_proxy;
 mod failure;
 
 use failure::{Failure, Nodes};

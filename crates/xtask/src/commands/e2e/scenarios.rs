@@ -198,7 +198,7 @@ fn needs<'a>(
             variable: "TEST_REAL_PACKAGES",
             value: target.has_guest.then_some(OsStr::new("1")),
             what: "real packages on test hosts: set ONE_REPOSITORY",
-            tests: "test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::restores::/) | test(/^federation::/)",
+            tests: "test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::restores::/) | test(/^(federation|nodes::api_proxy)::/)",
         },
         Need {
             variable: "TEST_OLDER_TAG",

@@ -41,7 +41,7 @@ impl Nodes {
     pub(super) fn start(&self) -> Result<()> {
         let start = |number| {
             self.run(&["worker", number, "up"])?;
-            self.run(&["worker", number, "copy", "/opennebula:"])
+            self.run(&["worker", number, "copy", r"/opennebula:\|/haproxy:"])
         };
         thread::scope(|scope| {
             let first = scope.spawn(|| start("1"));
