@@ -4,7 +4,7 @@
 {{- $selector := include "opennebula.apiProxy.selectorLabels" . }}
 {{- $ports := include "opennebula.apiProxy.ports" . | fromYaml }}
 {{- $files := dict
-      "haproxy.cfg" (tpl (.Files.Get "files/haproxy.cfg") .)
+      "haproxy.cfg" (include "opennebula.apiProxy.config" .)
       "start.sh" (.Files.Get "files/haproxy-start.sh")
       "drain.sh" (.Files.Get "files/haproxy-drain.sh") }}
 apiVersion: v1

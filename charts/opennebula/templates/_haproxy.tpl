@@ -1,4 +1,5 @@
-{{- /* The configuration of the API proxy, for HAProxy 2.6 and later. haproxy-start.sh sets the variables. */ -}}
+{{/* The configuration of the API proxy, for HAProxy 2.6 and later. haproxy-start.sh sets the variables. */}}
+{{- define "opennebula.apiProxy.config" -}}
 {{- $maxCalls := int .Values.apiProxy.maxCalls -}}
 {{- $waitSeconds := int .Values.apiProxy.waitSeconds -}}
 {{- $ports := include "opennebula.apiProxy.ports" . | fromYaml -}}
@@ -76,3 +77,4 @@ frontend health
   no log
   timeout client 5s
   monitor-uri /livez
+{{ end -}}
