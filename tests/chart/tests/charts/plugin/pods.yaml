@@ -36,6 +36,7 @@ two aliases in one release:
   code: 64
   prints: --pod one-a-0
 the usual namespace: {objects: [{namespace: opennebula}], prints: <--namespace><opennebula>}
+permissions only in the usual namespace: {objects: [{namespace: opennebula}], options: --context tenant, prints: <--namespace><opennebula>}
 a release in default comes first: {objects: [{}, {namespace: opennebula}], prints: <--namespace><default>}
 the context's namespace: {objects: [{}, {namespace: prod}], context_namespace: prod, prints: <--namespace><prod>}
 no fallback from the context's namespace:
