@@ -16,7 +16,7 @@ const LOG_DIRECTORY: &str = "/var/log/one";
 /// With fewer free bytes than this, the services may have failed to write a line since the last measurement.
 const MIN_LOG_BYTES: u64 = 64 << 10;
 
-/// What happens when the volume of a directory has no space left.
+/// What happens when the volume of a directory has no space left. A warning has the first two, which are the worst.
 const IMPACTS: [(&str, &str); 4] = [
     (
         "/var/lib/one/vms",
@@ -130,7 +130,7 @@ impl StorageView {
             let impacts = IMPACTS
                 .into_iter()
                 .filter_map(|(directory, impact)| is_affected(directory).then_some(impact));
-            let impacts = match impacts.collect::<Vec<_>>().join(", and ") {
+            let impacts = match impacts.take(2).collect::<Vec<_>>().join(", and ") {
                 impacts if impacts.is_empty() => impacts,
                 impacts => format!(" Without space, {impacts}."),
             };
