@@ -182,7 +182,7 @@ impl Backups {
         if let Err(error) = removal.await {
             tracing::warn!("backup: cannot remove old backups, the next one tries again: {error}");
         }
-        Ok(())
+        Ok(status::include_retention(backup, &self.paths, &self.board)?)
     }
 
     /// Creates the repository at its first use, and waits until the repository can be written. After a first

@@ -1,6 +1,8 @@
 //! Keeps the status of this front-end's backups, such as the time of the last success, for the HTTP endpoint
 //! `/status` and the metrics. The status is also saved on the volume, so that the next pod shows it too.
 
+use std::time::Duration;
+
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use onepod_os::files::FileError;
@@ -60,9 +62,33 @@ pub(crate) fn update(
     save(view, paths, board)
 }
 
-/// Sets when the next backup is due: at the first scheduled time after the last successful backup.
+/// Counts the retention as a part of the last backup, if the timer has skipped the next one because of it.
+pub(super) fn include_retention(
+    backup: &Backup,
+    paths: &Paths,
+    board: &StatusBoard,
+) -> Result<(), FileError> {
+    let now = Timestamp::now();
+    let late = board
+        .backup()
+        .filter(|view| view.due.is_some_and(|due| due <= now));
+    let Some(start) = late.and_then(|view| view.last_success) else {
+        return Ok(());
+    };
+    update(backup, paths, board, |view| {
+        view.seconds = now.duration_since(start).as_secs().unsigned_abs();
+    })
+}
+
+/// Sets when the next backup is due: at the first scheduled time after the end of the last successful one. The timer skips
+/// a time at which a backup is running.
 fn set_due(view: &mut BackupView, backup: &Backup) {
-    let since = view.last_success.unwrap_or(view.configured);
+    // The duration is rounded down.
+    let duration = Duration::from_secs(view.seconds.saturating_add(1));
+    let end = view
+        .last_success
+        .and_then(|start| start.checked_add(duration).ok());
+    let since = end.unwrap_or(view.configured);
     view.due = backup.schedule.next(&since.to_zoned_datetime(TimeZone::system()));
 }
 
@@ -70,4 +96,30 @@ fn save(view: BackupView, paths: &Paths, board: &StatusBoard) -> Result<(), File
     let saved = versioned::save(&paths.backup_report(), &view, 0o640);
     board.set_backup(view);
     saved
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backup_that_runs_at_the_scheduled_time_counts_for_it() {
+        let variables = [
+            ("DB_BACKEND", "sqlite"),
+            ("ONEPOD_BACKUP_REPOSITORY", "/backup"),
+            ("ONEPOD_BACKUP_PASSWORD", "long-and-kept-elsewhere"),
+            ("ONEPOD_BACKUP_SCHEDULE", "*/5 * * * *"),
+        ];
+        let settings =
+            onepod_settings::load(variables.map(|(name, value)| (name.into(), value.into()))).unwrap();
+        for (seconds, due) in [(1, "2027-01-01T02:00:00Z"), (5, "2027-01-01T02:05:00Z")] {
+            let mut view = BackupView {
+                last_success: "2027-01-01T01:59:57Z".parse().ok(),
+                seconds,
+                ..BackupView::default()
+            };
+            set_due(&mut view, settings.backup().unwrap());
+            assert_eq!(view.due.unwrap().to_string(), due);
+        }
+    }
 }
