@@ -78,7 +78,7 @@ pub async fn list(location: &Path, settings: &Settings, paths: &Paths) -> Result
     let mut found = images(settings, paths).await?;
     let query = format!("SELECT short_body, CAST(oid AS CHAR) FROM vm_pool WHERE {WITHOUT_HOST}");
     each_row(&query, settings, paths, |id, vm| {
-        found.extend(disks(id, vm, location))
+        found.extend(disks(id, vm, location));
     })
     .await?;
     Ok(found)
@@ -110,7 +110,7 @@ pub(crate) async fn images(settings: &Settings, paths: &Paths) -> Result<Vec<Loc
     let mut found = Vec::new();
     let query = "SELECT body, CAST(oid AS CHAR) FROM image_pool WHERE body LIKE '%<SOURCE><![CDATA[/%'";
     each_row(query, settings, paths, |id, body| {
-        found.extend(image(id, body, &local))
+        found.extend(image(id, body, &local));
     })
     .await?;
     Ok(found)

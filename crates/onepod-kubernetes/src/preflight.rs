@@ -167,7 +167,7 @@ async fn check(
     let deadline = Instant::now() + Duration::from_secs(release.deadline_seconds).saturating_sub(spent);
     let trials = Trials::new(&upgrade, &namespace, &job, deadline, report);
     if release.has_inventory() {
-        report.conclude(check_data(&upgrade, &login, &trials, &namespace, paths, report).await)?;
+        report.conclude(Box::pin(check_data(&upgrade, &login, &trials, &namespace, paths, report)).await)?;
     }
     if matches!(scope, Scope::Data(_)) || release.inventory.skips_trials {
         return Ok(());

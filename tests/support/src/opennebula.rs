@@ -230,6 +230,7 @@ pub fn allocate_vm(session: &str, template: &str) -> Result<i64> {
 }
 
 /// The text of the first element with this name, or an empty text.
+#[must_use]
 pub fn text<'a>(xml: &'a str, name: &str) -> &'a str {
     let start = xml.split_once(&format!("<{name}>")).unwrap_or_default().1;
     let content = start.split_once(&format!("</{name}>")).unwrap_or_default().0;

@@ -130,7 +130,7 @@ fn has_row_as_value(words: &str) -> bool {
     for word in words.split_ascii_whitespace() {
         match word {
             "(" => {
-                may_be_list.push(inserts && may_be_list.is_empty() || ["IN", "coalesce"].contains(&previous))
+                may_be_list.push(inserts && may_be_list.is_empty() || ["IN", "coalesce"].contains(&previous));
             }
             ")" => _ = may_be_list.pop(),
             "," if may_be_list.last() == Some(&false) => return true,

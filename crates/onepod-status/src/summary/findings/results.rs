@@ -60,7 +60,7 @@ fn files(files: &FilesView, now: Timestamp) -> [Option<Finding>; 4] {
             &ids,
             object.name(),
             what,
-            "The volume is new, or a mount hides files: see docs/volumes.md#missing-files",
+            "Perhaps the volume is new, or a mount hides files: see docs/volumes.md#missing-files",
         )
     };
     let is_unchecked = files

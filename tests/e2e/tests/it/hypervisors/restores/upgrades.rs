@@ -64,7 +64,7 @@ fn upgrades_keep_every_disk() -> Result<()> {
                 &[
                     "1 VM without a disk",
                     "1 image without a file",
-                    "The volume is new",
+                    "the volume is new",
                 ],
             )
         });
