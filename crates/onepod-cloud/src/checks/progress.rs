@@ -222,7 +222,7 @@ mod tests {
             [0; 0]
         );
         let shrinking = after(9, |sample, minute| {
-            sample.vms = (minute.cast_signed()..20).map(|id| (id, PENDING)).collect()
+            sample.vms = (minute.cast_signed()..20).map(|id| (id, PENDING)).collect();
         });
         assert_eq!(shrinking.unplaced, [0; 0]);
     }

@@ -340,7 +340,6 @@ fn datastores(status: &Status, view: View) -> String {
     table.render(view)
 }
 
-/// The largest files first.
 fn missing_files(report: &StatusReport, view: View) -> String {
     let missing = &report.checks.files.missing;
     if missing.is_empty() {
@@ -357,6 +356,7 @@ fn missing_files(report: &StatusReport, view: View) -> String {
     table.render(view)
 }
 
+/// The largest files first.
 fn unused_image_files(storage: &StorageView, view: View) -> String {
     let mut files: Vec<_> = storage.unused_image_files.iter().collect();
     if files.is_empty() {

@@ -45,6 +45,7 @@ fn wait_for(front_end: &Container, words: &[impl AsRef<str>]) -> Result<String> 
     }
 }
 
+#[expect(clippy::print_stdout, reason = "the times are a result of the test")]
 fn run(bed: &mut TestBed, series: &str) -> Result<()> {
     if !bed.has_real_packages_for("the drivers") {
         return Ok(());
