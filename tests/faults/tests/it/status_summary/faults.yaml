@@ -59,7 +59,11 @@ oneadmin's password is changed:
   series: quick
   cause: cp .one/one_auth /tmp/login; ONE_AUTH=/tmp/login oneuser passwd 0 another
   words: ["oned: unready"]
-  repair: echo oneadmin:another >/tmp/login; ONE_AUTH=/tmp/login oneuser passwd 0 "$(cut -d ':' -f 2- .one/one_auth)"
+  # oneuser would have the password in its arguments.
+  repair: |
+    values=$(printf '<param><value>%s</value></param>' oneadmin:another '<i4>0</i4>' "$(cut -d ':' -f 2- .one/one_auth)")
+    echo "<methodCall><methodName>one.user.passwd</methodName><params>$values</params></methodCall>" |
+      curl --silent --header 'Content-Type: text/xml' --data-binary @- http://127.0.0.1:2633/RPC2
 
 the transfer driver is frozen:
   series: drivers
