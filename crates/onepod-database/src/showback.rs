@@ -9,7 +9,7 @@ use onepod_settings::Settings;
 
 use crate::query::{self, QueryError};
 
-/// When the oldest record begins; `None` if there is none.
+/// When the oldest record begins; `None` without records.
 pub async fn first_record(settings: &Settings, paths: &Paths) -> Result<Option<Timestamp>, QueryError> {
     let query = "SELECT '', COALESCE(CAST(MIN(stime) AS CHAR), '') FROM history WHERE stime > 0";
     let rows = query::numbers(query, settings, paths).await?;

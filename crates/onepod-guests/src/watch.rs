@@ -23,7 +23,7 @@ const INTERVAL: Duration = Duration::from_secs(30);
 /// For so many seconds after a restore, a host that is added is examined too: it may have been added before, after the backup.
 const MIN_RECOVERY_SECONDS: i64 = 7 * 86_400;
 
-/// Runs until the recovery has ended, which is at once if there is none. `settings` has the database's current password.
+/// Runs until the recovery has ended, and returns at once without a recovery. `settings` has the database's current password.
 pub async fn watch(settings: impl Fn() -> Settings, paths: &Paths, tools: &Tools, board: &StatusBoard) {
     let mut examined = Instant::now();
     let mut last_error = None;
