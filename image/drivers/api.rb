@@ -10,21 +10,30 @@ module OnepodApi
 
   # The object's XML element, or nil if there is no such object.
   def self.info(kind, id)
-    call("one.#{kind}.info", Integer(id))
+    document("one.#{kind}.info", Integer(id))
   end
 
   def self.templates
-    call('one.templatepool.info', -2, -1, -1).elements.to_a
+    document('one.templatepool.info', -2, -1, -1).elements.to_a
+  end
+
+  # Changes only the database of this zone.
+  def self.sql(statement)
+    call('one.system.sql', statement, false)
+  end
+
+  def self.document(method, *arguments)
+    require 'rexml/document'
+    call(method, *arguments)&.then { |answer| REXML::Document.new(answer).root }
   end
 
   def self.call(method, *arguments)
-    require 'rexml/document'
     require 'xmlrpc/client'
     login = File.read(ENV.fetch('ONE_AUTH', '/var/lib/one/.one/one_auth'), encoding: 'UTF-8').strip
     client = XMLRPC::Client.new2(ENDPOINT, nil, TIMEOUT_SECONDS)
     # Unlike `call`, this closes its connection. oned serves only a few at a time.
     is_granted, answer, code = client.call_async(method, login, *arguments)
-    return REXML::Document.new(answer).root if is_granted
+    return answer if is_granted
 
     raise answer unless code == NO_EXISTS
   end

@@ -6,42 +6,30 @@ require_relative 'forms'
 # The context files that an administrator has given to a virtual machine. A grant is recorded, because the machine must
 # still boot after its template has changed.
 module OnepodGrantedFiles
-  # Each line has the id of a machine and one file. The record is shared, saved and lost together with the contexts,
-  # which oned also writes for a machine that is then refused.
-  RECORD = '/var/lib/one/vms/.context-files'
-  CONTEXTS = '/var/lib/one/vms/*/context.sh'
+  # Each start copies the database's grants here (context_grants.rs). A line has the id of a machine and files.
+  COPY = '/run/onepod/context-grants'
   VARIABLE = /\$\{?\w+(?:\[[^\]]*\])?\}?/.freeze
   # A tenant may choose a variable's value, which therefore stays within one folder.
   VALUE = '\w[\w.@+=,%-]*'
 
-  # Machines from before the first check keep the files with which they last booted.
-  def self.start_record
-    return if File.exist?(RECORD)
-
-    lines = Dir[CONTEXTS].flat_map { |context| lines_of(context) }
-    File.binwrite("#{RECORD}.#{Process.pid}", lines.join, perm: 0o600)
-    File.rename("#{RECORD}.#{Process.pid}", RECORD)
-  rescue SystemCallError => e
-    warn "onepod cannot record the context files of the existing virtual machines: #{e.message}"
-  end
-
   # Whether the file is granted, which is then recorded.
   def self.claim(machine, file)
-    entry = line(machine.text('ID'), file)
-    return true if File.exist?(RECORD) && File.binread(RECORD).lines.include?(entry)
+    id = machine.text('ID')
+    granted = File.binread(COPY).scan(/^#{id} (.*)/).join(' ').split
+    return true if granted.include?(file.b)
     return false unless named_by_administrator?(machine, file)
 
-    File.binwrite(RECORD, entry, mode: 'a', perm: 0o600)
+    record(id, [*granted, file.b].uniq.join(' '))
     true
   end
 
-  def self.lines_of(context)
-    files = File.binread(context)[/^FILES='([^']*)'/, 1].to_s.split
-    files.map { |file| line(File.basename(File.dirname(context)), file) }
-  end
-
-  def self.line(id, file)
-    "#{id} ".b << file.b << "\n"
+  def self.record(id, files)
+    body = "<FILES><![CDATA[#{files}]]></FILES>".unpack1('H*')
+    OnepodApi.sql("REPLACE INTO system_attributes VALUES ('ONEPOD_GRANTS_#{id}', CAST(X'#{body}' AS CHAR))")
+    File.binwrite(COPY, "#{id} #{files}\n", mode: 'a')
+  rescue RuntimeError => e
+    # A quiesced oned refuses SQL, but lets the machine finish its boot.
+    warn "onepod records the context files of the virtual machine #{id} at its next boot: #{e.message}"
   end
 
   # Any template counts, because a tenant's copy does not name its original.

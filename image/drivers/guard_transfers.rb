@@ -20,6 +20,4 @@ module OnepodGuardTransfers
   end
 end
 
-# The image's build runs the drivers in another location, without a volume.
-OnepodGrantedFiles.start_record unless ENV.key?('ONE_LOCATION')
 OnepodWhenDefined.of('TransferManagerDriver') { |driver| driver.prepend(OnepodGuardTransfers) }

@@ -47,8 +47,15 @@ class OnepodTransfer
     disks = machine.get_elements('TEMPLATE/DISK')
     return disks unless clean_up?
 
-    id = @arguments.first.to_s[%r{/disk\.(\d+)\z}, 1]
-    disks.select { |disk| id && disk.text('DISK_ID').to_i == id.to_i }
+    path = @arguments.first.to_s
+    id = path[%r{/disk\.(\d+)\z}, 1]
+    return disks.select { |disk| disk.text('DISK_ID').to_i == id.to_i } if id
+
+    own_folder?(path) ? [] : disks
+  end
+
+  def own_folder?(path)
+    path.end_with?("/#{@id}") && !path.include?('/disk.')
   end
 
   def clean_up?

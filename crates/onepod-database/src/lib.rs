@@ -20,6 +20,7 @@ pub mod charset;
 pub mod clone;
 mod compat;
 pub mod contents;
+pub mod context_grants;
 pub mod counters;
 mod document;
 pub mod dump;

@@ -179,6 +179,8 @@ paths! {
     run_onepod = "run/onepod"
     /// The socket on which onepod takes commands.
     control = "run/onepod/control"
+    /// The drivers' copy of the context files that are granted to virtual machines.
+    context_grants = "run/onepod/context-grants"
     /// Held while a declared cloud is applied.
     declared_lock = "run/onepod/cloud.lock"
     /// Each change of this file makes the front-end apply the declared cloud again.

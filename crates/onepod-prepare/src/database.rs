@@ -12,6 +12,7 @@ use onepod_backup::installation::store;
 use onepod_backup::restore::decision::Content;
 use onepod_database::bootstrap::{self, Mark};
 use onepod_database::contents::{Charsets, Contents};
+use onepod_database::context_grants;
 use onepod_database::lease::acquire::LeaseRequest;
 use onepod_database::lease::drift::SettingsDrift;
 use onepod_database::lease::renew::LeaseKeeper;
@@ -352,6 +353,7 @@ pub async fn confirm_bootstrap(settings: &Settings, paths: &Paths) -> Result<(),
     let shown = |error: BoxError| error.to_string();
     let missing = bootstrap::missing(&inspect(settings, paths).await.map_err(shown)?);
     if missing.is_empty() {
+        context_grants::prepare(settings, paths).await.map_err(shown)?;
         return set_mark(settings, paths, Mark::Complete).await.map_err(shown);
     }
     Err(format!(

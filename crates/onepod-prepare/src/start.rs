@@ -8,7 +8,7 @@ use onepod_backup::BackupError;
 use onepod_backup::installation::{Installation, store};
 use onepod_database::lease::volume::{self, VolumeLock};
 use onepod_database::proxy::{Proxy, Supervision};
-use onepod_database::{counters, mysql};
+use onepod_database::{context_grants, counters, mysql};
 use onepod_federation::RoleError;
 use onepod_federation::role::{self, Admitted, Fit};
 use onepod_os::error::{BoxError, fail};
@@ -21,6 +21,7 @@ use onepod_status::{DatabaseLock, Stage, StatusBoard};
 use crate::database::{self, Oneadmin, OpenDatabase};
 use crate::error::PrepareError;
 use crate::marker::Marker;
+use crate::migrate::MigrateError;
 use crate::restore::{self, Outcome, Ready};
 use crate::{backup_directory, credentials, federation, layout, migrate, oned, recovery, remotes, ssh};
 
@@ -449,6 +450,13 @@ impl<'a> Start<'a> {
             .unwrap_or_default()
         {
             stage.note(&repair);
+        }
+        if !database.is_bootstrapping() {
+            let grants = async || context_grants::prepare(&database.settings, self.paths).await;
+            let prepared = database.retry(&stage, |_| true, grants).await;
+            prepared.map_err(|error| {
+                MigrateError::Failed(format!("cannot prepare the grants of context files: {error}"))
+            })?;
         }
         stage.done();
         Ok(())

@@ -65,6 +65,53 @@ fn malformed_disks_are_refused(bed: &mut TestBed) -> Result<()> {
     Ok(())
 }
 
+fn expect_context(front_end: &Container, id: i64, file: &str, answer: &str) -> Result<()> {
+    let command = format!("CONTEXT local {file} self:/var/lib/one/datastores/0/{id}/disk.1 {id} 0");
+    expect_transfer(front_end, id, &command, answer)
+}
+
+fn expect_transfer(front_end: &Container, id: i64, command: &str, answer: &str) -> Result<()> {
+    let output = front_end.run(&["ruby", "-e", TRANSFER, &id.to_string(), command])?;
+    expect(&output, &[answer]).context(command.to_owned())
+}
+
+#[fault]
+fn grants_outlast_the_volume_and_refusals_a_restart(bed: &mut TestBed) -> Result<()> {
+    const FILE: &str = "/srv/own/Schlüssel";
+    const REFUSAL: &str = "CONTEXT/FILES cannot use";
+    if !bed.has_real_packages_for("the transfer driver") {
+        return Ok(());
+    }
+    bed.pod.add_own_secret("/srv/own", "Schlüssel", "canary")?;
+    let front_end = start_with_host(bed)?;
+    Tenant::create(bed)?;
+    let context = format!("CONTEXT = [FILES = \"{FILE}\"]");
+    let granted = allocate_vm(&bed.session(), &context)?;
+    let refused = allocate_vm(&bed.session(), &context)?;
+    for verb in ["disable", "enable"] {
+        front_end.run(&["onezone", verb, "0"])?;
+        expect_context(&front_end, granted, FILE, "SUCCESS")?;
+    }
+    front_end.run(&["onevm", "chown", &format!("{granted},{refused}"), "2"])?;
+    expect_context(&front_end, refused, FILE, REFUSAL)?;
+    let restart = |bed: &mut TestBed, mut front_end: Container| {
+        front_end.stop()?;
+        fs::remove_dir_all(bed.pod.volume().join("vms"))?;
+        bed.pod.replace_empty_dirs()?;
+        bed.start_services()
+    };
+
+    let front_end = restart(bed, front_end)?;
+    expect_context(&front_end, granted, FILE, "SUCCESS")?;
+    expect_context(&front_end, refused, FILE, REFUSAL)?;
+
+    // The database of an earlier release has none of these rows.
+    bed.query("DELETE FROM opennebula.system_attributes WHERE name LIKE 'ONEPOD_GRANTS%'")?;
+    let front_end = restart(bed, front_end)?;
+    front_end.run(&["onezone", "disable", "0"])?;
+    expect_context(&front_end, refused, FILE, "SUCCESS")
+}
+
 #[fault]
 fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> Result<()> {
     const OWN_SECRET: &str = "/srv/own/canary";
@@ -88,22 +135,9 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
         .parse()?;
     let of_administrator = allocate_vm(&bed.session(), &context)?;
     let of_tenant = allocate_vm(&tenant.login(), "")?;
-    let expect_answer = |id: i64, file: &str, answer: &str| {
-        let command = format!("CONTEXT local {file} self:/var/lib/one/datastores/0/{id}/disk.1 {id} 0");
-        expect(
-            &front_end.run(&["ruby", "-e", TRANSFER, &id.to_string(), &command])?,
-            &[answer],
-        )
-        .context(command)
-    };
-    // A machine has booted under a release that kept no record.
-    let older = allocate_vm(&tenant.login(), "")?;
-    front_end.run(&["sh", "-c", &format!(
-        "cd /var/lib/one && rm vms/.context-files && mkdir -p vms/{older} && echo \"FILES='/srv/more/older'\" >vms/{older}/context.sh"
-    )])?;
     let from_copy = allocate_vm(&tenant.login(), "")?;
     for id in [from_template, from_copy] {
-        expect_answer(id, OWN_SECRET, "SUCCESS")?;
+        expect_context(&front_end, id, OWN_SECRET, "SUCCESS")?;
     }
     bed.call(
         "one.template.update",
@@ -116,7 +150,6 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
     for (id, file, answer) in [
         (of_administrator, OWN_SECRET, "SUCCESS"),
         (from_template, OWN_SECRET, "SUCCESS"),
-        (older, "/srv/more/older", "SUCCESS"),
         (of_tenant, "/srv/keys/first.key", "SUCCESS"),
         (
             of_tenant,
@@ -135,7 +168,7 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
         (of_tenant, "/var/lib/one/datastores/0", "CONTEXT/FILES cannot use"),
         (of_administrator, "/etc/hosts:'what?'", "FILES_DS must be"),
     ] {
-        expect_answer(id, file, answer)?;
+        expect_context(&front_end, id, file, answer)?;
     }
     Ok(())
 }
@@ -173,6 +206,8 @@ fn a_malformed_disk_leaves_the_others_alone(bed: &mut TestBed) -> Result<()> {
     )?;
     let folder = bed.pod.volume().join(format!("datastores/{system}/{id}"));
     fs::write(folder.join("disk.0"), "written by the guest")?;
+    let of_unknown_disk = format!("MVDS ssh self:/var/tmp/other /var/tmp/copy {id} {images}");
+    expect_transfer(&front_end, id, &of_unknown_disk, "DISK/SPARSE must be")?;
 
     tenant.call("one.vm.action", &[Text("terminate-hard"), Int(id)])?;
     expect(&wait_for(bed, "vm", id, ("STATE", "6"))?, &["yes?"])?;

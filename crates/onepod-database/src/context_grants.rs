@@ -1,0 +1,89 @@
+//! The context files that each virtual machine may keep using (`image/drivers/granted_files.rb`).
+//!
+//! Grants are rows of `system_attributes`, so they are saved and restored together with their machines. The drivers read a copy in the
+//! pod, because a quiesced oned answers no SQL.
+
+use onepod_os::error::BoxError;
+use onepod_os::files;
+use onepod_os::paths::Paths;
+use onepod_settings::Settings;
+
+use crate::document::attribute;
+use crate::query::{self, QueryError};
+use crate::rows::{LIVE_VMS, Rows};
+
+/// A machine's id follows in the name of its row. The row without an id says that the database has grants.
+const PREFIX: &str = "ONEPOD_GRANTS_";
+
+/// Writes the drivers' copy. In a database that has no grants yet, the machines first get the files that they name.
+pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+    let query = format!("SELECT name, body FROM system_attributes WHERE name LIKE '{PREFIX}%' ORDER BY name");
+    let mut grants = query::pairs(&query, settings, paths).await?;
+    if grants.is_empty() {
+        grant_existing(Rows::new(settings, paths)).await?;
+        grants = query::pairs(&query, settings, paths).await?;
+    }
+    let lines = grants.iter().filter_map(|(name, body)| {
+        let id: i32 = name.strip_prefix(PREFIX)?.parse().ok()?;
+        Some(format!("{id} {}\n", files_in(body)))
+    });
+    Ok(files::write(
+        &paths.context_grants(),
+        lines.collect::<String>().as_bytes(),
+        0o600,
+    )?)
+}
+
+async fn grant_existing(rows: Rows<'_>) -> Result<(), QueryError> {
+    let grant = |id: &str, files: &str| {
+        let body = rows.literal(&format!("<FILES><![CDATA[{files}]]></FILES>"));
+        format!("REPLACE INTO system_attributes (name, body) VALUES ('{PREFIX}{id}', {body})")
+    };
+    let mut statements = vec![grant("", "")];
+    for (id, vm) in rows
+        .bodies("vm_pool", &format!("{LIVE_VMS} AND body LIKE '%<FILES>%'"))
+        .await?
+    {
+        statements.push(grant(&id.to_string(), &files_in(attribute(&vm, "CONTEXT"))));
+    }
+    rows.commit(&statements).await
+}
+
+/// On one line.
+fn files_in(document: &str) -> String {
+    attribute(document, "FILES")
+        .split_ascii_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn only_the_first_start_grants_what_machines_name() {
+        let scratch = scratch::Scratch::new();
+        let (settings, paths) = (&scratch::settings(&[]), &scratch.paths);
+        fs::create_dir_all(paths.data()).unwrap();
+        fs::create_dir_all(paths.run_onepod()).unwrap();
+        fs::write(paths.sqlite(), "").unwrap();
+        let start_after = async |change: &str| {
+            query::execute(&[change], settings, paths).await.unwrap();
+            prepare(settings, paths).await.unwrap();
+            fs::read_to_string(paths.context_grants()).unwrap()
+        };
+
+        let earlier = "CREATE TABLE system_attributes (name PRIMARY KEY, body); CREATE TABLE vm_pool (oid, state, body);
+            INSERT INTO vm_pool VALUES (4, 8, '<CONTEXT><FILES><![CDATA[/a\n/it''s]]></FILES></CONTEXT>');
+            INSERT INTO vm_pool SELECT 5, 6, body FROM vm_pool";
+        assert_eq!(start_after(earlier).await, "4 /a /it's\n");
+        assert_eq!(start_after("UPDATE vm_pool SET state = 3").await, "4 /a /it's\n");
+        assert_eq!(
+            start_after("DELETE FROM system_attributes WHERE name = 'ONEPOD_GRANTS_4'").await,
+            ""
+        );
+    }
+}
