@@ -6,6 +6,7 @@ use std::io::Write as _;
 use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
+use onepod_database::local_files;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::files;
 use onepod_os::paths::Paths;
@@ -59,10 +60,8 @@ pub(crate) async fn all(
 }
 
 fn datastore_location(paths: &Paths) -> Result<String, BoxError> {
-    let configuration = oned_conf::Document::parse(files::read(&paths.oned_conf())?.unwrap_or_default())?;
-    Ok(configuration
-        .get("DATASTORE_LOCATION")
-        .map_or_else(|| paths.datastores().display().to_string(), Into::into))
+    let configuration = files::read(&paths.oned_conf())?.unwrap_or_default();
+    Ok(local_files::location_in(&configuration)?.display().to_string())
 }
 
 async fn scan(

@@ -213,16 +213,21 @@ impl<'a> Restic<'a> {
 
     /// Any other failure says nothing about the password.
     pub(crate) async fn rejects_password(&self) -> Result<bool, BackupError> {
-        let mut output = tempfile::tempfile_in(self.files.path())?;
-        let mut tool = self.reader(&["cat", "config"]);
         // A repository that the first backup has yet to create is no error for the log.
+        let (_, text) = self.run_unlogged(self.reader(&["cat", "config"])).await?;
+        Ok(text.contains("wrong password"))
+    }
+
+    /// Returns the exit and the start of the output.
+    async fn run_unlogged(&self, mut tool: Tool) -> Result<(Exit, String), BackupError> {
+        let mut output = tempfile::tempfile_in(self.files.path())?;
         tool.stdout = Some(output.try_clone()?.into());
         tool.stderr = Some(output.try_clone()?.into());
-        tool::run(self.tools, tool).await?;
+        let exit = tool::run(self.tools, tool).await?.exit;
         output.rewind()?;
         let mut text = String::new();
         output.take(MAX_MESSAGE).read_to_string(&mut text)?;
-        Ok(text.contains("wrong password"))
+        Ok((exit, text))
     }
 
     /// Runs `restic backup`. If a file cannot be read, restic still saves the other files. This function then
@@ -246,19 +251,13 @@ impl<'a> Restic<'a> {
     pub async fn create_if_missing(&self) -> Result<bool, BackupError> {
         let mut attempts = 0;
         loop {
-            let mut output = tempfile::tempfile_in(self.files.path())?;
-            let mut tool = self.tool(&["init"]);
             // Keep the output out of the log, because restic reports an existing repository as an error. To
             // check for the repository first would take 15 minutes if the bucket is missing (restic 0.18.1).
-            tool.stdout = Some(output.try_clone()?.into());
-            tool.stderr = Some(output.try_clone()?.into());
-            if tool::run(self.tools, tool).await?.exit == Exit::Code(0) {
+            let (exit, text) = self.run_unlogged(self.tool(&["init"])).await?;
+            if exit == Exit::Code(0) {
                 tracing::info!("backup: created the repository");
                 return Ok(true);
             }
-            output.rewind()?;
-            let mut text = String::new();
-            output.take(MAX_MESSAGE).read_to_string(&mut text)?;
             if ["already exists", "already initialized", "already contains"]
                 .iter()
                 .any(|part| text.contains(part))
