@@ -65,8 +65,11 @@ fn showback_by_months_equals_that_of_the_whole_history(bed: &mut TestBed) -> Res
     front_end.run(&["oneshowback", "calculate"])?;
     let expected = costs()?;
     ensure!(expected.lines().count() > 36, "{expected}");
-    for lost in ["TRUE", "month IN (3, 4)"] {
-        bed.query(&format!("DELETE FROM opennebula.vm_showback WHERE {lost}"))?;
+    for change in [
+        "DELETE FROM vm_showback",
+        "UPDATE vm_showback SET body = 'at another price'",
+    ] {
+        bed.query(&format!("USE opennebula; {change}"))?;
         front_end.run(&["onepod", "restart", "showback"])?;
         until("the same costs", Duration::from_secs(30), || {
             ensure!(costs()? == expected);
