@@ -14,7 +14,7 @@ const { script } = workerData;
 // Calls that only read, so a process can repeat them.
 const LIST = /pool\.(info\w*|monitoring|accounting|showback)$|\.monitoring$|^hooklog\.info$/;
 
-// Converting this much takes about as long as the start of a process.
+// A thread answers no other call while it converts a list. This is about 400 virtual machines.
 const MAX_LIST_BYTES = 512 * 1024;
 
 // Without TCP's probes, a connection to a zone whose node is lost would stay open for ever.

@@ -24,6 +24,8 @@ const SLOT_MILLISECONDS = 1000;
 // For this long, a user's list that was too long goes straight to a process, so that oned does not make it twice.
 const LONG_LIST_MILLISECONDS = 10 * 60 * 1000;
 
+const NO_ANSWER = { data: { err: "the worker has exited" } };
+
 // Spreads a burst of calls to one zone. A slow call gives its slot up, so that it blocks nobody.
 class Slots {
   #free;
@@ -59,7 +61,7 @@ class Thread {
     this.#worker.on("error", (error) => console.error(`workers: a thread has failed: ${error.message}`));
     this.#worker.on("exit", () => {
       this.hasExited = true;
-      for (const id of this.#waiting.keys()) this.#finish(id, { data: { err: "the worker has exited" } });
+      for (const id of this.#waiting.keys()) this.#finish(id, NO_ANSWER);
     });
     this.#worker.unref();
   }
@@ -101,19 +103,25 @@ function sharedWorkerClass(ForkedWorker, script, maxThreads) {
   function callInProcess(data) {
     const worker = new ForkedWorker(script);
     worker.postMessage(data);
-    return new Promise((resolve) => (worker.onmessage = resolve)).finally(() => worker.terminate());
+    return new Promise((resolve) => {
+      worker.onmessage = resolve;
+      worker.onerror = () => resolve(NO_ANSWER);
+      worker.child.on("close", worker.onerror);
+    }).finally(() => worker.terminate());
   }
 
   async function call(data) {
     const { rpc, user, command, paramsCommand } = data?.config ?? {};
     const key = JSON.stringify([rpc, user, command, paramsCommand]);
-    if (longLists.has(key)) return callInProcess(data);
     if (!zones.has(rpc)) zones.set(rpc, new Slots(slotsPerZone));
-    const answer = await zones.get(rpc).during(async () => leastBusyThread().call(data));
-    if (answer) return answer;
-    longLists.add(key);
-    setTimeout(() => longLists.delete(key), LONG_LIST_MILLISECONDS).unref();
-    return callInProcess(data);
+    const slots = zones.get(rpc);
+    if (!longLists.has(key)) {
+      const answer = await slots.during(async () => leastBusyThread().call(data));
+      if (answer) return answer;
+      longLists.add(key);
+      setTimeout(() => longLists.delete(key), LONG_LIST_MILLISECONDS).unref();
+    }
+    return slots.during(async () => callInProcess(data));
   }
 
   return class {

@@ -2,6 +2,7 @@
 
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};
+use std::time::Instant;
 
 use serde_json::Value;
 use support::browser::Browser;
@@ -113,11 +114,17 @@ fn calls_that_hang_block_no_other(bed: &mut TestBed) -> Result<()> {
     let _front_end = bed.start_services()?;
     let user = User::create(bed)?;
 
+    let start = Instant::now();
     let unanswered = (0..30).map(|_| user.begin("vmpool/info"));
     let _unanswered = unanswered.collect::<Result<Vec<_>>>()?;
     let accept = |_| until("a connection", Duration::from_secs(30), || Ok(zone.accept()?));
     let _connections = (0..30).map(accept).collect::<Result<Vec<_>>>()?;
 
+    // Twelve calls begin in each second.
+    ensure!(
+        start.elapsed() > Duration::from_millis(1900),
+        "the burst was not spread"
+    );
     user.expect_own_answer()
 }
 
@@ -126,6 +133,9 @@ fn only_a_long_list_gets_a_process(bed: &mut TestBed) -> Result<()> {
     if !bed.has_real_packages_for("the lists of FireEdge") {
         return Ok(());
     }
+    let script =
+        bed.image.read(WORKER_SCRIPT)? + r#";if (require("fs").existsSync("/tmp/exit")) process.exit(1);"#;
+    bed.image.write(WORKER_SCRIPT, &script, 0o644)?;
     let front_end = bed.start_services()?;
     let session = opennebula::login("oneadmin", &bed.oneadmin)?;
     let list = || get_from_fireedge(&session, "templatepool/info")?.success();
@@ -148,7 +158,15 @@ fn only_a_long_list_gets_a_process(bed: &mut TestBed) -> Result<()> {
     until("the end of a worker's process", Duration::from_secs(30), || {
         ensure!(work_of_children(&front_end)? > before);
         Ok(())
-    })
+    })?;
+
+    front_end.run(&["touch", "/tmp/exit"])?;
+    let status = get_from_fireedge(&session, "templatepool/info")?.status;
+    ensure!(
+        status == 500,
+        "the call of a dead process has ended with {status}"
+    );
+    Ok(())
 }
 
 fn expect_a_process_for_each_call(bed: &TestBed, front_end: &Container) -> Result<()> {
