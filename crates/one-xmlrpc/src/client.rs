@@ -26,6 +26,7 @@ const ALL: i32 = -2;
 
 /// Objects in a page. The short form of a virtual machine takes 1 to 3 KiB.
 const PAGE: i32 = 500;
+const LARGE_PAGE: i32 = 2500;
 
 /// Objects that two pages have in common, because deleted ones move others to the page before.
 const OVERLAP: i32 = 50;
@@ -58,6 +59,7 @@ pub struct Client {
     timeout: Duration,
     connect_retry: Duration,
     response_limit: usize,
+    page: i32,
 }
 
 impl Client {
@@ -70,6 +72,7 @@ impl Client {
             timeout: DEFAULT_TIMEOUT,
             connect_retry: Duration::ZERO,
             response_limit: DEFAULT_RESPONSE_LIMIT,
+            page: PAGE,
         }
     }
 
@@ -86,6 +89,13 @@ impl Client {
     #[must_use]
     pub fn with_timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
+        self
+    }
+
+    /// Reads large pools faster, for more of oned's memory. For each page, the database passes over all earlier objects.
+    #[must_use]
+    pub fn with_large_pages(mut self) -> Self {
+        self.page = LARGE_PAGE;
         self
     }
 
@@ -219,7 +229,7 @@ impl Client {
         loop {
             let mut arguments = Vec::new();
             if pool.has_pages {
-                arguments.extend([ALL, offset, -PAGE].map(Argument::Int));
+                arguments.extend([ALL, offset, -self.page].map(Argument::Int));
             }
             arguments.extend(pool.state.map(Argument::Int));
             let visit_new = |object: &Object| {
@@ -228,10 +238,10 @@ impl Client {
                 }
             };
             let count = self.page(pool, &arguments, visit_new).await?;
-            if !pool.has_pages || i32::try_from(count).is_ok_and(|count| count < PAGE) {
+            if !pool.has_pages || i32::try_from(count).is_ok_and(|count| count < self.page) {
                 return Ok(());
             }
-            offset += PAGE - OVERLAP;
+            offset += self.page - OVERLAP;
         }
     }
 

@@ -71,7 +71,8 @@ async fn read(oned: &Endpoint, paths: &Paths) -> Result<(Inventory, Duration), B
     let started = Instant::now();
     let client = auth::log_in(oned, None, paths)
         .await?
-        .with_timeout(READING_TIMEOUT);
+        .with_timeout(READING_TIMEOUT)
+        .with_large_pages();
     let pools = async { Ok((read_pools(&client).await?, started.elapsed())) };
     let ((mut found, time), login) = tokio::try_join!(pools, login::check(&client, paths))?;
     found.service_login = login;

@@ -53,11 +53,11 @@ IdleHostDown: *host
 NoHostAvailable: {report: {inventory: {counts: {hosts: {"on": 0, disabled: 2}}}}, finding: every host is disabled}
 CapacityNearlyAllocated: {report: {inventory: {counts: {allocated_percent: 91}}}, finding: is allocated}
 VmsFailed: {report: {inventory: {counts: {vms: {failed: 1}}}}, finding: 1 VM failed}
-VmsStuck: {report: {checks: {progress: {overdue: [7]}}}, finding: "does not end: 7"}
-VmsPending: {report: {checks: {progress: {long_pending: [7]}}}, finding: "15 minutes: 7"}
-VmBackupsFailed: {report: {inventory: {counts: {failed_vm_backups: [7]}}}, finding: "backup has failed: 7"}
-VmBackupsOverdue: {report: {inventory: {counts: {overdue_vm_backups: [7]}}}, finding: "8 days: 7"}
+VmsStuck: {report: {checks: {progress: {overdue: [7]}}}, finding: "does not end: ID 7"}
+VmsPending: {report: {checks: {progress: {long_pending: [7]}}}, finding: "15 minutes: ID 7"}
+VmBackupsFailed: {report: {inventory: {counts: {failed_vm_backups: [7]}}}, finding: "backup has failed: ID 7"}
+VmBackupsOverdue: {report: {inventory: {counts: {overdue_vm_backups: [7]}}}, finding: "8 days: ID 7"}
 DatastoreNearlyFull: {report: {inventory: {counts: {datastores: [{total: 100, free: 9, reserve: 5}]}}}, finding: datastore nearly full}
 DatastoreFull: {report: {inventory: {counts: {datastores: [{total: 100, free: 2, reserve: 5}]}}}, finding: datastore full}
-NetworkNearlyFull: {report: {inventory: {counts: {nearly_full_networks: [7]}}}, finding: "address range: 7"}
+NetworkNearlyFull: {report: {inventory: {counts: {nearly_full_networks: [7]}}}, finding: "address range: ID 7"}
 CloudMetricsMissing: {report: {inventory: {counts: null}}, finding: a call to oned has failed}

@@ -64,10 +64,10 @@ impl Severity {
         applies.then(|| self.finding(text))
     }
 
-    /// A finding such as "2 images failed: 4, 7. Step.", unless there are no ids.
+    /// A finding such as "2 images failed: ID 4, 7. Step.", unless there are no ids.
     fn listed(self, ids: &[i32], noun: &str, what: &str, step: &str) -> Option<Finding> {
         let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
-        self.counted(ids.len(), noun, &format!("{what}: {}. {step}.", list(&ids)))
+        self.counted(ids.len(), noun, &format!("{what}: ID {}. {step}.", list(&ids)))
     }
 
     /// A finding such as "2 hosts in error", unless the number is 0.

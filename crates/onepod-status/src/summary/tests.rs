@@ -245,7 +245,7 @@ fn a_planned_restore_and_a_young_operation_are_no_problems() {
 #[test]
 fn the_scheduler_is_blamed_only_if_it_gives_no_reason() {
     for (unexplained, text) in [
-        (7, "without an answer of the scheduler: 7"),
+        (7, "without an answer of the scheduler: ID 7"),
         (8, "`onevm show ID` says why"),
     ] {
         let summary = summary_after(|it| {

@@ -24,7 +24,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long the command waits for a new inventory. The rest of the status matters most when oned hangs.
 const INVENTORY_TIMEOUT: Duration = Duration::from_secs(3);
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(40);
 
 /// Arguments of `onepod status`.
 #[derive(Debug, clap::Args)]
