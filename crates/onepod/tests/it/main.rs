@@ -19,6 +19,7 @@ mod messages;
 mod order;
 mod orphans;
 mod pod;
+mod preflight;
 mod prepare;
 mod restart;
 mod saml;
