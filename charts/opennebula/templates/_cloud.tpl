@@ -5,6 +5,11 @@
 {{- range .Values.cloud }}{{ if . }}yes{{ end }}{{ end -}}
 {{- end -}}
 
+{{/* The name of the Secret with the declaration. */}}
+{{- define "opennebula.cloud.secret" -}}
+{{ include "opennebula.fullname" . }}-declared
+{{- end -}}
+
 {{/* The secretKeyRefs in cloud, as NAME/KEY with blanks between them. A large cloud is slow to search, so the context keeps the result. */}}
 {{- define "opennebula.cloud.references" -}}
 {{- if not (hasKey . "cloudReferences") -}}
@@ -43,7 +48,7 @@ volumeMounts:
   - {name: cloud-{{ sha256sum $name | trunc 8 }}, mountPath: /run/secrets/cloud/{{ $name }}, readOnly: true}
   {{- end }}
 volumes:
-  - {name: onepod-cloud, secret: {secretName: {{ $fullname }}-declared, optional: true, defaultMode: 288}}
+  - {name: onepod-cloud, secret: {secretName: {{ include "opennebula.cloud.secret" . }}, optional: true, defaultMode: 288}}
   {{- range $name, $_ := $secrets }}
   - {name: cloud-{{ sha256sum $name | trunc 8 }}, secret: {secretName: {{ quote $name }}, optional: true, defaultMode: 288}}
   {{- end }}

@@ -46,14 +46,20 @@ What an existing installation has, and what Kubernetes refuses to change in it. 
 {{- end -}}
 
 {{/*
-Not empty if this upgrade needs none of its Jobs, because the cluster already runs the workload (_workload.tpl). In doubt it is empty.
-Helm stores the rendered hooks for later rollbacks, so only the event pre-upgrade may depend on it.
+Words for what this upgrade changes in the workload (_workload.tpl), and for each doubt about that. "declaration" is the value cloud.
+Helm stores the rendered hooks for later rollbacks, so only the events of upgrades may depend on them.
 */}}
-{{- define "opennebula.installed.isUnchanged" -}}
-{{- if not (hasKey . "isUnchanged") -}}
-{{- $_ := set . "isUnchanged" (and .Release.IsUpgrade (not .Values.restore.snapshot) (not (include "opennebula.installed.differences" .))) -}}
+{{- define "opennebula.installed.changes" -}}
+{{- if not (hasKey . "changes") -}}
+{{- $_ := set . "changes" "all" -}}
+{{- if and .Release.IsUpgrade (not .Values.restore.snapshot) }}{{ $_ = set . "changes" (include "opennebula.installed.differences" . | trim) }}{{ end -}}
 {{- end -}}
-{{- if .isUnchanged }}true{{ end -}}
+{{- .changes -}}
+{{- end -}}
+
+{{/* Not empty unless the running pods and their keys certainly stay. */}}
+{{- define "opennebula.installed.mayRestart" -}}
+{{- if not (has (include "opennebula.installed.changes" .) (list "" "declaration")) }}true{{ end -}}
 {{- end -}}
 
 {{/* Words for what separates the cluster from the workload; empty if nothing does. */}}
@@ -63,8 +69,8 @@ Helm stores the rendered hooks for later rollbacks, so only the event pre-upgrad
 {{- /* A revision that failed may have been applied in part, or have left OpenNebula quiesced. */ -}}
 {{- $revision := printf "sh.helm.release.v1.%s.v%d" .Release.Name (sub .Release.Revision 1) -}}
 {{- if ne (dig "metadata" "annotations" "checksum/release" "" $frontEnd) (include "opennebula.workload.checksum" .) }} checksum
-{{- else if ne (lookup "v1" "Secret" $namespace $revision | dig "metadata" "labels" "status" "") "deployed" }} revision
 {{- else -}}
+{{- if ne (lookup "v1" "Secret" $namespace $revision | dig "metadata" "labels" "status" "") "deployed" }} revision{{ end -}}
 {{- range .workload -}}
 {{- if eq .kind "StatefulSet" -}}
 {{- include "opennebula.installed.rolloutDifferences" (dict "wanted" . "found" (lookup "apps/v1" .kind $namespace .metadata.name)) -}}
@@ -73,7 +79,9 @@ Helm stores the rendered hooks for later rollbacks, so only the event pre-upgrad
 {{- $found := lookup "v1" .kind (.metadata.namespace | default $namespace) .metadata.name -}}
 {{- $content := merge dict (.data | default dict) (.binaryData | default dict) -}}
 {{- range $key, $text := .stringData }}{{ $_ := set $content $key (toString $text | b64enc) }}{{ end -}}
-{{- if not (and $found (deepEqual $content (merge dict ($found.data | default dict) ($found.binaryData | default dict)))) }} content{{ end -}}
+{{- if not (and $found (deepEqual $content (merge dict ($found.data | default dict) ($found.binaryData | default dict)))) -}}
+{{- if eq (toString .metadata.name) (include "opennebula.cloud.secret" $) }} declaration{{ else }} content{{ end -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- range $name, $keys := include "opennebula.generatedSecrets" . | fromYaml -}}

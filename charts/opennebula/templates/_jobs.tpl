@@ -51,7 +51,13 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 {{- end -}}
 
-{{/* The events of a hook that runs before an installation, and before an upgrade that changes the workload. */}}
+{{/* The events of a hook that runs before an installation. Call with a text that is not empty if it also runs before this upgrade. */}}
 {{- define "opennebula.installEvents" -}}
-pre-install{{ if not (include "opennebula.installed.isUnchanged" .) }},pre-upgrade{{ end }}
+pre-install{{ if . }},pre-upgrade{{ end }}
+{{- end -}}
+
+{{/* The labels and annotations of a Job's pod without the sidecar of a service mesh, which could keep the Job from ending. */}}
+{{- define "opennebula.withoutMesh" -}}
+labels: {sidecar.istio.io/inject: "false", istio.io/dataplane-mode: none}
+annotations: {linkerd.io/inject: disabled}
 {{- end -}}

@@ -31,7 +31,7 @@ app.kubernetes.io/component: trial
 {{- $pods := "" -}}
 {{- range .workload }}{{ if eq (toString .kind) "StatefulSet" }}{{ $pods = print $pods (toJson .spec) }}{{ end }}{{ end -}}
 {{- /* Without the value cloud, this copy is missing. The Job must not find the installed declaration instead. */ -}}
-{{- $originals := list (printf "Secret/%s-declared" (include "opennebula.fullname" .)) -}}
+{{- $originals := list (print "Secret/" (include "opennebula.cloud.secret" .)) -}}
 {{- range .workload -}}
 {{- if and (has .kind (list "ConfigMap" "Secret")) (contains (toJson .metadata.name) $pods) -}}
 {{- $originals = append $originals (printf "%s/%v" .kind .metadata.name) -}}
@@ -122,8 +122,8 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
 {{- if .Values.jobs.rbac -}}
 {{- $spec = merge $spec (dict "serviceAccountName" (include "opennebula.preflight.name" .) "automountServiceAccountToken" true) -}}
 {{- end -}}
-{{- /* The sidecar of a service mesh could keep the Job from ending. The running database admits pods with the label opennebula-job. */ -}}
-{{- $own := dict "labels" (dict "sidecar.istio.io/inject" "false" "istio.io/dataplane-mode" "none" "opennebula-job" "quiesce") "annotations" (dict "linkerd.io/inject" "disabled") -}}
+{{- /* The running database admits pods with the label opennebula-job. */ -}}
+{{- $own := merge (dict "labels" (dict "opennebula-job" "quiesce")) (include "opennebula.withoutMesh" . | fromYaml) -}}
 {{- include "opennebula.jobPod" (merge (dict "root" . "component" "preflight" "spec" (toYaml $spec)) $own) -}}
 {{- end -}}
 
@@ -188,7 +188,7 @@ Returns, as JSON, the references that files/preflight.sh must find. Call with a 
 {{- $folders := dict
       "work" (dict "emptyDir" dict)
       "installed" (dict "configMap" (dict "name" $fullname "optional" true))
-      "declared" (dict "secret" (dict "secretName" (print $fullname "-declared") "optional" true)) -}}
+      "declared" (dict "secret" (dict "secretName" (include "opennebula.cloud.secret" .root) "optional" true)) -}}
 {{- if .root.Values.jobs.rbac }}{{ $_ := set $folders "release" (dict "configMap" (dict "name" (include "opennebula.preflight.name" .root))) }}{{ end -}}
 {{- range $index, $_ := .required -}}
 {{- $source := dict "name" .source "optional" true -}}

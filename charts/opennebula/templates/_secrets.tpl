@@ -110,7 +110,7 @@ sources:
 {{/* Hook annotations of the Secrets Job and its RBAC objects. Call with a dict: root, weight. */}}
 {{- define "opennebula.secretsHook" -}}
 {{- if .root.Values.secretsJob.hook -}}
-{{- $events := include "opennebula.installEvents" .root -}}
+{{- $events := include "opennebula.installEvents" (include "opennebula.installed.mayRestart" .root) -}}
 {{- include "opennebula.hook" (dict "events" $events "weight" .weight) -}}
 {{- end -}}
 {{- end -}}

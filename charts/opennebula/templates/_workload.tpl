@@ -1,6 +1,6 @@
 {{/*
 The workload is what the Jobs before an upgrade protect: the StatefulSets with their claims, settings, Secrets and database.
-opennebula.installed.isUnchanged compares it with the cluster.
+opennebula.installed.changes compares it with the cluster.
 */}}
 
 {{/* Sets .workload to the list of the workload's objects. All templates of a chart share their context, so the objects are rendered once. */}}
@@ -35,14 +35,16 @@ opennebula.installed.isUnchanged compares it with the cluster.
 
 {{/*
 The checksum of the workload and of the Jobs' switches. Objects that may contain a password count only by name, because the password could be guessed
-from a checksum.
+from a checksum. The Secret of the value cloud does not count, because the pod mounts it whether it exists or not.
 */}}
 {{- define "opennebula.workload.checksum" -}}
 {{- include "opennebula.workload.load" . -}}
 {{- $parts := list .Chart.Version .Values.upgrade .Values.secretsJob.hook .Values.jobs.rbac (include "opennebula.generatedSecrets" .) -}}
 {{- range .workload -}}
 {{- $isPublic := has .kind (list "StatefulSet" "PersistentVolumeClaim" "ServiceAccount" "MariaDB" "Database" "User" "Grant") -}}
+{{- if ne (toString .metadata.name) (include "opennebula.cloud.secret" $) -}}
 {{- $parts = append $parts (ternary . (list .kind .metadata.name) $isPublic) -}}
+{{- end -}}
 {{- end -}}
 {{- toJson $parts | sha256sum -}}
 {{- end -}}

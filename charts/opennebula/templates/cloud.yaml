@@ -8,7 +8,7 @@ kind: Secret
 metadata:
   {{- /* A client-side apply copies the object into an annotation, which can have 256 KiB. */}}
   {{- $annotations := ternary (dict "argocd.argoproj.io/sync-options" "ServerSideApply=true") dict (gt (len $file) 150000) }}
-  {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-declared" (include "opennebula.fullname" .)) "component" "front-end" "annotations" $annotations) | nindent 2 }}
+  {{- include "opennebula.metadata" (dict "root" . "name" (include "opennebula.cloud.secret" .) "component" "front-end" "annotations" $annotations) | nindent 2 }}
 type: Opaque
 data:
   cloud.yaml: {{ b64enc $file }}

@@ -2,7 +2,7 @@
 {{/* The preflight is a Job that runs before Helm changes anything: see docs/upgrading.md. _preflight.tpl derives its pod from the front-end's. */}}
 {{- if include "opennebula.preflight.scope" . }}
 {{- $name := include "opennebula.preflight.name" . }}
-{{- $events := include "opennebula.installEvents" . }}
+{{- $events := include "opennebula.installEvents" (include "opennebula.installed.changes" .) }}
 {{- $hook := include "opennebula.hook" (dict "events" (print $events ",pre-rollback") "weight" "-5") | fromYaml }}
 {{- $copies := include "opennebula.preflight.copies" . | fromJson }}
 {{- range $object := .workload }}

@@ -6,7 +6,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- $events := ternary "pre-upgrade,pre-rollback" "pre-rollback" (empty (include "opennebula.installed.isUnchanged" .)) }}
+  {{- $events := ternary "pre-rollback" "pre-upgrade,pre-rollback" (empty (include "opennebula.installed.mayRestart" .)) }}
   {{- $annotations := include "opennebula.reportingHook" (dict "events" $events "weight" "10") | fromYaml }}
   {{- include "opennebula.metadata" (dict "root" . "name" (printf "%s-quiesce" $fullname) "component" "verify" "annotations" $annotations) | nindent 2 }}
 spec:

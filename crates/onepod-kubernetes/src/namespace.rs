@@ -6,6 +6,7 @@ use hyper::body::Bytes;
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use k8s_openapi::jiff::Timestamp;
 use kube::api::{DeleteParams, GetParams, ListParams, LogParams, Patch, PatchParams, PostParams};
 use kube::core::{Request, request};
 use kube::{Resource, ResourceExt as _};
@@ -64,6 +65,16 @@ impl Namespace {
         self.patch::<Pod>(&own_pod_name(), &PatchParams::default(), &patch)
             .await
             .map(drop)
+    }
+
+    /// The kubelet updates a pod's mounted Secrets every 60 to 90 s, and whenever the pod's annotations change. A missing pod is no error.
+    pub async fn refresh_volumes(&self, pod: &str) -> Result<(), RequestError> {
+        if self.get::<Pod>(pod).await?.is_some() {
+            let annotations = json!({"opennebula-refreshed": Timestamp::now().to_string()});
+            let patch = Patch::Merge(json!({"metadata": {"annotations": annotations}}));
+            self.patch::<Pod>(pod, &PatchParams::default(), &patch).await?;
+        }
+        Ok(())
     }
 
     /// The object with this name, if it exists.

@@ -26,6 +26,7 @@ pub(crate) mod probe;
 pub(crate) mod proxy;
 pub(crate) mod quiesce;
 pub(crate) mod recover;
+pub(crate) mod refresh;
 pub(crate) mod render;
 pub(crate) mod restart;
 pub(crate) mod restore;

@@ -28,7 +28,7 @@ use crate::measure::front_end;
 enum Verb {
     /// Measure onepod and its peers, and write the tables
     Run(Run),
-    /// Measure an upgrade that changes nothing, on a running cluster
+    /// Measure upgrades that restart nothing, on a running cluster
     Upgrade(measure::upgrade::Args),
     /// Starts and stops of the image, in namespaces of their own
     #[command(hide = true)]

@@ -76,6 +76,7 @@ fn upgrade(repo: &Repo) -> Result<()> {
         .args(["upgrade", "--report", REPORT, "--image-tag", &cluster.tag])
         .arg("--kubeconfig")
         .arg(&cluster.kubeconfig)
+        .args(["--kubectl", &cluster.kubectl.shown()])
         .arg("--helm")
         .arg(&cluster.helm)
         .dir(&repo.root)

@@ -37,3 +37,11 @@ fn no_password_can_be_guessed_from_it() {
     });
     assert_eq!(first, second);
 }
+
+#[test]
+fn the_first_declaration_leaves_it_alone() {
+    assert_eq!(
+        checksum(&json!({"cloud": {"groups": {"new": {}}}})),
+        checksum(&json!({}))
+    );
+}

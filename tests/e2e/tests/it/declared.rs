@@ -1,9 +1,10 @@
 //! The declared cloud under Helm: the commands of docs/declared-cloud.md, and values that the preflight refuses.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{Event, Secret};
 use serde_json::{Value, json};
 
 use crate::cluster::until;
@@ -20,6 +21,17 @@ pub(crate) fn create_password(release: &Release) -> Result<Value> {
         .cluster
         .create::<Secret>(json!({"metadata": {"name": "opennebula-cloud"}, "stringData": data}))?;
     Ok(json!({"secretKeyRef": {"name": "opennebula-cloud", "key": "alice"}}))
+}
+
+/// The name and the uid of each. Helm has deleted the Jobs themselves.
+fn started_jobs(release: &Release) -> Result<BTreeSet<(String, String)>> {
+    let objects = release
+        .cluster
+        .list::<Event>()?
+        .into_iter()
+        .map(|event| event.involved_object);
+    let jobs = objects.filter(|object| object.kind.as_deref() == Some("Job"));
+    Ok(jobs.filter_map(|job| job.name.zip(job.uid)).collect())
 }
 
 /// The release must not have a declared cloud yet.
@@ -42,7 +54,19 @@ pub(crate) fn steps(release: &mut Release) -> Result<()> {
         },
     )?;
     release.step("a tenant can log in", |release| {
+        let before = started_jobs(release)?;
         shell.play(PAGE, "## Add a tenant")?;
+        let jobs = &started_jobs(release)? - &before;
+        let names = jobs.iter().map(|(name, _)| name);
+        ensure!(
+            names.eq(["opennebula-preflight", "opennebula-refresh"]),
+            "{jobs:?}"
+        );
+        let annotations = release.front_end()?.metadata.annotations.unwrap_or_default();
+        ensure!(
+            annotations.contains_key("opennebula-refreshed"),
+            "{annotations:?}"
+        );
         let password = release.cluster.secret("opennebula-cloud", "carol")?;
         release.secrets.add("carol", &password);
         let login = format!("carol:{}", password.trim());
