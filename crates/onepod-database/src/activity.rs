@@ -21,18 +21,24 @@ pub async fn last_monitored(settings: &Settings, paths: &Paths) -> Result<BTreeM
     Ok(by_id(query::numbers(query, settings, paths).await?))
 }
 
-/// The ids of the guests that a host has reported although oned does not have them there. A foreign domain has the id -1.
-pub async fn zombies(settings: &Settings, paths: &Paths) -> Result<Vec<i32>, QueryError> {
-    let rows = query::pairs(
-        "SELECT body, '' FROM host_pool WHERE body LIKE '%<ZOMBIES>%'",
-        settings,
-        paths,
-    )
-    .await?;
+/// The guests that a monitored host has reported although oned does not have them there. Each id has the time at which that machine last
+/// came to a host or left one, or 0. A foreign domain has the id -1.
+pub async fn zombies(settings: &Settings, paths: &Paths) -> Result<BTreeMap<i32, i64>, QueryError> {
+    // A disabled host is still monitored. Any other host keeps its last report.
+    let query = "SELECT body, '' FROM host_pool WHERE state IN (2, 4) AND body LIKE '%<ZOMBIES>%'";
+    let rows = query::pairs(query, settings, paths).await?;
     let ids = rows
         .iter()
         .flat_map(|(host, _)| element(host, "ZOMBIES").unwrap_or_default().split(','));
-    Ok(ids.filter_map(|id| id.trim().parse().ok()).collect())
+    let mut zombies = by_id(ids.map(|id| (id.trim().to_owned(), 0)).collect());
+    if !zombies.is_empty() {
+        let ids = zombies.keys().map(i32::to_string).collect::<Vec<_>>().join(", ");
+        let query = format!(
+            "SELECT CAST(vid AS CHAR), CAST(MAX(CASE etime WHEN 0 THEN stime ELSE etime END) AS CHAR) FROM history WHERE vid IN ({ids}) GROUP BY vid"
+        );
+        zombies.extend(by_id::<i64>(query::numbers(&query, settings, paths).await?));
+    }
+    Ok(zombies)
 }
 
 /// How many percent of the server's `max_connections` are in use.
@@ -50,4 +56,25 @@ fn by_id<T>(rows: Vec<(String, T)>) -> BTreeMap<i32, T> {
     rows.into_iter()
         .filter_map(|(id, value)| Some((id.parse().ok()?, value)))
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_offline_host_has_no_zombies() {
+        let scratch = scratch::Scratch::new();
+        let (settings, paths) = (&scratch::settings(&[]), &scratch.paths);
+        fs::create_dir_all(paths.data()).unwrap();
+        fs::write(paths.sqlite(), "").unwrap();
+        let tables = "CREATE TABLE host_pool (state, body); CREATE TABLE history (vid, stime, etime);
+            INSERT INTO host_pool VALUES (2, '<ZOMBIES><![CDATA[5, 6]]></ZOMBIES>'), (8, '<ZOMBIES><![CDATA[7]]></ZOMBIES>');
+            INSERT INTO history VALUES (5, 10, 20), (5, 30, 0)";
+        query::execute(&[tables], settings, paths).await.unwrap();
+
+        assert_eq!(zombies(settings, paths).await.unwrap(), [(5, 30), (6, 0)].into());
+    }
 }

@@ -33,7 +33,7 @@ pub(super) struct Sample {
     pub(super) vms: BTreeMap<i32, usize>,
     pub(super) hosts: BTreeMap<i32, i64>,
     pub(super) max_monitoring_age: Option<Duration>,
-    pub(super) zombies: Vec<i32>,
+    pub(super) zombies: BTreeMap<i32, i64>,
     pub(super) zombie_time: Duration,
     pub(super) connections_percent: u64,
     pub(super) drivers: BTreeMap<&'static str, Option<Duration>>,
@@ -45,7 +45,7 @@ pub(super) struct Tracker {
     vms: Ages<i32, usize>,
     hosts: Ages<i32, i64>,
     drivers: Ages<&'static str, Duration>,
-    zombies: Ages<i32, ()>,
+    zombies: Ages<i32, i64>,
     pending: Vec<i32>,
     last_deployment: Option<Instant>,
 }
@@ -107,11 +107,11 @@ impl Tracker {
                 .and_then(|state| lcm_states::name(*state))
                 .is_some_and(is_operation)
         };
-        let zombies = sample.zombies.into_iter().filter(|id| *id >= 0 && !is_busy(id));
-        view.zombies = older_than(
-            sample.zombie_time,
-            &self.zombies.observe(zombies.map(|id| (id, ())), now),
-        );
+        let zombies = sample
+            .zombies
+            .into_iter()
+            .filter(|(id, _)| *id >= 0 && !is_busy(id));
+        view.zombies = older_than(sample.zombie_time, &self.zombies.observe(zombies, now));
         view.is_datastore_driver_idle = is_idle(DATASTORE_DRIVER);
         view.connections_percent = sample.connections_percent;
         view
@@ -129,12 +129,16 @@ pub(super) fn max_monitoring_age(monitord: &Document) -> Option<Duration> {
         .then_some(Duration::from_secs(age))
 }
 
-/// A host's list of guests may be from just before a migration or a shutdown has ended, so the next list must confirm a zombie.
+/// A host's probe still lists a guest in the six runs after it has left (7.4.0, `probe_db.conf`). oned keeps that list until the first
+/// run after the next `SYNC_STATE_VM`. Two minutes allow for the time of the runs themselves.
 pub(super) fn zombie_time(monitord: &Document) -> Duration {
-    let period = monitord
-        .get_in("PROBES_PERIOD", "SYNC_STATE_VM")
-        .and_then(|text| text.parse().ok());
-    Duration::from_secs(period.unwrap_or(180_u64).saturating_add(60))
+    let period = |name, default: u32| {
+        let configured = monitord
+            .get_in("PROBES_PERIOD", name)
+            .and_then(|text| text.parse().ok());
+        Duration::from_secs(configured.unwrap_or(default).into())
+    };
+    period("STATE_VM", 5) * 7 + period("SYNC_STATE_VM", 180) + Duration::from_mins(2)
 }
 
 fn older_than(limit: Duration, ages: &BTreeMap<i32, Duration>) -> Vec<i32> {
@@ -228,12 +232,12 @@ mod tests {
     }
 
     #[test]
-    fn a_zombie_outlasts_one_report_and_any_operation() {
+    fn a_zombie_outlasts_the_probes_memory_and_any_operation() {
         const MIGRATE: usize = 4;
-        for (minutes, expected) in [(3, &[][..]), (4, &[7])] {
-            let view = after(minutes, |sample, _| {
+        for (minutes, expected) in [(5, &[][..]), (6, &[7])] {
+            let view = after(minutes, |sample, minute| {
                 sample.vms.insert(6, MIGRATE);
-                sample.zombies = vec![-1, 6, 7];
+                sample.zombies = [(-1, 0), (5, (minute / 3).into()), (6, 0), (7, 0)].into();
                 sample.zombie_time = zombie_time(&Document::parse("").unwrap());
             });
             assert_eq!(view.zombies, expected);
