@@ -27,7 +27,7 @@ module OnepodGrantedFiles
     body = "<FILES><![CDATA[#{files}]]></FILES>".unpack1('H*')
     OnepodApi.sql("REPLACE INTO system_attributes VALUES ('ONEPOD_GRANTS_#{id}', CAST(X'#{body}' AS CHAR))")
     File.binwrite(COPY, "#{id} #{files}\n", mode: 'a')
-  rescue RuntimeError => e
+  rescue StandardError => e
     # A quiesced oned refuses SQL, but lets the machine finish its boot.
     warn "onepod records the context files of the virtual machine #{id} at its next boot: #{e.message}"
   end

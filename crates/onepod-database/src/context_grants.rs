@@ -17,6 +17,13 @@ const PREFIX: &str = "ONEPOD_GRANTS_";
 
 /// Writes the drivers' copy. In a database that has no grants yet, the machines first get the files that they name.
 pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
+    if !query::tables(settings, paths)
+        .await?
+        .iter()
+        .any(|table| table == "vm_pool")
+    {
+        return Ok(());
+    }
     let query = format!("SELECT name, body FROM system_attributes WHERE name LIKE '{PREFIX}%' ORDER BY name");
     let mut grants = query::pairs(&query, settings, paths).await?;
     if grants.is_empty() {

@@ -8,6 +8,7 @@ use onepod_backup::BackupError;
 use onepod_backup::installation::{Installation, store};
 use onepod_database::lease::volume::{self, VolumeLock};
 use onepod_database::proxy::{Proxy, Supervision};
+use onepod_database::state::DatabaseState;
 use onepod_database::{context_grants, counters, mysql};
 use onepod_federation::RoleError;
 use onepod_federation::role::{self, Admitted, Fit};
@@ -451,7 +452,7 @@ impl<'a> Start<'a> {
         {
             stage.note(&repair);
         }
-        if !database.is_bootstrapping() {
+        if !database.is_bootstrapping() && !matches!(database.state, DatabaseState::Unknown(_)) {
             let grants = async || context_grants::prepare(&database.settings, self.paths).await;
             let prepared = database.retry(&stage, |_| true, grants).await;
             prepared.map_err(|error| {
