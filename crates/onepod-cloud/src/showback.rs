@@ -1,6 +1,6 @@
 //! The timer `showback`: calculates the costs of virtual machines, one month at a time.
 //!
-//! Without a period, oned parses the cloud's whole history in pieces of 10,000 records (7.4.0, `calculate_showback`).
+//! One call holds up to 10,000 records in oned's memory, and ignores all further ones (7.4.0, `calculate_showback`).
 
 use std::time::Duration;
 
@@ -22,9 +22,10 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
     let month_of = |time| TimeZone::system().to_datetime(time).date().first_of_month();
     let current = month_of(Timestamp::now());
     let client = auth::log_in(oned, None, paths).await?.with_timeout(CALL_TIMEOUT);
-    for date in month_of(first)
-        .series(1.month())
-        .take_while(|month| *month <= current)
+    // The newest month comes first, in case the timer's limit ends the run.
+    for date in current
+        .series(-1.month())
+        .take_while(|month| *month >= month_of(first))
     {
         tracing::info!("showback: calculating {}", date.strftime("%Y-%m"));
         let (month, year) = (i32::from(date.month()), i32::from(date.year()));
