@@ -41,6 +41,8 @@ pub fn template(dir: &Path) -> Result<()> {
                 "--skip-test-db",
             ])
             .args(["--user=root", "--innodb-log-file-size=4M"])
+            // A starting server deletes the temporary tables of every other server in its folder.
+            .arg(format!("--tmpdir={}", dir.display()))
             .arg(format!("--datadir={}", unfinished.display())),
     )
     .context("the tests need a real MariaDB: apt-get install --no-install-recommends mariadb-server")?;

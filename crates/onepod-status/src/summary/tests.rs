@@ -217,13 +217,16 @@ fn a_remark_of_the_start_is_named_by_its_stage() {
 fn a_guest_is_named_once_as_a_zombie_or_after_a_restore() {
     assert_only_finding(
         &summary_after(|report| report.checks.progress.zombies = vec![4, 7]),
-        "(zombies): 4, 7",
+        "(zombies): ID 4, 7",
     );
     let restored = summary_after(|report| {
         report.checks.progress.zombies = vec![4];
         report.guests.unknown = vec![4];
     });
-    assert_only_finding(&restored, "1 VM unknown to the database: 4. Run `onepod recover`");
+    assert_only_finding(
+        &restored,
+        "1 VM unknown to the database: ID 4. Run `onepod recover`",
+    );
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! A cloud in its third year, with 2,000 running and 48,000 terminated virtual machines, beside plain oned.
 
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -8,7 +9,7 @@ use support::opennebula::Value::{self, Bool, Int, Text};
 use support::opennebula::{call, new_user};
 use support::process;
 use support::testbed::TestBed;
-use support::wait::{pause, until_every};
+use support::wait::pause;
 
 use super::Bench;
 use super::calls::rate;
@@ -46,8 +47,14 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         goal: goal.map(str::to_owned),
         lines: Setup::lines(&figures, name),
     };
+    let server = process::run(Command::new("mariadbd").args(["--no-defaults", "--version"]))?;
+    let version = server
+        .split([' ', '-'])
+        .skip_while(|word| *word != "Ver")
+        .nth(1)
+        .unwrap_or_default();
     let cloud = format!(
-        "Real OpenNebula with 2,000 running and 48,000 terminated machines of 50 users, copied from two real ones. Both MariaDBs have a buffer \
+        "Real OpenNebula with 2,000 running and 48,000 terminated machines of 50 users, copied from two real ones. Both servers are MariaDB {version} with a buffer \
          pool of 128 MiB and their files in memory, and only onepod's has TLS. Median of {ROUNDS} turns. Five pages of 200, as Sunstone asks, for a \
          tenant with 40 machines."
     );
@@ -93,6 +100,13 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             None,
             "oned's largest resident memory during the first calculation; one run.",
         ),
+        table(
+            "billed",
+            "machines with costs",
+            "machines",
+            None,
+            "After the same calculation.",
+        ),
     ])
 }
 
@@ -137,7 +151,9 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
         }
         Ok(())
     })?;
-    record("showback", showback(bed, &container, args.setup)?);
+    record("showback", showback(&container, args.setup)?);
+    let billed = bed.query("SELECT COUNT(DISTINCT vmid) FROM opennebula.vm_showback")?;
+    record("billed", billed.trim().parse()?);
     Ok(())
 }
 
@@ -151,7 +167,6 @@ fn populate(bed: &mut TestBed, setup: Setup) -> Result<()> {
     cloud::enlarge_buffer_pool(bed)?;
     let mut container = bed.start_services()?;
     bed.call("one.user.allocate", &new_user("tenant", "tenant-password"))?;
-    container.run(&["oneacl", "create", "@1 NET/* USE"])?;
     Cloud::new(bed)?.with_owner(TENANT).grow(bed, 2)?;
     call(TENANT, "one.vm.action", &[Text("terminate-hard"), Int(1)])?;
     cloud::wait_for(bed, "vm_pool WHERE state = 6", 1)?;
@@ -212,7 +227,7 @@ fn compare_writes(bed: &TestBed) -> Result<()> {
 }
 
 /// In MiB.
-fn showback(bed: &TestBed, container: &Container, setup: Setup) -> Result<f64> {
+fn showback(container: &Container, setup: Setup) -> Result<f64> {
     let is_oned = |pid: &u32| process::name(*pid).is_some_and(|name| name == "oned");
     let oned = family(container.pid()?)
         .into_iter()
@@ -220,20 +235,7 @@ fn showback(bed: &TestBed, container: &Container, setup: Setup) -> Result<f64> {
         .context("oned does not run")?;
     match setup {
         Setup::Plain => container.run(&["oneshowback", "calculate"])?,
-        _ => container.run(&["onepod", "restart", "showback"])?,
+        _ => container.run(&["onepod", "restart", "showback", "--timeout=1200"])?,
     };
-    until_every(
-        Duration::from_secs(2),
-        "the costs of all machines",
-        Duration::from_mins(10),
-        || {
-            ensure!(
-                bed.query("SELECT COUNT(DISTINCT vmid) FROM opennebula.vm_showback")?
-                    .trim()
-                    == "50000"
-            );
-            Ok(())
-        },
-    )?;
     Ok(peak_kb(oned) / 1024.0)
 }

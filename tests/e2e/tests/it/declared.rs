@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Event, Secret};
 use serde_json::{Value, json};
 
@@ -34,10 +35,28 @@ fn started_jobs(release: &Release) -> Result<BTreeSet<(String, String)>> {
     Ok(jobs.filter_map(|job| job.name.zip(job.uid)).collect())
 }
 
+/// After another client has changed a `StatefulSet`, every upgrade runs all Jobs.
+fn forget_edits(release: &Release) -> Result<()> {
+    for name in release.cluster.names::<StatefulSet>()? {
+        let mut fields = release
+            .cluster
+            .get::<StatefulSet>(&name)?
+            .metadata
+            .managed_fields
+            .unwrap_or_default();
+        fields.retain(|entry| entry.manager.as_deref() == Some("helm"));
+        release
+            .cluster
+            .patch::<StatefulSet>(&name, &json!({"metadata": {"managedFields": fields}}))?;
+    }
+    Ok(())
+}
+
 /// The release must not have a declared cloud yet.
 pub(crate) fn steps(release: &mut Release) -> Result<()> {
     let shell = Shell::new(release)?;
     let pod = release.front_end()?;
+    forget_edits(release)?;
     release.step(
         "the first declaration, with a Secret, needs no restart",
         |release| {
