@@ -6,6 +6,7 @@ use std::process::Command;
 use serde_json::json;
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the test has no reaper")]
 fn only_a_first_installation_passes_without_a_look_at_the_data() {
     let folder = tempfile::tempdir().unwrap();
     for (is_upgrade, words) in [
