@@ -31,6 +31,7 @@ module OnepodCheckGuards
         check_images
         check_size
         check_machines
+        judge('record_grants.rb', 'class HookManagerDriver < OpenNebulaDriver', File.read(program('one_hm')))
         expect('guards.cjs', 'all guards are attached', 'node', "#{__dir__}/check-guards.cjs")
       end
     ensure

@@ -9,6 +9,8 @@ when %r{/mads/one_datastore\.rb\0}
 when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/guard_transfers'
   require '/usr/share/onepod/guard_remote_commands'
+when %r{/mads/one_hm\.rb\0}
+  require '/usr/share/onepod/record_grants'
 when %r{/tm/[^/\0]+/restore\0}
   require '/usr/share/onepod/guard_restore'
 end

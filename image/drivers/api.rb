@@ -10,11 +10,17 @@ module OnepodApi
 
   # The object's XML element, or nil if there is no such object.
   def self.info(kind, id)
-    document("one.#{kind}.info", Integer(id))
+    call("one.#{kind}.info", Integer(id))&.then { |answer| parse(answer) }
   end
 
-  def self.templates
-    document('one.templatepool.info', -2, -1, -1).elements.to_a
+  def self.templates_with_files
+    pool = call('one.templatepool.info', -2, -1, -1)
+    pool.include?('<FILES>') ? parse(pool).get_elements('VMTEMPLATE[TEMPLATE/CONTEXT/FILES]') : []
+  end
+
+  def self.machines_with_files
+    rows = call('one.system.sqlquery', "SELECT oid FROM vm_pool WHERE state != 6 AND body LIKE '%<FILES>%'")
+    parse(rows).get_elements('RESULT/ROW/oid').lazy.filter_map { |id| info('vm', id.text) }
   end
 
   # Changes only the database of this zone.
@@ -22,9 +28,9 @@ module OnepodApi
     call('one.system.sql', statement, false)
   end
 
-  def self.document(method, *arguments)
+  def self.parse(xml)
     require 'rexml/document'
-    call(method, *arguments)&.then { |answer| REXML::Document.new(answer).root }
+    REXML::Document.new(xml).root
   end
 
   def self.call(method, *arguments)

@@ -13,25 +13,34 @@ class OnepodContextFiles
   FORM = OnepodForm.new(%r{https?://(?!.*/\.\.)[\w.:/+@=,%~?\[\]-]+|#{PATH}(:#{NAME}|:'#{NAME}')?},
                         'named with letters, digits and _.+@=,%- only. Rename the file or its image')
 
-  def initialize(machine, datastores, safe_dirs)
+  # `config` is oned's configuration as the driver has read it.
+  def initialize(machine, config)
     @machine = machine
-    @datastores = datastores
-    @safe_dirs = safe_dirs
+    @datastores = File.expand_path(config.fetch('DATASTORE_LOCATION', '/var/lib/one/datastores')).b
+    @safe_dirs = config['CONTEXT_SAFE_DIRS'].to_s.b.split
   end
 
   # Raises an OnepodRefusal.
   def check(files)
-    files.each do |file|
-      FORM.check('Each file of CONTEXT/FILES and FILES_DS', file)
-      path = file.b[/[^:]*/]
-      place = closed_place(path.include?('*') ? File.dirname(path) : path) or next
-      raise OnepodRefusal, "CONTEXT/FILES cannot use #{place}. An administrator can allow it in CONTEXT_SAFE_DIRS."
-    rescue OnepodRefusal
-      raise unless OnepodGrantedFiles.claim(@machine, file)
-    end
+    refused = closed(files).find { |file| !OnepodGrantedFiles.claim(@machine, file) }
+    raise refusal(refused) if refused
+  end
+
+  # The files that need a grant.
+  def closed(files)
+    files.select { |file| refusal(file) }
   end
 
   private
+
+  def refusal(file)
+    FORM.check('Each file of CONTEXT/FILES and FILES_DS', file)
+    path = file.b[/[^:]*/]
+    place = closed_place(path.include?('*') ? File.dirname(path) : path) or return
+    OnepodRefusal.new("CONTEXT/FILES cannot use #{place}. An administrator can allow it in CONTEXT_SAFE_DIRS.")
+  rescue OnepodRefusal => e
+    e
+  end
 
   def closed_place(path)
     real = OnepodProtectedPaths.real(path)
@@ -42,7 +51,7 @@ class OnepodContextFiles
 
   # Templates commonly take oneadmin's public key from the volume.
   def open?(path)
-    own = %w[context.sh token.txt].map { |name| "/var/lib/one/vms/#{@machine.text('ID')}/#{name}".b }
+    own = %w[context.sh token.txt].map { |name| "/var/lib/one/vms/#{@machine&.text('ID')}/#{name}".b }
     own.any? { |file| OnepodProtectedPaths.real(file) == path } || path.start_with?(*@safe_dirs) ||
       (path.end_with?('.pub') && File.file?(path))
   end

@@ -3,46 +3,75 @@
 require_relative 'api'
 require_relative 'forms'
 
-# The context files that an administrator has given to a virtual machine. A grant is recorded, because the machine must
-# still boot after its template has changed.
+# The context files that an administrator has given to virtual machines and to templates. A grant is recorded, because
+# a machine must still boot after its template or its owner has changed.
 module OnepodGrantedFiles
-  # Each start copies the database's grants here (context_grants.rs). A line has the id of a machine and files.
+  # Each start copies the database's grants here (context_grants.rs). A line has a holder and its files.
   COPY = '/run/onepod/context-grants'
+  # One holder stands for all templates, because a tenant's copy does not name its original. Machines have their ids.
+  TEMPLATES = 'TEMPLATES'
   VARIABLE = /\$\{?\w+(?:\[[^\]]*\])?\}?/.freeze
   # A tenant may choose a variable's value, which therefore stays within one folder.
   VALUE = '\w[\w.@+=,%-]*'
 
-  # Whether the file is granted, which is then recorded.
-  def self.claim(machine, file)
-    id = machine.text('ID')
-    granted = File.binread(COPY).scan(/^#{id} (.*)/).join(' ').split
-    return true if granted.include?(file.b)
-    return false unless named_by_administrator?(machine, file)
+  class << self
+    # Whether the file is granted, which is then recorded.
+    def claim(machine, file)
+      # A file moves from the templates to their machines, so this order of reading cannot miss it.
+      of_templates = held_by(TEMPLATES)
+      return true if held_by(machine.text('ID')).include?(utf8(file))
+      return false unless covers?(of_templates, machine, file) || named_by_administrator?(machine, file)
 
-    record(id, [*granted, file.b].uniq.join(' '))
-    true
-  end
-
-  def self.record(id, files)
-    body = "<FILES><![CDATA[#{files}]]></FILES>".unpack1('H*')
-    OnepodApi.sql("REPLACE INTO system_attributes VALUES ('ONEPOD_GRANTS_#{id}', CAST(X'#{body}' AS CHAR))")
-    File.binwrite(COPY, "#{id} #{files}\n", mode: 'a')
-  rescue StandardError => e
-    # A quiesced oned refuses SQL, but lets the machine finish its boot.
-    warn "onepod records the context files of the virtual machine #{id} at its next boot: #{e.message}"
-  end
-
-  # Any template counts, because a tenant's copy does not name its original.
-  def self.named_by_administrator?(machine, file)
-    [machine, *OnepodApi.templates].any? do |object|
-      words = object.text('TEMPLATE/CONTEXT/FILES').to_s.split
-      words.any? { |word| form_of(word, machine).match?(file) } && OnepodApi.of_administrator?(object)
+      try_to_grant(machine, file)
+      true
     end
-  end
 
-  def self.form_of(word, machine)
-    word = word.gsub(/\$\{?([UG](?:ID|NAME))\b\}?/) { machine.text(Regexp.last_match(1)).to_s.delete('$/') }
-    parts = word.start_with?('$') ? [word] : word.split(VARIABLE, -1)
-    OnepodForm.new(parts.map { |part| Regexp.escape(part) }.join(VALUE), word)
+    def grant(machine, files)
+      held = held_by(machine.text('ID'))
+      record(machine.text('ID'), held | files) unless (files - held).empty?
+    end
+
+    def held_by(holder)
+      utf8(File.binread(COPY)).scan(/^#{holder} (.*)/).last.to_a.join.split
+    end
+
+    def record(holder, files)
+      body = "<FILES><![CDATA[#{files.join(' ')}]]></FILES>".unpack1('H*')
+      OnepodApi.sql("REPLACE INTO system_attributes VALUES ('ONEPOD_GRANTS_#{holder}', CAST(X'#{body}' AS CHAR))")
+      File.binwrite(COPY, "#{holder} #{files.join(' ')}\n", mode: 'a')
+    end
+
+    def named_in(object)
+      object.text('TEMPLATE/CONTEXT/FILES').to_s.split
+    end
+
+    # Whether one of a template's names, which can have variables, stands for this file of the machine.
+    def covers?(names, machine, file)
+      names.any? { |name| form_of(name, machine).match?(file) }
+    end
+
+    private
+
+    def try_to_grant(machine, file)
+      grant(machine, [utf8(file)])
+    rescue StandardError => e
+      # A quiesced oned refuses SQL, but lets the machine finish its boot.
+      warn "onepod records the context files of the virtual machine #{machine.text('ID')} later: #{e.message}"
+    end
+
+    def named_by_administrator?(machine, file)
+      gives = ->(object) { covers?(named_in(object), machine, file) && OnepodApi.of_administrator?(object) }
+      gives.call(machine) || OnepodApi.templates_with_files.any?(gives)
+    end
+
+    def form_of(name, machine)
+      name = name.gsub(/\$\{?([UG](?:ID|NAME))\b\}?/) { machine.text(Regexp.last_match(1)).to_s.delete('$/') }
+      parts = name.start_with?('$') ? [name] : name.split(VARIABLE, -1)
+      OnepodForm.new(parts.map { |part| Regexp.escape(part) }.join(VALUE), name)
+    end
+
+    def utf8(text)
+      text.dup.force_encoding('UTF-8').scrub
+    end
   end
 end

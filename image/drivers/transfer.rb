@@ -74,7 +74,7 @@ class OnepodTransfer
   # A context has its files before the destination and two ids.
   def check_arguments(machine)
     files = @action.match?(/\ACONTEXT\b/i) ? @arguments[0...-3] : []
-    OnepodContextFiles.new(machine, @datastores, @config['CONTEXT_SAFE_DIRS'].to_s.b.split).check(files)
+    OnepodContextFiles.new(machine, @config).check(files)
     @arguments.drop(files.size).each { |word| check_location(machine, word) }
   end
 

@@ -12,10 +12,10 @@ use crate::document::attribute;
 use crate::query::{self, QueryError};
 use crate::rows::{LIVE_VMS, Rows};
 
-/// A machine's id follows in the name of its row. The row without an id says that the database has grants.
+/// A machine's id or `TEMPLATES` follows in the name of a row. The row without either says that the database has grants.
 const PREFIX: &str = "ONEPOD_GRANTS_";
 
-/// Writes the drivers' copy. In a database that has no grants yet, the machines first get the files that they name.
+/// Writes the drivers' copy. In a database that has no grants yet, machines and templates first get the files that they name.
 pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     if !query::tables(settings, paths)
         .await?
@@ -31,8 +31,8 @@ pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError>
         grants = query::pairs(&query, settings, paths).await?;
     }
     let lines = grants.iter().filter_map(|(name, body)| {
-        let id: i32 = name.strip_prefix(PREFIX)?.parse().ok()?;
-        Some(format!("{id} {}\n", files_in(body)))
+        let holder = name.strip_prefix(PREFIX).filter(|holder| !holder.is_empty())?;
+        Some(format!("{holder} {}\n", files_in(body)))
     });
     Ok(files::write(
         &paths.context_grants(),
@@ -52,6 +52,14 @@ async fn grant_existing(rows: Rows<'_>) -> Result<(), QueryError> {
         .await?
     {
         statements.push(grant(&id.to_string(), &files_in(attribute(&vm, "CONTEXT"))));
+    }
+    let templates = rows.bodies("template_pool", "body LIKE '%<FILES>%'").await?;
+    if !templates.is_empty() {
+        let files: Vec<_> = templates
+            .iter()
+            .map(|(_, template)| files_in(attribute(template, "CONTEXT")))
+            .collect();
+        statements.push(grant("TEMPLATES", &files.join(" ")));
     }
     rows.commit(&statements).await
 }
@@ -85,12 +93,16 @@ mod tests {
 
         let earlier = "CREATE TABLE system_attributes (name PRIMARY KEY, body); CREATE TABLE vm_pool (oid, state, body);
             INSERT INTO vm_pool VALUES (4, 8, '<CONTEXT><FILES><![CDATA[/a\n/it''s]]></FILES></CONTEXT>');
-            INSERT INTO vm_pool SELECT 5, 6, body FROM vm_pool";
-        assert_eq!(start_after(earlier).await, "4 /a /it's\n");
-        assert_eq!(start_after("UPDATE vm_pool SET state = 3").await, "4 /a /it's\n");
+            INSERT INTO vm_pool SELECT 5, 6, body FROM vm_pool;
+            CREATE TABLE template_pool AS SELECT 0 AS oid, '<CONTEXT><FILES>/b</FILES></CONTEXT>' AS body";
+        assert_eq!(start_after(earlier).await, "4 /a /it's\nTEMPLATES /b\n");
+        assert_eq!(
+            start_after("UPDATE vm_pool SET state = 3").await,
+            "4 /a /it's\nTEMPLATES /b\n"
+        );
         assert_eq!(
             start_after("DELETE FROM system_attributes WHERE name = 'ONEPOD_GRANTS_4'").await,
-            ""
+            "TEMPLATES /b\n"
         );
     }
 }

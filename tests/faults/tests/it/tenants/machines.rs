@@ -75,6 +75,58 @@ fn expect_transfer(front_end: &Container, id: i64, command: &str, answer: &str) 
     expect(&output, &[answer]).context(command.to_owned())
 }
 
+/// A tenant's machine whose file has caused no event, as under an earlier release.
+fn machine_naming(bed: &TestBed, tenant: &Tenant, file: &str) -> Result<i64> {
+    let id = allocate_vm(&tenant.login(), &format!("CONTEXT = [LATER = \"{file}\"]"))?;
+    let change = "UPDATE vm_pool SET body = REPLACE(body, 'LATER>', 'FILES>')";
+    bed.call("one.system.sql", &[Text(change), Bool(false)])?;
+    Ok(id)
+}
+
+fn wait_for_grant(front_end: &Container, holder: &str, files: &str) -> Result<()> {
+    until("the record of a grant", DRIVER_TIMEOUT, || {
+        let copy = front_end.run(&["cat", "/run/onepod/context-grants"])?;
+        let latest = copy.lines().rev().find_map(|line| line.strip_prefix(holder));
+        ensure!(latest.map(str::trim) == Some(files), "{copy}");
+        Ok(())
+    })
+}
+
+#[fault]
+fn machines_that_never_booted_keep_the_files_of_their_template(bed: &mut TestBed) -> Result<()> {
+    const FILES: [&str; 2] = ["/srv/own/Schlüssel", "/srv/more/key"];
+    if !bed.has_real_packages_for("the transfer driver") {
+        return Ok(());
+    }
+    bed.pod.add_own_secret("/srv/own", "Schlüssel", "canary")?;
+    bed.pod.add_own_secret("/srv/more", "key", "canary")?;
+    let mut front_end = start_with_host(bed)?;
+    let tenant = Tenant::create(bed)?;
+    for (id, file) in FILES.iter().enumerate() {
+        let template = format!("NAME = t{id} CPU = 1 MEMORY = 64 CONTEXT = [FILES = \"{file}\"]");
+        bed.call("one.template.allocate", &[Text(&template)])?;
+    }
+    front_end.run(&["onetemplate", "chown", "0", "2"])?;
+    let on_hold = [Int(0), Text(""), Bool(true), Text("")];
+    let on_hold = tenant.call("one.template.instantiate", &on_hold)?.parse()?;
+    bed.call("one.template.delete", &[Int(0), Bool(false)])?;
+    wait_for_grant(&front_end, "TEMPLATES", FILES[1])?;
+
+    // During a rollback, a machine is made and its template is deleted.
+    let unseen = machine_naming(bed, &tenant, FILES[1])?;
+    front_end.stop()?;
+    bed.query("DELETE FROM opennebula.template_pool")?;
+    bed.pod.replace_empty_dirs()?;
+    let front_end = bed.start_services()?;
+    wait_for_grant(&front_end, "TEMPLATES", "")?;
+
+    let too_late = machine_naming(bed, &tenant, FILES[1])?;
+    front_end.run(&["onezone", "disable", "0"])?;
+    expect_context(&front_end, on_hold, FILES[0], "SUCCESS")?;
+    expect_context(&front_end, unseen, FILES[1], "SUCCESS")?;
+    expect_context(&front_end, too_late, FILES[1], "CONTEXT/FILES cannot use")
+}
+
 #[fault]
 fn grants_outlast_the_volume_and_refusals_a_restart(bed: &mut TestBed) -> Result<()> {
     const FILE: &str = "/srv/own/Schlüssel";
@@ -84,15 +136,12 @@ fn grants_outlast_the_volume_and_refusals_a_restart(bed: &mut TestBed) -> Result
     }
     bed.pod.add_own_secret("/srv/own", "Schlüssel", "canary")?;
     let front_end = start_with_host(bed)?;
-    Tenant::create(bed)?;
+    let tenant = Tenant::create(bed)?;
     let context = format!("CONTEXT = [FILES = \"{FILE}\"]");
     let granted = allocate_vm(&bed.session(), &context)?;
-    let refused = allocate_vm(&bed.session(), &context)?;
-    for verb in ["disable", "enable"] {
-        front_end.run(&["onezone", verb, "0"])?;
-        expect_context(&front_end, granted, FILE, "SUCCESS")?;
-    }
-    front_end.run(&["onevm", "chown", &format!("{granted},{refused}"), "2"])?;
+    bed.call("one.vm.chown", &[Int(granted), Int(2), Int(1)])?;
+    let refused = machine_naming(bed, &tenant, FILE)?;
+    wait_for_grant(&front_end, &granted.to_string(), FILE)?;
     expect_context(&front_end, refused, FILE, REFUSAL)?;
     let restart = |bed: &mut TestBed, mut front_end: Container| {
         front_end.stop()?;
@@ -147,6 +196,7 @@ fn only_an_administrator_puts_closed_files_into_a_context(bed: &mut TestBed) -> 
             Int(0),
         ],
     )?;
+    wait_for_grant(&front_end, "TEMPLATES", "/srv/keys/$NAME.key /srv/more/$UNAME")?;
     for (id, file, answer) in [
         (of_administrator, OWN_SECRET, "SUCCESS"),
         (from_template, OWN_SECRET, "SUCCESS"),

@@ -1,0 +1,82 @@
+# frozen_string_literal: true
+
+require_relative 'context_files'
+require_relative 'when_defined'
+
+# Follows oned's events, so that a machine keeps its context files even if it has not booted yet.
+class OnepodGrantRecorder
+  # oned does not escape users' text in an event, so both patterns end before the first such text.
+  NEW_MACHINE = %r{\A<HOOK_MESSAGE><HOOK_TYPE>STATE</HOOK_TYPE><HOOK_OBJECT>VM</HOOK_OBJECT><STATE>(?!DONE)\w+</STATE>
+                   <LCM_STATE>\w+</LCM_STATE><RESOURCE_ID>\d+</RESOURCE_ID><REMOTE_HOST/><VM>}x.freeze
+  TEMPLATE_CALL = %r{\A<HOOK_MESSAGE><HOOK_TYPE>API</HOOK_TYPE><CALL>one\.template\.(allocate|update|delete)<}.freeze
+
+  def initialize(config)
+    @config = config
+    @events = Queue.new
+    # Templates may have changed under an earlier release, or just before a crash.
+    @is_stale = true
+    Thread.new { loop { handle(@events.pop) } }
+  end
+
+  def notify(base64)
+    @events << base64
+  end
+
+  private
+
+  def handle(base64)
+    event = base64.to_s.unpack1('m')
+    @is_stale ||= TEMPLATE_CALL.match?(event) && (event.match?(/FILES/i) || of_templates.any?)
+    follow_machine(event) if NEW_MACHINE.match?(event) && event.include?('<FILES>')
+    follow_templates if @is_stale && @events.empty?
+  rescue StandardError => e
+    # Each probe of oned is an event, and so the next attempt.
+    warn "onepod records the granted context files later: #{e.message}" unless e.message == @last_error
+    @last_error = e.message
+  end
+
+  # The event has the machine's first owner.
+  def follow_machine(event)
+    machine = OnepodApi.parse(event).elements['VM']
+    closed_files(machine).each { |file| OnepodGrantedFiles.claim(machine, file) }
+  end
+
+  # Only an administrator's template adds a file, and any template keeps it.
+  def follow_templates
+    held = of_templates
+    current = OnepodApi.templates_with_files.flat_map do |template|
+      names = OnepodGrantedFiles.named_in(template)
+      (names - held).empty? || OnepodApi.of_administrator?(template) ? names : names & held
+    end
+    pass_to_machines(held - current)
+    OnepodGrantedFiles.record(OnepodGrantedFiles::TEMPLATES, current.uniq) unless current.uniq.sort == held.sort
+    @is_stale = false
+  end
+
+  def pass_to_machines(names)
+    return if OnepodContextFiles.new(nil, @config).closed(names).empty?
+
+    OnepodApi.machines_with_files.each do |machine|
+      files = closed_files(machine).select { |file| OnepodGrantedFiles.covers?(names, machine, file) }
+      OnepodGrantedFiles.grant(machine, files)
+    end
+  end
+
+  def closed_files(machine)
+    OnepodContextFiles.new(machine, @config).closed(OnepodGrantedFiles.named_in(machine))
+  end
+
+  def of_templates
+    OnepodGrantedFiles.held_by(OnepodGrantedFiles::TEMPLATES)
+  end
+end
+
+# The hook manager's driver gets all events in their order, whether or not there are hooks.
+module OnepodRecordGrants
+  def trigger_action(action, _id, *arguments)
+    (@onepod_recorder ||= OnepodGrantRecorder.new(@config)).notify(arguments.last) if action == :EXECUTE
+    super
+  end
+end
+
+OnepodWhenDefined.of('HookManagerDriver') { |driver| driver.prepend(OnepodRecordGrants) }
