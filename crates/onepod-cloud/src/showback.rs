@@ -22,6 +22,7 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
     let month_of = |time| TimeZone::system().to_datetime(time).date().first_of_month();
     let current = month_of(Timestamp::now());
     let client = auth::log_in(oned, None, paths).await?.with_timeout(CALL_TIMEOUT);
+    let mut failure = None;
     // The newest month comes first, in case the timer's limit ends the run.
     for date in current
         .series(-1.month())
@@ -29,12 +30,25 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
     {
         tracing::info!("showback: calculating {}", date.strftime("%Y-%m"));
         let (month, year) = (i32::from(date.month()), i32::from(date.year()));
+        let start = date.to_zoned(TimeZone::system())?;
+        let end = start.checked_add(1.month())?.timestamp().min(Timestamp::now());
         client
             .execute(
                 "one.vmpool.calculateshowback",
                 &[month, year, month, year].map(Argument::Int),
             )
             .await?;
+        let unbilled = showback::unbilled(&start, end, settings, paths).await?;
+        if unbilled > 0 {
+            let text = format!(
+                "{unbilled} VMs have no costs for {year}-{month:02}, because oned reads only 10,000 records of a month. Bill them from `oneacct`"
+            );
+            tracing::warn!("showback: {text}");
+            // An older month has been billed, and must not fail the timer for ever.
+            if date >= current.checked_sub(1.month())? {
+                failure = Some(text);
+            }
+        }
     }
-    Ok(())
+    failure.map_or(Ok(()), |text| Err(text.into()))
 }
