@@ -35,6 +35,12 @@ pub fn is_single(paths: &Paths) -> bool {
     id.and_then(|id| id.parse::<i64>().ok()).is_none_or(|id| id < 0)
 }
 
+/// Whether there can be other zones, by a role or by the user's own keys of oned.conf.
+pub fn is_federated(paths: &Paths) -> Result<bool, FileError> {
+    let mode = attribute(&keys::FEDERATION_MODE, paths)?;
+    Ok(mode.is_some_and(|mode| !mode.eq_ignore_ascii_case("STANDALONE")))
+}
+
 /// Whether users and their passwords belong to the master of a federation.
 pub fn follows_master(paths: &Paths) -> Result<bool, FileError> {
     let mode = attribute(&keys::FEDERATION_MODE, paths)?;
@@ -52,6 +58,17 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[test]
+    fn a_federation_is_known_by_its_mode() {
+        let folder = tempfile::tempdir().unwrap();
+        let paths = Paths::new(folder.path());
+        fs::create_dir_all(paths.oned_conf().parent().unwrap()).unwrap();
+        for (mode, expected) in [("standalone", false), ("MASTER", true), ("SLAVE", true)] {
+            fs::write(paths.oned_conf(), format!("FEDERATION = [ MODE = {mode} ]\n")).unwrap();
+            assert_eq!(is_federated(&paths).unwrap(), expected, "{mode}");
+        }
+    }
 
     #[test]
     fn server_id_tells_several_front_ends_from_a_single_one() {
