@@ -24,6 +24,9 @@ const SLOT_MILLISECONDS = 1000;
 // For this long, a user's list that was too long goes straight to a process, so that oned does not make it twice.
 const LONG_LIST_MILLISECONDS = 10 * 60 * 1000;
 
+// V8 lets a heap grow to four times its live data between collections. Collecting earlier makes up for the threads' memory.
+const PROCESS_OPTIONS = ["--heap-growing-percent=20", "--max-semi-space-size=4", "--require", join(__dirname, "worker-process.cjs")];
+
 const NO_ANSWER = { data: { err: "the worker has exited" } };
 
 // Spreads a burst of calls to one zone. A slow call gives its slot up, so that it blocks nobody.
@@ -101,7 +104,7 @@ function sharedWorkerClass(ForkedWorker, script, maxThreads) {
   }
 
   function callInProcess(data) {
-    const worker = new ForkedWorker(script);
+    const worker = new ForkedWorker(script, [], { execArgv: [...process.execArgv, ...PROCESS_OPTIONS] });
     worker.postMessage(data);
     return new Promise((resolve) => {
       worker.onmessage = resolve;

@@ -130,7 +130,7 @@ fn add_group(release: &Release<'_>, number: usize) -> Result<()> {
                     &release.namespace,
                 ]))?;
             ensure!(
-                log.contains(&format!("cloud.groups.added-{number}")),
+                log.contains(&format!("cloud.groups.added-{number}: created")),
                 "it is not in the log"
             );
             Ok(())
