@@ -60,14 +60,14 @@ RUN --mount=type=bind,from=key,target=/mnt/key --mount=type=bind,source=image/in
 # Saves a part of the start of each driver, server and command. An empty RUBYLIB disables the cache.
 ENV RUBYLIB=/usr/share/onepod/ruby
 RUN --mount=type=bind,source=image/compile_bytecode.rb,target=/mnt/compile_bytecode.rb \
-    --mount=type=bind,source=image/bytecode.rb,target=/mnt/bytecode.rb \
-    --mount=type=bind,source=image/ruby_defaults.rb,target=/mnt/ruby_defaults.rb \
+    --mount=type=bind,source=image/ruby/bytecode.rb,target=/mnt/bytecode.rb \
+    --mount=type=bind,source=image/ruby/ruby_defaults.rb,target=/mnt/ruby_defaults.rb \
     install -D -m 0644 /mnt/ruby_defaults.rb /usr/local/lib/site_ruby/rubygems/defaults/ruby.rb && \
     install -D -m 0644 /mnt/bytecode.rb "${RUBYLIB}/rubygems.rb" && \
     LC_ALL=C.UTF-8 HOME=/var/lib/one ruby /mnt/compile_bytecode.rb
 COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
-COPY --chmod=0644 image/services.toml image/*.cjs image/drivers/* image/fireedge/* image/guard_image.rb image/oneform.rb \
-    image/check_guards.rb image/protected_paths.rb image/scheduler_input.rb /usr/share/onepod/
+COPY --chmod=0644 image/services.toml image/check_guards.rb image/drivers/* image/fireedge/* image/oneform/* image/scheduler/* \
+    /usr/share/onepod/
 # Fails if a program of an installed service is missing, or a key of a configuration file that onepod depends on.
 RUN ["/usr/local/bin/onepod", "check", "--image"]
 

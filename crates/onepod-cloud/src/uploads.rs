@@ -1,5 +1,5 @@
 //! Removes uploads of the web interface from `/var/tmp`. `FireEdge` stores a file there, oned copies it to a datastore, and neither
-//! removes it (7.4.0, `routes/api/image/functions.js`). `image/uploads.cjs` removes failed uploads, unless their pod was lost.
+//! removes it (7.4.0, `routes/api/image/functions.js`). `image/fireedge/uploads.cjs` removes failed uploads, unless their pod was lost.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt as _;
@@ -19,7 +19,7 @@ use crate::operations;
 /// An upload that has not become an image stays this long after its last change.
 const ABANDONED_AFTER: SignedDuration = SignedDuration::from_hours(24);
 
-/// `image/uploads.cjs` adds this suffix to the name of a file until the file is complete.
+/// `image/fireedge/uploads.cjs` adds this suffix to the name of a file until the file is complete.
 const PARTIAL_SUFFIX: &str = ".onepod-partial";
 
 /// A partial file may belong to a front-end that shares the volume, and that ends a stalled upload after 5 minutes. The rest of this

@@ -187,9 +187,9 @@ paths! {
     declared_request = "run/onepod/cloud.request"
     /// The result of its last pass, for the status.
     declared_report = "run/onepod/cloud.json"
-    /// The id of a zone that onepod has set up, for `image/own-zone.cjs`.
+    /// The id of a zone that onepod has set up, for `image/fireedge/own-zone.cjs`.
     zone_id = "run/onepod/zone-id"
-    /// The places with secrets, for `image/protected_paths.rb`.
+    /// The places with secrets, for `image/drivers/protected_paths.rb`.
     protected_paths = "run/onepod/protected-paths"
     /// The files that `onepod dump` has written, for the same reader.
     protected_dumps = "run/onepod/protected-dumps"

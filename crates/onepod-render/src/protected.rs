@@ -1,6 +1,6 @@
 //! The places with secrets, which OpenNebula must not copy into an image or into the context of a guest.
 //!
-//! `image/protected_paths.rb` enforces the list for images, and oned enforces `CONTEXT_RESTRICTED_DIRS`. Both have their list
+//! `image/drivers/protected_paths.rb` enforces the list for images, and oned enforces `CONTEXT_RESTRICTED_DIRS`. Both have their list
 //! before oned starts. No datastore is changed.
 
 use std::collections::BTreeSet;

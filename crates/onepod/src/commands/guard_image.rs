@@ -1,4 +1,4 @@
-//! `onepod guard-image`: `image/guard_image.rb` puts this command in front of each script that writes a new image in the pod.
+//! `onepod guard-image`: `image/drivers/guard_image.rb` puts this command in front of each script that writes a new image in the pod.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

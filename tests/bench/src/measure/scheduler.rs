@@ -26,7 +26,7 @@ const HOSTS: u32 = 20;
 const SLOW_COPY: &str = "#!/bin/sh\nexec sleep \"$1\"\n";
 const COPY_SECONDS: u32 = 60;
 
-/// Plain oned can deadlock in a burst: see `image/scheduler_input.rb`.
+/// Plain oned can deadlock in a burst: see `image/scheduler/scheduler_input.rb`.
 const DEADLOCK_TIME: Duration = Duration::from_secs(150);
 
 /// Lets each run begin like the first, also after a deadlock.

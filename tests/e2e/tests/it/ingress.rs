@@ -152,7 +152,7 @@ fn upload(release: &mut Release, certificate: &Certificate) -> Result<()> {
     let mut file = NamedTempFile::new()?;
     std::io::copy(&mut File::open("/dev/urandom")?.take(UPLOAD_SIZE), &mut file)?;
     // Other scenarios change the routes of this controller, so wait for the route. The upload itself is not
-    // repeated: a retry would hide the occasional 502 that `image/keep-alive.cjs` prevents.
+    // repeated: a retry would hide the occasional 502 that `image/fireedge/keep-alive.cjs` prevents.
     let log_in = || certificate.log_in(release);
     let session = until("a login through the controller", ROUTE_TIMEOUT, log_in)?;
     let mut command = certificate.curl(address, "/fireedge/api/image/upload");

@@ -1,4 +1,4 @@
-//! The threads that relay FireEdge's calls to oned (`image/workers.cjs`), and the order of the requests with which Sunstone starts.
+//! The threads that relay FireEdge's calls to oned (`image/fireedge/workers.cjs`), and the order of the requests with which Sunstone starts.
 
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};

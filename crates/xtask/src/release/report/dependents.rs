@@ -52,17 +52,17 @@ pub(super) const DEPENDENTS: &[Dependent] = &[
     },
     Dependent {
         vendor_path: "oneform",
-        file: "image/oneform.rb",
+        file: "image/oneform/oneform.rb",
         check: "whether provisions work without ssh to the front-end, and which requests create machines",
     },
     Dependent {
         vendor_path: "one_sched",
-        file: "image/scheduler_input.rb",
+        file: "image/scheduler/scheduler_input.rb",
         check: "the name of the driver, the form of its requests, and whether oned can still deadlock with it",
     },
     Dependent {
         vendor_path: "fireedge",
-        file: "image/workers.cjs",
+        file: "image/fireedge/workers.cjs",
         check: "whether a worker still gets one message and sends one answer, and whether Sunstone still needs views-first.cjs",
     },
     Dependent {
@@ -77,7 +77,7 @@ pub(super) const DEPENDENTS: &[Dependent] = &[
     },
     Dependent {
         vendor_path: "one_datastore",
-        file: "image/guard_image.rb",
+        file: "image/drivers/guard_image.rb",
         check: "how the driver runs its scripts",
     },
     Dependent {
