@@ -13,6 +13,10 @@ module OnepodApi
     call("one.#{kind}.info", Integer(id))&.then { |answer| parse(answer) }
   end
 
+  def self.pool(kind, *filter)
+    parse(call("one.#{kind}pool.info", *filter)).elements.to_a
+  end
+
   def self.templates_with_files
     pool = call('one.templatepool.info', -2, -1, -1)
     pool.include?('<FILES>') ? parse(pool).get_elements('VMTEMPLATE[TEMPLATE/CONTEXT/FILES]') : []

@@ -7,7 +7,8 @@ require_relative 'when_defined'
 class OnepodGrantRecorder
   # oned does not escape users' text in an event, so both patterns end before the first such text.
   NEW_MACHINE = %r{\A<HOOK_MESSAGE><HOOK_TYPE>STATE</HOOK_TYPE><HOOK_OBJECT>VM</HOOK_OBJECT><STATE>(?!DONE)\w+</STATE>
-                   <LCM_STATE>\w+</LCM_STATE><RESOURCE_ID>\d+</RESOURCE_ID><REMOTE_HOST/><VM>}x.freeze
+                   <LCM_STATE>\w+</LCM_STATE><RESOURCE_ID>(?<id>\d+)</RESOURCE_ID>
+                   (?:<REMOTE_HOST/><VM>|(?<service><SERVICE_ID>))}x.freeze
   TEMPLATE_CALL = %r{\A<HOOK_MESSAGE><HOOK_TYPE>API</HOOK_TYPE><CALL>one\.template\.(allocate|update|delete)<}.freeze
 
   def initialize(config)
@@ -26,8 +27,8 @@ class OnepodGrantRecorder
 
   def handle(base64)
     event = base64.to_s.unpack1('m')
-    @is_stale ||= TEMPLATE_CALL.match?(event) && (event.match?(/FILES/i) || of_templates.any?)
-    follow_machine(event) if NEW_MACHINE.match?(event) && event.include?('<FILES>')
+    follow_call(event) if TEMPLATE_CALL.match?(event)
+    follow_machine(event) if event.include?('<FILES>')
     follow_templates if @is_stale && @events.empty?
   rescue StandardError => e
     # Each probe of oned is an event, and so the next attempt.
@@ -35,10 +36,25 @@ class OnepodGrantRecorder
     @last_error = e.message
   end
 
-  # The event has the machine's first owner.
+  # The event has the machine's first owner, but a user's SERVICE_ID comes before it.
   def follow_machine(event)
-    machine = OnepodApi.parse(event).elements['VM']
+    head = NEW_MACHINE.match(event) or return
+    machine = head[:service] ? OnepodApi.info('vm', head[:id]) : OnepodApi.parse(event).elements['VM']
     closed_files(machine).each { |file| OnepodGrantedFiles.claim(machine, file) }
+  end
+
+  # A new template may already be deleted or given away. oned always writes an EXTRA, so a single one is not a user's.
+  def follow_call(event)
+    @is_stale ||= event.match?(/FILES/i) || of_templates.any?
+    _, extra, other = event.split('<EXTRA>')
+    add_template(OnepodApi.parse(extra.rpartition('</EXTRA>').first)) if !other && extra.include?('<FILES>')
+  end
+
+  def add_template(template)
+    names = OnepodGrantedFiles.named_in(template) - of_templates
+    return unless names.any? && OnepodApi.of_administrator?(template)
+
+    OnepodGrantedFiles.record(OnepodGrantedFiles::TEMPLATES, of_templates | names)
   end
 
   # Only an administrator's template adds a file, and any template keeps it.

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan as _};
 use one_xmlrpc::{Argument, Endpoint};
@@ -20,6 +21,7 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
     };
     // oned's months are those of the pod's time zone.
     let month_of = |time| TimeZone::system().to_datetime(time).date().first_of_month();
+    let start_of = |month: Date| TimeZone::system().to_timestamp(month.into());
     let current = month_of(Timestamp::now());
     let client = auth::log_in(oned, None, paths).await?.with_timeout(CALL_TIMEOUT);
     let mut failure = None;
@@ -30,15 +32,14 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
     {
         tracing::info!("showback: calculating {}", date.strftime("%Y-%m"));
         let (month, year) = (i32::from(date.month()), i32::from(date.year()));
-        let start = date.to_zoned(TimeZone::system())?;
-        let end = start.checked_add(1.month())?.timestamp().min(Timestamp::now());
+        let time = start_of(date)?..start_of(date.checked_add(1.month())?)?.min(Timestamp::now());
         client
             .execute(
                 "one.vmpool.calculateshowback",
                 &[month, year, month, year].map(Argument::Int),
             )
             .await?;
-        let unbilled = showback::unbilled(&start, end, settings, paths).await?;
+        let unbilled = showback::unbilled(date, time, settings, paths).await?;
         if unbilled > 0 {
             let text = format!(
                 "{unbilled} VMs have no costs for {year}-{month:02}, because oned reads only 10,000 records of a month. Bill them from `oneacct`"

@@ -247,7 +247,7 @@ impl Watch {
         tracing::info!(
             "{SOURCE}: the certificates in ONEPOD_EXTRA_CAS have changed: programs that start now trust them"
         );
-        if onepod_settings::federation::is_federated(&self.reconciler.shared.paths)? {
+        if federation::is_federated(&self.reconciler.shared.paths)? {
             tracing::info!("{SOURCE}: restarting fireedge, which calls the other zones");
             self.reconciler.restart(["fireedge"]);
         }

@@ -1,6 +1,9 @@
 //! For which time the database has accounting records, and whether they have costs.
 
-use jiff::{Timestamp, Zoned};
+use std::ops::Range;
+
+use jiff::Timestamp;
+use jiff::civil::Date;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
@@ -18,14 +21,14 @@ pub async fn first_record(settings: &Settings, paths: &Paths) -> Result<Option<T
         .and_then(|(_, second)| Timestamp::from_second(*second).ok()))
 }
 
-/// How many machines have a record between the start of a month and `end`, but have no costs because of oned's limit.
+/// How many machines have a record in this time of a month, but have no costs because of oned's limit.
 pub async fn unbilled(
-    month: &Zoned,
-    end: Timestamp,
+    month: Date,
+    time: Range<Timestamp>,
     settings: &Settings,
     paths: &Paths,
 ) -> Result<i64, QueryError> {
-    let (start, end) = (month.timestamp().as_second(), end.as_second());
+    let (start, end) = (time.start.as_second(), time.end.as_second());
     let records = format!("FROM history WHERE stime < {end} AND (etime > {start} OR etime = 0)");
     let query = format!(
         "SELECT '', CAST(COUNT(DISTINCT vid) AS CHAR) {records} AND stime > 0 AND (SELECT COUNT(*) {records}) > {MAX_RECORDS} \

@@ -80,8 +80,6 @@ fn showback_by_months_equals_that_of_the_whole_history(bed: &mut TestBed) -> Res
         "USE opennebula; DELETE FROM history; INSERT INTO history SELECT seq, 0, CONCAT('<HISTORY><OID>', seq, '</OID><STIME>',
          @start := UNIX_TIMESTAMP() - 5, '</STIME></HISTORY>'), @start, 0 FROM seq_101_to_10107",
     )?;
-    front_end.run(&["onepod", "restart", "showback"])?;
-    until("the incomplete month", Duration::from_mins(2), || {
-        expect(&front_end.output(), &["7 VMs have no costs"])
-    })
+    let failure = front_end.run(&["sh", "-c", "! onepod restart showback 2>&1"])?;
+    expect(&failure, &["7 VMs have no costs"])
 }

@@ -106,10 +106,11 @@ fn machines_that_never_booted_keep_the_files_of_their_template(bed: &mut TestBed
         let template = format!("NAME = t{id} CPU = 1 MEMORY = 64 CONTEXT = [FILES = \"{file}\"]");
         bed.call("one.template.allocate", &[Text(&template)])?;
     }
-    front_end.run(&["onetemplate", "chown", "0", "2"])?;
+    bed.call("one.template.chown", &[0, 2, 1].map(Int))?;
     let on_hold = [Int(0), Text(""), Bool(true), Text("")];
     let on_hold = tenant.call("one.template.instantiate", &on_hold)?.parse()?;
     bed.call("one.template.delete", &[Int(0), Bool(false)])?;
+    wait_for_grant(&front_end, &format!("{on_hold}"), FILES[0])?;
     wait_for_grant(&front_end, "TEMPLATES", FILES[1])?;
 
     // During a rollback, a machine is made and its template is deleted.
