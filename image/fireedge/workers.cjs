@@ -4,6 +4,8 @@
 const { readFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const { dirname, join } = require("node:path");
+const { setFlagsFromString } = require("node:v8");
+const { runInNewContext } = require("node:vm");
 const { Worker } = require("node:worker_threads");
 
 // In these releases, a worker gets one message and sends one answer (src/server/utils/index.worker.js).
@@ -26,6 +28,9 @@ const LONG_LIST_MILLISECONDS = 10 * 60 * 1000;
 
 // V8 lets a heap grow to four times its live data between collections. Collecting earlier makes up for the threads' memory.
 const PROCESS_OPTIONS = ["--heap-growing-percent=20", "--max-semi-space-size=4", "--require", join(__dirname, "worker-process.cjs")];
+
+// FireEdge has passed a list on after this time.
+const COLLECT_AFTER_MILLISECONDS = 1000;
 
 const NO_ANSWER = { data: { err: "the worker has exited" } };
 
@@ -94,6 +99,9 @@ function sharedWorkerClass(ForkedWorker, script, maxThreads) {
   const zones = new Map();
   const longLists = new Set();
   let threads = [];
+  // FireEdge's copies of a long list would still be in memory when the next list arrives.
+  setFlagsFromString("--expose-gc");
+  const collection = setTimeout(runInNewContext("gc"), COLLECT_AFTER_MILLISECONDS).unref();
 
   function leastBusyThread() {
     threads = threads.filter((thread) => !thread.hasExited);
@@ -110,7 +118,10 @@ function sharedWorkerClass(ForkedWorker, script, maxThreads) {
       worker.onmessage = resolve;
       worker.onerror = () => resolve(NO_ANSWER);
       worker.child.on("close", worker.onerror);
-    }).finally(() => worker.terminate());
+    }).finally(() => {
+      worker.terminate();
+      collection.refresh();
+    });
   }
 
   async function call(data) {
