@@ -16,6 +16,9 @@ use tokio::task::spawn_blocking;
 use crate::fields::fields;
 use crate::operations;
 
+pub mod new_image;
+pub mod receive;
+
 /// An upload that has not become an image stays this long after its last change.
 const ABANDONED_AFTER: SignedDuration = SignedDuration::from_hours(24);
 

@@ -12,7 +12,7 @@ use onepod_settings::schema::schema;
 use crate::commands::{
     CommandResult, EXIT_USAGE, backup, check, cloud, discover, drill, dump, guard_image, host, import,
     inspect_image, layout, logs, preflight, print, print_error, probe, proxy, quiesce, recover, refresh,
-    render, restart, restore, route, run, secrets, ssh_key, status, verify, zone,
+    render, restart, restore, route, run, secrets, ssh_key, status, upload, verify, zone,
 };
 
 /// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
@@ -382,6 +382,8 @@ Exit codes:
 Examples:
   onepod route --pod opennebula-0 --all opennebula-0,opennebula-1")]
     Route(route::Args),
+    /// Create an image from a disk file
+    Upload(upload::Args),
     /// Make the kubelet update the mounted Secrets of these pods now
     #[command(hide = true)]
     Refresh { pods: Vec<String> },
@@ -490,6 +492,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Preflight(args) => block_on(preflight::run(&args, &paths)),
         Command::Secrets(args) => block_on(secrets::run(args, &paths)),
         Command::Discover(args) => block_on(discover::run(args)),
+        Command::Upload(args) => block_on(upload::run(args, &paths)),
         Command::Refresh { pods } => block_on(refresh::run(&pods)),
         Command::Route(args) => block_on(route::run(args)),
     }

@@ -38,6 +38,7 @@ pub(crate) mod status;
 mod table;
 mod terminal;
 mod tools;
+pub(crate) mod upload;
 pub(crate) mod verify;
 pub(crate) mod zone;
 

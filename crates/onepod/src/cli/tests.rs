@@ -165,7 +165,10 @@ fn documented_commands_are_valid() {
             };
             let command = rest.split([';', '|', '#', '<', '>', '\'', '"']).next().unwrap();
             // The variables of the pages.
-            let command = command.replace("$HOST", "kvm-").replace("$DRIVER", "kvm");
+            let command = command
+                .replace("${HYPERVISOR:?}", "kvm-1")
+                .replace("$HOST", "kvm-")
+                .replace("$DRIVER", "kvm");
             let command = command.replace("$ZONE", "edge").replace("$ID", "7");
             let words: Vec<&str> = command.split_whitespace().collect();
             let is_command = (before.is_empty() || before.ends_with(' '))

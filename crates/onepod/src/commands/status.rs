@@ -17,6 +17,7 @@ use super::probe::url;
 use super::terminal::{Screen, View};
 use super::{CommandResult, Failure, body, print};
 
+mod advice;
 mod credentials;
 pub(super) mod tables;
 

@@ -88,6 +88,12 @@ fn streams(shell: &Shell) -> Result<()> {
             "/dev/pts/",
         ),
         ("kubectl opennebula exec -- sh -c 'tty; exit 7'", 7, "not a tty"),
+        (
+            r#"echo 'cloud: {groups: {local: {}}}' >'a b'; kubectl opennebula cloud plan --file="$PWD/a b" || true"#,
+            0,
+            "cloud.groups.local",
+        ),
+        ("kubectl opennebula exec -- ls /tmp | grep -c kubectl", 1, "0"),
     ] {
         as_user(shell, commands)?.expect_exit(code, &[expected])?;
     }

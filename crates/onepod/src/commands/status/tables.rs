@@ -13,6 +13,7 @@ use onepod_status::zones::ZoneState;
 use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
 use onepod_supervisor::services::Kind;
 
+use super::advice;
 use crate::commands::table::{Cell, Colour, Table, cell, coloured, paint, sanitize, wrap};
 use crate::commands::terminal::View;
 
@@ -77,7 +78,7 @@ fn summary(summary: &Summary, view: View) -> String {
             Severity::Good => Colour::Good,
             _ => Colour::Busy,
         };
-        indented(&sanitize(&finding.text), colour, view)
+        indented(&advice::for_reader(&sanitize(&finding.text)), colour, view).replace(advice::NO_BREAK, " ")
     };
     let (above, below) = summary.split(|finding| lines(finding).lines().count());
     let above: String = above.iter().map(lines).collect();

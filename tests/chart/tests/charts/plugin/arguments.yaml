@@ -30,7 +30,20 @@ an ambiguous --context: {arguments: onevm create --context=prod, code: 64, print
 an empty value: {arguments: "--namespace '' status", code: 64, prints: --namespace needs a value}
 an option in place of a value: {arguments: --context --pod one-0 status, code: 64, prints: --context needs a value}
 no value at the end: {arguments: status --release, code: 64, prints: --release needs a value}
-an unknown option: {arguments: --cluster a status, code: 64, prints: unknown option --cluster}
+an unknown option: {arguments: --zone a status, code: 64, prints: unknown option --zone}
+impersonation: {arguments: --as admin onevm list --as-group=ops, prints: <--as><admin><--as-group><ops><--namespace>}
+an option without a value: {arguments: --insecure-skip-tls-verify -v6 status, prints: <--insecure-skip-tls-verify=true><-v><6>}
+OpenNebula's --cluster and --user:
+  arguments: --cluster k --user me onehost create a --cluster 0 --user anna -v kvm
+  prints: <--><onehost><create><a><--cluster><0><--user><anna><-v><kvm>
+advice for the same cloud, without a token:
+  arguments: --token secret -n prod status
+  prints: <KUBECTL_OPENNEBULA=kubectl opennebula --token=HIDDEN --namespace=prod>
+a local disk: {arguments: upload --name a front-ends, prints: <onepod><upload><--size>}
+a disk in the pod: {arguments: upload /var/tmp/absent --name front-ends, prints: <onepod><upload></var/tmp/absent>}
+a local disk after --path: {arguments: oneimage create --path front-ends, prints: "run: kubectl opennebula upload front-ends"}
+an object that is named like a file: {arguments: onevm show front-ends, prints: <--><onevm><show><front-ends>}
+a template that does not arrive: {arguments: onevm create front-ends, code: 1, prints: did not arrive whole}
 no command: {arguments: -n prod, code: 64, prints: Usage}
 the plugin's help: {arguments: --help, prints: Usage}
 a command's help: {arguments: status --help, prints: <status><--help>}
@@ -40,3 +53,4 @@ an invalid port: {arguments: ui 65536, code: 64, prints: only a port}
 the login of the same cloud:
   arguments: ui --context c -n prod
   prints: kubectl opennebula --context c --namespace prod --pod one-0 status --credentials
+an output that is named like a file: {arguments: onedb backup -f front-ends, prints: <--><onedb><backup><-f><front-ends>}

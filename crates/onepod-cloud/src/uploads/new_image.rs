@@ -1,0 +1,132 @@
+//! The image that `onepod upload` creates.
+
+use std::time::{Duration, Instant};
+
+use one_xmlrpc::Argument::{Int, Text};
+use one_xmlrpc::Client;
+use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::files;
+use tempfile::TempPath;
+
+use super::IMAGE_ERROR;
+use crate::operations;
+
+/// The filter of a pool for the caller's own objects.
+const MINE: i32 = -3;
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const POLLS_PER_PROGRESS: u32 = 10;
+/// oned answers after its driver has measured the file, which unpacks a compressed one.
+const ALLOCATE_TIMEOUT: Duration = Duration::from_mins(30);
+
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct NewImage<'a> {
+    client: &'a Client,
+    name: &'a str,
+    datastore: i32,
+}
+
+impl<'a> NewImage<'a> {
+    /// Finds the usual mistakes before the transfer.
+    pub async fn prepare(client: &'a Client, name: &'a str, datastore: &str) -> Result<Self, BoxError> {
+        let mut is_taken = false;
+        client
+            .elements("one.imagepool.info", &[MINE, -1, -1].map(Int), |image| {
+                is_taken |= image.text_at("NAME") == name
+            })
+            .await?;
+        if is_taken {
+            return Err(format!("an image {name:?} exists. Choose another --name").into());
+        }
+        let (mut id, mut names) = (None, Vec::new());
+        client
+            .elements("one.datastorepool.info", &[], |found| {
+                // The types for images and for files.
+                if ["0", "2"].contains(&found.text_at("TYPE")) {
+                    names.push(found.text_at("NAME").to_owned());
+                    if [found.text_at("NAME"), found.text_at("ID")].contains(&datastore) {
+                        id = found.text_at("ID").parse().ok();
+                    }
+                }
+            })
+            .await?;
+        let datastore = id.ok_or_else(|| {
+            format!(
+                "--datastore is {datastore:?}, and must be one of: {}",
+                names.join(", ")
+            )
+        })?;
+        Ok(Self {
+            client,
+            name,
+            datastore,
+        })
+    }
+
+    /// Returns the id when the image is ready.
+    pub async fn create(
+        &self,
+        file: TempPath,
+        attributes: &[(String, String)],
+        progress: impl Fn(&str),
+    ) -> Result<i32, BoxError> {
+        let own = [
+            ("NAME".to_owned(), self.name.to_owned()),
+            ("PATH".to_owned(), file.display().to_string()),
+        ];
+        let element = |(key, value): &(String, String)| {
+            let text = value
+                .replace('&', "&amp;")
+                .replace('<', "&lt;")
+                .replace('>', "&gt;");
+            format!("<{key}>{text}</{key}>")
+        };
+        let template = format!(
+            "<TEMPLATE>{}</TEMPLATE>",
+            own.iter().chain(attributes).map(element).collect::<String>()
+        );
+        let client = self
+            .client
+            .at(self.client.endpoint().clone())
+            .with_timeout(ALLOCATE_TIMEOUT);
+        let id = client
+            .call_for_id("one.image.allocate", &[Text(&template), Int(self.datastore)])
+            .await?;
+        // The driver needs the file even if this command fails now.
+        let file = file.keep()?;
+        let failure = self
+            .wait(id, progress)
+            .await
+            .explain(|error| format!("cannot follow the image {id}: {error}"))?;
+        files::remove(&file)?;
+        failure.map_or(Ok(id), |error| {
+            Err(format!("the image {id} has failed; delete it before you try again: {error}").into())
+        })
+    }
+
+    /// Returns the driver's error, if any.
+    async fn wait(&self, id: i32, progress: impl Fn(&str)) -> Result<Option<String>, BoxError> {
+        let (started, mut polls) = (Instant::now(), 0_u32);
+        loop {
+            let mut found = None;
+            self.client
+                .elements("one.imagepool.info", &[MINE, id, id].map(Int), |image| {
+                    found = Some(image)
+                })
+                .await?;
+            let image = found.ok_or("it was deleted or given away")?;
+            let state = image.text_at("STATE").parse()?;
+            if operations::image_operation(state).is_none() {
+                return Ok((state == IMAGE_ERROR).then(|| image.text_at("TEMPLATE/ERROR").to_owned()));
+            }
+            if polls.is_multiple_of(POLLS_PER_PROGRESS) {
+                progress(&format!(
+                    "copying to the datastore ({} s)",
+                    started.elapsed().as_secs()
+                ));
+            }
+            polls += 1;
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+}
