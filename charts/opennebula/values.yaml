@@ -1,5 +1,7 @@
-# All values are optional: `helm install opennebula charts/opennebula` creates a working front-end with its database. A Job
-# generates passwords and keys in the cluster, unless you name a Secret that contains them.
+# From a checkout, first build and push the image with `make push`, and set the values below `image` that it prints (docs/install.md).
+# Until this project has published a release, the default image is another project's, and does not work with this chart.
+#
+# All other values are optional. A Job generates passwords and keys in the cluster, unless you name a Secret that contains them.
 #
 # The comment above a value describes it. `@schema` lines define the allowed values and generate values.schema.json. Indented
 # comments below a value are examples. null resets a value to its default, and removes entries from lists and maps.
@@ -437,7 +439,7 @@ persistence:
   # A single mode, for compatibility with chart 0.2.6; takes precedence over accessModes.
   # @schema optionalAccessMode
   accessMode: ""
-  # Keep the claim after `helm uninstall`, for the next installation.
+  # Keep the PVC after `helm uninstall`, for the next installation.
   retain: true
   # @schema stringMap
   annotations: {}
@@ -544,7 +546,7 @@ upgrade:
   preflight: true
   # Let the preflight try the database login, the admission and the start of the new pods. Without that, it still checks values and data.
   trials: true
-  # Places whose data the upgrade may leave behind, as the preflight names them, such as claim/opennebula-data.
+  # Locations whose data the upgrade may leave behind, as the preflight names them, such as claim/opennebula-data.
   # @schema {"items": {"type": "string"}}
   abandon: []
   # Before each `helm upgrade`, migrate a copy of the database with the new image and values, and start oned on it. If that fails, nothing
@@ -671,6 +673,12 @@ hypervisors:
   # @schema {"items": {"type": "string", "pattern": "^[^, ]+$"}}
   drivers: []
 
+# Powers a dead host off by IPMI, and restarts its guests on other hosts. See docs/dead-hosts.md.
+fencing:
+  # Secret with the login of the hosts' BMCs, in the keys username and password. Empty: no fencing.
+  # @schema secretName
+  existingSecret: ""
+
 # Access by host name, to the web interface and the other services.
 ingress:
   enabled: false
@@ -761,6 +769,9 @@ networkPolicy:
   # Networks of the hypervisors, for ssh, consoles, monitoring and image transfers.
   # @schema cidrs
   hypervisors: [0.0.0.0/0, "::/0"]
+  # Networks of the hosts' BMCs, for IPMI. They apply only with fencing.existingSecret.
+  # @schema cidrs
+  bmcs: [0.0.0.0/0, "::/0"]
   # Clients of the metrics and the status on port 8080. Empty: all pods in the release's namespace.
   # @schema networkPeers
   metrics: []

@@ -429,6 +429,15 @@
     - {from: [FrontEnd], to: [Hypervisor], tcp: [22]} # an empty list allows nobody
     - {from: [FrontEnd], to: [Website], tcp: [443]} # an empty list allows nothing
 
+- title: With fencing
+  values:
+    fencing: {existingSecret: bmc}
+  passes:
+    - {from: [FrontEnd], to: [Hypervisor, Hypervisor6], udp: [623]} # IPMI
+  refused:
+    - {from: [FrontEnd], to: [Hypervisor], udp: [624]} # IPMI only
+    - {from: [FrontEnd], to: [Metadata, AzureHost, MetadataAlibaba, LinkLocal6, Metadata6Aws, Metadata6Google], udp: [623]} # no BMC
+
 - title: On OpenShift
   values:
     global: {openshift: {enabled: true}}

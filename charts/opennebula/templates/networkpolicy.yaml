@@ -83,6 +83,14 @@ spec:
     {{- end }}
     {{- end }}
     {{- include "opennebula.egress.hypervisors" $ | trim | nindent 4 }}
+    {{- if and $.Values.fencing.existingSecret .bmcs }}
+    # IPMI, for fencing.
+    - to:
+        {{- include "opennebula.peersWithoutMetadata" .bmcs | trim | nindent 8 }}
+      ports:
+        - port: 623
+          protocol: UDP
+    {{- end }}
     {{- include "opennebula.egress.web" $ | trim | nindent 4 }}
     {{- include "opennebula.egress.proxy" $ | trim | nindent 4 }}
     {{- if or (include "opennebula.hasStandby" $) (eq (include "opennebula.address" $ | fromYaml).from "loadBalancer") }}

@@ -306,6 +306,11 @@ spec:
             {{- if $overrides }}
             {{- include "opennebula.config.mounts" . | nindent 12 }}
             {{- end }}
+            {{- if and .Values.fencing.existingSecret (not .Values.restore.clone) }}
+            - name: fencing-logins
+              mountPath: /run/secrets/fencing
+              readOnly: true
+            {{- end }}
             {{- with include "opennebula.site.mounts" . }}
             {{- . | trim | nindent 12 }}
             {{- end }}
@@ -409,6 +414,11 @@ spec:
         {{- end }}
         {{- if $overrides }}
         {{- include "opennebula.config.volumes" (dict "root" . "name" (printf "%s-overrides" $fullname)) | nindent 8 }}
+        {{- end }}
+        {{- with and (not .Values.restore.clone) .Values.fencing.existingSecret }}
+        - name: fencing-logins
+          secret:
+            secretName: {{ quote . }}
         {{- end }}
         {{- with include "opennebula.site.volumes" . }}
         {{- . | trim | nindent 8 }}

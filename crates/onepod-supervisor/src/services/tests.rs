@@ -36,6 +36,7 @@ fn file_of_the_image_is_valid_and_has_the_roles_of_the_vendor() {
         "oneform",
         "onegate",
         "onehem",
+        "fencing",
         "oneks",
         "purge",
         "showback",

@@ -12,6 +12,8 @@ commonAnnotations:
   contact: platform@example.org
 opennebula:
   hostname: cloud.example.org
+fencing:
+  existingSecret: bmc
 proxy:
   url: http://proxy.example.org:3128
   exclude: [.example.org]

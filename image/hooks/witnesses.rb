@@ -1,0 +1,56 @@
+# frozen_string_literal: true
+
+require 'open3'
+require 'shellwords'
+
+# Whether a host answers ssh, as the front-end and the other hosts of its cluster see it.
+class OnepodWitnesses
+  SSH = %w[ssh -n -o BatchMode=yes -o ConnectTimeout=10 -o ControlPath=none -o LogLevel=error --].freeze
+  # A refused connection, a late greeting and a refused login come from a running kernel, whose guests run too.
+  SILENCE = /connect to host .*: (Connection timed out|No route to host)/.freeze
+  NO_PATH = /connect to host |Could not resolve/.freeze
+  MAX_WITNESSES = 3
+  # MONITORED and DISABLED of `enum HostState`.
+  STATES = %w[2 4].freeze
+
+  def initialize(host, pool)
+    @name = host.text('NAME')
+    cluster = pool.select { |other| other.text('CLUSTER_ID') == host.text('CLUSTER_ID') }
+    @witnesses = cluster.filter_map { |other| other.text('NAME') if STATES.include?(other.text('STATE')) } - [@name]
+  end
+
+  def confirm_silence
+    own = ssh(@name, 'true')
+    raise "it is not silent towards the front-end: #{summary(own)}" unless SILENCE.match?(own)
+
+    witness, answer = answers.find { |_, text| !SILENCE.match?(text) }
+    raise "it is not silent for #{witness}: #{summary(answer)}" if witness
+  end
+
+  # A witness that never reaches the host proves nothing.
+  def confirm_contact
+    witness, answer = answers.find { |_, text| NO_PATH.match?(text) }
+    raise "#{witness} does not reach it: #{summary(answer)}" if witness
+  end
+
+  private
+
+  def answers
+    found = @witnesses.shuffle.lazy.filter_map { |witness| ask(witness) }.first(MAX_WITNESSES)
+    found.empty? ? raise('the front-end reaches no other host of its cluster') : found
+  end
+
+  # The witness with the output of its own ssh, or nil if the witness is out of reach.
+  def ask(witness)
+    answer = ssh(witness, "echo ASKING; #{[*SSH, @name, 'true'].shelljoin} 2>&1; echo ASKED")[/^ASKING(.*)^ASKED/m, 1]
+    [witness, answer] if answer
+  end
+
+  def summary(output)
+    output[/\S.*/]&.strip || 'ssh reports no error'
+  end
+
+  def ssh(host, command)
+    Open3.capture2e('timeout', '60', *SSH, host, command).first.scrub
+  end
+end
