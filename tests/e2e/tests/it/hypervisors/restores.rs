@@ -19,6 +19,7 @@ use crate::shell::{Shell, blocks};
 
 mod cloud;
 mod disks;
+mod guides;
 mod ordinary_work;
 mod setup;
 mod tenants;

@@ -12,7 +12,8 @@ use crate::expect::expect_words;
 use crate::hypervisors::Hosts;
 use crate::release::Release;
 
-pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
+/// Ceph runs on the second host, and has no datastore yet.
+pub(super) fn install_with_hosts(release: &mut Release, hosts: &Hosts) -> Result<()> {
     let storage = &hosts.second.address;
     let script = include_str!("../../../../scripts/ceph");
     hosts
@@ -42,6 +43,12 @@ pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
     for host in [&hosts.first, &hosts.second] {
         release.exec(&["onepod", "host", "add", &host.address, "--driver", "qemu"])?;
     }
+    Ok(())
+}
+
+pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
+    install_with_hosts(release, hosts)?;
+    let storage = &hosts.second.address;
     for kind in ["NAME=ceph\nDS_MAD=ceph", "NAME=ceph-system\nTYPE=SYSTEM_DS"] {
         let template = format!(
             "{kind}\nTM_MAD=ceph\nDISK_TYPE=RBD\nPOOL_NAME=one\nCEPH_HOST={storage}\nBRIDGE_LIST={storage}"

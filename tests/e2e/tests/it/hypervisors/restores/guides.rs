@@ -1,0 +1,232 @@
+//! Follows the guides for shared storage, backups of guests and dead hosts. A folder that the pod and both hosts mount stands in for NFS.
+
+use std::fs;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+use support::wait::{GiveUp, until_every};
+
+use super::cloud::TIMEOUT;
+use super::disks::{self, NO_MARKER};
+use super::setup;
+use crate::expect::expect_words;
+use crate::hypervisors::guest::show;
+use crate::hypervisors::{Hosts, address};
+use crate::release::{Release, scenario};
+use crate::shell::{Shell, blocks};
+
+mod dead_hosts;
+
+const NETWORK: u8 = 8;
+const STORAGE: &str = include_str!("../../../../../../docs/shared-storage.md");
+const BACKUPS: &str = include_str!("../../../../../../docs/guest-backups.md");
+
+/// Each look starts one of OpenNebula's commands.
+const POLL_INTERVAL: Duration = Duration::from_secs(4);
+
+/// `STATE` and `LCM_STATE`.
+const RUNNING: [&str; 2] = ["3", "3"];
+const POWERED_OFF: [&str; 2] = ["8", "0"];
+const UNDEPLOYED: [&str; 2] = ["9", "0"];
+
+/// Each storage, with the disk of its guest.
+const GUESTS: [(&str, &str); 2] = [
+    ("ceph", "rbd:one/one-0-0-0"),
+    ("shared", "/var/lib/one/datastores/103/1/disk.0"),
+];
+
+/// What the guide asks of the hosts. The test's Ceph checks no key.
+const PREPARE_HOST: &str = r#"set -e
+uuid=6f0b3c1e-5a7d-4e29-9c44-0d8a2b7e1f35
+echo "<secret><uuid>$uuid</uuid><usage type='ceph'><name>libvirt</name></usage></secret>" >/tmp/secret
+virsh secret-define /tmp/secret
+virsh secret-set-value $uuid "$(ceph-authtool --gen-print-key)"
+# libvirt does not know that the folder is shared.
+echo MIGRATE_OPTIONS=--unsafe >>/etc/environment
+install -d -o oneadmin -g oneadmin /srv/shared/images /srv/shared/guests /var/lib/one/datastores
+mount --mkdir --bind /srv/shared/images /var/lib/one/datastores/102
+mount --mkdir --bind /srv/shared/guests /var/lib/one/datastores/103"#;
+
+#[test]
+#[cfg_attr(
+    not(all(cluster, hypervisors, real_packages)),
+    ignore = "needs real packages and the offline cluster: `cargo xtask e2e --repository ADDRESS`"
+)]
+fn production_guides() -> Result<()> {
+    scenario(production_guides, |release| {
+        let hosts = Hosts::start(release, NETWORK)?;
+        let reader = Reader {
+            shell: Shell::new(release)?,
+            hosts: &hosts,
+        };
+        release.step("install", |release| reader.install(release))?;
+        release.step("declare the storage", |release| {
+            reader.play(STORAGE, "## Ceph", "")?;
+            wait_for_size(release, "ceph")?;
+            reader.play(STORAGE, "## A shared file system", "")?;
+            wait_for_size(release, "shared")
+        })?;
+        for (storage, disk) in GUESTS {
+            release.step(storage, |release| reader.work(release, storage, disk))?;
+        }
+        release.step("backups", |release| reader.back_up(release))?;
+        dead_hosts::steps(release, &reader)
+    })
+}
+
+struct Reader<'a> {
+    shell: Shell,
+    hosts: &'a Hosts,
+}
+
+impl Reader<'_> {
+    /// Runs a section with the test's addresses. `variables` are assignments of the shell.
+    fn play(&self, page: &str, heading: &str, variables: &str) -> Result<String> {
+        let page = page
+            .replace("192.0.2.", address(NETWORK, 0).trim_end_matches('0'))
+            .replace("\n\n```\n", &format!("\n\n```\n{variables}\n"));
+        self.shell.play(&page, heading)
+    }
+
+    /// Runs a section's commands one at a time, and waits for a state of the guest after each.
+    fn play_lines(
+        &self,
+        release: &Release,
+        commands: &str,
+        variables: &str,
+        guest: &str,
+        states: &[[&str; 2]],
+    ) -> Result<()> {
+        ensure!(commands.trim().lines().count() == states.len(), "{commands}");
+        for (line, state) in commands.lines().zip(states) {
+            self.shell.run(&format!("{variables}\n{line}"))?;
+            wait_for(release, guest, *state).context(line.to_owned())?;
+        }
+        Ok(())
+    }
+
+    fn install(&self, release: &mut Release) -> Result<()> {
+        let (name, size) = (&release.cluster.namespace, json!({"storage": "1Gi"}));
+        let volume = json!({
+            "apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name},
+            "spec": {"accessModes": ["ReadWriteMany"], "capacity": size, "hostPath": {"path": self.hosts.folder.path().join("shared")}},
+        });
+        let claim = json!({
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "datastores"},
+            "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": size}, "storageClassName": "", "volumeName": name},
+        });
+        release.values = json!({
+            "extraObjects": [volume, claim],
+            "persistence": {"accessModes": ["ReadWriteMany"]},
+            "hypervisors": {"drivers": ["qemu"]},
+            "config": {"oned": {"SCHED_MAX_WND_LENGTH": 1}, "monitord": {"MONITORING_INTERVAL_HOST": 45, "PROBES_PERIOD": {"BEACON_HOST": 15}}},
+        });
+        setup::install_with_hosts(release, self.hosts)?;
+        self.hosts.run(PREPARE_HOST)?;
+        let raw = disks::write_image(release)?;
+        release.exec(&["qemu-img", "convert", "-O", "qcow2", raw, "/tmp/guest"])?;
+        self.shell
+            .run("kubectl opennebula exec -- cat /tmp/guest >guest.qcow2")?;
+        ensure!(fs::read(self.shell.directory.path().join("guest.qcow2"))?.starts_with(b"QFI"));
+        Ok(())
+    }
+
+    fn marker(&self, disk: &str) -> Result<String> {
+        let read = format!(
+            "qemu-img dd -U bs=512 count=1 if={disk} of=/tmp/sector && od -An -j64 -N4 -tx4 /tmp/sector"
+        );
+        Ok(self.hosts.second.run(&read)?.trim().to_owned())
+    }
+
+    fn work(&self, release: &Release, storage: &str, disk: &str) -> Result<()> {
+        let guest = format!("{storage}-guest");
+        self.play(STORAGE, "## Start a guest there", &format!("STORAGE={storage}"))?;
+        let vm = wait_for(release, &guest, RUNNING)?;
+        let marker = until_every(POLL_INTERVAL, "the guest's marker", TIMEOUT, || {
+            Some(self.marker(disk)?)
+                .filter(|marker| marker != NO_MARKER)
+                .context("it has none")
+        })?;
+        let other = u8::from(host_of(&vm) == "0").to_string();
+        let commands = &blocks(STORAGE, "## Work with the guest")?[0].1;
+        let states = [RUNNING, RUNNING, RUNNING, UNDEPLOYED, RUNNING];
+        self.play_lines(
+            release,
+            commands,
+            &format!("STORAGE={storage} HOST={other} SIZE=64M"),
+            &guest,
+            &states,
+        )?;
+        let vm = show(release, "vm", &guest)?;
+        ensure!(
+            vm["HISTORY_RECORDS"]
+                .to_string()
+                .contains(&format!(r#""HID":"{other}""#)),
+            "{vm}"
+        );
+        expect_words(&vm["SNAPSHOTS"].to_string(), &["first"])?;
+        expect_words(
+            &self.hosts.second.run(&format!("qemu-img info -U {disk}"))?,
+            &["64 MiB"],
+        )?;
+        ensure!(self.marker(disk)? == marker, "the guest has another disk");
+        Ok(())
+    }
+
+    fn back_up(&self, release: &Release) -> Result<()> {
+        const VARIABLES: &str = "PASSWORD=0123456789abcdef VM=shared-guest BACKUP=2";
+        let (guest, disk) = ("shared-guest", GUESTS[1].1);
+        self.play(BACKUPS, "## Declare a backup datastore", VARIABLES)?;
+        wait_for_size(release, "backups")?;
+        self.play(BACKUPS, "## Back up a guest", VARIABLES)?;
+        wait_for(release, guest, RUNNING)?;
+        let marker = self.marker(disk)?;
+        let commands = blocks(BACKUPS, "## Restore a disk")?;
+        let (power_off, restore) = commands[0].1.split_once('\n').context("one command")?;
+        self.play_lines(release, power_off, VARIABLES, guest, &[POWERED_OFF])?;
+        self.hosts
+            .second
+            .run(&format!("qemu-io -c 'write 0 512' {disk}"))?;
+        ensure!(self.marker(disk)? != marker, "the disk is not damaged");
+        self.play_lines(release, restore, VARIABLES, guest, &[POWERED_OFF, RUNNING])?;
+        ensure!(self.marker(disk)? == marker, "the disk is not restored");
+        expect_words(
+            &self.play(BACKUPS, "## Restore a copy", VARIABLES)?,
+            &["Images: 3"],
+        )?;
+        until_every(POLL_INTERVAL, "the copy", TIMEOUT, || {
+            let image = show(release, "image", "3")?;
+            ensure!(image["STATE"] == "1", "{image}");
+            Ok(())
+        })
+    }
+}
+
+fn wait_for_size(release: &Release, datastore: &str) -> Result<()> {
+    until_every(POLL_INTERVAL, datastore, TIMEOUT, || {
+        ensure!(show(release, "datastore", datastore)?["TOTAL_MB"] != "0");
+        Ok(())
+    })
+}
+
+fn wait_for(release: &Release, guest: &str, [state, lcm_state]: [&str; 2]) -> Result<Value> {
+    until_every(POLL_INTERVAL, guest, TIMEOUT, || {
+        let vm = show(release, "vm", guest)?;
+        let attributes = &vm["USER_TEMPLATE"];
+        ensure!(attributes["ERROR"].is_null(), GiveUp(attributes.to_string()));
+        ensure!(
+            vm["STATE"] == state && vm["LCM_STATE"] == lcm_state,
+            "{} {} {attributes}",
+            vm["STATE"],
+            vm["LCM_STATE"]
+        );
+        Ok(vm)
+    })
+}
+
+/// The id of the guest's host.
+fn host_of(vm: &Value) -> &Value {
+    let history = &vm["HISTORY_RECORDS"]["HISTORY"];
+    &history.as_array().and_then(|all| all.last()).unwrap_or(history)["HID"]
+}
