@@ -39,6 +39,7 @@ mod cluster;
 mod connections;
 mod data;
 mod database;
+mod dead_ends;
 mod declared;
 mod demo;
 mod exec;

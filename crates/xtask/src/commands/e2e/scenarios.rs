@@ -19,7 +19,7 @@ use crate::versions::Versions;
 
 const LAST_RELEASE: &str = "test(=upgrade::last_release)";
 /// The scenarios that `make test-system` has no time for.
-const LONG: &str = "test(/^(failed_upgrade|full_volumes|moved|nodes)::/) | test(/::series_of_/) \
+const LONG: &str = "test(/^(dead_ends|failed_upgrade|full_volumes|moved|nodes)::/) | test(/::series_of_/) \
     | test(/::(clone_and_reinstallation|documented_values|earlier_release|external_database|long_uploads|rollback_on_failure|valid_upgrades|ways_in)$/)";
 
 #[derive(Debug, Default)]
