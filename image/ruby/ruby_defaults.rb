@@ -14,3 +14,10 @@ when %r{/mads/one_hm\.rb\0}
 when %r{/tm/[^/\0]+/restore\0}
   require '/usr/share/onepod/guard_restore'
 end
+
+# Ruby obeys HTTP_PROXY, but warns of it at each request. The lower-case name would also redirect curl's downloads.
+if ENV.key?('HTTP_PROXY')
+  def Warning.warn(message, **)
+    super unless message.include?('HTTP_PROXY is discouraged')
+  end
+end

@@ -24,7 +24,7 @@
 {{- if not (regexMatch "^([a-z]([-a-z0-9]*[a-z0-9])?)?$" .) }}{{ $wrong = append $wrong . }}{{ end }}
 {{- end }}
 {{- with $wrong }}
-{{ join " or " . }} is not a valid Service name: must start with a letter and contain only lower-case letters, digits and "-". Choose another release name than {{ quote $.Release.Name }}.
+{{ join " or " . }} is not a valid Service name: must start with a letter and contain only lower-case letters, digits and "-". {{ if regexMatch "[^-a-z0-9]" $.Chart.Name }}Change the alias {{ quote $.Chart.Name }} in the parent's Chart.yaml, for example to {{ kebabcase $.Chart.Name | quote }}{{ else }}Choose another release name than {{ quote $.Release.Name }}{{ end }}.
 {{- end }}
 {{- $fullname := include "opennebula.fullname" . }}
 {{- $databaseName := ternary (include "opennebula.mariadb.name" .) "" .Values.mariadb.enabled }}

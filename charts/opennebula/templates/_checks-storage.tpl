@@ -4,18 +4,18 @@
 {{- define "opennebula.checks.storage" -}}
 {{- $persistence := .Values.persistence }}
 {{- if and $persistence.existingClaim (not $persistence.enabled) }}
-persistence.existingClaim is {{ quote $persistence.existingClaim }}, but persistence.enabled is false: the claim would not be used. Enable persistence or remove the claim.
+persistence.existingClaim is {{ quote $persistence.existingClaim }}, but persistence.enabled is false: the PVC would not be used. Enable persistence or empty this value.
 {{- end }}
 {{- $modes := include "opennebula.accessModes" . | fromYamlArray }}
 {{- if and $persistence.enabled (eq (without $modes "ReadOnlyMany" | len) 0) }}
 Doubt: persistence.accessModes is {{ $modes }}: the front-end writes to its volume. Add ReadWriteOnce, ReadWriteOncePod or ReadWriteMany.
 {{- end }}
 {{- if and $persistence.shared.existingClaim (not $persistence.shared.enabled) }}
-persistence.shared.existingClaim is {{ quote $persistence.shared.existingClaim }}, but persistence.shared.enabled is false: the claim would not be used. Set persistence.shared.enabled=true, or remove the claim.
+persistence.shared.existingClaim is {{ quote $persistence.shared.existingClaim }}, but persistence.shared.enabled is false: the PVC would not be used. Set persistence.shared.enabled=true, or empty this value.
 {{- end }}
 {{- range list "existingClaim" "dataSource" }}
 {{- if and $persistence.shared.enabled (get $persistence .) }}
-persistence.{{ . }} is set, but with persistence.shared.enabled each front-end has a volume of its own. Remove it, or set persistence.shared.existingClaim to a claim with the datastores.
+persistence.{{ . }} is set, but with persistence.shared.enabled each front-end has a volume of its own. Remove it, or set persistence.shared.existingClaim to a PVC with the datastores.
 {{- end }}
 {{- end }}
 {{- end -}}

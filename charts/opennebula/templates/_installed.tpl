@@ -158,7 +158,7 @@ persistence.enabled is {{ $persistence.enabled }} and persistence.shared.enabled
 {{- $persistence := .Values.persistence -}}
 {{- range $name, $claim := dict "persistence.existingClaim" $persistence.existingClaim "persistence.shared.existingClaim" $persistence.shared.existingClaim -}}
 {{- if and $claim (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim)) }}
-{{ $name }} is {{ $claim | quote }}, but there is no such claim: the new pod would not start. Create it first, or correct the name.
+{{ $name }} is {{ $claim | quote }}, but there is no such PVC: the new pod would not start. Create it first, or correct the name.
 {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -197,7 +197,7 @@ hypervisors.nodePorts needs {{ .nodePort }}, but Service {{ $service.metadata.na
 {{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name -}}
 {{- $found := .spec.accessModes | sortAlpha | join ", " -}}
 {{- if ne $found $wanted }}
-persistence.accessModes is {{ $wanted }}, but the claim {{ $name }} has {{ $found }}, which Kubernetes cannot change. Copy its files to another claim, and name that one in persistence.existingClaim: docs/high-availability.md#from-one-front-end-to-several
+persistence.accessModes is {{ $wanted }}, but the PVC {{ $name }} has {{ $found }}, which Kubernetes cannot change. Copy its files to another PVC, and name that one in persistence.existingClaim: docs/high-availability.md#from-one-front-end-to-several
 {{- end -}}
 {{- end -}}
 {{- end -}}

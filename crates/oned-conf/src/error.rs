@@ -60,7 +60,7 @@ pub enum ParseErrorKind {
     #[error("{0:?} is found where a name is expected")]
     Unexpected(char),
     /// A word without `=`. It is not shown: it may be the second word of a password without quotes.
-    #[error("a word is not followed by `=` (a value with a blank needs double quotes)")]
+    #[error("a word is not followed by `=` (a value with a space needs double quotes)")]
     ExpectedEquals,
     /// The file ends where a value is expected.
     #[error("{name} has no value and its line does not end")]
@@ -99,7 +99,7 @@ pub enum ParseErrorKind {
     },
     /// Something else than a comma behind a value.
     #[error(
-        "`,` or `]` is expected behind the value of {key} in {vector} (a value with a blank needs double quotes)"
+        "`,` or `]` is expected behind the value of {key} in {vector} (a value with a space needs double quotes)"
     )]
     ExpectedComma {
         /// The vector.

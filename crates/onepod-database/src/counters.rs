@@ -54,10 +54,10 @@ pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {
                 board.error("database", text);
             }),
             // The lease and the probes report a database that cannot be read.
-            Err(error) => tracing::debug!("database: cannot check the counters of ids: {error}"),
+            Err(error) => tracing::debug!("database: cannot check the ID counters: {error}"),
         }
         if let Err(error) = high_water::update(settings, paths).await {
-            tracing::debug!("database: cannot copy the counters of ids to the volume: {error}");
+            tracing::debug!("database: cannot copy the ID counters to the volume: {error}");
         }
     }
 }
@@ -99,7 +99,7 @@ pub async fn repair(settings: &Settings, paths: &Paths) -> Result<Vec<String>, Q
         );
         query::execute(&[&raise], settings, paths).await?;
         repairs.push(format!(
-            "the counter of ids for {pool} was {last}, below the ids in use, so no such object could be created; it is repaired"
+            "the ID counter for {pool} was {last}, below the ids in use, so no such object could be created; it is repaired"
         ));
     }
     Ok(repairs)

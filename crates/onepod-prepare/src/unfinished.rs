@@ -70,7 +70,7 @@ pub(crate) fn interrupted(
     Err(MigrateError::Failed(format!(
         "{database} is half-migrated from {from} to {to}: pod {pod} ended during the migration, and the dump to restore is on its volume, \
          which this front-end does not have. Nothing was changed. Pod {pod} restores it when it starts again; if it is lost, copy \
-         {} from its volume to the same place here, or restore a backup",
+         {} from its volume to the same path here, or restore a backup",
         marker.dump.display()
     )))
 }

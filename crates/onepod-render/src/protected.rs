@@ -68,7 +68,7 @@ pub(super) fn restrict_context(text: String, settings: &Settings) -> Result<Stri
     document
         .set(CONTEXT_RESTRICTED.name, &value)
         .map_err(|reason| Problem::Setting {
-            setting: "the places with secrets".to_owned(),
+            setting: "the locations with secrets".to_owned(),
             reason,
         })?;
     Ok(document.to_string())

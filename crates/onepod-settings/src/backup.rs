@@ -119,7 +119,7 @@ pub(super) fn repository(text: &str) -> Result<Repository, InvalidValue> {
     let advice = "Give a path such as /backup, s3:https://HOST/BUCKET, gs:BUCKET:/, azure:CONTAINER:/, sftp:USER@HOST:/PATH or rest:https://HOST/.";
     let is_remote = |scheme: &str| text.strip_prefix(scheme).is_some_and(|rest| !rest.is_empty());
     if text.chars().any(|c| c.is_control() || c == ' ') {
-        return invalid("the address has a blank or a control character", advice);
+        return invalid("the address has a space or a control character", advice);
     }
     if Path::new(text).starts_with("/var/lib/one") {
         return invalid(
@@ -145,8 +145,8 @@ pub(super) fn repository(text: &str) -> Result<Repository, InvalidValue> {
 pub(super) fn password(text: &str) -> Result<String, InvalidValue> {
     if text.contains(['\n', '\r', '\0']) || text.trim() != text {
         return invalid(
-            "the password begins or ends with a blank, or has more than one line",
-            "Use a single line without blanks around it.",
+            "the password begins or ends with a space, or has more than one line",
+            "Use a single line without spaces around it.",
         );
     }
     Ok(text.to_owned())
@@ -156,7 +156,7 @@ pub(super) fn password(text: &str) -> Result<String, InvalidValue> {
 pub(super) fn access_key(text: &str) -> Result<String, InvalidValue> {
     if !text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return invalid(
-            "the key has a blank or a character outside of ASCII",
+            "the key has a space or a character outside of ASCII",
             "Give only the key.",
         );
     }
@@ -201,7 +201,7 @@ pub(super) fn keep(text: &str) -> Result<Vec<(Period, u16)>, InvalidValue> {
 pub(super) fn installation_name(text: &str) -> Result<String, InvalidValue> {
     if text.len() > 200 || !text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b',') {
         return invalid(
-            "the name has a blank, a comma or a character outside of ASCII, or is longer than 200 characters",
+            "the name has a space, a comma or a character outside of ASCII, or is longer than 200 characters",
             "Give a name such as madrid/production.",
         );
     }

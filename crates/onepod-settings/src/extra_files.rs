@@ -120,7 +120,7 @@ pub(super) fn read_all(directories: &str) -> Result<Vec<ExtraFile>, Vec<ConfigEr
         });
         for file in files {
             if let Some(other) = all.iter().find(|other| other.place == file.place) {
-                let problem = format!("{} is for the same place", other.origin.display());
+                let problem = format!("{} is for the same path", other.origin.display());
                 errors.push(file.error(problem, "Remove one of them."));
             }
             all.push(file);
@@ -240,7 +240,7 @@ fn place(path: &Path) -> Result<Place, InvalidValue> {
         return Ok(Place::SshClient);
     }
     invalid(
-        format!("/{} is not a place for your own files", path.display()),
+        format!("/{} is not a location for your own files", path.display()),
         format!(
             "Use a path below /{CONFIGURATION} or /{REMOTES}, or /{SSH_CLIENT}; mount other files as volumes."
         ),
@@ -310,8 +310,8 @@ mod tests {
         for (text, part) in text.iter().zip([
             "the file cannot be read",
             "config.oned of the chart",
-            "/etc/passwd is not a place",
-            "/var/lib/one/.one/one_auth is not a place",
+            "/etc/passwd is not a location",
+            "/var/lib/one/.one/one_auth is not a location",
         ]) {
             assert!(text.contains(part), "{part} is not in {text}");
         }

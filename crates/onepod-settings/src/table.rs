@@ -42,7 +42,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "ONEADMIN_PASSWORD",
         helm_values: &["opennebula.existingSecret", "opennebula.adminPassword"],
         default: "the kept one_auth, else generated",
-        description: "Password of oneadmin: 1 to 256 bytes without blanks, preferably ASCII. A change is applied in OpenNebula, also while the front-end runs.",
+        description: "Password of oneadmin: 1 to 256 bytes without spaces, preferably ASCII. A change is applied in OpenNebula, also while the front-end runs.",
         form: Form::Secret,
     },
     Setting {

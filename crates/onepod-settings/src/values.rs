@@ -35,7 +35,7 @@ pub(super) fn oneadmin_password(text: &str) -> Result<String, InvalidValue> {
     let is_invisible = |char: &char| char.is_control() || matches!(char, ' ' | '\u{fffe}' | '\u{ffff}');
     if let Some(char) = text.chars().find(is_invisible) {
         let what = match char {
-            ' ' => "a blank, which OpenNebula refuses",
+            ' ' => "a space, which OpenNebula refuses",
             char if char.is_control() => {
                 "a line break, tab or other control character, which OpenNebula refuses"
             }
@@ -94,7 +94,7 @@ pub(super) fn serveradmin_secret(text: &str) -> Result<String, InvalidValue> {
     if text.len() > MAX_PASSWORD_BYTES || text.is_empty() || !visible {
         return invalid(
             format!(
-                "the secret must be 1 to {MAX_PASSWORD_BYTES} visible ASCII characters without blanks and colons"
+                "the secret must be 1 to {MAX_PASSWORD_BYTES} visible ASCII characters without spaces and colons"
             ),
             "Generate one: openssl rand -hex 32",
         );
@@ -251,7 +251,7 @@ pub(super) fn database_password_warning(text: &str) -> Option<&'static str> {
         return Some("DB_PASSWORD has more than 1024 bytes: check that it is only the password");
     }
     text.contains([' ', '\\', '"']).then_some(
-        "DB_PASSWORD has a blank, a backslash or a quote: OpenNebula works with it, but `onedb` called by hand cannot log in; \
+        "DB_PASSWORD has a space, a backslash or a quote: OpenNebula works with it, but `onedb` called by hand cannot log in; \
          choose a password of letters and digits if you want to use it",
     )
 }

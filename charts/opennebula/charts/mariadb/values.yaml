@@ -85,7 +85,7 @@ persistence:
   storageClass: ""
   # @schema accessModes
   accessModes: [ReadWriteOnce]
-  # Keep the claim after `helm uninstall`, for the next installation.
+  # Keep the PVC after `helm uninstall`, for the next installation.
   retain: true
   # @schema stringMap
   annotations: {}

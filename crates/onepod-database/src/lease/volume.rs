@@ -100,7 +100,7 @@ pub async fn take(paths: &Paths, stage: &Stage) -> Result<VolumeLock, VolumeLock
                 };
                 stage.waiting(&format!(
                     "{holder} uses the volume {}. This front-end continues when that one has ended; if there should be \
-                     only one, look for another release or StatefulSet with the same claim",
+                     only one, look for another release or StatefulSet with the same PVC",
                     paths.data().display()
                 ));
                 time::sleep(RETRY_INTERVAL).await;

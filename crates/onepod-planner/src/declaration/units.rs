@@ -65,9 +65,9 @@ pub(super) fn convert(kind: Kind, declared: &mut Declared, secrets: &Secrets) ->
     findings
 }
 
-/// A number and the unit after it. Other texts, such as `5%` and `$SIZE`, are left to oned.
+/// A number that oned cannot read, and the unit after it, if any. Other texts, such as `5%` and `$SIZE`, are left to oned.
 fn quantity(text: &str) -> Option<(&str, &str)> {
-    let (number, suffix) = text.split_at(text.find(|c: char| c.is_ascii_alphabetic())?);
+    let (number, suffix) = text.split_at(text.find(|c: char| c.is_ascii_alphabetic()).unwrap_or(text.len()));
     let is_number = number.contains(|c: char| c.is_ascii_digit())
         && number
             .chars()
@@ -123,9 +123,13 @@ impl Unit {
 
     /// The error is a clause about the quantity.
     fn amount(self, number: &str, suffix: &str) -> Result<f64, &'static str> {
-        let number: f64 = number
-            .parse()
-            .map_err(|_| "must have only digits and a decimal point before its unit")?;
+        let number: f64 = number.parse().map_err(|_| {
+            if suffix.is_empty() {
+                "must have only digits and a decimal point"
+            } else {
+                "must have only digits and a decimal point before its unit"
+            }
+        })?;
         let amount = match (self, suffix) {
             (Self::Bytes, _) => number * bytes(suffix)?,
             (Self::Kibibytes, _) => number * bytes(suffix)? / 1024.0,

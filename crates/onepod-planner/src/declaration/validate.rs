@@ -98,7 +98,7 @@ fn name_problem(kind: Kind, name: &str, declared: &Declared) -> Option<String> {
         ))
     } else if !lengths.contains(&name.len()) || name.trim() != name {
         Some(format!(
-            "the name must have {} to {} bytes, without blanks around it",
+            "the name must have {} to {} bytes, without spaces around it",
             lengths.start(),
             lengths.end()
         ))
@@ -152,7 +152,7 @@ fn of_kind(kind: Kind, declared: &Declared, findings: &mut Findings) {
                 findings.add("groups", "must name the primary group at least");
             }
             if password.contains(char::is_whitespace) {
-                findings.add("password", "must not contain blanks");
+                findings.add("password", "must not contain spaces");
             }
             if password.len() > 256 && declared.driver.is_none() {
                 findings.add("password", "must have at most 256 bytes");
@@ -308,7 +308,7 @@ fn of_rule(keys: &Vector, mut add: impl FnMut(&str, &str)) {
         add(key, &format!("must be one of {}", known.join(" ")));
     }
     if keys.contains_key("RANGE") && !(is("PROTOCOL", &["TCP", "UDP"]) && are_ports(get(keys, "RANGE"))) {
-        let message = "must have up to 15 ports of TCP or UDP without blanks, such as \"22,8000:8080\"";
+        let message = "must have up to 15 ports of TCP or UDP without spaces, such as \"22,8000:8080\"";
         add("RANGE", message);
     }
 }

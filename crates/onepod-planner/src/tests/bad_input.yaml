@@ -94,7 +94,7 @@ a path as the key of a Secret:
 
 a password with a blank:
   cloud: "{users: {a: {password: {secretKeyRef: {name: logins, key: blank}}}}}"
-  error: "cloud.users.a.password: must not contain blanks"
+  error: "cloud.users.a.password: must not contain spaces"
 
 a derived attribute:
   cloud: "{datastores: {d: {SHARED: YES}}}"

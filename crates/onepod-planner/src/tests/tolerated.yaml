@@ -35,3 +35,11 @@ a hexadecimal number:
 a misspelt quota:
   cloud: "{groups: {a: {VM_QOUTA: {VMS: 4}}}}"
   warning: "cloud.groups.a.VM_QOUTA.VMS: is no quota: did you mean VM_QUOTA?"
+
+a decimal comma:
+  cloud: "{templates: {half: {CPU: '0,5', MEMORY: 64}}}"
+  warning: "cloud.templates.half.CPU"
+
+a space between thousands:
+  cloud: "{templates: {a: {CPU: 1, MEMORY: 1 024}}}"
+  warning: "must have only digits"

@@ -204,7 +204,7 @@ fn guests(view: &GuestsView, mut zombies: Vec<i32>) -> Vec<Finding> {
     let recover = "onepod recover";
     let found = [
         named(Critical, &view.unknown, "unknown to the database", recover),
-        named(Critical, &view.moved, "in another place than in the database", recover),
+        named(Critical, &view.moved, "in another location than in the database", recover),
         named(Warning, &view.changed, "with devices that the database lacks", recover),
         named(Warning, &view.missing, "not found on any host", recover),
         Critical.counted(

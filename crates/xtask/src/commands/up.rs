@@ -126,7 +126,9 @@ fn instructions(cluster: &Access) -> String {
         // The node's kubectl would forward a port of the node, not of this machine.
         Kubectl::InNode(_) => format!("http://{LOOPBACK_HOSTNAME}:{port}/"),
         Kubectl::OfCheckout(_) => {
-            format!("{kubectl} port-forward service/{RELEASE}-fireedge 2616   and http://127.0.0.1:2616/")
+            format!(
+                "{kubectl} port-forward service/{RELEASE}-fireedge 2616\n            and open http://127.0.0.1:2616/"
+            )
         }
     };
     let sunstone = format!(
@@ -137,8 +139,9 @@ fn instructions(cluster: &Access) -> String {
         .replace("SUNSTONE", &sunstone)
         .replace("KUBECTL", &kubectl);
     let mut text = format!(
-        "\nOpenNebula is up.\n\n{commands}\nYour own kubectl and Helm reach it with the kubeconfig {}\n",
-        cluster.kubeconfig.display()
+        "\nOpenNebula is up.\n\n{commands}\nFor your own kubectl and Helm, and for the commands of the manual:\n\n  \
+         export KUBECONFIG='{}' CHART=charts/opennebula\n  make install-plugin\n  kubectl opennebula status\n",
+        cluster.kubeconfig.display().to_string().replace('\'', r"'\''")
     );
     if cluster.origin == Origin::Simulated {
         text.push_str(

@@ -47,3 +47,19 @@ fn two_aliases_share_no_object_no_database_and_no_pod() {
         }
     }
 }
+
+#[test]
+fn an_alias_that_makes_invalid_names_is_blamed() {
+    let helm = &HELMS[0];
+    for alias in ["privateCloud", "private_cloud"] {
+        let parent = parent(
+            helm,
+            &format!("{{name: opennebula, alias: {alias}, version: 0.x}}"),
+        );
+        let error = format!("{:#}", helm.template(parent.path(), "p", &json!({})).unwrap_err());
+        assert!(
+            error.contains(&format!("Change the alias \"{alias}\"")),
+            "{error}"
+        );
+    }
+}

@@ -29,7 +29,7 @@ fn sql_is_unreadable_on_the_network(bed: &mut TestBed) -> Result<()> {
 
     // With blanks in its password, `onedb` cannot log in when a user calls it.
     let password = bed.rotate_database_password()?;
-    bed.secrets.add("password without blanks", &password);
+    bed.secrets.add("password without spaces", &password);
 
     bed.database
         .options

@@ -45,7 +45,7 @@ fn a_counter_below_its_pool_is_repaired(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start()?;
     front_end.wait_ready()?;
     ensure!(allocate(&bed.session())? == last + 1);
-    front_end.wait_output("the counter of ids for vm_pool was 0")
+    front_end.wait_output("the ID counter for vm_pool was 0")
 }
 
 /// The server commits an `INSERT`, and its answer is lost, as when it restarts.

@@ -3,7 +3,7 @@
 {{/* A claim that the user names must be used. */}}
 {{- define "mariadb.checks.storage" -}}
 {{- if and .Values.persistence.existingClaim (not (include "mariadb.persistence" . | fromYaml).enabled) -}}
-{{- fail (printf "\n  mariadb.persistence.existingClaim is %q, but persistence is off: the claim would not be used. Enable persistence or remove the claim.\n" .Values.persistence.existingClaim) -}}
+{{- fail (printf "\n  mariadb.persistence.existingClaim is %q, but persistence is off: the PVC would not be used. Enable persistence or empty this value.\n" .Values.persistence.existingClaim) -}}
 {{- end -}}
 {{- end -}}
 
