@@ -56,8 +56,8 @@ async fn grant_existing(rows: Rows<'_>) -> Result<(), QueryError> {
     let templates = rows.bodies("template_pool", "body LIKE '%<FILES>%'").await?;
     if !templates.is_empty() {
         let files: Vec<_> = templates
-            .iter()
-            .map(|(_, template)| files_in(attribute(template, "CONTEXT")))
+            .values()
+            .map(|template| files_in(attribute(template, "CONTEXT")))
             .collect();
         statements.push(grant("TEMPLATES", &files.join(" ")));
     }

@@ -32,7 +32,7 @@ impl<'a> NewImage<'a> {
         let mut is_taken = false;
         client
             .elements("one.imagepool.info", &[MINE, -1, -1].map(Int), |image| {
-                is_taken |= image.text_at("NAME") == name
+                is_taken |= image.text_at("NAME") == name;
             })
             .await?;
         if is_taken {
@@ -111,7 +111,7 @@ impl<'a> NewImage<'a> {
             let mut found = None;
             self.client
                 .elements("one.imagepool.info", &[MINE, id, id].map(Int), |image| {
-                    found = Some(image)
+                    found = Some(image);
                 })
                 .await?;
             let image = found.ok_or("it was deleted or given away")?;
