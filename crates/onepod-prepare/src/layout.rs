@@ -124,7 +124,8 @@ pub fn clear_stale_lock(paths: &Paths) -> Result<bool, FileError> {
     }
 }
 
-async fn fill_configuration(paths: &Paths, stage: &Stage) -> Result<(), FileError> {
+/// Creates what belongs in `/etc/one`, which no other pod shares.
+pub async fn fill_configuration(paths: &Paths, stage: &Stage) -> Result<(), FileError> {
     let mounts = copy::empty(&paths.etc_one())?;
     for mount in &mounts {
         stage.note(&format!("{} is mounted and stays as it is", mount.display()));

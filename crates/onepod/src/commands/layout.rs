@@ -3,14 +3,19 @@
 
 use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use onepod_database::lease;
 use onepod_os::error::Explain as _;
 use onepod_os::paths::Paths;
 use onepod_prepare::layout;
 use onepod_status::StatusBoard;
+use tokio::time::timeout;
 
 use super::{CommandResult, print};
+
+/// Long enough for another pod's init container to create the directories.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Creates directories and files, and prints which ones were moved aside. Refuses while a front-end runs in this container,
 /// because it reads these files.
@@ -21,10 +26,12 @@ pub(crate) async fn run(paths: &Paths) -> CommandResult {
     let board = StatusBoard::new();
     let stage = board.stage("layout");
     // A file system without locks is accepted: nothing runs here.
-    let _lock = lease::volume::take(paths, &stage).await;
-    layout::create_on_volumes(paths, &stage)
-        .await
-        .explain(|error| format!("layout: {error}"))?;
+    let created = match timeout(LOCK_TIMEOUT, lease::volume::take(paths, &stage)).await {
+        Ok(_lock) => layout::create_on_volumes(paths, &stage).await,
+        // The active front-end has prepared the volume, and its mount points look like leftovers from here.
+        Err(_) => layout::fill_configuration(paths, &stage).await,
+    };
+    created.explain(|error| format!("layout: {error}"))?;
     for note in board.stages().into_iter().flat_map(|stage| stage.notes) {
         print(&format!("{note}\n"));
     }

@@ -264,3 +264,18 @@ fn render_writes_the_configuration_unless_a_front_end_runs() {
         assert_eq!(fs::read_to_string(front.paths.oned_conf()).unwrap(), oned);
     });
 }
+
+#[test]
+fn a_standbys_layout_leaves_the_active_front_ends_volume_alone() {
+    let front = front();
+    let root = front.dir.path();
+    layout(&front);
+    fs::create_dir(root.join(DATASTORE.1)).unwrap();
+    fs::remove_dir_all(root.join("etc/one/auth")).unwrap();
+    let volume = fs::File::open(root.join("var/lib/one")).unwrap();
+    volume.lock().unwrap();
+
+    assert_eq!(layout(&front), "");
+    assert_eq!(owner(&root.join(DATASTORE.1)), 0, "the mount point was replaced");
+    assert_eq!(owner(&root.join("etc/one/auth")), ONEADMIN);
+}
