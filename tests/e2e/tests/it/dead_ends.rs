@@ -26,9 +26,10 @@ fn dead_ends() -> Result<()> {
             release
                 .helm
                 .install(&json!({"persistence": {"storageClass": "absent"}}))?;
-            release.refuses(&json!({}), &["spec is immutable after creation"])?;
+            let corrected = json!({"persistence": {"storageClass": ""}});
+            release.refuses(&corrected, &["spec is immutable after creation"])?;
             Shell::new(release)?.run(&format!("kubectl --namespace opennebula delete pvc {PVC}"))?;
-            release.upgrade(&json!({}))?;
+            release.upgrade(&corrected)?;
             release.wait_ready()
         })?;
         release.step_with(
