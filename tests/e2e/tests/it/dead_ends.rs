@@ -42,7 +42,8 @@ fn dead_ends() -> Result<()> {
 
 fn after_growth(release: &Release) -> Result<()> {
     let grown = json!({"size": "40Gi"});
-    release.helm.upgrade(&json!({"persistence": grown, "upgrade": {"preflight": false}, "resources": {"limits": {"memory": "70Mi"}}}))?;
+    let memory = json!({"memory": "70Mi"});
+    release.helm.upgrade(&json!({"persistence": grown, "upgrade": {"preflight": false}, "resources": {"requests": memory, "limits": memory}}))?;
     until("the larger volume", Duration::from_mins(2), || {
         let claim = serde_json::to_value(release.cluster.get::<PersistentVolumeClaim>(PVC)?)?;
         ensure!(claim["status"]["capacity"]["storage"] == grown["size"]);
