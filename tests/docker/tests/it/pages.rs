@@ -36,6 +36,7 @@ commands! {
     HELP_OF_LAYOUT = "docs/cli.md" "docker run --rm -v one:";
     HELP_OF_PROBE = "docs/cli.md" "docker exec opennebula onepod probe";
     HELP_OF_STATUS = "docs/cli.md" "docker exec opennebula onepod status";
+    HELP_OF_UPLOAD = "docs/cli.md" "docker exec -i opennebula onepod upload";
     HELP_OF_DRILL = "docs/cli.md" "docker run --rm -v backup:";
     BACK_UP = "docs/backups.md" "docker run --detach --name opennebula --volume one:";
     RESTORE = "docs/backups.md" "docker run --detach --name opennebula --volume restored:";
