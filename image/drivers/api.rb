@@ -7,6 +7,7 @@ module OnepodApi
   TIMEOUT_SECONDS = 300
   # oned's error code for an object that does not exist.
   NO_EXISTS = 0x400
+  TEXT_OR_TAG = %r{<!\[CDATA\[.*?\]\]>|</?[^<>\s]+>}m.freeze
 
   # The object's XML element, or nil if there is no such object.
   def self.info(kind, id)
@@ -32,9 +33,11 @@ module OnepodApi
     call('one.system.sql', statement, false)
   end
 
+  # oned accepts names of attributes that REXML refuses, such as A:B. No guard reads a name with a small letter.
   def self.parse(xml)
     require 'rexml/document'
-    REXML::Document.new(xml).root
+    plain = xml.b.gsub(TEXT_OR_TAG) { |part| part.start_with?('<!') ? part : part.tr('^A-Za-z0-9_</>', 'x') }
+    REXML::Document.new(plain.force_encoding('UTF-8')).root
   end
 
   def self.call(method, *arguments)
@@ -51,9 +54,17 @@ module OnepodApi
   # Whether the object's owner is in the group oneadmin. An object outlives a deleted owner.
   def self.of_administrator?(object)
     owner = object&.text('UID') or return false
-    return true if owner == '0'
+    owner == '0' || member?(owner, '0')
+  end
 
-    user = info('user', owner) or return false
-    user.get_elements('GROUPS/ID').any? { |group| group.text == '0' }
+  # By the object's permissions, without the rules of ACLs.
+  def self.may_use?(user_id, object)
+    object.text('UID') == user_id || object.text('PERMISSIONS/OTHER_U') == '1' ||
+      (object.text('PERMISSIONS/GROUP_U') == '1' && member?(user_id, object.text('GID')))
+  end
+
+  def self.member?(user_id, group_id)
+    user = info('user', user_id) or return false
+    user.get_elements('GROUPS/ID').any? { |group| group.text == group_id }
   end
 end

@@ -16,14 +16,19 @@ class OnepodContextFiles
   # `config` is oned's configuration as the driver has read it.
   def initialize(machine, config)
     @machine = machine
-    @datastores = File.expand_path(config.fetch('DATASTORE_LOCATION', '/var/lib/one/datastores')).b
+    @datastores = OnepodProtectedPaths.datastores(config)
     @safe_dirs = config['CONTEXT_SAFE_DIRS'].to_s.b.split
   end
 
   # Raises an OnepodRefusal.
   def check(files)
-    refused = closed(files).find { |file| !OnepodGrantedFiles.claim(@machine, file) }
+    refused = closed(files).find { |file| !claim(file) }
     raise refusal(refused) if refused
+  end
+
+  # A tenant may have chosen an inherited file, so its name must be well-formed.
+  def claim(file)
+    OnepodGrantedFiles.claim(@machine, file) || (FORM.match?(file) && OnepodGrantedFiles.inherit(@machine, file))
   end
 
   # The files that need a grant.

@@ -10,6 +10,8 @@ module OnepodGrantedFiles
   COPY = '/run/onepod/context-grants'
   # One holder stands for all templates, because a tenant's copy does not name its original. Machines have their ids.
   TEMPLATES = 'TEMPLATES'
+  # With a user's id, it holds what this user's templates named before there were grants.
+  EARLIER_USER = 'EARLIER_USER_'
   VARIABLE = /\$\{?\w+(?:\[[^\]]*\])?\}?/.freeze
   # A tenant may choose a variable's value, which therefore stays within one folder.
   VALUE = '\w[\w.@+=,%-]*'
@@ -26,6 +28,15 @@ module OnepodGrantedFiles
       true
     end
 
+    # Whether the machine, or a template that its owner may use, has named the file since before there were grants.
+    def inherit(machine, file)
+      return true if held_by("EARLIER_VM_#{machine.text('ID')}").include?(utf8(file))
+      return false unless OnepodApi.templates_with_files.any? { |template| hands_down?(template, machine, file) }
+
+      try_to_grant(machine, file)
+      true
+    end
+
     def grant(machine, files)
       held = held_by(machine.text('ID'))
       record(machine.text('ID'), held | files) unless (files - held).empty?
@@ -33,6 +44,12 @@ module OnepodGrantedFiles
 
     def held_by(holder)
       utf8(File.binread(COPY)).scan(/^#{holder} (.*)/).last.to_a.join.split
+    end
+
+    # The files that templates still inherit, by the ids of their owners.
+    def inherited_by_users
+      latest = utf8(File.binread(COPY)).scan(/^#{EARLIER_USER}(\d+) (.*)/).to_h
+      latest.transform_values(&:split).reject { |_, files| files.empty? }
     end
 
     def record(holder, files)
@@ -62,6 +79,11 @@ module OnepodGrantedFiles
     def named_by_administrator?(machine, file)
       gives = ->(object) { covers?(named_in(object), machine, file) && OnepodApi.of_administrator?(object) }
       gives.call(machine) || OnepodApi.templates_with_files.any?(gives)
+    end
+
+    def hands_down?(template, machine, file)
+      names = named_in(template) & held_by("#{EARLIER_USER}#{template.text('UID')}")
+      covers?(names, machine, file) && OnepodApi.may_use?(machine.text('UID'), template)
     end
 
     def form_of(name, machine)

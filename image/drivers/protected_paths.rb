@@ -7,6 +7,11 @@ module OnepodProtectedPaths
   LIST = '/run/onepod/protected-paths'
   DUMPS = '/run/onepod/protected-dumps'
 
+  # `config` is oned's configuration as a driver has read it.
+  def self.datastores(config)
+    File.expand_path(config.fetch('DATASTORE_LOCATION', '/var/lib/one/datastores')).b
+  end
+
   # A safe directory opens only a place that it names, or a part of one: "/" and "/run" open nothing.
   def self.closed_place(path, safe_dirs)
     steps = steps_to(path)

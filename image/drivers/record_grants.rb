@@ -40,12 +40,12 @@ class OnepodGrantRecorder
   def follow_machine(event)
     head = NEW_MACHINE.match(event) or return
     machine = head[:service] ? OnepodApi.info('vm', head[:id]) : OnepodApi.parse(event).elements['VM']
-    closed_files(machine).each { |file| OnepodGrantedFiles.claim(machine, file) }
+    closed_files(machine).each { |file| OnepodContextFiles.new(machine, @config).claim(file) }
   end
 
   # A new template may already be deleted or given away. oned always writes an EXTRA, so a single one is not a user's.
   def follow_call(event)
-    @is_stale ||= event.match?(/FILES/i) || of_templates.any?
+    @is_stale ||= event.match?(/FILES/i) || of_templates.any? || OnepodGrantedFiles.inherited_by_users.any?
     _, extra, other = event.split('<EXTRA>')
     add_template(OnepodApi.parse(extra.rpartition('</EXTRA>').first)) if !other && extra.include?('<FILES>')
   end
@@ -57,24 +57,40 @@ class OnepodGrantRecorder
     OnepodGrantedFiles.record(OnepodGrantedFiles::TEMPLATES, of_templates | names)
   end
 
-  # Only an administrator's template adds a file, and any template keeps it.
   def follow_templates
-    held = of_templates
-    current = OnepodApi.templates_with_files.flat_map do |template|
-      names = OnepodGrantedFiles.named_in(template)
-      (names - held).empty? || OnepodApi.of_administrator?(template) ? names : names & held
-    end
-    pass_to_machines(held - current)
-    OnepodGrantedFiles.record(OnepodGrantedFiles::TEMPLATES, current.uniq) unless current.uniq.sort == held.sort
+    templates = OnepodApi.templates_with_files
+    follow_inherited(templates)
+    follow_granted(templates)
     @is_stale = false
   end
 
+  # Only an administrator's template adds a file, and any template keeps it.
+  def follow_granted(templates)
+    held = of_templates
+    current = templates.flat_map do |template|
+      names = OnepodGrantedFiles.named_in(template)
+      (names - held).empty? || OnepodApi.of_administrator?(template) ? names : names & held
+    end
+    pass_to_machines(held - current) { true }
+    OnepodGrantedFiles.record(OnepodGrantedFiles::TEMPLATES, current.uniq) unless current.uniq.sort == held.sort
+  end
+
+  def follow_inherited(templates)
+    OnepodGrantedFiles.inherited_by_users.each do |user, held|
+      own = templates.select { |template| template.text('UID') == user }
+      gone = held - own.flat_map { |template| OnepodGrantedFiles.named_in(template) }
+      pass_to_machines(gone) { |machine, file| machine.text('UID') == user && OnepodContextFiles::FORM.match?(file) }
+      OnepodGrantedFiles.record("#{OnepodGrantedFiles::EARLIER_USER}#{user}", held - gone) if gone.any?
+    end
+  end
+
+  # The block says whether a machine may keep a file.
   def pass_to_machines(names)
     return if OnepodContextFiles.new(nil, @config).closed(names).empty?
 
     OnepodApi.machines_with_files.each do |machine|
       files = closed_files(machine).select { |file| OnepodGrantedFiles.covers?(names, machine, file) }
-      OnepodGrantedFiles.grant(machine, files)
+      OnepodGrantedFiles.grant(machine, files.select { |file| yield(machine, file) })
     end
   end
 

@@ -25,7 +25,7 @@ class OnepodTransfer
     @id = id
     @action, @driver, *@arguments = words
     @config = config
-    @datastores = File.expand_path(config.fetch('DATASTORE_LOCATION', '/var/lib/one/datastores')).b
+    @datastores = OnepodProtectedPaths.datastores(config)
   end
 
   # Raises an OnepodRefusal.

@@ -3,6 +3,8 @@
 //! Grants are rows of `system_attributes`, so they are saved and restored together with their machines. The drivers read a copy in the
 //! pod, because a quiesced oned answers no SQL.
 
+use std::collections::BTreeMap;
+
 use onepod_os::error::BoxError;
 use onepod_os::files;
 use onepod_os::paths::Paths;
@@ -12,10 +14,10 @@ use crate::document::attribute;
 use crate::query::{self, QueryError};
 use crate::rows::{LIVE_VMS, Rows};
 
-/// A machine's id or `TEMPLATES` follows in the name of a row. The row without either says that the database has grants.
+/// The holder follows in the name of a row. The row without a holder says that the database has grants.
 const PREFIX: &str = "ONEPOD_GRANTS_";
 
-/// Writes the drivers' copy. In a database that has no grants yet, machines and templates first get the files that they name.
+/// Writes the drivers' copy. In a database that has no grants yet, machines and the owners of templates first get the files that they name.
 pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     if !query::tables(settings, paths)
         .await?
@@ -26,7 +28,7 @@ pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError>
     }
     let query = format!("SELECT name, body FROM system_attributes WHERE name LIKE '{PREFIX}%' ORDER BY name");
     let mut grants = query::pairs(&query, settings, paths).await?;
-    if grants.is_empty() {
+    if !grants.iter().any(|(name, _)| name == PREFIX) {
         grant_existing(Rows::new(settings, paths)).await?;
         grants = query::pairs(&query, settings, paths).await?;
     }
@@ -41,27 +43,28 @@ pub async fn prepare(settings: &Settings, paths: &Paths) -> Result<(), BoxError>
     )?)
 }
 
+/// A tenant may have chosen these files, so they have holders of their own, for which the drivers still check the names.
 async fn grant_existing(rows: Rows<'_>) -> Result<(), QueryError> {
-    let grant = |id: &str, files: &str| {
-        let body = rows.literal(&format!("<FILES><![CDATA[{files}]]></FILES>"));
-        format!("REPLACE INTO system_attributes (name, body) VALUES ('{PREFIX}{id}', {body})")
-    };
-    let mut statements = vec![grant("", "")];
-    for (id, vm) in rows
-        .bodies("vm_pool", &format!("{LIVE_VMS} AND body LIKE '%<FILES>%'"))
-        .await?
-    {
-        statements.push(grant(&id.to_string(), &files_in(attribute(&vm, "CONTEXT"))));
+    let mut holders = BTreeMap::from([(String::new(), Vec::new())]);
+    for (kind, key, pool, condition) in [
+        ("VM", "ID", "vm_pool", LIVE_VMS),
+        ("USER", "UID", "template_pool", "TRUE"),
+    ] {
+        let condition = format!("{condition} AND body LIKE '%<FILES>%'");
+        for body in rows.bodies(pool, &condition).await?.values() {
+            let holder = format!("EARLIER_{kind}_{}", attribute(body, key));
+            holders
+                .entry(holder)
+                .or_default()
+                .push(files_in(attribute(body, "CONTEXT")));
+        }
     }
-    let templates = rows.bodies("template_pool", "body LIKE '%<FILES>%'").await?;
-    if !templates.is_empty() {
-        let files: Vec<_> = templates
-            .values()
-            .map(|template| files_in(attribute(template, "CONTEXT")))
-            .collect();
-        statements.push(grant("TEMPLATES", &files.join(" ")));
-    }
-    rows.commit(&statements).await
+    let statements = holders.iter().map(|(holder, files)| {
+        let name = rows.literal(&format!("{PREFIX}{holder}"));
+        let body = rows.literal(&format!("<FILES><![CDATA[{}]]></FILES>", files.join(" ")));
+        format!("REPLACE INTO system_attributes (name, body) VALUES ({name}, {body})")
+    });
+    rows.commit(&statements.collect::<Vec<_>>()).await
 }
 
 /// On one line.
@@ -92,17 +95,17 @@ mod tests {
         };
 
         let earlier = "CREATE TABLE system_attributes (name PRIMARY KEY, body); CREATE TABLE vm_pool (oid, state, body);
-            INSERT INTO vm_pool VALUES (4, 8, '<CONTEXT><FILES><![CDATA[/a\n/it''s]]></FILES></CONTEXT>');
+            INSERT INTO vm_pool VALUES (4, 8, '<ID>4</ID><CONTEXT><FILES><![CDATA[/a\n/it''s]]></FILES></CONTEXT>');
             INSERT INTO vm_pool SELECT 5, 6, body FROM vm_pool;
-            CREATE TABLE template_pool AS SELECT 0 AS oid, '<CONTEXT><FILES>/b</FILES></CONTEXT>' AS body";
-        assert_eq!(start_after(earlier).await, "4 /a /it's\nTEMPLATES /b\n");
+            CREATE TABLE template_pool AS SELECT 0 AS oid, '<UID>2</UID><CONTEXT><FILES>/b</FILES></CONTEXT>' AS body";
+        let both = "EARLIER_USER_2 /b\nEARLIER_VM_4 /a /it's\n";
+        assert_eq!(start_after(earlier).await, both);
+        assert_eq!(start_after("UPDATE vm_pool SET state = 3").await, both);
         assert_eq!(
-            start_after("UPDATE vm_pool SET state = 3").await,
-            "4 /a /it's\nTEMPLATES /b\n"
+            start_after("DELETE FROM system_attributes WHERE name = 'ONEPOD_GRANTS_EARLIER_VM_4'").await,
+            "EARLIER_USER_2 /b\n"
         );
-        assert_eq!(
-            start_after("DELETE FROM system_attributes WHERE name = 'ONEPOD_GRANTS_4'").await,
-            "TEMPLATES /b\n"
-        );
+        let again = "UPDATE system_attributes SET name = 'ONEPOD_GRANTS_9', body = '<FILES>/c</FILES>' WHERE name = 'ONEPOD_GRANTS_'";
+        assert_eq!(start_after(again).await, format!("9 /c\n{both}"));
     }
 }

@@ -78,9 +78,16 @@ fn expect_transfer(front_end: &Container, id: i64, command: &str, answer: &str) 
 /// A tenant's machine whose file has caused no event, as under an earlier release.
 fn machine_naming(bed: &TestBed, tenant: &Tenant, file: &str) -> Result<i64> {
     let id = allocate_vm(&tenant.login(), &format!("CONTEXT = [LATER = \"{file}\"]"))?;
-    let change = "UPDATE vm_pool SET body = REPLACE(body, 'LATER>', 'FILES>')";
-    bed.call("one.system.sql", &[Text(change), Bool(false)])?;
+    plant_files(bed)?;
     Ok(id)
+}
+
+fn plant_files(bed: &TestBed) -> Result<()> {
+    for pool in ["vm_pool", "template_pool"] {
+        let change = format!("UPDATE {pool} SET body = REPLACE(body, 'LATER>', 'FILES>')");
+        bed.call("one.system.sql", &[Text(&change), Bool(false)])?;
+    }
+    Ok(())
 }
 
 fn wait_for_grant(front_end: &Container, holder: &str, files: &str) -> Result<()> {
@@ -115,8 +122,21 @@ fn machines_that_never_booted_keep_the_files_of_their_template(bed: &mut TestBed
 
     // During a rollback, a machine is made and its template is deleted.
     let unseen = machine_naming(bed, &tenant, FILES[1])?;
+    // Neither an unusual attribute nor an impossible path keeps the grant open.
+    let unusual = format!(
+        "<T><NAME>unusual</NAME><CPU>1</CPU><MEMORY>64</MEMORY><app:tier>1</app:tier><a€>1</a€>\
+         <CONTEXT><LATER>/{} /etc/hosts/a ~nobody-at-all</LATER></CONTEXT></T>",
+        "a".repeat(5000)
+    );
+    tenant.call("one.template.allocate", &[Text(&unusual)])?;
+    let unusual = tenant.call("one.vm.allocate", &[Text(&unusual), Bool(true)])?;
+    expect(
+        &bed.call("one.vm.info", &[Int(unusual.parse()?)])?,
+        &["<APP:TIER>"],
+    )?;
+    plant_files(bed)?;
     front_end.stop()?;
-    bed.query("DELETE FROM opennebula.template_pool")?;
+    bed.query("DELETE FROM opennebula.template_pool WHERE uid = 0")?;
     bed.pod.replace_empty_dirs()?;
     let front_end = bed.start_services()?;
     wait_for_grant(&front_end, "TEMPLATES", "")?;
@@ -131,6 +151,7 @@ fn machines_that_never_booted_keep_the_files_of_their_template(bed: &mut TestBed
 #[fault]
 fn grants_outlast_the_volume_and_refusals_a_restart(bed: &mut TestBed) -> Result<()> {
     const FILE: &str = "/srv/own/Schlüssel";
+    const MALFORMED: &str = "/srv/what?";
     const REFUSAL: &str = "CONTEXT/FILES cannot use";
     if !bed.has_real_packages_for("the transfer driver") {
         return Ok(());
@@ -155,9 +176,27 @@ fn grants_outlast_the_volume_and_refusals_a_restart(bed: &mut TestBed) -> Result
     expect_context(&front_end, granted, FILE, "SUCCESS")?;
     expect_context(&front_end, refused, FILE, REFUSAL)?;
 
+    let template = format!("NAME = own CONTEXT = [LATER = \"{FILE} {MALFORMED}\"]");
+    tenant.call("one.template.allocate", &[Text(&template)])?;
+    let malformed = machine_naming(bed, &tenant, MALFORMED)?;
     // The database of an earlier release has none of these rows.
     bed.query("DELETE FROM opennebula.system_attributes WHERE name LIKE 'ONEPOD_GRANTS%'")?;
     let front_end = restart(bed, front_end)?;
+    front_end.run(&["oneuser", "create", "other", "other-password"])?;
+    let of_other = allocate_vm("other:other-password", "")?;
+    tenant.call("one.template.clone", &[Int(0), Text("copy")])?;
+    front_end.run(&["onetemplate", "delete", "own"])?;
+    expect_context(&front_end, malformed, MALFORMED, "FILES_DS must be")?;
+    expect_context(&front_end, allocate_vm(&tenant.login(), "")?, FILE, "SUCCESS")?;
+    expect_context(&front_end, of_other, FILE, REFUSAL)?;
+    front_end.run(&["onetemplate", "chmod", "copy", "640"])?;
+    expect_context(&front_end, of_other, FILE, "SUCCESS")?;
+    let unseen = machine_naming(bed, &tenant, FILE)?;
+    front_end.run(&["onetemplate", "delete", "copy"])?;
+    wait_for_grant(&front_end, "EARLIER_USER_2", "")?;
+    expect_context(&front_end, unseen, FILE, "SUCCESS")?;
+    expect_context(&front_end, malformed, MALFORMED, "FILES_DS must be")?;
+    expect_context(&front_end, allocate_vm(&tenant.login(), "")?, FILE, REFUSAL)?;
     front_end.run(&["onezone", "disable", "0"])?;
     expect_context(&front_end, refused, FILE, "SUCCESS")
 }
