@@ -39,10 +39,10 @@ pub async fn calculate(settings: &Settings, oned: &Endpoint, paths: &Paths) -> R
                 &[month, year, month, year].map(Argument::Int),
             )
             .await?;
-        let unbilled = showback::unbilled(date, time, settings, paths).await?;
+        let unbilled = showback::unbilled(time, settings, paths).await?;
         if unbilled > 0 {
             let text = format!(
-                "{unbilled} VMs have no costs for {year}-{month:02}, because oned reads only 10,000 records of a month. Bill them from `oneacct`"
+                "{unbilled} VMs have incomplete costs for {year}-{month:02}, because oned reads only 10,000 records of a month. Bill them from `oneacct`"
             );
             tracing::warn!("showback: {text}");
             // An older month has been billed, and must not fail the timer for ever.

@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use jiff::Timestamp;
-use jiff::civil::Date;
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
@@ -21,20 +20,13 @@ pub async fn first_record(settings: &Settings, paths: &Paths) -> Result<Option<T
         .and_then(|(_, second)| Timestamp::from_second(*second).ok()))
 }
 
-/// How many machines have a record in this time of a month, but have no costs because of oned's limit.
-pub async fn unbilled(
-    month: Date,
-    time: Range<Timestamp>,
-    settings: &Settings,
-    paths: &Paths,
-) -> Result<i64, QueryError> {
+/// How many machines have a record in this time that is beyond oned's limit. Their costs are missing, partial or those of an earlier night.
+pub async fn unbilled(time: Range<Timestamp>, settings: &Settings, paths: &Paths) -> Result<i64, QueryError> {
     let (start, end) = (time.start.as_second(), time.end.as_second());
-    let records = format!("FROM history WHERE stime < {end} AND (etime > {start} OR etime = 0)");
     let query = format!(
-        "SELECT '', CAST(COUNT(DISTINCT vid) AS CHAR) {records} AND stime > 0 AND (SELECT COUNT(*) {records}) > {MAX_RECORDS} \
-         AND NOT EXISTS (SELECT 1 FROM vm_showback WHERE vmid = vid AND year = {} AND month = {})",
-        month.year(),
-        month.month()
+        "SELECT '', CAST(COUNT(DISTINCT vid) AS CHAR) FROM (SELECT vid, stime FROM history WHERE stime < {end} \
+         AND (etime > {start} OR etime = 0) ORDER BY vid, seq LIMIT {} OFFSET {MAX_RECORDS}) AS ignored WHERE stime > 0",
+        i64::MAX
     );
     let rows = query::numbers(&query, settings, paths).await?;
     Ok(rows.first().map_or(0, |(_, count)| *count))

@@ -80,6 +80,11 @@ fn showback_by_months_equals_that_of_the_whole_history(bed: &mut TestBed) -> Res
         "USE opennebula; DELETE FROM history; INSERT INTO history SELECT seq, 0, CONCAT('<HISTORY><OID>', seq, '</OID><STIME>',
          @start := UNIX_TIMESTAMP() - 5, '</STIME></HISTORY>'), @start, 0 FROM seq_101_to_10107",
     )?;
+    bed.query(
+        "USE opennebula; INSERT INTO vm_showback SELECT seq, YEAR(NOW()), MONTH(NOW()), 'earlier' FROM seq_101_to_10105",
+    )?;
     let failure = front_end.run(&["sh", "-c", "! onepod restart showback 2>&1"])?;
-    expect(&failure, &["7 VMs have no costs"])
+    let stale = bed.query("SELECT COUNT(*) FROM opennebula.vm_showback WHERE body = 'earlier'")?;
+    ensure!(stale.trim() == "5", "this oned has another limit: {stale}");
+    expect(&failure, &["7 VMs have incomplete costs"])
 }
