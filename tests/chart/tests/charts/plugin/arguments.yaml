@@ -44,6 +44,10 @@ a disk in the pod: {arguments: upload /var/tmp/absent --name front-ends, prints:
 a local disk after --path: {arguments: oneimage create --path front-ends, prints: "run: kubectl opennebula upload front-ends"}
 an object that is named like a file: {arguments: onevm show front-ends, prints: <--><onevm><show><front-ends>}
 a template that does not arrive: {arguments: onevm create front-ends, code: 1, prints: did not arrive whole}
+the copy of such a template: {arguments: onevm create front-ends, code: 1, prints: <rm><-rf></tmp/kubectl-opennebula-}
+a template after a flag: {arguments: onevm update 0 --append ./front-ends, code: 1, prints: did not arrive whole}
+a value that is also a path: {arguments: onevm create --init ./front-ends, prints: <--><onevm><create><--init><./front-ends>}
+a password that is also a path: {arguments: oneuser create a ./front-ends, prints: <--><oneuser><create><a><./front-ends>}
 no command: {arguments: -n prod, code: 64, prints: Usage}
 the plugin's help: {arguments: --help, prints: Usage}
 a command's help: {arguments: status --help, prints: <status><--help>}
