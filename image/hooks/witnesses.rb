@@ -9,14 +9,14 @@ class OnepodWitnesses
   # A refused connection, a late greeting and a refused login come from a running kernel, whose guests run too.
   SILENCE = /connect to host .*: (Connection timed out|No route to host)/.freeze
   NO_PATH = /connect to host |Could not resolve/.freeze
-  MAX_WITNESSES = 3
-  # MONITORED and DISABLED of `enum HostState`.
-  STATES = %w[2 4].freeze
+  AT_A_TIME = 16
+  # Of `enum HostState`.
+  OFFLINE = '8'
 
   def initialize(host, pool)
     @name = host.text('NAME')
     cluster = pool.select { |other| other.text('CLUSTER_ID') == host.text('CLUSTER_ID') }
-    @witnesses = cluster.filter_map { |other| other.text('NAME') if STATES.include?(other.text('STATE')) } - [@name]
+    @witnesses = cluster.filter_map { |other| other.text('NAME') if other.text('STATE') != OFFLINE } - [@name]
   end
 
   def confirm_silence
@@ -35,9 +35,15 @@ class OnepodWitnesses
 
   private
 
+  # Without a quorum, a front-end on the small side of a partition would power the large side off.
   def answers
-    found = @witnesses.shuffle.lazy.filter_map { |witness| ask(witness) }.first(MAX_WITNESSES)
-    found.empty? ? raise('the front-end reaches no other host of its cluster') : found
+    quorum = (@witnesses.size / 2) + 1
+    found = []
+    @witnesses.shuffle.each_slice(AT_A_TIME) do |some|
+      found += some.map { |witness| Thread.new { ask(witness) } }.filter_map(&:value)
+      return found if found.size >= quorum
+    end
+    raise "the front-end reaches #{found.size} of the cluster's other hosts, and needs #{quorum}"
   end
 
   # The witness with the output of its own ssh, or nil if the witness is out of reach.

@@ -57,6 +57,7 @@ mod recover;
 mod repository;
 mod restore;
 mod rollback;
+mod ruby;
 mod services;
 mod setback;
 mod stalls;

@@ -13,7 +13,7 @@ use crate::expect::expect_words;
 use crate::release::Release;
 
 const PAGE: &str = include_str!("../../../../../../../docs/dead-hosts.md");
-const HOOK_TIMEOUT: Duration = Duration::from_mins(8);
+const HOOK_TIMEOUT: Duration = Duration::from_mins(12);
 
 pub(super) fn steps(release: &mut Release, reader: &Reader<'_>) -> Result<()> {
     let first = &reader.hosts.first;
@@ -59,10 +59,12 @@ pub(super) fn steps(release: &mut Release, reader: &Reader<'_>) -> Result<()> {
         first.run("nft add rule ip fault in tcp dport 22 tcp flags == syn drop")?;
         reader.play(PAGE, "## If fencing fails", "HOST=0")?;
         wait_for_log(reader, "leaves the power on")?;
-        expect_words(
-            &release.exec(&["onepod", "status"])?,
-            &["2 VMs in an unknown state", "`kubectl opennebula host check`"],
-        )?;
+        until_every(POLL_INTERVAL, "the status", Duration::from_mins(2), || {
+            expect_words(
+                &release.exec(&["onepod", "status"])?,
+                &["2 VMs in an unknown state", "`kubectl opennebula host check`"],
+            )
+        })?;
         expect_untouched()
     })?;
     release.step("the guests start on the other host", |release| {

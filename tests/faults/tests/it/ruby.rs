@@ -1,0 +1,42 @@
+//! Decisions of the image's Ruby code that need no hypervisor.
+
+use crate::prelude::*;
+
+/// The host 0 is silent. The arguments are the states of the other hosts, and the number of those that the front-end reaches.
+const WITNESSES: &str = r#"require '/usr/share/onepod/api'
+    require '/usr/share/onepod/hooks/witnesses'
+    pool = "3#{ARGV[0]}".chars.each_with_index.map do |state, name|
+      OnepodApi.parse("<HOST><NAME>#{name}</NAME><STATE>#{state}</STATE></HOST>")
+    end
+    witnesses = OnepodWitnesses.new(pool[0], pool)
+    def witnesses.ssh(host, _command)
+      silence = 'connect to host a port 22: Connection timed out'
+      host.to_i.between?(1, ARGV[1].to_i) ? "ASKING\n#{silence}\nASKED" : silence
+    end
+    print((witnesses.confirm_silence || 'confirmed' rescue $!.message))"#;
+
+#[fault]
+fn fencing_needs_a_majority_of_the_other_hosts(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    for (states, reached, answer) in [
+        ("", "0", "needs 1"),
+        ("2", "1", "confirmed"),
+        ("23", "1", "needs 2"),
+        ("28", "1", "confirmed"),
+        ("2222", "2", "needs 3"),
+        (&"2".repeat(40), "21", "confirmed"),
+    ] {
+        let output = front_end.run(&["ruby", "-e", WITNESSES, states, reached])?;
+        expect(&output, &[answer]).with_context(|| format!("{reached} of {states}"))?;
+    }
+    Ok(())
+}
+
+#[fault]
+fn a_proxy_in_upper_case_causes_no_warning(bed: &mut TestBed) -> Result<()> {
+    let script =
+        r#"HTTP_PROXY=http://127.0.0.1:3128 ruby -ruri -e 'warn URI("http://192.0.2.1").find_proxy' 2>&1"#;
+    let output = bed.start_with_data()?.run(&["sh", "-c", script])?;
+    ensure!(output.trim() == "http://127.0.0.1:3128", "{output}");
+    Ok(())
+}
