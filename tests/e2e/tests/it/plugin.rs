@@ -94,6 +94,11 @@ fn streams(shell: &Shell) -> Result<()> {
             "cloud.groups.local",
         ),
         ("kubectl opennebula exec -- ls /tmp | grep -c kubectl", 1, "0"),
+        (
+            "truncate --size 100G disk; timeout 60 kubectl opennebula upload disk --datastore absent 2>&1",
+            1,
+            "must be one of",
+        ),
     ] {
         as_user(shell, commands)?.expect_exit(code, &[expected])?;
     }
