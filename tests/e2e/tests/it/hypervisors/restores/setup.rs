@@ -36,8 +36,8 @@ pub(super) fn install_with_hosts(release: &mut Release, hosts: &Hosts) -> Result
         "backup": {"repository": "/backup", "volume": {"persistentVolumeClaim": {"claimName": "backups"}}},
         "resources": resources,
         "mariadb": {"resources": resources},
-        // The probes would keep the processors busy, and oned learns sooner of a guest that was powered off after the backup.
-        "config": {"monitord": {"PROBES_PERIOD": {"STATE_VM": 15, "SYNC_STATE_VM": 15, "EXEC_VM": 600, "MONITOR_VM": 600}}},
+        // The probes would keep the processors busy.
+        "config": {"monitord": {"PROBES_PERIOD": {"EXEC_VM": 600, "MONITOR_VM": 600}}},
     }))?;
     hosts.run(&release.exec(&["onepod", "host", "join-script"])?)?;
     for host in [&hosts.first, &hosts.second] {
@@ -47,6 +47,8 @@ pub(super) fn install_with_hosts(release: &mut Release, hosts: &Hosts) -> Result
 }
 
 pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
+    // oned learns sooner of a guest that was powered off after the backup.
+    release.values["config"]["monitord"]["PROBES_PERIOD"] = json!({"STATE_VM": 15, "SYNC_STATE_VM": 15});
     install_with_hosts(release, hosts)?;
     let storage = &hosts.second.address;
     for kind in ["NAME=ceph\nDS_MAD=ceph", "NAME=ceph-system\nTYPE=SYSTEM_DS"] {
