@@ -39,7 +39,7 @@ class OnepodBmc
     output, status = Open3.capture2e({ 'IPMITOOL_PASSWORD' => login('password') }, *command, verb)
     return output if status.success?
 
-    raise "the BMC #{@address} fails: #{output.lines.last&.strip}. Check the login, and networkPolicy.bmcs"
+    raise "the BMC #{@address} fails: #{output.lines.last&.strip}. Check FENCE_IP, the login and networkPolicy.bmcs"
   end
 
   def login(key)
