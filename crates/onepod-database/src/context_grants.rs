@@ -96,7 +96,7 @@ mod tests {
 
         let earlier = "CREATE TABLE system_attributes (name PRIMARY KEY, body); CREATE TABLE vm_pool (oid, state, body);
             INSERT INTO vm_pool VALUES (4, 8, '<ID>4</ID><CONTEXT><FILES><![CDATA[/a\n/it''s]]></FILES></CONTEXT>');
-            INSERT INTO vm_pool SELECT 5, 6, body FROM vm_pool;
+            INSERT INTO vm_pool SELECT 5, 6, REPLACE(body, '4', '5') FROM vm_pool;
             CREATE TABLE template_pool AS SELECT 0 AS oid, '<UID>2</UID><CONTEXT><FILES>/b</FILES></CONTEXT>' AS body";
         let both = "EARLIER_USER_2 /b\nEARLIER_VM_4 /a /it's\n";
         assert_eq!(start_after(earlier).await, both);
@@ -106,6 +106,9 @@ mod tests {
             "EARLIER_USER_2 /b\n"
         );
         let again = "UPDATE system_attributes SET name = 'ONEPOD_GRANTS_9', body = '<FILES>/c</FILES>' WHERE name = 'ONEPOD_GRANTS_'";
-        assert_eq!(start_after(again).await, format!("9 /c\n{both}"));
+        assert_eq!(
+            start_after(again).await,
+            format!("9 /c\n{both}EARLIER_VM_5 /a /it's\n")
+        );
     }
 }
