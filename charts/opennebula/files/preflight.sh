@@ -118,6 +118,7 @@ fi
 plan=$(/usr/local/bin/onepod check 2>&1) || refuse "$plan"
 printf '%s\n' "$plan" | sed -n '/^Warnings:/,$s/^  /Warning: /p'
 
+[ -z "${PREFLIGHT_SKIPS_COMPARISON:-}" ] || exit 0
 if [ ! -f "$PREFLIGHT/release/release.json" ]; then
   ! is_there "$PREFLIGHT/installed" || echo "Warning: the data was not compared and the new pods were not tried, because jobs.rbac is false."
 elif is_there "$PREFLIGHT/installed" || [ "${ONEPOD_ZONE_ROLE:-}" = slave ]; then

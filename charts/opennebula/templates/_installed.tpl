@@ -47,7 +47,7 @@ What an existing installation has, and what Kubernetes refuses to change in it. 
 
 {{/*
 Words for what this upgrade changes in the workload (_workload.tpl), and for each doubt about that. "declaration" is the value cloud.
-Helm stores the rendered hooks for later rollbacks, so only the events of upgrades may depend on them.
+Helm stores the rendered hooks for later rollbacks, so nothing that a rollback runs may depend on them.
 */}}
 {{- define "opennebula.installed.changes" -}}
 {{- if not (hasKey . "changes") -}}

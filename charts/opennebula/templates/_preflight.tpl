@@ -100,7 +100,10 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
 {{- set $release "inventory" $inventory | toJson -}}
 {{- end -}}
 
-{{/* The Job's pod. It has the front-end's ConfigMaps and Secrets, but none of its storage, which the running pod is using. */}}
+{{/*
+The Job's pod. It has the front-end's ConfigMaps and Secrets, but none of its storage, which the running pod is using.
+With skipsComparison in the context, it only checks the settings and the declaration.
+*/}}
 {{- define "opennebula.preflight.pod" -}}
 {{- $frontEnd := deepCopy (first .workload).spec.template.spec -}}
 {{- $required := include "opennebula.preflight.redirect" (dict "root" . "pod" $frontEnd) | fromJsonArray -}}
@@ -120,7 +123,7 @@ kube-root-ca.crt {{ include "opennebula.mariadbOperator.name" . }}-ca-bundle {{ 
       "env" $env
       "volumeMounts" $files.mounts)) -}}
 {{- if .Values.jobs.rbac -}}
-{{- $spec = merge $spec (dict "serviceAccountName" (include "opennebula.preflight.name" .) "automountServiceAccountToken" true) -}}
+{{- $spec = merge $spec (dict "serviceAccountName" (include "opennebula.preflight.name" .) "automountServiceAccountToken" (not .skipsComparison)) -}}
 {{- end -}}
 {{- /* The running database admits pods with the label opennebula-job. */ -}}
 {{- $own := merge (dict "labels" (dict "opennebula-job" "quiesce")) (include "opennebula.withoutMesh" . | fromYaml) -}}
@@ -189,7 +192,7 @@ Returns, as JSON, the references that files/preflight.sh must find. Call with a 
       "work" (dict "emptyDir" dict)
       "installed" (dict "configMap" (dict "name" $fullname "optional" true))
       "declared" (dict "secret" (dict "secretName" (include "opennebula.cloud.secret" .root) "optional" true)) -}}
-{{- if .root.Values.jobs.rbac }}{{ $_ := set $folders "release" (dict "configMap" (dict "name" (include "opennebula.preflight.name" .root))) }}{{ end -}}
+{{- if and .root.Values.jobs.rbac (not .root.skipsComparison) }}{{ $_ := set $folders "release" (dict "configMap" (dict "name" (include "opennebula.preflight.name" .root))) }}{{ end -}}
 {{- range $index, $_ := .required -}}
 {{- $source := dict "name" .source "optional" true -}}
 {{- with .key }}{{ $_ := set $source "items" (list (dict "key" . "path" "key")) }}{{ end -}}
@@ -209,6 +212,9 @@ Returns, as JSON, the references that files/preflight.sh must find. Call with a 
 {{- define "opennebula.preflight.env" -}}
 {{- $later := include "opennebula.preflight.later" . | splitList " " -}}
 - {name: PREFLIGHT, value: /run/preflight}
+{{- if .skipsComparison }}
+- {name: PREFLIGHT_SKIPS_COMPARISON, value: "yes"}
+{{- end }}
 {{- with include "opennebula.warnings" . }}
 - {name: PREFLIGHT_WARNINGS, value: {{ toJson . }}}
 {{- end }}

@@ -2,8 +2,12 @@
 {{/* The preflight is a Job that runs before Helm changes anything: see docs/upgrading.md. _preflight.tpl derives its pod from the front-end's. */}}
 {{- if include "opennebula.preflight.scope" . }}
 {{- $name := include "opennebula.preflight.name" . }}
-{{- $events := include "opennebula.installEvents" (include "opennebula.installed.changes" .) }}
+{{- $changes := include "opennebula.installed.changes" . }}
+{{- $events := include "opennebula.installEvents" $changes }}
 {{- $hook := include "opennebula.hook" (dict "events" (print $events ",pre-rollback") "weight" "-5") | fromYaml }}
+{{- /* If only the value cloud changes, nothing is to be compared or tried. Each object that the Job does without saves Helm half a second. */}}
+{{- $compares := or (include "opennebula.installed.mayRestart" .) (and $changes (eq (include "opennebula.preflight.scope" .) "data")) }}
+{{- $comparisonHook := include "opennebula.hook" (dict "events" (print (include "opennebula.installEvents" $compares) ",pre-rollback") "weight" "-5") | fromYaml }}
 {{- $copies := include "opennebula.preflight.copies" . | fromJson }}
 {{- range $object := .workload }}
 {{- with get $copies (printf "%v/%v" .kind .metadata.name) }}
@@ -18,12 +22,13 @@ metadata:
 {{- end }}
 {{- end }}
 {{- $metadata := dict "root" . "name" $name "component" "preflight" "annotations" $hook }}
+{{- $comparison := dict "root" . "name" $name "component" "preflight" "annotations" $comparisonHook }}
 {{- if .Values.jobs.rbac }}
 # What `onepod preflight` compares with the installed release.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "opennebula.metadata" $metadata | nindent 2 }}
+  {{- include "opennebula.metadata" $comparison | nindent 2 }}
 data:
   release.json: {{ include "opennebula.preflight.release" . | toJson }}
 ---
@@ -36,7 +41,7 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  {{- include "opennebula.metadata" $metadata | nindent 2 }}
+  {{- include "opennebula.metadata" $comparison | nindent 2 }}
 rules:
   # Trial pods and their passwords have generated names, and the installed release may use objects of any name.
   - {apiGroups: [""], resources: [pods], verbs: [get, create, delete]}
@@ -53,7 +58,7 @@ rules:
     resourceNames: {{ list (include "opennebula.fullname" .) (include "opennebula.mariadb.name" .) | toJson }}
     verbs: [patch]
 ---
-{{ include "opennebula.roleBinding" (merge (dict "account" (.Values.jobs.serviceAccountName | default $name)) $metadata) }}
+{{ include "opennebula.roleBinding" (merge (dict "account" (.Values.jobs.serviceAccountName | default $name)) $comparison) }}
 ---
 {{- end }}
 {{- if .Values.networkPolicy.enabled }}
@@ -87,7 +92,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  {{- include "opennebula.metadata" (dict "root" . "name" (print $name "-trial") "component" "trial" "annotations" $hook) | nindent 2 }}
+  {{- include "opennebula.metadata" (dict "root" . "name" (print $name "-trial") "component" "trial" "annotations" $comparisonHook) | nindent 2 }}
 spec:
   podSelector: {matchLabels: {{ $trials }}}
   policyTypes: [Ingress, Egress]
@@ -113,7 +118,11 @@ spec:
   activeDeadlineSeconds: {{ int $.Values.secretsJob.activeDeadlineSeconds }}
   ttlSecondsAfterFinished: 86400
   template:
+    {{- if and (eq $job $name) $changes (not $compares) }}
+    {{- include "opennebula.preflight.pod" (set (omit $) "skipsComparison" true) | nindent 4 }}
+    {{- else }}
     {{- $pod | nindent 4 }}
+    {{- end }}
 ---
 {{- end }}
 {{- end }}

@@ -81,6 +81,8 @@ pub(crate) fn steps(release: &mut Release) -> Result<()> {
             names.eq(["opennebula-preflight", "opennebula-refresh"]),
             "{jobs:?}"
         );
+        let roles = shell.run("helm get hooks opennebula --namespace opennebula | awk '/^kind: / { kind = $2 } /helm.sh.hook:/ && kind == \"Role\"'")?;
+        ensure!(roles.contains("pre-rollback") && !roles.contains("pre-upgrade"), "{roles}");
         let annotations = release.front_end()?.metadata.annotations.unwrap_or_default();
         ensure!(
             annotations.contains_key("opennebula-refreshed"),
