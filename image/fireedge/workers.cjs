@@ -112,7 +112,9 @@ function sharedWorkerClass(ForkedWorker, script, maxThreads) {
   }
 
   function callInProcess(data) {
-    const worker = new ForkedWorker(script, [], { execArgv: [...process.execArgv, ...PROCESS_OPTIONS] });
+    // The library sends JSON texts, which the default serialization would copy into JSON again.
+    const options = { execArgv: [...process.execArgv, ...PROCESS_OPTIONS], serialization: "advanced" };
+    const worker = new ForkedWorker(script, [], options);
     worker.postMessage(data);
     return new Promise((resolve) => {
       worker.onmessage = resolve;
