@@ -31,8 +31,9 @@ fn examples_of_the_help(engine: &Engine) -> Result<()> {
     ensure!(engine.sh(&together)?.contains("password  "));
     engine.run(pages::HELP_OF_PROBE)?;
     let upload = pages::HELP_OF_UPLOAD.text()?;
-    let with_disk =
-        format!("cd \"$(mktemp -d)\"; trap 'rm -r \"$PWD\"' EXIT; truncate --size 1M debian.qcow2; {upload}");
+    let with_disk = format!(
+        "folder=$(mktemp -d) && cd \"$folder\" || exit; trap 'rm -r \"$folder\"' EXIT; truncate --size 1M debian.qcow2; {upload}"
+    );
     expect(&engine.sh(&with_disk)?, &["ID: 0"])?;
     expect(&engine.sh("docker exec opennebula oneuser show")?, &["oneadmin"])
 }
