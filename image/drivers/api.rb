@@ -33,7 +33,7 @@ module OnepodApi
     call('one.system.sql', statement, false)
   end
 
-  # oned accepts names of attributes that REXML refuses, such as A:B. No guard reads a name with a small letter.
+  # oned accepts names of attributes that REXML refuses, such as A:B. No name that a guard reads has a small x.
   def self.parse(xml)
     require 'rexml/document'
     plain = xml.b.gsub(TEXT_OR_TAG) { |part| part.start_with?('<!') ? part : part.tr('^A-Za-z0-9_</>', 'x') }

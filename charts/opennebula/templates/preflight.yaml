@@ -5,7 +5,7 @@
 {{- $changes := include "opennebula.installed.changes" . }}
 {{- $events := include "opennebula.installEvents" $changes }}
 {{- $hook := include "opennebula.hook" (dict "events" (print $events ",pre-rollback") "weight" "-5") | fromYaml }}
-{{- /* If only the value cloud changes, nothing is to be compared or tried. Each object that the Job does without saves Helm half a second. */}}
+{{- /* If only the value cloud changes, nothing is to be compared or tried. Each object of a hook delays Helm. */}}
 {{- $compares := or (include "opennebula.installed.mayRestart" .) (and $changes (eq (include "opennebula.preflight.scope" .) "data")) }}
 {{- $comparisonHook := include "opennebula.hook" (dict "events" (print (include "opennebula.installEvents" $compares) ",pre-rollback") "weight" "-5") | fromYaml }}
 {{- $copies := include "opennebula.preflight.copies" . | fromJson }}
