@@ -80,6 +80,14 @@ fn a_terminal_is_passed_on_only_as_both_input_and_output() {
 }
 
 #[test]
+fn short_reads_upload_the_whole_disk() {
+    let cluster = Cluster::new(&[Object::default()]);
+    let short_reads = "dd() { command dd bs=1M count=1; }; export -f dd";
+    let script = format!("{short_reads}; truncate --size 5000000 large; \"$PLUGIN\" upload large");
+    assert_eq!(cluster.shell(&script).success().unwrap().trim(), "5000000");
+}
+
+#[test]
 fn the_report_shows_only_allowed_values() {
     let cluster = Cluster::new(&[Object::default()]);
     cluster.write(

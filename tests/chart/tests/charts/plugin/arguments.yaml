@@ -46,6 +46,9 @@ an object that is named like a file: {arguments: onevm show front-ends, prints: 
 a template that does not arrive: {arguments: onevm create front-ends, code: 1, prints: did not arrive whole}
 the copy of such a template: {arguments: onevm create front-ends, code: 1, prints: <rm><-rf></tmp/kubectl-opennebula-}
 a template after a flag: {arguments: onevm update 0 --append ./front-ends, code: 1, prints: did not arrive whole}
+a template after a short flag: {arguments: onevm update 0 -a ./front-ends, code: 1, prints: did not arrive whole}
+a template after a rare flag: {arguments: onevm create --vnc ./front-ends, code: 1, prints: did not arrive whole}
+a short option's value that is also a path: {arguments: onevm create -m ./front-ends, prints: <--><onevm><create><-m><./front-ends>}
 a value that is also a path: {arguments: onevm create --init ./front-ends, prints: <--><onevm><create><--init><./front-ends>}
 a password that is also a path: {arguments: oneuser create a ./front-ends, prints: <--><oneuser><create><a><./front-ends>}
 no command: {arguments: -n prod, code: 64, prints: Usage}

@@ -70,6 +70,13 @@ fn production_guides() -> Result<()> {
         for (storage, disk) in GUESTS {
             release.step(storage, |release| reader.work(release, storage, disk))?;
         }
+        release.step("a local template after a flag", |release| {
+            reader.shell.write("more.tmpl", "REMARK=local")?;
+            let update = "kubectl opennebula onevm update ceph-guest --append ./more.tmpl";
+            reader.shell.run(update)?;
+            let attributes = &show(release, "vm", "ceph-guest")?["USER_TEMPLATE"];
+            expect_words(&attributes.to_string(), &["REMARK", "SCHED_DS_REQUIREMENTS"])
+        })?;
         release.step("backups", |release| reader.back_up(release))?;
         dead_hosts::steps(release, &reader)
     })
