@@ -27,10 +27,15 @@ class OnepodWitnesses
     raise "it is not silent for #{witness}: #{summary(answer)}" if witness
   end
 
-  # A witness that never reaches the host proves nothing.
+  # A witness that never reaches the host proves nothing. Only the next host by name is asked, so that a check of all
+  # hosts tries each of them once as a witness and once as a target.
   def confirm_contact
-    witness, answer = answers.find { |_, text| NO_PATH.match?(text) }
-    raise "#{witness} does not reach it: #{summary(answer)}" if witness
+    witness = @witnesses.select { |name| name > @name }.min || @witnesses.min
+    raise 'its cluster has no other host, which fencing needs as a witness' unless witness
+
+    _, answer = ask(witness)
+    raise "the front-end cannot log in to its witness #{witness}. Set a dead host offline" unless answer
+    raise "#{witness} does not reach it: #{summary(answer)}" if NO_PATH.match?(answer)
   end
 
   private

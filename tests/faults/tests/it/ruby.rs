@@ -33,6 +33,29 @@ fn fencing_needs_a_majority_of_the_other_hosts(bed: &mut TestBed) -> Result<()> 
 }
 
 #[fault]
+fn the_check_of_fencing_asks_each_host_once(bed: &mut TestBed) -> Result<()> {
+    const CHECK: &str = r##"require '/usr/share/onepod/api'
+        require '/usr/share/onepod/hooks/witnesses'
+        class OnepodWitnesses
+          def ssh(host, command)
+            print "#{host}>#{command[/-- (\w)/, 1]} "
+            { 'b' => "ASKING\nconnect to host a port 22: No route to host\nASKED", 'c' => '' }.fetch(host, "ASKING\nASKED")
+          end
+        end
+        pool = %w[a b c d].map { |name| OnepodApi.parse("<HOST><NAME>#{name}</NAME></HOST>") }
+        pool.each { |host| puts((OnepodWitnesses.new(host, pool).confirm_contact || 'ok' rescue $!.message)) }"##;
+    let output = bed.start_with_data()?.run(&["ruby", "-e", CHECK])?;
+    expect(
+        &output,
+        &[
+            "b>a b does not reach it",
+            "\nc>b the front-end cannot log in to its witness c",
+            "\nd>c ok\na>d ok",
+        ],
+    )
+}
+
+#[fault]
 fn a_proxy_in_upper_case_causes_no_warning(bed: &mut TestBed) -> Result<()> {
     let script =
         r#"HTTP_PROXY=http://127.0.0.1:3128 ruby -ruri -e 'warn URI("http://192.0.2.1").find_proxy' 2>&1"#;
