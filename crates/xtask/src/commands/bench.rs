@@ -21,6 +21,9 @@ const PROFILE: &str = "image";
 
 const REPORT: &str = "docs/maintainers/benchmarks.md";
 
+/// The sections that `bench upgrade` writes.
+const CLUSTER_SECTIONS: [&str; 2] = ["upgrade", "declared-change"];
+
 /// `with_packages` has the repository of real OpenNebula, if there is one.
 pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Result<ExitCode> {
     let mut progress = Progress::start();
@@ -59,21 +62,30 @@ pub(crate) fn run(repo: &Repo, with_packages: &Repo, args: &[OsString]) -> Resul
     if !status.success() {
         bail!("the benchmarks ended with {status}");
     }
-    if !args
-        .iter()
-        .any(|arg| arg.as_encoded_bytes().starts_with(b"--only"))
-    {
-        upgrade(with_packages)?;
+    let sections = cluster_sections(args);
+    if !sections.is_empty() {
+        upgrade(&with_packages.optimized(), &sections)?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// The one measurement that needs a cluster. It uses that of `make up`, and leaves the release there alone.
-fn upgrade(repo: &Repo) -> Result<()> {
+/// Those of [`CLUSTER_SECTIONS`] that `--only` names, or all without that option.
+fn cluster_sections(args: &[OsString]) -> Vec<&'static str> {
+    let line = args.join(" ".as_ref());
+    let line = line.to_string_lossy();
+    let mut words = line.split([' ', '=']).skip_while(|word| *word != "--only");
+    let only = words.nth(1);
+    let is_chosen = |section: &&str| only.is_none_or(|only| only.split(',').any(|name| name == *section));
+    CLUSTER_SECTIONS.into_iter().filter(is_chosen).collect()
+}
+
+/// The measurements that need a cluster. They use that of `make up`, and leave the release there alone.
+fn upgrade(repo: &Repo, sections: &[&str]) -> Result<()> {
     let _lock = Lock::take(repo, "cluster")?;
     let cluster = DevCluster::choose(repo)?.start(repo, &mut Progress::start())?;
     let status = cmd(repo.target().join(PROFILE).join("bench"))
         .args(["upgrade", "--report", REPORT, "--image-tag", &cluster.tag])
+        .args(["--only", &sections.join(",")])
         .arg("--kubeconfig")
         .arg(&cluster.kubeconfig)
         .args(["--kubectl", &cluster.kubectl.shown()])
@@ -101,4 +113,17 @@ fn python(repo: &Repo) -> Result<PathBuf> {
         .arg(repo.root.join("tests/bench/exporter/requirements.txt"))
         .run(&log)?;
     Ok(python)
+}
+
+#[test]
+fn the_cluster_starts_only_for_its_sections() {
+    for (line, sections) in [
+        ("--vms 5", &CLUSTER_SECTIONS[..]),
+        ("--only sunstone,declared-change", &["declared-change"]),
+        ("--only=upgrade --vms 5", &["upgrade"]),
+        ("--only declared", &[]),
+    ] {
+        let args: Vec<_> = line.split(' ').map(OsString::from).collect();
+        assert_eq!(cluster_sections(&args), sections, "{line}");
+    }
 }

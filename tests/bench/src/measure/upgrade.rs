@@ -60,9 +60,9 @@ pub(crate) struct Args {
     /// The words that run kubectl for this cluster
     #[arg(long, default_value = "kubectl", value_delimiter = ' ')]
     kubectl: Vec<String>,
-    /// Only the measurement of this section
-    #[arg(long)]
-    only: Option<String>,
+    /// Only the measurements of these sections, separated by commas
+    #[arg(long, value_delimiter = ',')]
+    only: Vec<String>,
     /// Also replaces the sections in this file
     #[arg(long)]
     report: Option<PathBuf>,
@@ -140,7 +140,7 @@ fn add_group(release: &Release<'_>, number: usize) -> Result<()> {
 
 /// Runs in the root of the checkout.
 pub(crate) fn compare(args: &Args) -> Result<()> {
-    let is_chosen = |case: &&Case| args.only.as_ref().is_none_or(|only| only == case.section);
+    let is_chosen = |case: &&Case| args.only.is_empty() || args.only.iter().any(|only| only == case.section);
     CASES
         .iter()
         .filter(is_chosen)
