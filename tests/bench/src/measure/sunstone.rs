@@ -6,10 +6,10 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use support::browser::Browser;
 use support::container::Container;
-use support::opennebula::{self, get_from_fireedge};
-use support::process;
+use support::opennebula::{self, FIREEDGE};
 use support::testbed::TestBed;
 use support::wait::{pause, until, until_every};
+use support::{http, process};
 
 use super::Bench;
 use super::cloud::{self, Cloud};
@@ -20,9 +20,13 @@ use crate::usage::{cpu_seconds_of_family, family, mebibytes_of_family};
 
 const VMS: u32 = 100;
 const ROUNDS: usize = 5;
+/// In each round. The time of a page varies more than the other figures.
+const PAGE_LOADS: usize = 3;
 const SEQUENTIAL_CALLS: u32 = 10;
 const PARALLEL_CALLS: u32 = 100;
 const TIMEOUT: Duration = Duration::from_mins(2);
+/// On slow cores, plain FireEdge needs more than a minute for the parallel calls.
+const CALL_TIMEOUT: Duration = Duration::from_mins(5);
 const SUNSTONE: &str = "http://localhost:2616/fireedge/sunstone";
 
 /// As the packages' units start them.
@@ -34,17 +38,13 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         print("bench: skips Sunstone, which needs ONE_REPOSITORY");
         return Ok(Vec::new());
     };
-    let figures = take_turns(
-        "sunstone",
-        rootfs,
-        bench,
-        &["call", "dashboard", "vm", "parallel"],
-        ROUNDS,
-    )?;
+    let pages = ["dashboard", "vm"].repeat(PAGE_LOADS);
+    let tasks = [&["call"][..], &pages, &["parallel"]].concat();
+    let figures = take_turns("sunstone", rootfs, bench, &tasks, ROUNDS)?;
     let table = |name: &str, title: &str, unit, goal: Option<&str>, method: &str| Table {
         title: format!("Sunstone: {title}"),
         method: format!(
-            "The real FireEdge, for oneadmin among {VMS} virtual machines; median of {ROUNDS} turns. {method}"
+            "The real FireEdge, for oneadmin among {VMS} virtual machines; median of {ROUNDS} turns, each with {PAGE_LOADS} loads of a page. {method}"
         ),
         unit,
         goal: goal.map(str::to_owned),
@@ -134,7 +134,9 @@ impl FireEdge {
     }
 
     fn read(&self, vm: u32) -> Result<()> {
-        get_from_fireedge(&self.session, &format!("vm/info/{vm}"))?
+        let path = format!("/fireedge/api/vm/info/{vm}");
+        let session = [(self.session.0, self.session.1.as_str())];
+        http::send_within(CALL_TIMEOUT, FIREEDGE.into(), "GET", &path, &session, "")?
             .success()
             .map(drop)
     }
