@@ -170,7 +170,7 @@ impl<'a> Trials<'a> {
             }
             Outcome::NoNode(reason) => {
                 doubt = Some(format!(
-                    "the new pod of {name} was not tried: no node has room for a second one: {reason}"
+                    "the new pod of {name} was not tried: no node has capacity for a second one: {reason}"
                 ));
             }
             Outcome::Failed(reason) => return refuse(&reason),

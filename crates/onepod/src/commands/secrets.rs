@@ -31,7 +31,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "NAME")]
     namespace: Option<String>,
     // The last two options are variables too, because the chart's Job must work with images that do not know them.
-    /// A pod or a claim that shows that this Secret has existed, and must not be generated again
+    /// A pod or a PVC that shows that this Secret has existed, and must not be generated again
     #[arg(long = "dependent", value_name = "SECRET=RESOURCE/NAME", env = "DEPENDENTS", hide_env_values = true, value_delimiter = ' ', value_parser = request::label)]
     objects: Vec<(String, String)>,
     /// A dependent of at most this age in seconds was created together with this Job, unless it is a running pod

@@ -323,7 +323,7 @@ fn evidence(
             if release.inventory.prefilled.contains(&id.to_string())
                 || release.has_parent_chart() && !release.renders(&id) =>
         {
-            Evidence::Known(Content::Unknown("the claim does not exist yet".to_owned()))
+            Evidence::Known(Content::Unknown("the PVC does not exist yet".to_owned()))
         }
         Some(_) => Evidence::Known(Content::Empty),
     }
