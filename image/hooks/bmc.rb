@@ -21,18 +21,29 @@ class OnepodBmc
     ipmitool('status')[/^Chassis Power is (on|off)$/, 1] or raise "the BMC #{@address} reports no power state"
   end
 
-  # A BMC accepts the command before it acts, so only the state counts.
+  # Only the state counts. A BMC accepts the command before it acts, and one that shares the host's network port can
+  # lose its link, and so its answers, when the power goes.
   def power_off
-    ipmitool('off')
+    command_error = error_of { ipmitool('off') }
     deadline = Time.now + POWER_OFF_SECONDS
-    until power == 'off'
-      raise "the BMC #{@address} leaves the power on" if Time.now > deadline
+    loop do
+      # An unanswered query takes most of the time, so the last one starts after the deadline.
+      is_last = Time.now > deadline
+      state_error = error_of { raise "the BMC #{@address} leaves the power on" unless power == 'off' } or break
+      raise command_error || state_error if is_last
 
       sleep 1
     end
   end
 
   private
+
+  def error_of
+    yield
+    nil
+  rescue RuntimeError => e
+    e
+  end
 
   def ipmitool(verb)
     command = %W[timeout 60 ipmitool -I lanplus -L OPERATOR -H #{@address} -U #{login('username')} -E chassis power]

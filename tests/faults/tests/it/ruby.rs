@@ -55,6 +55,39 @@ fn the_check_of_fencing_asks_each_host_once(bed: &mut TestBed) -> Result<()> {
     )
 }
 
+/// The arguments are the BMC's answer to the command, and its answers to queries, of which the last one repeats. The clock is simulated.
+const POWER_OFF: &str = r#"require '/usr/share/onepod/api'
+    require '/usr/share/onepod/hooks/bmc'
+    bmc = OnepodBmc.new(OnepodApi.parse('<HOST><TEMPLATE><FENCE_IP>a</FENCE_IP></TEMPLATE></HOST>'), [])
+    $clock = 0
+    def Time.now = at($clock)
+    def bmc.sleep(seconds) = $clock += seconds
+    def bmc.ipmitool(_verb)
+      answer = ARGV.one? ? ARGV[0] : ARGV.shift
+      sleep 20 if answer == 'silent'
+      %w[silent refused].include?(answer) ? raise(answer) : "Chassis Power is #{answer}"
+    end
+    print((bmc.power_off || 'fenced' rescue $!.message))"#;
+
+#[fault]
+fn only_the_power_state_decides_whether_a_host_is_fenced(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    for (answers, result) in [
+        ("accepted on on off", "fenced"),
+        ("accepted silent silent off", "fenced"),
+        ("accepted unknown off", "fenced"),
+        ("silent off", "fenced"),
+        ("accepted on", "leaves the power on"),
+        ("accepted silent silent silent off", "silent"),
+        ("refused on", "refused"),
+    ] {
+        let mut command = vec!["ruby", "-e", POWER_OFF];
+        command.extend(answers.split(' '));
+        expect(&front_end.run(&command)?, &[result]).context(answers)?;
+    }
+    Ok(())
+}
+
 #[fault]
 fn a_proxy_in_upper_case_causes_no_warning(bed: &mut TestBed) -> Result<()> {
     let script =
