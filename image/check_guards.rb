@@ -23,6 +23,10 @@ module OnepodCheckGuards
     RemotesCommand.define_method(:run) { puts command.shellsplit }
     RemotesCommand.run("script 'two words'", 'host', '/')
   RUBY
+  REDACTION = <<~RUBY
+    require '/usr/lib/one/ruby/CommandManager'
+    puts LocalCommand.run('echo RESTIC_PASSWORD=secret >&2').stderr
+  RUBY
 
   class << self
     def run
@@ -69,6 +73,7 @@ module OnepodCheckGuards
       ask('guard_transfers.rb', 'TM_MAD_SYSTEM must be', 'one_tm', "TRANSFER 1 #{@location}/transfer")
       expect('guard_restore.rb', 'OnepodGuardRestore', 'ruby', '-e', RESTORE, "#{LINKS['var/remotes']}/tm/ssh/restore")
       expect('guard_remote_commands.rb', "script 'two words'", 'ruby', '-e', QUOTING, program('one_vmm_exec'))
+      expect('redact_errors.rb', '=(omitted)', 'ruby', '-e', REDACTION, program('one_vmm_exec'))
       return if File.read("#{__dir__}/release").start_with?('7.0.')
 
       request = '<DATA><VM><TEMPLATE><QEMU_GA_EXEC><STDIN>?</STDIN></QEMU_GA_EXEC></TEMPLATE></VM></DATA>'

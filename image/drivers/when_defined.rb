@@ -8,13 +8,13 @@ module OnepodWhenDefined
     attr_reader :waiting
 
     def of(name, &attach)
-      waiting[name] = attach
+      (waiting[name] ||= []) << attach
     end
   end
 
   def inherited(subclass)
     super
-    OnepodWhenDefined.waiting.delete(subclass.name)&.call(subclass)
+    OnepodWhenDefined.waiting.delete(subclass.name)&.each { |attach| attach.call(subclass) }
   end
 end
 

@@ -6,9 +6,11 @@ case File.binread('/proc/self/cmdline')
 when %r{/mads/one_datastore\.rb\0}
   require '/usr/share/onepod/datastore_filter'
   require '/usr/share/onepod/guard_image'
+  require '/usr/share/onepod/redact_errors'
 when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/guard_transfers'
   require '/usr/share/onepod/guard_remote_commands'
+  require '/usr/share/onepod/redact_errors'
 when %r{/mads/one_hm\.rb\0}
   require '/usr/share/onepod/record_grants'
 when %r{/tm/[^/\0]+/restore\0}

@@ -21,6 +21,7 @@ mod dead_hosts;
 const NETWORK: u8 = 8;
 const STORAGE: &str = include_str!("../../../../../../docs/shared-storage.md");
 const BACKUPS: &str = include_str!("../../../../../../docs/guest-backups.md");
+const BACKUP_PASSWORD: &str = "0123456789abcdef";
 
 /// Each look starts one of OpenNebula's commands.
 const POLL_INTERVAL: Duration = Duration::from_secs(4);
@@ -78,7 +79,8 @@ fn production_guides() -> Result<()> {
             expect_words(&attributes.to_string(), &["REMARK", "SCHED_DS_REQUIREMENTS"])
         })?;
         release.step("backups", |release| reader.back_up(release))?;
-        dead_hosts::steps(release, &reader)
+        dead_hosts::steps(release, &reader)?;
+        release.step("a failed backup", |release| reader.fail_backup(release))
     })
 }
 
@@ -182,24 +184,24 @@ impl Reader<'_> {
     }
 
     fn back_up(&self, release: &Release) -> Result<()> {
-        const VARIABLES: &str = "PASSWORD=0123456789abcdef VM=shared-guest BACKUP=2";
+        let variables = &format!("PASSWORD={BACKUP_PASSWORD} VM=shared-guest BACKUP=2");
         let (guest, disk) = ("shared-guest", GUESTS[1].1);
-        self.play(BACKUPS, "## Declare a backup datastore", VARIABLES)?;
+        self.play(BACKUPS, "## Declare a backup datastore", variables)?;
         wait_for_size(release, "backups")?;
-        self.play(BACKUPS, "## Back up a guest", VARIABLES)?;
+        self.play(BACKUPS, "## Back up a guest", variables)?;
         wait_for(release, guest, RUNNING)?;
         let marker = self.marker(disk)?;
         let commands = blocks(BACKUPS, "## Restore a disk")?;
         let (power_off, restore) = commands[0].1.split_once('\n').context("one command")?;
-        self.play_lines(release, power_off, VARIABLES, guest, &[POWERED_OFF])?;
+        self.play_lines(release, power_off, variables, guest, &[POWERED_OFF])?;
         self.hosts
             .second
             .run(&format!("qemu-io -c 'write 0 512' {disk}"))?;
         ensure!(self.marker(disk)? != marker, "the disk is not damaged");
-        self.play_lines(release, restore, VARIABLES, guest, &[POWERED_OFF, RUNNING])?;
+        self.play_lines(release, restore, variables, guest, &[POWERED_OFF, RUNNING])?;
         ensure!(self.marker(disk)? == marker, "the disk is not restored");
         expect_words(
-            &self.play(BACKUPS, "## Restore a copy", VARIABLES)?,
+            &self.play(BACKUPS, "## Restore a copy", variables)?,
             &["Images: 3"],
         )?;
         until_every(POLL_INTERVAL, "the copy", TIMEOUT, || {
@@ -207,6 +209,24 @@ impl Reader<'_> {
             ensure!(image["STATE"] == "1", "{image}");
             Ok(())
         })
+    }
+
+    /// restic fails on the remaining host. The guest's owner can read the attribute `ERROR` and the log.
+    fn fail_backup(&self, release: &Release) -> Result<()> {
+        self.hosts
+            .second
+            .run("chmod -x /var/tmp/one/datastore/restic/restic")?;
+        self.play(BACKUPS, "## Back up a guest", "VM=shared-guest")?;
+        let error = until_every(POLL_INTERVAL, "the error", TIMEOUT, || {
+            let vm = show(release, "vm", "shared-guest")?;
+            let error = vm["USER_TEMPLATE"]["ERROR"].as_str();
+            Ok(error.context("it has none")?.to_owned())
+        })?;
+        let log = release.exec(&["cat", "/var/lib/one/vms/1/vm.log"])?;
+        expect_words(&log, &["RESTIC_PASSWORD=(omitted)", "Permission denied"])?;
+        let readable = error + &log;
+        ensure!(!readable.contains(BACKUP_PASSWORD), "{readable}");
+        Ok(())
     }
 }
 
