@@ -1,18 +1,20 @@
-//! The manual's ways out of two changes that Kubernetes refuses in a PVC.
+//! The manual's ways out of failed changes that no rollback undoes.
 
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Secret};
 use serde_json::json;
 
 use crate::cluster::until;
 use crate::expect::{expect_failure, expect_words};
 use crate::needs::Need;
 use crate::release::{Release, scenario};
-use crate::shell::Shell;
+use crate::shell::{Shell, blocks};
 
 const PAGE: &str = include_str!("../../../../docs/rollback.md");
+const SECTION: &str = "## If no rollback succeeds";
+const DECLARATION: &str = "opennebula-declared";
 const PVC: &str = "opennebula-data";
 
 #[test]
@@ -32,12 +34,38 @@ fn dead_ends() -> Result<()> {
             release.upgrade(&corrected)?;
             release.wait_ready()
         })?;
+        release.step("a failed upgrade that has added a tenant", |release| {
+            after_a_tenant(release)
+        })?;
         release.step_with(
             Need::VolumeExpansion,
             "a rollback after the volume has grown",
             |release| after_growth(release),
         )
     })
+}
+
+fn after_a_tenant(release: &Release) -> Result<()> {
+    let working = release.cluster.deployed_revision()?;
+    let shell = Shell::new(release)?;
+    shell.run("kubectl --namespace opennebula create secret generic opennebula-cloud --from-literal=carol=carols-password")?;
+    let carol = json!({"password": {"secretKeyRef": {"name": "opennebula-cloud", "key": "carol"}}});
+    // Helm creates a Service after the Secrets, and Kubernetes refuses one without a port.
+    let invalid = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "invalid"}});
+    release.refuses(
+        &json!({"cloud": {"users": {"carol": carol}}, "extraObjects": [invalid], "upgrade": {"preflight": false}}),
+        &["spec.ports"],
+    )?;
+    shell.write("values.yaml", "{}")?;
+    expect_words(&shell.play(PAGE, SECTION)?, &["STATUS: deployed"])?;
+    release.cluster.get::<Secret>(DECLARATION)?;
+    shell.run(&blocks(PAGE, SECTION)?[1].1)?;
+    ensure!(
+        release.cluster.find::<Secret>(DECLARATION)?.is_none(),
+        "the declaration is still applied"
+    );
+    release.helm.rollback_to(working)?;
+    release.wait_ready()
 }
 
 fn after_growth(release: &Release) -> Result<()> {
@@ -55,9 +83,6 @@ fn after_growth(release: &Release) -> Result<()> {
         &["can not be less than"],
     )?;
     shell.write("values.yaml", &json!({"persistence": grown}).to_string())?;
-    expect_words(
-        &shell.play(PAGE, "## If no rollback succeeds")?,
-        &["STATUS: deployed"],
-    )?;
+    expect_words(&shell.play(PAGE, SECTION)?, &["STATUS: deployed"])?;
     release.wait_ready()
 }
