@@ -4,6 +4,7 @@
 //! 7.4.0, `LogDB::_exec_wr`). If the master is killed between them, no slave ever gets the change, although all
 //! logs are equal. The comparison therefore looks at the content of the tables too.
 
+use futures_util::future::try_join;
 use one_xmlrpc::{Client, Error};
 use onepod_database::federation::{NOT_SHARED, SHARED_TABLES};
 use onepod_os::error::{BoxError, fail};
@@ -33,7 +34,8 @@ pub struct Comparison {
     pub differing: Option<Vec<&'static str>>,
 }
 
-pub async fn compare(master: &Client, slave: &Client, has_checksums: bool) -> Result<Comparison, BoxError> {
+/// Expressions for a zone's position, and then for the checksum of each shared table.
+fn state_expressions(has_checksums: bool) -> Vec<String> {
     let checksums = SHARED_TABLES.iter().filter(|_| has_checksums).map(|table| {
         let row = if *table == "acl" {
             "oid, userset, resource, rights, zone"
@@ -42,7 +44,20 @@ pub async fn compare(master: &Client, slave: &Client, has_checksums: bool) -> Re
         };
         format!("(SELECT COALESCE(SUM(CRC32(CONCAT_WS(',', {row}))), 0) FROM {table})")
     });
-    let expressions: Vec<String> = [sql::position()].into_iter().chain(checksums).collect();
+    [sql::position()].into_iter().chain(checksums).collect()
+}
+
+/// Whether both zones have the same position and tables. They are read at the same time, because a busy master changes again
+/// while a slave sums large tables. `false` proves no divergence: a change may be on its way.
+pub(crate) async fn are_equal(master: &Client, slave: &Client) -> Result<bool, Error> {
+    let expressions = state_expressions(true);
+    let (of_master, of_slave) =
+        try_join(sql::words(master, &expressions), sql::words(slave, &expressions)).await?;
+    Ok(of_master.len() == expressions.len() && of_master == of_slave)
+}
+
+pub async fn compare(master: &Client, slave: &Client, has_checksums: bool) -> Result<Comparison, BoxError> {
+    let expressions = state_expressions(has_checksums);
     let of_slave = sql::words(slave, &expressions).await?;
     let position = of_slave.first().ok_or("the slave has no log")?.parse()?;
     let mut comparison = behind(master, position).await?;
@@ -196,9 +211,53 @@ impl Tracker {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use ZoneState::{Behind, Diverged, InSync, Unknown};
+    use axum::Router;
+    use one_xmlrpc::Credentials;
+    use tokio::net::TcpListener;
+    use tokio::sync::Barrier;
 
     use super::*;
+
+    /// A zone that answers only when the other zone has got its query too.
+    async fn zone((position, checksum): (u64, u32), both_asked: Arc<Barrier>) -> Client {
+        let checksums = format!(" {checksum}").repeat(SHARED_TABLES.len());
+        let result = format!(
+            "<SQL_COMMAND><RESULT><ROW><words>{position}{checksums}</words></ROW></RESULT></SQL_COMMAND>"
+        );
+        let answer = format!(
+            "<methodResponse><params><param><value><array><data><value><boolean>1</boolean></value>\
+             <value><string>{}</string></value></data></array></value></param></params></methodResponse>",
+            result.replace('<', "&lt;")
+        );
+        let oned = Router::new().fallback(move || async move {
+            both_asked.wait().await;
+            answer
+        });
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let endpoint = format!("http://{}/RPC2", listener.local_addr().unwrap());
+        tokio::spawn(async { axum::serve(listener, oned).await });
+        Client::new(
+            endpoint.parse().unwrap(),
+            Credentials::new("oneadmin", "secret").unwrap(),
+        )
+    }
+
+    #[tokio::test]
+    async fn equality_is_read_from_both_zones_at_the_same_time() {
+        for (of_slave, expected) in [((5, 1), true), ((4, 1), false), ((5, 2), false)] {
+            let both_asked = Arc::new(Barrier::new(2));
+            let master = zone((5, 1), Arc::clone(&both_asked)).await;
+            let slave = zone(of_slave, both_asked).await;
+            assert_eq!(
+                are_equal(&master, &slave).await.unwrap(),
+                expected,
+                "{of_slave:?}"
+            );
+        }
+    }
 
     #[test]
     fn a_slave_is_diverged_from_the_second_mismatch_until_a_match() {

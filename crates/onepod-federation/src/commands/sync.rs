@@ -86,21 +86,22 @@ async fn commit(copy: Copy<'_>, lost: &[LostOwner], front_end: &impl FrontEnd) -
 /// Waits until the slave has caught up, and the checksums of its tables are the master's.
 async fn expect_equal(master: &Client, own: &Client) -> Result<(), BoxError> {
     let deadline = Instant::now() + CATCH_UP_TIMEOUT;
-    loop {
-        let problem = match lag::compare(master, own, true).await {
-            Ok(found) => match found.differing {
-                Some(tables) if tables.is_empty() => return Ok(()),
-                Some(tables) => format!("{} differ from the master's", format::list(&tables)),
-                None => format!("the zone lacks {} changes of the master", found.records),
-            },
-            Err(error) => error.to_string(),
-        };
-        if Instant::now() >= deadline {
-            return fail(format!(
-                "the tables are copied, but {problem}. Check that the master can reach this zone, and see `onepod status`. If \
-                 it can, run `onepod restart oned` on the master"
-            ));
+    while Instant::now() < deadline {
+        if matches!(lag::are_equal(master, own).await, Ok(true)) {
+            return Ok(());
         }
         sleep(POLL_INTERVAL).await;
     }
+    let problem = match lag::compare(master, own, true).await {
+        Ok(found) => match found.differing {
+            Some(tables) if tables.is_empty() => return Ok(()),
+            Some(tables) => format!("{} differ from the master's", format::list(&tables)),
+            None => format!("the zone lacks {} changes of the master", found.records),
+        },
+        Err(error) => error.to_string(),
+    };
+    fail(format!(
+        "the tables are copied, but {problem}. Check that the master can reach this zone, and see `onepod status`. If \
+         it can, run `onepod restart oned` on the master"
+    ))
 }
