@@ -26,6 +26,7 @@ struct Case {
     cause: String,
     words: Vec<String>,
     repair: String,
+    remains: Option<String>,
 }
 
 fn with_half_an_hour<T: Copy>(test: T, body: impl FnOnce(&mut TestBed) -> Result<()>) -> Result<()> {
@@ -34,10 +35,27 @@ fn with_half_an_hour<T: Copy>(test: T, body: impl FnOnce(&mut TestBed) -> Result
 
 fn wait_for(front_end: &Container, words: &[impl AsRef<str>]) -> Result<String> {
     let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
+    poll(front_end, |status| expect(status, &words))
+}
+
+/// Waits until the status names no problem except `remaining`. Problems stand between the headline and the hosts.
+fn wait_for_only(front_end: &Container, remaining: &str) -> Result<String> {
+    poll(front_end, |status| {
+        let lines = status.lines().skip(1);
+        let findings: Vec<_> = lines.take_while(|line| !line.contains("Hosts:")).collect();
+        ensure!(
+            matches!(findings[..], [only] if only.contains(remaining)),
+            "{status}"
+        );
+        Ok(())
+    })
+}
+
+fn poll(front_end: &Container, check: impl Fn(&str) -> Result<()>) -> Result<String> {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let status = front_end.run(&["onepod", "status"])?;
-        match expect(&status, &words) {
+        match check(&status) {
             // The pod reads its inventory at most this often.
             Err(_) if Instant::now() < deadline => pause(Duration::from_secs(5)),
             found => return found.map(|()| status),
@@ -65,7 +83,10 @@ fn run(bed: &mut TestBed, series: &str) -> Result<()> {
                 status.lines().nth(1).unwrap_or_default()
             );
             shell(&case.repair)
-                .and_then(|_| wait_for(&front_end, &[HEALTHY]))
+                .and_then(|_| match &case.remains {
+                    Some(warning) => wait_for_only(&front_end, warning),
+                    None => wait_for(&front_end, &[HEALTHY]),
+                })
                 .context(name)?;
         }
     }

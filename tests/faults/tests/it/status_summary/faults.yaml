@@ -1,4 +1,5 @@
 # Faults that users notice. The status must show `words` after the script `cause`, and no problem after `repair`.
+# The last case of a series can leave a warning, `remains`, which lasts as long as its alert.
 # The cloud has the dummy host 0, and the system datastore 100 with real transfers. The cases of one `series` share a cloud.
 # `driver SIGNAL NAME` signals a driver, `vm NAME [ATTRIBUTES]` creates a machine on hold, and `reach KIND NAME STATE` waits.
 
@@ -49,12 +50,6 @@ a network has no free address:
     onevnet reserve full --name taken --size 50
   words: [nearly full address range]
   repair: reach vnet taken rdy; onevnet delete taken
-OneFlow does not start:
-  series: quick
-  cause: |
-    echo ':broken: [' >>/etc/one/oneflow-server.conf; timeout 5 onepod restart oneflow || true
-  words: [oneflow is failing]
-  repair: sed -i '$d' /etc/one/oneflow-server.conf
 oneadmin's password is changed:
   series: quick
   cause: cp .one/one_auth /tmp/login; ONE_AUTH=/tmp/login oneuser passwd 0 another
@@ -64,6 +59,13 @@ oneadmin's password is changed:
     values=$(printf '<param><value>%s</value></param>' oneadmin:another '<i4>0</i4>' "$(cut -d ':' -f 2- .one/one_auth)")
     echo "<methodCall><methodName>one.user.passwd</methodName><params>$values</params></methodCall>" |
       curl --silent --header 'Content-Type: text/xml' --data-binary @- http://127.0.0.1:2633/RPC2
+OneFlow does not start:
+  series: quick
+  cause: |
+    echo ':broken: [' >>/etc/one/oneflow-server.conf; timeout 5 onepod restart oneflow || true
+  words: [oneflow is failing, "Restarting again and again: oneflow"]
+  repair: sed -i '$d' /etc/one/oneflow-server.conf
+  remains: "Restarting again and again: oneflow"
 
 the transfer driver is frozen:
   series: drivers
