@@ -95,17 +95,18 @@ fn three_commands_lead_to_a_guest() {
     assert!(!commands.contains([';', '&']), "{commands}");
 }
 
-/// Sunstone logs the start of the user's record after a login.
+/// Sunstone logs the start of the user's record after a login, and onepod omits it.
 fn expect_no_hash_in_the_log(release: &Release) -> Result<()> {
     let logs: String = release
         .cluster
         .logs(&release.front_end()?)
         .into_values()
         .collect();
-    let values: Vec<_> = logs.split("\"PASSWORD\":\"").skip(1).collect();
-    ensure!(!values.is_empty(), "Sunstone has not logged the user");
-    let is_hidden = values.iter().all(|value| value.starts_with("(secret)"));
-    ensure!(is_hidden, "the log has a password hash");
+    ensure!(
+        logs.contains("worker: user.info, (omitted)"),
+        "Sunstone has not logged the user"
+    );
+    ensure!(!logs.contains("\"PASSWORD\":"), "the log has a password hash");
     Ok(())
 }
 
