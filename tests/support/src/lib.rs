@@ -24,6 +24,7 @@ pub mod prometheus;
 pub mod python;
 pub mod random;
 pub mod relay;
+pub mod schedule;
 pub mod stand_in_hosts;
 pub mod testbed;
 pub mod text;

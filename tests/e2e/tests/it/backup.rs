@@ -63,6 +63,7 @@ fn with_server(release: &mut Release, test: impl FnOnce(&mut Release, &Storage) 
         keys: json!({"metadata": {"name": KEYS}, "stringData": {"password": REPOSITORY_PASSWORD, "ssh-key": private}}),
         values: json!({"backup": {
             "repository": repository,
+            "schedule": support::schedule::distant(),
             "existingSecret": KEYS,
             "existingSecretKeys": {"sshPrivateKey": "ssh-key"},
         }}),

@@ -65,7 +65,9 @@ fn copied_namespace() -> Result<()> {
                 .cluster
                 .create::<PersistentVolumeClaim>(data::claim("repository"))?;
             let volume = json!({"persistentVolumeClaim": {"claimName": "repository"}});
-            release.install(&json!({"backup": {"repository": "/backup", "volume": volume}}))?;
+            let schedule = support::schedule::distant();
+            let backup = json!({"repository": "/backup", "schedule": schedule, "volume": volume});
+            release.install(&json!({"backup": backup}))?;
             release.exec(&["onepod", "backup", "now"]).map(drop)
         })?;
         let copy = release.cluster.with_namespace("e2e-copy");

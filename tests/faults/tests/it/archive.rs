@@ -143,6 +143,7 @@ fn a_clone_leaves_its_original_alone(bed: &mut TestBed) -> Result<()> {
     // It stays a clone without the setting.
     bed.pod.environment.remove("ONEPOD_RESTORE_CLONE");
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "1");
+    bed.pod.set("ONEPOD_PURGE_SCHEDULE", support::schedule::distant());
     ensure!(!calls.exists(), "{}", fs::read_to_string(&calls)?);
     let mut front_end = restart(bed, front_end)?;
     let status = front_end.run(&["onepod", "status"])?;

@@ -91,6 +91,7 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     ensure!(finished(bed)? == "old recent undated");
 
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "30");
+    bed.pod.set("ONEPOD_PURGE_SCHEDULE", support::schedule::distant());
     bed.pod.set("ONEPOD_PURGE_HISTORY", "yes");
     let mut front_end = restart(bed, front_end)?;
     // The machine 1 is "old" and 2 is "recent". The machine 99 could be newer than a restored database.

@@ -31,6 +31,7 @@ fn purged_machines_leave_nothing(bed: &mut TestBed) -> Result<()> {
         return Ok(());
     }
     bed.pod.set("ONEPOD_PURGE_AFTER_DAYS", "1");
+    bed.pod.set("ONEPOD_PURGE_SCHEDULE", support::schedule::distant());
     let front_end = start_with_host(bed)?;
     let template = "CONTEXT = [PURPOSE = churn]";
     let survivor = run_vm(bed, template)?;

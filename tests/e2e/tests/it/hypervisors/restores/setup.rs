@@ -33,7 +33,11 @@ pub(super) fn install_with_hosts(release: &mut Release, hosts: &Hosts) -> Result
     release.install(&json!({
         "service": {"hypervisors": {"type": "NodePort"}},
         "hypervisors": {"nodePorts": {"ssh": port, "monitord": port + 1, "onegate": port + 2}},
-        "backup": {"repository": "/backup", "volume": {"persistentVolumeClaim": {"claimName": "backups"}}},
+        "backup": {
+            "repository": "/backup",
+            "schedule": support::schedule::distant(),
+            "volume": {"persistentVolumeClaim": {"claimName": "backups"}},
+        },
         "resources": resources,
         "mariadb": {"resources": resources},
         // The probes would keep the processors busy.
