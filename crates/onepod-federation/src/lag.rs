@@ -48,7 +48,7 @@ fn state_expressions(has_checksums: bool) -> Vec<String> {
 }
 
 /// Whether both zones have the same position and tables. They are read at the same time, because a busy master changes again
-/// while a slave sums large tables. `false` proves no divergence: a change may be on its way.
+/// while a slave sums large tables. `false` does not prove a divergence: a change may be on its way.
 pub(crate) async fn are_equal(master: &Client, slave: &Client) -> Result<bool, Error> {
     let expressions = state_expressions(true);
     let (of_master, of_slave) =
