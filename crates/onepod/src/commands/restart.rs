@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use hyper::Method;
 use onepod_health::control::Restarted;
 use onepod_os::error::Explain as _;
-use onepod_os::http;
+use onepod_os::http::{self, HttpError};
 use onepod_os::paths::Paths;
 use onepod_status::view::Status;
 use onepod_status::{ServiceState, ServiceView};
@@ -28,7 +28,7 @@ Other services keep running, including dependent ones. A task or timer runs once
 
 Exit codes:
    0  the service is ready again, or the task or timer succeeded
-   1  it failed, and the reason and its last lines are printed; or the pod does not answer
+   1  it failed, and the reason and its last lines are printed; or it outlasts --timeout; or the pod does not answer
   64  unknown name; the known names are printed
 
 Examples:
@@ -56,7 +56,17 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
 /// For a service, this returns when the old process has ended and the new one has been started.
 pub(super) async fn request(name: &str, limit: Duration, paths: &Paths) -> Result<Restarted, Failure> {
     let path = format!("/restart/{}", escaped(name));
-    let answer = body(http::through(&paths.control(), Method::POST, &path, limit).await)?;
+    let socket = paths.control();
+    let answer = http::through(&socket, Method::POST, &path, limit).await;
+    // The reply comes when the work is done, so its absence does not mean that the pod hangs.
+    if matches!(answer, Err(HttpError::Timeout { .. })) && status(&socket).await.is_some() {
+        return Err(format!(
+            "{name}: not done after {} s. The pod continues, and `onepod status` shows the result",
+            limit.as_secs()
+        )
+        .into());
+    }
+    let answer = body(answer)?;
     let done: Restarted =
         serde_json::from_str(&answer).explain(|error| format!("cannot parse the pod's answer: {error}"))?;
     print(&format!("{}\n", describe(&done)));
@@ -124,13 +134,14 @@ fn failure(service: &ServiceView, seconds: f64) -> String {
     )
 }
 
+async fn status(socket: &Path) -> Option<Status> {
+    let answer = http::through(socket, Method::GET, "/status", POLL_TIMEOUT).await;
+    serde_json::from_str(&answer.ok()?.body).ok()
+}
+
 pub(super) async fn find(socket: &Path, name: &str) -> Result<ServiceView, Failure> {
-    let status: Option<Status> = match http::through(socket, Method::GET, "/status", POLL_TIMEOUT).await {
-        Ok(answer) => serde_json::from_str(&answer.body).ok(),
-        Err(_) => None,
-    };
-    let mut services = status.ok_or("the pod no longer answers")?.services.into_iter();
-    let service = services.find(|service| service.name == name);
+    let status = status(socket).await.ok_or("the pod no longer answers")?;
+    let service = status.services.into_iter().find(|service| service.name == name);
     service.ok_or_else(|| format!("{name} is no longer in the pod's list of services").into())
 }
 

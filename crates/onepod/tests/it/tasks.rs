@@ -131,6 +131,25 @@ fn running_timer_stops_before_its_dependency() {
 }
 
 #[test]
+fn timer_that_outlasts_the_request_continues() {
+    let mut pod = Services::new()
+        .good("a", "")
+        .short(
+            "timers",
+            "long",
+            "until [ -e finish ]; do sleep 0.05; done; echo done >> runs",
+            "after = [\"a\"]\nschedule = { cron = \"0 0 1 1 *\" }",
+        )
+        .started();
+    let (code, text) = control(&pod, &["restart", "long", "--timeout", "2"]);
+    assert_eq!(code, 1, "{text}");
+    assert_contains(&text, &["long: not done after 2 s. The pod continues"]);
+    fs::write(pod.path("finish"), "").unwrap();
+    until_true("the end of its run", || pod.lines("runs") == ["done"]);
+    pod.stop_cleanly();
+}
+
+#[test]
 fn missed_daily_run_is_made_up_for() {
     let services = Services::new().good("a", "").short(
         "timers",

@@ -65,7 +65,7 @@ pub(crate) fn finished(bed: &TestBed) -> Result<String> {
 }
 
 pub(crate) fn purge(front_end: &Container) -> Result<String> {
-    front_end.run(&["onepod", "restart", "purge"])
+    front_end.run(&["onepod", "restart", "purge", "--timeout", "3600"])
 }
 
 /// Creates the document of a service in this state of OneFlow, whose last change was so many days ago.
