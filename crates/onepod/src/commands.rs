@@ -1,12 +1,16 @@
 //! One file for each command of the command line, and the helpers that they share.
 
 use std::io::Write as _;
+use std::path::Path;
 use std::process::ExitCode;
+use std::time::Duration;
 
+use hyper::Method;
 use onepod_os::error::{BoxError, Explain as _};
-use onepod_os::http::{Answer, HttpError};
+use onepod_os::http::{self, Answer, HttpError};
 use onepod_os::log::visible::visible;
 use onepod_settings::helm;
+use onepod_status::view::Status;
 
 pub(crate) mod backup;
 pub(crate) mod check;
@@ -89,6 +93,13 @@ pub(crate) fn print_error(message: &str) {
 /// Prints to standard output. Ignores a closed standard output.
 pub(crate) fn print(text: &str) {
     let _ = std::io::stdout().lock().write_all(text.as_bytes());
+}
+
+/// The running pod's status, if it answers in time.
+async fn pod_status(socket: &Path) -> Option<Status> {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    let answer = http::through(socket, Method::GET, "/status", TIMEOUT).await;
+    serde_json::from_str(&body(answer).ok()?).ok()
 }
 
 /// The body of the running pod's response. Its status is 404 for the name of an unknown service.

@@ -20,17 +20,14 @@ use onepod_os::http;
 use onepod_os::paths::Paths;
 use onepod_settings::{Restore, Selection, Settings};
 use onepod_status::BackupView;
-use onepod_status::view::Status;
 
 use super::table::{Table, cell};
 use super::terminal::View;
 use super::tools::CommandTools;
-use super::{CommandResult, Failure, body, print, print_error, usage};
+use super::{CommandResult, Failure, body, pod_status, print, print_error, usage};
 
 /// The time between two looks at the progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Clears a line of a terminal.
 const START_OF_LINE: &str = "\r\x1b[K";
@@ -152,11 +149,7 @@ async fn adopt(
 
 async fn now(paths: &Paths) -> CommandResult {
     let socket = paths.control();
-    let state = async || {
-        let answer = http::through(&socket, Method::GET, "/status", POLL_TIMEOUT).await;
-        let status: Option<Status> = serde_json::from_str(&body(answer).ok()?).ok();
-        status?.backup
-    };
+    let state = async || pod_status(&socket).await?.backup;
     let mut request = std::pin::pin!(http::through(
         &socket,
         Method::POST,

@@ -11,15 +11,12 @@ use onepod_health::control::Restarted;
 use onepod_os::error::Explain as _;
 use onepod_os::http::{self, HttpError};
 use onepod_os::paths::Paths;
-use onepod_status::view::Status;
 use onepod_status::{ServiceState, ServiceView};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::{CommandResult, Failure, body, print};
+use super::{CommandResult, Failure, body, pod_status, print};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Arguments of `onepod restart`.
 #[derive(Debug, clap::Args)]
@@ -59,7 +56,7 @@ pub(super) async fn request(name: &str, limit: Duration, paths: &Paths) -> Resul
     let socket = paths.control();
     let answer = http::through(&socket, Method::POST, &path, limit).await;
     // The reply comes when the work is done, so its absence does not mean that the pod hangs.
-    if matches!(answer, Err(HttpError::Timeout { .. })) && status(&socket).await.is_some() {
+    if matches!(answer, Err(HttpError::Timeout { .. })) && pod_status(&socket).await.is_some() {
         return Err(format!(
             "{name}: not done after {} s. The pod continues, and `onepod status` shows the result",
             limit.as_secs()
@@ -134,13 +131,8 @@ fn failure(service: &ServiceView, seconds: f64) -> String {
     )
 }
 
-async fn status(socket: &Path) -> Option<Status> {
-    let answer = http::through(socket, Method::GET, "/status", POLL_TIMEOUT).await;
-    serde_json::from_str(&answer.ok()?.body).ok()
-}
-
 pub(super) async fn find(socket: &Path, name: &str) -> Result<ServiceView, Failure> {
-    let status = status(socket).await.ok_or("the pod no longer answers")?;
+    let status = pod_status(socket).await.ok_or("the pod no longer answers")?;
     let service = status.services.into_iter().find(|service| service.name == name);
     service.ok_or_else(|| format!("{name} is no longer in the pod's list of services").into())
 }

@@ -3,17 +3,13 @@
 
 use std::time::Duration;
 
-use hyper::Method;
 use onepod_cloud::declared::Source;
-use onepod_os::http;
 use onepod_os::paths::Paths;
-use onepod_status::view::Status;
 use tokio::time::{Instant, sleep};
 
-use crate::commands::print_error;
+use crate::commands::{pod_status, print_error};
 
 const TIMEOUT: Duration = Duration::from_mins(1);
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const INTERVAL: Duration = Duration::from_millis(500);
 
 /// Returns at once unless a ready front-end is about to create objects. Downloads are not waited for.
@@ -32,10 +28,7 @@ pub(crate) async fn until_created(source: &Source, paths: &Paths) {
 }
 
 async fn is_creating(paths: &Paths) -> bool {
-    let answer = http::through(&paths.control(), Method::GET, "/status", REQUEST_TIMEOUT).await;
-    let status = answer
-        .ok()
-        .and_then(|answer| serde_json::from_str::<Status>(&answer.body).ok());
-    status
+    pod_status(&paths.control())
+        .await
         .is_some_and(|status| status.ready && status.declared.as_ref().is_none_or(|cloud| cloud.waiting > 0))
 }
