@@ -90,6 +90,14 @@ mod tests {
         );
     }
 
+    #[test]
+    fn reads_the_backup_of_2931480f() {
+        reads_the_backup(
+            include_bytes!("../../onepod/tests/data/stored/2931480f/backup/manifest.json"),
+            include_str!("../../onepod/tests/data/stored/2931480f/backup/snapshots.json"),
+        );
+    }
+
     fn reads_the_backup(manifest: &[u8], snapshots: &str) {
         let manifest: Manifest = onepod_os::files::versioned::parse(manifest).unwrap();
         let snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();

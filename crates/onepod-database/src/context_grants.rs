@@ -82,6 +82,26 @@ mod tests {
     use super::*;
 
     #[tokio::test]
+    async fn reads_the_grants_of_2931480f() {
+        let scratch = scratch::Scratch::new();
+        let (settings, paths) = (&scratch::settings(&[]), &scratch.paths);
+        fs::create_dir_all(paths.data()).unwrap();
+        fs::create_dir_all(paths.run_onepod()).unwrap();
+        fs::write(paths.sqlite(), "").unwrap();
+        // This machine would get its file if the database counted as one without grants.
+        let tables = "CREATE TABLE system_attributes (name PRIMARY KEY, body);
+            CREATE TABLE vm_pool AS SELECT 9 AS oid, 8 AS state, '<ID>9</ID><CONTEXT><FILES>/a</FILES></CONTEXT>' AS body";
+        let rows = include_str!("../../onepod/tests/data/stored/2931480f/grants.sql");
+        query::execute(&[tables, rows], settings, paths).await.unwrap();
+        prepare(settings, paths).await.unwrap();
+        assert_eq!(
+            fs::read_to_string(paths.context_grants()).unwrap(),
+            "1 /srv/own/Schlüssel /srv/more/key\nEARLIER_USER_2 /srv/own/Schlüssel\nEARLIER_VM_0 /srv/own/Schlüssel\n\
+             TEMPLATES /srv/more/key /srv/more/$UNAME\n"
+        );
+    }
+
+    #[tokio::test]
     async fn only_the_first_start_grants_what_machines_name() {
         let scratch = scratch::Scratch::new();
         let (settings, paths) = (&scratch::settings(&[]), &scratch.paths);

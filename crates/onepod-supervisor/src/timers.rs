@@ -200,18 +200,16 @@ mod tests {
     fn reads_the_files_of_earlier_releases() {
         let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../onepod/tests/data/stored");
         for (release, day) in [
-            ("73ec1da", 25),
-            ("53ab896", 25),
-            ("99c1c87", 29),
-            ("6114b33", 30),
-            ("eb2bac68", 31),
+            ("73ec1da", "2026-12-25"),
+            ("53ab896", "2026-12-25"),
+            ("99c1c87", "2026-12-29"),
+            ("6114b33", "2026-12-30"),
+            ("eb2bac68", "2026-12-31"),
+            ("2931480f", "2027-01-02"),
         ] {
             let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
             assert!(last.has_run, "{release}");
-            assert!(
-                last.time.to_string().starts_with(&format!("2026-12-{day}T")),
-                "{release}"
-            );
+            assert!(last.time.to_string().starts_with(day), "{release}");
         }
     }
 }

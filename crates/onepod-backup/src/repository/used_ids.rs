@@ -80,3 +80,17 @@ pub async fn record_skip(
         .map_err(late)??;
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reads_the_tags_of_2931480f() {
+        let snapshots = include_str!("../../../onepod/tests/data/stored/2931480f/recovery/snapshots.json");
+        let mut snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();
+        assert_eq!(highest(&snapshots, "ids-of-zone-0")["vm_pool"], 4);
+        snapshots.retain(|snapshot| !snapshot.has_tag(SKIP_TAG));
+        assert_eq!(highest(&snapshots, "ids-of-zone-0")["vm_pool"], 3);
+    }
+}

@@ -233,7 +233,8 @@ fn the_commands_and_the_status_of_the_releases_are_whole() {
         include_str!("../../../../tests/chart/interface-53ab896.txt"),
         include_str!("../../../../tests/chart/interface-99c1c87.txt"),
         include_str!("../../../../tests/chart/interface-6114b33.txt"),
-        include_str!("../../../../tests/chart/interface-eb2bac68.txt")
+        include_str!("../../../../tests/chart/interface-eb2bac68.txt"),
+        include_str!("../../../../tests/chart/interface-2931480f.txt")
     );
     assert_eq!(list.lines().filter(is_gone).collect::<Vec<_>>(), [""; 0]);
 }

@@ -28,6 +28,7 @@ pub(crate) const TESTS: &str = "\
     | test(=recover::guests_that_a_hook_has_not_moved_are_named) \
     | test(=setback::a_forgotten_guest_keeps_its_address_vlan_and_image) \
     | test(=stalls::clients_read_while_the_server_is_read_only) \
+    | test(=stored_recovery::an_open_recovery_of_2931480f_continues) \
     | test(=sunstone::a_link_leads_to_its_page) \
     | test(=sunstone::only_a_long_list_gets_a_process) \
     | test(=unfinished::a_resumed_service_gets_its_owner_back) \

@@ -63,6 +63,7 @@ mod setback;
 mod stalls;
 mod status_summary;
 mod stops;
+mod stored_recovery;
 mod sunstone;
 mod tenants;
 mod text;

@@ -206,6 +206,11 @@ fn a_slave_of_eb2bac68_starts(bed: &mut TestBed) -> Result<()> {
     a_recorded_slave_starts(bed, "eb2bac68")
 }
 
+#[fault]
+fn a_slave_of_2931480f_starts(bed: &mut TestBed) -> Result<()> {
+    a_recorded_slave_starts(bed, "2931480f")
+}
+
 /// The master is away, and the Secret's password is outdated, so only the records can give the slave its logins.
 fn a_recorded_slave_starts(bed: &mut TestBed, release: &str) -> Result<()> {
     let stored = concat!(

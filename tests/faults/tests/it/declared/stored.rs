@@ -12,6 +12,11 @@ fn the_records_of_eb2bac68_still_count(bed: &mut TestBed) -> Result<()> {
     the_records_still_count(bed, "eb2bac68")
 }
 
+#[fault]
+fn the_records_of_2931480f_still_count(bed: &mut TestBed) -> Result<()> {
+    the_records_still_count(bed, "2931480f")
+}
+
 fn the_records_still_count(bed: &mut TestBed, release: &str) -> Result<()> {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/onepod/tests/data/stored");
     let sample = stored.join(release).join("declared");
