@@ -16,15 +16,16 @@ use crate::services::builtin::{Builtins, EXPECT_NO_DATABASE_WORK};
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Returns when oned has neither worked nor waited for its database for [`STALL_TIME`].
-pub(super) async fn until_hung(pid: Pid, api: &Endpoint, builtins: &Builtins) {
+/// Returns when oned has neither worked nor waited for its database or for a command's hold for [`STALL_TIME`].
+pub(super) async fn until_hung(pid: Pid, api: &Endpoint, builtins: &Builtins, is_held: impl Fn() -> bool) {
     // The time is that of the samples, so the time in which the whole container is frozen does not count.
     let mut progress = Progress::default();
     let mut now = Duration::ZERO;
     loop {
         sleep(SAMPLE_INTERVAL).await;
         now += SAMPLE_INTERVAL;
-        if builtins.succeeds(EXPECT_NO_DATABASE_WORK).await
+        if !is_held()
+            && builtins.succeeds(EXPECT_NO_DATABASE_WORK).await
             && let Some(sample) = Sample::of_group(pid).await
         {
             if progress.observe(sample, now) < STALL_TIME {

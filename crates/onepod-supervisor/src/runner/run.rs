@@ -204,11 +204,12 @@ async fn observe(probe: Probe, pid: Pid, unit: Unit, context: SupervisorContext,
         reporter.report(RunEvent::Probe(result));
     };
     let record = |duration, is_ready| context.board.record_probe(&unit.name, duration, is_ready);
+    let is_held = || hold::is_held(&unit.name, &context.paths);
     let watch_start = async {
         if let Some(Readiness::XmlRpc(api)) = &unit.readiness {
             tokio::select! {
                 () = ready.notified() => context.board.set_start_hung(false),
-                () = Box::pin(hang::until_hung(pid, api, &context.builtins)) => reporter.report(RunEvent::Hung),
+                () = Box::pin(hang::until_hung(pid, api, &context.builtins, is_held)) => reporter.report(RunEvent::Hung),
             }
         }
     };

@@ -34,6 +34,18 @@ fn restart_with_silent_driver(bed: &TestBed, front_end: &mut Container) -> Resul
     })
 }
 
+/// An adoption holds oned while `onedb fsck` runs. The sleep stands in for that work, and outlasts the 20 s of a hung start.
+#[fault]
+fn a_held_start_is_not_ended(bed: &mut TestBed) -> Result<()> {
+    let mut front_end = bed.start_with_data()?;
+    let pid = front_end.service("oned")?.pid.context("no oned")?;
+    let work = &format!("kill -KILL {pid} && sleep 28");
+    front_end.run(&["flock", "/run/onepod/hold-oned.lock", "sh", "-c", work])?;
+    front_end.wait_ready()?;
+    ensure!(!front_end.output().contains(HANGS), "a held oned was killed");
+    Ok(())
+}
+
 #[fault]
 fn a_standby_takes_over(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second(bed)?;
