@@ -9,8 +9,15 @@ require_relative '../api'
 require_relative 'bmc'
 require_relative 'witnesses'
 
+# After a restore, the guests of such a host may run elsewhere already, and would be started a second time.
+UNEXAMINED_HOSTS = '/run/onepod/unexamined-hosts'
+
 host = OnepodApi.parse($stdin.read.unpack1('m'))
 begin
+  if File.exist?(UNEXAMINED_HOSTS) && File.readlines(UNEXAMINED_HOSTS, chomp: true).include?(host.text('NAME'))
+    raise 'it has not been examined since the restore. Run `onepod recover`'
+  end
+
   pool = OnepodApi.pool('host')
   bmc = OnepodBmc.new(host, pool)
   OnepodWitnesses.new(host, pool).confirm_silence

@@ -137,7 +137,11 @@ async fn look(
     before: Option<&InterruptedView>,
 ) -> Result<InterruptedView, one_xmlrpc::Error> {
     let candidates = match before {
-        Some(before) => before.operations.clone(),
+        Some(before) => before
+            .operations
+            .iter()
+            .flat_map(with_equivalent_states)
+            .collect(),
         // The services first, because OneFlow is about to continue them.
         None => [flows::deploying(client).await?, operations::all(client).await?].concat(),
     };
@@ -156,6 +160,18 @@ async fn look(
         since,
         operations: found,
     })
+}
+
+/// A virtual machine that waits for an unfinished image changes the image's state, but does not continue its operation.
+fn with_equivalent_states(operation: &OperationView) -> Vec<OperationView> {
+    const LOCKED: [&str; 3] = ["LOCKED", "LOCKED_USED", "LOCKED_USED_PERS"];
+    if LOCKED.contains(&operation.state.as_str()) {
+        LOCKED
+            .map(|state| OperationView::new(operation.object, operation.id, state))
+            .into()
+    } else {
+        vec![operation.clone()]
+    }
 }
 
 fn report_change(before: &[OperationView], found: &InterruptedView, board: &StatusBoard) {

@@ -142,7 +142,7 @@ impl Settle {
 }
 
 /// Whether a script of a transfer driver runs in the pod, other than one that measures a datastore.
-async fn is_transferring() -> bool {
+pub async fn is_transferring() -> bool {
     let is_transfer =
         |argument: &str| argument.starts_with("/var/lib/one/remotes/tm/") && !argument.contains("/monitor");
     let scan = move || {

@@ -8,25 +8,35 @@ use std::collections::BTreeMap;
 use std::fs::File;
 
 use onepod_database::ids::VMS;
+use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::{BoxError, Explain as _, fail};
 
-use crate::compare::{Difference, Kind, has_more_devices};
+use crate::compare::judge::{has_booted_since, is_in_place};
+use crate::difference::{Difference, Kind};
 use crate::examine::{self, Findings};
-use crate::guest::{Guest, Place, Vm};
+use crate::front_end::among;
+use crate::guest::Guest;
 use crate::record::Record;
+use crate::step::Step;
+use crate::vm::Vm;
 use crate::{FrontEnd, traces};
 
+mod attached_disks;
+mod definition;
 mod images;
+mod interfaces;
 mod networks;
 mod rows;
+mod snapshots;
+
+use definition::Definition;
 
 /// No examination runs until this is dropped.
 #[derive(Debug)]
 pub struct Adoption<'a> {
     front_end: FrontEnd<'a>,
     record: Record,
-    /// Each guest with its latest XML.
-    guests: BTreeMap<i32, (Guest, String)>,
+    guests: BTreeMap<i32, (Guest, Definition)>,
     _lock: File,
 }
 
@@ -35,38 +45,40 @@ impl<'a> Adoption<'a> {
     pub async fn prepare(ids: &[i32], front_end: FrontEnd<'a>) -> Result<Self, BoxError> {
         let lock = Record::lock(front_end.paths).await?;
         let mut record = Record::load(front_end).await?.unwrap_or_default();
+        let live = front_end
+            .ids(VMS, &format!("{LIVE_VMS} AND {}", among(ids)))
+            .await?;
+        let mut wanted = Vec::new();
         for id in ids {
-            record.difference(*id)?;
+            if record.dismissed.remove(id) {
+                record.unconfirmed.extend(live.get(id));
+            } else if !live.contains(id) {
+                record.difference(*id)?;
+            } else if !record.unconfirmed.contains(id) {
+                // oned itself corrects some states, so a guest can be confirmed between the list and this command.
+                continue;
+            }
+            wanted.push(*id);
         }
-        let findings = examine::repeat(&mut record, ids, front_end).await?;
-        let mut replaced = traces::replaced_vms(front_end.paths);
         let mut guests = BTreeMap::new();
-        // One that no longer differs needs nothing.
-        for difference in record
-            .differences
-            .iter()
-            .filter(|difference| ids.contains(&difference.guest.id))
-        {
-            let guest = &difference.guest;
-            let checked = async {
-                let on_host = locate(difference, &record, &findings)?;
-                let own = front_end
-                    .body(VMS, guest.id)
-                    .await?
-                    .filter(|_| difference.kind != Kind::Unknown);
-                let document = latest(guest, [on_host, own, replaced.remove(&guest.id)])?;
-                if difference.kind == Kind::Changed && has_more_devices(guest, &Vm::parse(&document)?) {
-                    return fail(
-                        "nothing describes the devices that were attached after its last boot. `onepod recover` has the steps by hand",
-                    );
-                }
-                rows::statements(guest, &document, front_end).await?;
-                Ok::<_, BoxError>(document)
-            };
-            let document = checked
-                .await
-                .explain(|error| format!("cannot adopt VM {}: {error}. Nothing was adopted", guest.id))?;
-            guests.insert(guest.id, (guest.clone(), document));
+        if !wanted.is_empty() {
+            let findings = examine::repeat(&mut record, &wanted, front_end).await?;
+            let mut replaced = traces::replaced_vms(front_end.paths);
+            for id in wanted {
+                let planned = match record.difference(id) {
+                    Ok(difference) => {
+                        plan(difference, replaced.remove(&id), &record, &findings, front_end).await
+                    }
+                    Err(_) if record.unconfirmed.contains(&id) => {
+                        fail("its disks have not been compared. `onepod recover` says why")
+                    }
+                    Err(_) => continue,
+                };
+                guests.insert(
+                    id,
+                    planned.explain(|error| format!("cannot adopt VM {id}: {error}. Nothing was adopted"))?,
+                );
+            }
         }
         Ok(Self {
             front_end,
@@ -76,14 +88,22 @@ impl<'a> Adoption<'a> {
         })
     }
 
+    /// The guests that still differ, each with what its owner must know about its new definition.
+    pub fn notes(&self) -> BTreeMap<i32, Vec<String>> {
+        self.guests
+            .iter()
+            .map(|(id, (_, definition))| (*id, definition.notes.clone()))
+            .collect()
+    }
+
     /// Writes the virtual machines, and locks them. oned must not run.
     pub async fn write(&mut self) -> Result<(), BoxError> {
-        for (id, (guest, document)) in &self.guests {
-            let mut statements = rows::statements(guest, document, self.front_end).await?;
+        for (id, (guest, definition)) in &self.guests {
+            let statements = rows::statements(guest, &definition.text, self.front_end).await?;
             self.record.adopting.insert(*id);
+            self.record.superseded.remove(id);
             self.record.unconfirmed.insert(*id);
-            statements.push(self.record.statement()?);
-            self.front_end.rows.commit(&statements).await?;
+            self.record.store(statements, self.front_end).await?;
         }
         examine::conclude(&mut self.record, self.front_end).await
     }
@@ -101,38 +121,42 @@ impl<'a> Adoption<'a> {
     }
 }
 
-/// Fails unless it is certain where the guest is. Returns its `vm.xml`, if that can be read.
-fn locate(
-    Difference { kind, guest, .. }: &Difference,
+/// Fails with the next step unless the guest can be adopted. `replaced` is its XML in the replaced database.
+async fn plan(
+    difference: &Difference,
+    replaced: Option<String>,
     record: &Record,
     findings: &Findings,
-) -> Result<Option<String>, BoxError> {
-    if *kind == Kind::Missing
-        || matches!(guest.place, Place::Nowhere | Place::Aside(_))
-        || record.protections.conflicts.contains_key(&guest.id)
-    {
-        return fail("`onepod recover` names a step that must come first");
-    }
-    if record
-        .sightings
-        .iter()
-        .filter(|other| other.id == guest.id && other.is_running)
-        .count()
-        > 1
-    {
-        return fail("it runs on several hosts. Stop all but one of its domains with virsh");
-    }
-    if !guest.is_running && !record.silent.is_empty() {
-        return fail("it may run on a host that has not been examined");
-    }
+    front_end: FrontEnd<'_>,
+) -> Result<(Guest, Definition), BoxError> {
+    let id = difference.guest.id;
+    let step = Step::of(difference, record);
+    let (Step::Adopt, Some(mut guest)) = (&step, record.sightings_of(id).first().cloned()) else {
+        return fail(format!("another step must come first. {}", step.describe(id)));
+    };
     let documents = findings
         .documents
         .get(&guest.place)
         .ok_or_else(|| format!("{} does not answer", guest.place))?;
-    Ok(guest
+    let on_host = guest
         .datastore
-        .and_then(|datastore| documents.get(&(datastore, guest.id)))
-        .cloned())
+        .and_then(|datastore| documents.get(&(datastore, id)));
+    let own = front_end
+        .body(VMS, id)
+        .await?
+        .filter(|_| difference.kind != Kind::Unknown);
+    // A shared folder does not show whether its guest is undeployed, or on which host it is powered off.
+    if let Some(vm) = own.as_deref().map(Vm::parse).transpose()?
+        && is_in_place(&guest, &vm)
+        && !has_booted_since(&guest, &vm)
+    {
+        guest.place = vm.guest.place;
+    }
+    let latest = latest(&guest, [on_host.cloned(), own.clone(), replaced])?;
+    let definition = definition::of(&guest, &latest, own.as_deref(), record, front_end).await?;
+    images::expect_exclusive(&Vm::parse(&definition.text)?, &record.unconfirmed, front_end).await?;
+    rows::statements(&guest, &definition.text, front_end).await?;
+    Ok((guest, definition))
 }
 
 /// The document of the latest deployment, and of several such the last.

@@ -11,16 +11,25 @@ use onepod_os::error::BoxError;
 use onepod_os::format;
 
 use crate::compare::{self, Known};
-use crate::front_end::among;
-use crate::guest::{Place, Vm};
+use crate::front_end::{Host, among};
+use crate::guest::{Guest, Place};
 use crate::record::Record;
-use crate::{FrontEnd, protect, scan, traces};
+use crate::scan::{Answers, Listings, Question, Timeouts};
+use crate::storage::volumes;
+use crate::vm::Vm;
+use crate::{FrontEnd, backups, images, orders, protect, scan, traces, unfinished};
 
 /// How long all hosts together may delay a start.
-const START_TIMEOUT: Duration = Duration::from_secs(20);
+const START_TIMEOUTS: Timeouts = Timeouts {
+    places: Duration::from_secs(20),
+    pools: Duration::from_secs(20),
+};
 
-/// For examinations beside a running oned.
-pub(crate) const TIMEOUT: Duration = Duration::from_mins(2);
+/// For examinations beside a running oned. `rbd` opens each volume of a pool.
+const TIMEOUTS: Timeouts = Timeouts {
+    places: Duration::from_mins(2),
+    pools: Duration::from_mins(15),
+};
 
 /// PENDING, HOLD and CLONING.
 const WAITING_VMS: &str = "state IN (1, 2, 10)";
@@ -39,22 +48,17 @@ pub(crate) struct Findings {
 pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
     let paths = front_end.paths;
     let earlier = Record::load(front_end).await?.unwrap_or_default();
+    unfinished::drop_all(front_end).await?;
     let mut record = Record {
         since: Timestamp::now().as_second(),
         unconfirmed: front_end.ids(VMS, LIVE_VMS).await?,
         sightings: earlier.sightings,
         adopting: earlier.adopting,
         protections: earlier.protections,
+        waiting: orders::hold_all(front_end).await?,
         ..Record::default()
     };
-    let replaced = traces::replaced_vms(paths)
-        .into_values()
-        .filter_map(|body| Vm::parse(&body).ok());
-    record.sightings.extend(
-        replaced
-            .filter(|vm| !vm.is_dummy && vm.guest.place.host().is_some())
-            .map(|vm| vm.guest),
-    );
+    note_replaced_vms(&mut record, front_end).await?;
     let last = counters::read(front_end.settings, paths).await?.remove(VMS);
     let mut directories = traces::directories(paths);
     let waiting = front_end.ids(VMS, WAITING_VMS).await?;
@@ -64,6 +68,7 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
             .values()
             .filter_map(|directory| traces::last_deployment(directory)),
     );
+    record.sightings = record.sightings.into_iter().map(Guest::unobserved).collect();
 
     let hosts = front_end.hosts().await?;
     tracing::info!(
@@ -76,7 +81,7 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
         .chain(traces::datastores_aside(paths))
         .chain([Place::FrontEnd])
         .collect();
-    let mut evidence = ask(&mut record, places, &[], START_TIMEOUT, front_end)
+    let mut evidence = ask(&mut record, places, &[], START_TIMEOUTS, front_end)
         .await?
         .evidence;
     for id in directories.into_keys() {
@@ -95,7 +100,34 @@ pub async fn begin(front_end: FrontEnd<'_>) -> Result<Evidence, BoxError> {
             format::count(record.silent.len(), "host has", "hosts have")
         );
     }
+    if !record.waiting.is_empty() {
+        tracing::warn!(
+            "recovery: {} from before the backup on hold: run `onepod recover`",
+            format::count(record.waiting.len(), "order", "orders")
+        );
+    }
     Ok(evidence)
+}
+
+/// The replaced database tells of guests on silent hosts, and of changes of devices that leave no trace on a host.
+async fn note_replaced_vms(record: &mut Record, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    let bodies = traces::replaced_vms(front_end.paths).into_values();
+    let replaced: Vec<Vm> = bodies
+        .filter_map(|body| Vm::parse(&body).ok())
+        .filter(|vm| !vm.is_dummy)
+        .collect();
+    let restored = front_end
+        .vms(&replaced.iter().map(|vm| vm.guest.id).collect())
+        .await?;
+    for vm in replaced {
+        if restored.get(&vm.guest.id).is_some_and(|own| vm.supersedes(own)) {
+            record.superseded.insert(vm.guest.id);
+        }
+        if vm.guest.place.host().is_some() {
+            record.sightings.push(vm.guest);
+        }
+    }
+    Ok(())
 }
 
 /// A later examination, which asks only the places with open questions.
@@ -110,15 +142,17 @@ pub(crate) async fn repeat(
         .into_values()
         .map(|vm| vm.guest.place)
         .collect();
-    places.extend((!record.differences.is_empty()).then_some(Place::FrontEnd));
+    // No sighting of a dismissed guest was kept.
+    let asks_all = wanted.iter().any(|id| record.difference(*id).is_err());
+    places.extend((asks_all || !record.differences.is_empty()).then_some(Place::FrontEnd));
     for (name, host) in front_end.hosts().await? {
         if host.is_offline {
             places.remove(&Place::Host(name));
-        } else if !record.examined.contains(&name) {
+        } else if asks_all || !record.examined.contains(&name) {
             places.insert(Place::Host(name));
         }
     }
-    let findings = ask(record, places, wanted, TIMEOUT, front_end).await?;
+    let findings = ask(record, places, wanted, TIMEOUTS, front_end).await?;
     conclude(record, front_end).await?;
     Ok(findings)
 }
@@ -128,42 +162,111 @@ async fn ask(
     record: &mut Record,
     mut places: BTreeSet<Place>,
     wanted: &[i32],
-    timeout: Duration,
+    timeouts: Timeouts,
     front_end: FrontEnd<'_>,
 ) -> Result<Findings, BoxError> {
     places.extend(record.sightings.iter().map(|guest| guest.place.clone()));
     places.remove(&Place::Nowhere);
-    let hosts = front_end.hosts().await?;
+    if places.is_empty() {
+        record.silent.clear();
+        return Ok(Findings::default());
+    }
+    let skipped = &front_end.ids(VMS, LIVE_VMS).await? - &record.unconfirmed;
+    // Listing a large pool takes long, and the volumes of a locked guest do not change.
+    let is_pool_wanted = |pool: &str| !wanted.is_empty() || !record.pools.contains(pool);
+    let (answers, listings) = scan::all(
+        Question {
+            places,
+            wanted,
+            skipped,
+            timeouts,
+        },
+        is_pool_wanted,
+        front_end,
+    )
+    .await?;
+    let own_files = answers
+        .get(&Place::FrontEnd)
+        .and_then(|answer| answer.as_ref().ok());
+    let pools: Vec<_> = listings.values().flatten().collect();
+    images::raise_sizes(own_files.map_or(&[], |answer| &answer.images), &pools, front_end).await?;
+    let findings = note_answers(record, answers, &front_end.hosts().await?);
+    if !listings.is_empty() {
+        let vms = front_end.vms(&record.unconfirmed).await?;
+        note_volumes(record, listings, &vms);
+    }
+    Ok(findings)
+}
+
+fn note_answers(record: &mut Record, answers: Answers, hosts: &BTreeMap<String, Host>) -> Findings {
     let mut findings = Findings::default();
     record.silent.clear();
-    scan::all(places, wanted, timeout, front_end, |place, answer| {
-        match (answer, place.host()) {
-            (Ok(answer), host) => {
-                record.examined.extend(host.map(str::to_owned));
-                record.sightings.retain(|guest| guest.place != place);
+    record.sightings.retain(|guest| match answers.get(&guest.place) {
+        Some(Ok(answer)) => answer.leaves_open(guest),
+        _ => true,
+    });
+    for (place, answer) in answers {
+        let mut remarks = BTreeSet::new();
+        let error = answer.map_or_else(
+            |error| Some(error.to_string()),
+            |mut answer| {
                 record.sightings.extend(answer.guests);
-                record.remarks.insert(
-                    place.to_string(),
-                    answer.remarks.into_iter().take(MAX_REMARKS_OF_PLACE).collect(),
-                );
+                remarks.extend(answer.remarks.into_iter().take(MAX_REMARKS_OF_PLACE));
                 findings.evidence.add(&answer.highest_ids);
-                findings.documents.insert(place, answer.documents);
+                let unread = answer.unread.pop_first();
+                findings
+                    .documents
+                    .extend(unread.is_none().then(|| (place.clone(), answer.documents)));
+                unread.map(|(datastore, error)| format!("datastore {datastore}: {error}"))
+            },
+        );
+        let is_awaited = |name: &&str| {
+            !record.examined.contains(*name) && hosts.get(*name).is_none_or(|host| !host.is_offline)
+        };
+        match (error, place.host().filter(is_awaited)) {
+            (None, _) => record.examined.extend(place.host().map(str::to_owned)),
+            (Some(error), Some(name)) => _ = record.silent.insert(name.to_owned(), error),
+            (Some(error), None) => _ = remarks.insert(format!("the last examination has failed: {error}")),
+        }
+        record.remarks.insert(place.to_string(), remarks);
+    }
+    findings
+}
+
+/// A volume belongs to the guest whose id is in its name, and to each guest that names it.
+fn note_volumes(record: &mut Record, listings: Listings, vms: &BTreeMap<i32, Vm>) {
+    for (pool, listing) in listings {
+        let place = format!("Ceph's pool {pool}");
+        for own in record.volumes.values_mut() {
+            own.retain(|name, _| volumes::pool(name) != pool);
+        }
+        match listing {
+            Ok(listing) => {
+                let guests = record.sightings.iter().chain(vms.values().map(|vm| &vm.guest));
+                let named = guests.flat_map(|guest| guest.disks.iter().map(|name| (guest.id, name)));
+                let owned = listing
+                    .keys()
+                    .filter_map(|name| Some((volumes::split(name)?.1, name)));
+                for (id, name) in named.chain(owned) {
+                    if let Some(state) = listing.get(name) {
+                        record
+                            .volumes
+                            .entry(id)
+                            .or_default()
+                            .insert(name.clone(), state.clone());
+                    }
+                }
+                record.remarks.remove(&place);
+                record.pools.insert(pool);
             }
-            (Err(error), Some(name))
-                if !record.examined.contains(name) && hosts.get(name).is_none_or(|host| !host.is_offline) =>
-            {
-                record.silent.insert(name.to_owned(), error.to_string());
-            }
-            (Err(error), _) => {
-                record.remarks.insert(
-                    place.to_string(),
-                    [format!("the last examination has failed: {error}")].into(),
-                );
+            Err(error) => {
+                record
+                    .remarks
+                    .insert(place, [format!("it cannot be listed: {error}")].into());
+                record.pools.remove(&pool);
             }
         }
-    })
-    .await?;
-    Ok(findings)
+    }
 }
 
 /// Compares the sightings with the present database, protects what differs, and stores the record.
@@ -183,5 +286,17 @@ pub(crate) async fn conclude(record: &mut Record, front_end: FrontEnd<'_>) -> Re
             .await?,
     };
     compare::update(record, &known);
+    let freed: BTreeSet<i32> = known
+        .unconfirmed
+        .into_keys()
+        .filter(|id| !record.unconfirmed.contains(id))
+        .collect();
+    if !freed.is_empty() {
+        backups::start_new_chains(&freed, front_end).await?;
+        orders::hold_overdue(&freed, front_end).await?;
+    }
+    if !freed.is_empty() || !record.waiting.is_empty() {
+        orders::refresh(record, front_end).await?;
+    }
     protect::apply(record, front_end).await
 }

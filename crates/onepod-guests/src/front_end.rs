@@ -3,16 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onepod_database::rows::{LIVE_VMS, Rows};
-use onepod_os::error::BoxError;
+use onepod_os::error::{BoxError, fail};
+use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::Settings;
+use roxmltree::Node;
 
-use crate::guest::{DUMMY, Vm};
-use crate::xml::{self, Path as _};
+use crate::vm::{DUMMY, Vm};
+use crate::xml::{self, Edits, Path as _};
 
 /// `enum HostState`.
 const OFFLINE: i32 = 8;
+
+/// The XML of a large cloud would not fit into the pod's memory at once.
+pub(crate) const ROWS_PER_QUERY: usize = 500;
+
+/// A change is lost only if oned writes the same object in the same moment.
+pub(crate) const MAX_PASSES: usize = 5;
 
 #[derive(Debug, Clone, Copy)]
 pub struct FrontEnd<'a> {
@@ -74,18 +82,61 @@ impl<'a> FrontEnd<'a> {
 
     /// Those of the virtual machines that are not terminated.
     pub(crate) async fn vms(self, ids: &BTreeSet<i32>) -> Result<BTreeMap<i32, Vm>, BoxError> {
-        let mut vms = BTreeMap::new();
-        // The XML of a large cloud would not fit into the pod's memory at once.
-        for part in Vec::from_iter(ids).chunks(500) {
-            let condition = format!("{LIVE_VMS} AND {}", among(part.iter().copied()));
-            let bodies = self.rows.bodies("vm_pool", &condition).await?;
-            vms.extend(
+        let condition = format!("{LIVE_VMS} AND {}", among(ids));
+        self.read("vm_pool", &condition, |vm| Vm::read(vm).ok()).await
+    }
+
+    /// What `read` finds in the objects that meet an SQL condition. oned cannot load a damaged object, so that is left out.
+    pub(crate) async fn read<T>(
+        self,
+        pool: &str,
+        condition: &str,
+        read: impl Fn(Node<'_, '_>) -> Option<T>,
+    ) -> Result<BTreeMap<i32, T>, BoxError> {
+        let mut found = BTreeMap::new();
+        for part in Vec::from_iter(self.ids(pool, condition).await?).chunks(ROWS_PER_QUERY) {
+            let bodies = self.rows.bodies(pool, &among(part)).await?;
+            found.extend(
                 bodies
                     .iter()
-                    .filter_map(|(id, body)| Some((*id, Vm::parse(body).ok()?))),
+                    .filter_map(|(id, body)| Some((*id, read(xml::parse(body).ok()?.root_element())?))),
             );
         }
-        Ok(vms)
+        Ok(found)
+    }
+
+    /// Changes the objects that meet an SQL condition, also beside a running oned. `change` must leave its own result as it is.
+    pub(crate) async fn rewrite(
+        self,
+        pool: &str,
+        condition: &str,
+        change: impl Fn(Node<'_, '_>, &mut Edits),
+    ) -> Result<(), BoxError> {
+        'parts: for part in Vec::from_iter(self.ids(pool, condition).await?).chunks(ROWS_PER_QUERY) {
+            for _ in 0..MAX_PASSES {
+                let mut statements = Vec::new();
+                for (id, old) in self.rows.bodies(pool, &among(part)).await? {
+                    let new = xml::edit(&old, &change).ok().filter(|new| *new != old);
+                    statements.extend(new.map(|new| self.rows.compare_and_swap(pool, id, &old, &new)));
+                }
+                if statements.is_empty() {
+                    continue 'parts;
+                }
+                self.rows.commit(&statements).await?;
+            }
+            return fail(format!("the database does not keep the changes of {pool}"));
+        }
+        Ok(())
+    }
+
+    /// The names that `INHERIT_…_ATTR` of `oned.conf` lists.
+    pub(crate) fn inherited(self, kind: &str) -> Result<Vec<String>, BoxError> {
+        let configuration =
+            oned_conf::Document::parse(files::read(&self.paths.oned_conf())?.unwrap_or_default())?;
+        Ok(configuration
+            .get_all(&format!("INHERIT_{kind}_ATTR"))
+            .map(|name| name.to_uppercase())
+            .collect())
     }
 
     pub(crate) async fn body(self, pool: &str, id: i32) -> Result<Option<String>, BoxError> {

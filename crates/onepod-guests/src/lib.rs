@@ -2,7 +2,7 @@
 //!
 //! An examination asks the hosts what they have (`scan`), compares that with the database (`compare`), and takes out of use whatever
 //! differs (`protect`). The first one runs before oned starts, and [`watch`] repeats it until nothing differs. [`adopt`] writes a guest
-//! back into the database. Nothing here changes a host.
+//! back into the database, and [`orders`] from before the backup wait for a decision. Nothing here changes a host.
 
 #![expect(
     missing_docs,
@@ -11,16 +11,27 @@
 )]
 
 pub mod adopt;
+mod backups;
 mod compare;
+mod difference;
+mod disks;
 mod examine;
 mod front_end;
 mod guest;
+mod history;
+mod images;
+pub mod orders;
 mod protect;
 mod record;
 pub mod report;
 mod resolve;
 mod scan;
+mod step;
+mod storage;
+mod text;
 mod traces;
+mod unfinished;
+mod vm;
 mod watch;
 mod xml;
 

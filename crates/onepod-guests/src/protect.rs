@@ -8,57 +8,60 @@ use std::collections::{BTreeMap, BTreeSet};
 use onepod_database::ids::{NETWORKS, VMS};
 use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::{BoxError, fail};
-use serde::{Deserialize, Serialize};
 
 use crate::FrontEnd;
-use crate::compare::{Difference, Kind};
-use crate::front_end::among;
+use crate::difference::{Difference, Kind};
+use crate::front_end::{MAX_PASSES, ROWS_PER_QUERY, among};
 use crate::guest::Guest;
-use crate::record::Record;
+use crate::record::{Locks, Protections, Record};
+use crate::storage::folder::image_name;
 use crate::xml::{self, Path as _};
 
 pub(crate) mod leases;
 mod locks;
 mod vlans;
 
-use leases::{Claims, Holds};
-use locks::Locks;
+use leases::Claims;
+use locks::Level;
 
-/// A change is lost only if oned writes the same object in the same moment.
-const MAX_PASSES: usize = 5;
-
-/// What onepod has changed. An entry goes only after its change was seen undone.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct Protections {
-    vms: Locks,
-    images: Locks,
-    /// By the network's id.
-    pub(crate) holds: BTreeMap<i32, Holds>,
-    /// For a guest's id, the virtual machines to which the database has given one of its addresses.
-    pub(crate) conflicts: BTreeMap<i32, BTreeSet<i32>>,
-}
-
-/// Makes the database protect exactly the record's differences, and stores the record.
+/// Makes the database protect exactly the record's differences and unverified virtual machines, and stores the record.
 pub(crate) async fn apply(record: &mut Record, front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    let differing = of_kinds(&record.differences, &[Kind::Moved, Kind::Changed, Kind::Missing]);
+    let vms = differing
+        .iter()
+        .map(|guest| guest.id)
+        .chain(record.unverified.clone())
+        .map(|id| (id, Level::Use))
+        .collect();
+    let images = images_in_use(record, front_end).await?;
     for _ in 0..MAX_PASSES {
-        let Record {
-            differences,
-            protections,
-            ..
-        } = record;
-        let mut statements = lock(differences, protections, front_end).await?;
-        statements.extend(hold(differences, protections, front_end).await?);
-        let is_complete = statements.is_empty();
-        if !is_complete || Record::load(front_end).await?.as_ref() != Some(record) {
-            statements.push(record.statement()?);
-            front_end.rows.commit(&statements).await?;
-        }
-        if is_complete {
+        let changed = [
+            lock(VMS, &vms, |made| &mut made.vms, record, front_end).await?,
+            lock("image_pool", &images, |made| &mut made.images, record, front_end).await?,
+            hold_addresses(record, front_end).await?,
+        ];
+        if !changed.contains(&true) {
+            if Record::load(front_end).await?.as_ref() != Some(record) {
+                record.store(Vec::new(), front_end).await?;
+            }
             return Ok(());
         }
     }
     fail("the database does not keep the locks and the held addresses")
+}
+
+/// The part of [`apply`] that a new network needs at once. Returns whether it has changed a network.
+pub(crate) async fn hold_addresses(record: &mut Record, front_end: FrontEnd<'_>) -> Result<bool, BoxError> {
+    let statements = hold(&record.differences, &mut record.protections, front_end).await?;
+    commit(statements, record, front_end).await
+}
+
+async fn commit(statements: Vec<String>, record: &Record, front_end: FrontEnd<'_>) -> Result<bool, BoxError> {
+    let has_changes = !statements.is_empty();
+    if has_changes {
+        record.store(statements, front_end).await?;
+    }
+    Ok(has_changes)
 }
 
 fn of_kinds<'a>(differences: &'a [Difference], kinds: &[Kind]) -> Vec<&'a Guest> {
@@ -73,61 +76,65 @@ fn existing(differences: &[Difference]) -> Vec<&Guest> {
     of_kinds(differences, &[Kind::Unknown, Kind::Moved, Kind::Changed])
 }
 
+/// Returns whether it has changed an object.
 async fn lock(
-    differences: &[Difference],
-    made: &mut Protections,
+    pool: &str,
+    wanted: &BTreeMap<i32, Level>,
+    locks_in: fn(&mut Protections) -> &mut Locks,
+    record: &mut Record,
     front_end: FrontEnd<'_>,
-) -> Result<Vec<String>, BoxError> {
-    let vms: BTreeSet<i32> = of_kinds(differences, &[Kind::Moved, Kind::Changed, Kind::Missing])
-        .iter()
-        .map(|guest| guest.id)
+) -> Result<bool, BoxError> {
+    let ids: BTreeSet<i32> = wanted
+        .keys()
+        .chain(locks_in(&mut record.protections).keys())
+        .copied()
         .collect();
-    let images = images_in_use(&existing(differences), front_end).await?;
-    let mut statements = Vec::new();
-    for (pool, wanted, locks) in [
-        (VMS, vms, &mut made.vms),
-        ("image_pool", images, &mut made.images),
-    ] {
-        let bodies = front_end
-            .rows
-            .bodies(pool, &among(wanted.iter().chain(locks.keys())))
-            .await?;
-        locks.retain(|id, _| bodies.contains_key(id));
-        for (id, body) in bodies {
-            let changed = locks::update(id, &body, &wanted, locks)?;
-            statements.extend(changed.map(|new| front_end.rows.compare_and_swap(pool, id, &body, &new)));
+    let mut has_changes = false;
+    for part in Vec::from_iter(ids).chunks(ROWS_PER_QUERY) {
+        let bodies = front_end.rows.bodies(pool, &among(part)).await?;
+        let locks = locks_in(&mut record.protections);
+        let mut statements = Vec::new();
+        for id in part {
+            let Some(body) = bodies.get(id) else {
+                locks.remove(id);
+                continue;
+            };
+            let changed = locks::update(*id, body, wanted.get(id).copied(), locks)?;
+            statements.extend(changed.map(|new| locks::statement(pool, *id, body, &new, front_end.rows)));
         }
+        has_changes |= commit(statements, record, front_end).await?;
     }
-    Ok(statements)
+    Ok(has_changes)
 }
 
-/// The images to which these guests write.
-async fn images_in_use(guests: &[&Guest], front_end: FrontEnd<'_>) -> Result<BTreeSet<i32>, BoxError> {
-    let mut used: BTreeSet<i32> = guests
-        .iter()
-        .flat_map(|guest| guest.persistent_images.clone())
-        .collect();
+/// The images to which the differing guests write, and those that they read although oned would let their owners delete them.
+async fn images_in_use(record: &Record, front_end: FrontEnd<'_>) -> Result<BTreeMap<i32, Level>, BoxError> {
+    let guests = existing(&record.differences);
     if guests.is_empty() {
-        return Ok(used);
+        return Ok(BTreeMap::new());
     }
-    for (id, body) in front_end
-        .rows
-        .bodies("image_pool", "body LIKE '%<PERSISTENT>1<%'")
-        .await?
-    {
-        let Ok(image) = xml::parse(&body) else { continue };
-        // The drivers for files spell the directory in several ways, and keep the top of a snapshot chain in NAME.snap.
-        let name = image
-            .root_element()
-            .string("SOURCE")
-            .rsplit('/')
-            .next()
-            .unwrap_or_default();
-        let is_image = |disk: &String| disk.split('/').any(|part| part.trim_end_matches(".snap") == name);
-        if !name.is_empty() && guests.iter().any(|guest| guest.disks.iter().any(is_image)) {
-            used.insert(id);
-        }
-    }
+    let seen = guests
+        .iter()
+        .filter_map(|guest| record.sightings_of(guest.id).first());
+    let names: BTreeSet<&str> = seen.flat_map(Guest::image_names).collect();
+    let mut used = front_end
+        .read("image_pool", "TRUE", |image| {
+            let level = match ["PERSISTENT", "RUNNING_VMS"].map(|name| image.string(name)) {
+                ["1", _] => Level::Use,
+                [_, "0"] => Level::Manage,
+                _ => return None,
+            };
+            names
+                .contains(image_name(image.string("SOURCE")))
+                .then_some(level)
+        })
+        .await?;
+    used.extend(
+        guests
+            .iter()
+            .flat_map(|guest| &guest.persistent_images)
+            .map(|id| (*id, Level::Use)),
+    );
     Ok(used)
 }
 

@@ -3,8 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
+use std::io::Read as _;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use flate2::Compression;
+use flate2::read::{ZlibDecoder, ZlibEncoder};
 use onepod_database::federation::attribute;
 use onepod_os::error::BoxError;
 use onepod_os::files::{
@@ -15,11 +18,15 @@ use onepod_os::paths::Paths;
 use serde::{Deserialize, Serialize};
 
 use crate::FrontEnd;
-use crate::compare::Difference;
+use crate::difference::Difference;
 use crate::guest::Guest;
-use crate::protect::Protections;
+use crate::storage::volumes::Volumes;
 
 const NAME: &str = "ONEPOD_RECOVERY";
+
+/// A larger record is compressed, to fit into its column of 16 MiB. Development build 6 reads only plain records, and could not have
+/// stored one of this size.
+const MAX_PLAIN_BYTES: usize = 11 << 20;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -29,12 +36,20 @@ pub(crate) struct Record {
     /// The restored virtual machines that have not been found as the database has them. Only these are compared, because a later
     /// examination could take the ordinary migration of any other for a difference.
     pub(crate) unconfirmed: BTreeSet<i32>,
+    /// Those of them that are locked only until their disks are compared.
+    pub(crate) unverified: BTreeSet<i32>,
     /// The hosts that have answered once.
     pub(crate) examined: BTreeSet<String>,
     /// The other hosts that are not offline, each with its error.
     pub(crate) silent: BTreeMap<String, String>,
-    /// The last news of unconfirmed and unknown guests. Only an answer from its place removes an entry.
+    /// The last news of unconfirmed and unknown guests, by their ids. Only an answer from its place removes an entry.
     pub(crate) sightings: Vec<Guest>,
+    /// The pools of Ceph that have been listed.
+    pub(crate) pools: BTreeSet<String>,
+    /// What those pools have for each of these guests.
+    pub(crate) volumes: BTreeMap<i32, Volumes>,
+    /// The virtual machines to which the replaced database has given other devices.
+    pub(crate) superseded: BTreeSet<i32>,
     pub(crate) dismissed: BTreeSet<i32>,
     /// The guests whose adoption has begun and not ended.
     pub(crate) adopting: BTreeSet<i32>,
@@ -42,7 +57,27 @@ pub(crate) struct Record {
     /// What could not be read or is not this cloud's, by its place.
     pub(crate) remarks: BTreeMap<String, BTreeSet<String>>,
     pub(crate) protections: Protections,
+    /// The names of the orders that waited at the last look. Except for the purge, an order's own object says whether it waits.
+    pub(crate) waiting: Vec<String>,
 }
+
+/// What onepod has changed. An entry goes only after its change was seen undone.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Protections {
+    pub(crate) vms: Locks,
+    pub(crate) images: Locks,
+    /// By the network's id.
+    pub(crate) holds: BTreeMap<i32, Holds>,
+    /// For a guest's id, the virtual machines to which the database has given one of its addresses.
+    pub(crate) conflicts: BTreeMap<i32, BTreeSet<i32>>,
+}
+
+/// For each locked object, the XML of the lock that it had before.
+pub(crate) type Locks = BTreeMap<i32, String>;
+
+/// The holds of one network by their MAC addresses, each with the virtual machine that had the lease before.
+pub(crate) type Holds = BTreeMap<u64, Option<i32>>;
 
 impl Versioned for Record {
     const NAME: &'static str = "the record of the recovery";
@@ -62,20 +97,40 @@ impl Record {
             .rows
             .select(["0", "body"], "system_attributes", &condition)
             .await?;
-        let Some((_, body)) = rows.pop_first() else {
-            return Ok(None);
-        };
-        Ok(Some(versioned::parse(
-            &BASE64_STANDARD.decode(attribute(&body, "RECOVERY"))?,
-        )?))
+        rows.pop_first().map(|(_, body)| Self::decode(&body)).transpose()
     }
 
-    /// The statement that stores the record. The vendor's tools expect XML in every body.
-    pub(crate) fn statement(&self) -> Result<String, BoxError> {
-        let encoded = BASE64_STANDARD.encode(versioned::to_json(self)?);
-        Ok(format!(
-            "REPLACE INTO system_attributes (name, body) VALUES ('{NAME}', '<RECOVERY>{encoded}</RECOVERY>')"
-        ))
+    fn decode(body: &str) -> Result<Self, BoxError> {
+        let stored = BASE64_STANDARD.decode(attribute(body, "RECOVERY"))?;
+        if stored.starts_with(b"{") {
+            return Ok(versioned::parse(&stored)?);
+        }
+        let mut json = Vec::new();
+        ZlibDecoder::new(&stored[..]).read_to_end(&mut json)?;
+        Ok(versioned::parse(&json)?)
+    }
+
+    /// The vendor's tools expect XML in every body. JSON without a version has version 1.
+    fn encode(&self) -> Result<String, BoxError> {
+        let mut stored = serde_json::to_vec(self)?;
+        if stored.len() > MAX_PLAIN_BYTES {
+            let json = std::mem::take(&mut stored);
+            ZlibEncoder::new(&json[..], Compression::fast()).read_to_end(&mut stored)?;
+        }
+        Ok(format!("<RECOVERY>{}</RECOVERY>", BASE64_STANDARD.encode(stored)))
+    }
+
+    /// Stores the record in one transaction with the changes that it describes.
+    pub(crate) async fn store(
+        &self,
+        mut statements: Vec<String>,
+        front_end: FrontEnd<'_>,
+    ) -> Result<(), BoxError> {
+        statements.push(format!(
+            "REPLACE INTO system_attributes (name, body) VALUES ('{NAME}', '{}')",
+            self.encode()?
+        ));
+        Ok(front_end.rows.commit(&statements).await?)
     }
 
     pub(crate) async fn remove(front_end: FrontEnd<'_>) -> Result<(), BoxError> {
@@ -90,7 +145,19 @@ impl Record {
         self.unconfirmed.is_empty()
             && self.silent.is_empty()
             && self.differences.is_empty()
+            && self.waiting.is_empty()
             && self.protections == Protections::default()
+    }
+
+    /// The likeliest first.
+    pub(crate) fn sightings_of(&self, id: i32) -> &[Guest] {
+        let rest = &self.sightings[self.sightings.partition_point(|guest| guest.id < id)..];
+        &rest[..rest.partition_point(|guest| guest.id == id)]
+    }
+
+    pub(crate) fn volumes_of(&self, id: i32) -> &Volumes {
+        static NONE: Volumes = Volumes::new();
+        self.volumes.get(&id).unwrap_or(&NONE)
     }
 
     pub(crate) fn difference(&self, id: i32) -> Result<&Difference, BoxError> {
@@ -103,3 +170,6 @@ impl Record {
         })?)
     }
 }
+
+#[cfg(test)]
+mod tests;

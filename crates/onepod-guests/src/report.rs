@@ -1,22 +1,32 @@
-//! What `onepod recover` says about guests. Names and paths come from hosts, so the caller must make them safe for a terminal.
+//! What `onepod recover` says about guests and orders. Names and paths come from hosts, so the caller must make them safe for a terminal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use onepod_os::error::BoxError;
 use onepod_os::format;
+use onepod_status::{ObjectKind, OperationView};
 use serde::Serialize;
 
-use crate::FrontEnd;
-use crate::compare::{Difference, Kind};
+use crate::difference::{Difference, Kind};
 use crate::guest::Place;
 use crate::record::Record;
+use crate::step::{self, Step};
+use crate::{FrontEnd, orders};
 
 #[derive(Debug, Serialize)]
 pub struct Report {
+    /// In the order of their steps.
     guests: Vec<Entry>,
+    unverified: BTreeSet<i32>,
     /// Each with its error.
     silent_hosts: BTreeMap<String, String>,
+    waiting: Vec<Waiting>,
     remarks: Vec<String>,
+    #[serde(skip)]
+    dismissed: BTreeSet<i32>,
+    /// The images that the listed guests use.
+    #[serde(skip)]
+    images: BTreeSet<i32>,
 }
 
 #[derive(Debug, Serialize)]
@@ -30,46 +40,94 @@ struct Entry {
     addresses: Vec<String>,
     /// Its commands contain only numbers, so that they are safe to paste.
     next_step: String,
+    #[serde(skip)]
+    step: Step,
+}
+
+#[derive(Debug, Serialize)]
+struct Waiting {
+    name: String,
+    description: String,
+}
+
+/// What a recovery knows about the object of an interrupted operation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Standing {
+    /// A next step in the report also ends the operation.
+    Listed,
+    /// The database is known to be wrong about it, so the retry of an operation can replace its disks.
+    Dismissed,
+    Confirmed,
 }
 
 impl Report {
     /// The result of the last examination.
     pub async fn read(front_end: FrontEnd<'_>) -> Result<Self, BoxError> {
         let record = Record::load(front_end).await?.unwrap_or_default();
+        let orders = orders::waiting(&record, front_end).await?;
+        let mut report = Self::of(record);
+        for order in orders {
+            report.add_order(order.name, order.description);
+        }
+        Ok(report)
+    }
+
+    pub(crate) fn of(record: Record) -> Self {
         let remarks = record
             .remarks
             .iter()
             .flat_map(|(place, all)| all.iter().map(move |remark| format!("{place}: {remark}")));
-        Ok(Self {
-            guests: record
-                .differences
-                .iter()
-                .map(|difference| entry(difference, &record))
-                .collect(),
+        let mut guests: Vec<_> = record
+            .differences
+            .iter()
+            .map(|difference| entry(difference, &record))
+            .collect();
+        guests.sort_by(|left, right| left.step.cmp(&right.step));
+        Self {
+            guests,
             remarks: remarks.collect(),
+            waiting: Vec::new(),
+            unverified: record.unverified,
             silent_hosts: record.silent,
-        })
+            dismissed: record.dismissed,
+            images: record.protections.images.into_keys().collect(),
+        }
     }
 
-    /// The guests and hosts that need a step, and then the remarks.
+    /// Lists an order that waits.
+    pub fn add_order(&mut self, name: String, description: String) {
+        self.waiting.push(Waiting { name, description });
+    }
+
+    pub fn is_empty(&self) -> bool {
+        !self.lists_guests() && self.waiting.is_empty() && self.remarks.is_empty()
+    }
+
+    pub fn standing(&self, OperationView { object, id, .. }: &OperationView) -> Standing {
+        match object {
+            ObjectKind::Vm
+                if self.unverified.contains(id) || self.guests.iter().any(|entry| entry.id == *id) =>
+            {
+                Standing::Listed
+            }
+            ObjectKind::Vm if self.dismissed.contains(id) => Standing::Dismissed,
+            ObjectKind::Image if self.images.contains(id) => Standing::Listed,
+            _ => Standing::Confirmed,
+        }
+    }
+
+    /// The guests and hosts that need a step, the orders that wait, and then the remarks.
     pub fn lines(&self) -> Vec<String> {
-        let mut lines = Vec::new();
-        for Entry {
-            id,
-            name,
-            owner,
-            finding,
-            disks,
-            addresses,
-            next_step,
-            ..
-        } in &self.guests
-        {
+        let mut lines: Vec<String> = self.guests.iter().flat_map(Entry::lines).collect();
+        lines.extend(self.common_adoption());
+        if !self.unverified.is_empty() {
             lines.extend([
-                format!("VM {id} {name:?} of {owner:?} {finding}."),
-                format!("  disks:     {}", disks.join(", ")),
-                format!("  addresses: {}", addresses.join(", ")),
-                format!("  next step: {next_step}."),
+                format!(
+                    "Locked until their disks are compared: VM {}.",
+                    step::list(&self.unverified)
+                ),
+                "  next step: Wait, or repair the host or the storage that is named below.".to_owned(),
             ]);
         }
         for (host, error) in &self.silent_hosts {
@@ -78,9 +136,10 @@ impl Report {
                 "  next step: Repair it, and it is examined by itself. If it is switched off for good, set it offline.".to_owned(),
             ]);
         }
-        if lines.is_empty() {
+        if !self.lists_guests() {
             lines.push("No guest differs from the database".to_owned());
         }
+        lines.extend(self.lines_of_orders());
         lines.extend(
             self.remarks
                 .iter()
@@ -88,21 +147,97 @@ impl Report {
         );
         lines
     }
+
+    fn lists_guests(&self) -> bool {
+        !self.guests.is_empty() || !self.unverified.is_empty() || !self.silent_hosts.is_empty()
+    }
+
+    fn common_adoption(&self) -> Option<String> {
+        let ids: Vec<String> = self
+            .guests
+            .iter()
+            .filter(|entry| entry.step == Step::Adopt)
+            .map(|entry| entry.id.to_string())
+            .collect();
+        let needs_an_order = self
+            .guests
+            .iter()
+            .any(|entry| matches!(entry.step, Step::AdoptAfter(_)));
+        (ids.len() > 1 && !needs_an_order).then(|| {
+            format!(
+                "To adopt all with one restart of oned, run `onepod recover adopt {}`.",
+                ids.join(" ")
+            )
+        })
+    }
+
+    fn lines_of_orders(&self) -> Vec<String> {
+        let Some(width) = self.waiting.iter().map(|order| order.name.len()).max() else {
+            return Vec::new();
+        };
+        let count = format::count(self.waiting.len(), "order", "orders");
+        let mut lines = vec![format!(
+            "{count} from before the backup on hold. Each may have been carried out or withdrawn since:"
+        )];
+        lines.extend(
+            self.waiting
+                .iter()
+                .map(|Waiting { name, description }| format!("  {name:width$}  {description}")),
+        );
+        lines.push("Ask the owners. Then run `onepod recover release NAME` or `onepod recover discard NAME`; --all stands for all names.".to_owned());
+        lines
+    }
+}
+
+impl Entry {
+    fn lines(&self) -> [String; 4] {
+        [
+            format!(
+                "VM {} {:?} of {:?} {}.",
+                self.id, self.name, self.owner, self.finding
+            ),
+            format!("  disks:     {}", self.disks.join(", ")),
+            format!("  addresses: {}", self.addresses.join(", ")),
+            format!("  next step: {}.", self.next_step),
+        ]
+    }
 }
 
 fn entry(difference: &Difference, record: &Record) -> Entry {
-    let Difference {
+    let (guest, step) = (&difference.guest, Step::of(difference, record));
+    Entry {
+        id: guest.id,
+        kind: difference.kind,
+        name: guest.name.clone(),
+        owner: guest.owner.clone(),
+        finding: finding(difference, record),
+        disks: guest.disks.iter().cloned().collect(),
+        addresses: guest.nics.iter().map(ToString::to_string).collect(),
+        next_step: step.describe(guest.id),
+        step,
+    }
+}
+
+fn finding(
+    Difference {
         kind,
         guest,
         expected,
-    } = difference;
+        reasons,
+    }: &Difference,
+    record: &Record,
+) -> String {
     let place = &guest.place;
     let verb = match place.host() {
         Some(host) if !record.examined.contains(host) => "was last on",
         _ if guest.is_running => "runs on",
         _ => "is stopped on",
     };
-    let finding = match kind {
+    match kind {
+        _ if !reasons.is_empty() => format!(
+            "{verb} {place}, and differs from the database: {}. It is locked",
+            reasons.join(", ")
+        ),
         Kind::Unknown if *place == Place::Nowhere => {
             "was deployed after the backup, and no examined host has it".to_owned()
         }
@@ -114,48 +249,8 @@ fn entry(difference: &Difference, record: &Record) -> Entry {
             format!("{verb} {place}, in another state or datastore than in the database. It is locked")
         }
         Kind::Moved => format!("{verb} {place}, but the database has it on {expected}. It is locked"),
-        Kind::Changed => {
-            format!("{verb} {place} with an interface or a disk that the database lacks. It is locked")
-        }
+        Kind::Changed => format!("{verb} {place} with other devices than in the database. It is locked"),
         Kind::Missing if record.silent.is_empty() => format!("is gone from {expected}. It is locked"),
         Kind::Missing => "may run on a host that has not been examined. It is locked".to_owned(),
-    };
-    Entry {
-        id: guest.id,
-        kind: *kind,
-        name: guest.name.clone(),
-        owner: guest.owner.clone(),
-        finding,
-        disks: guest.disks.iter().cloned().collect(),
-        addresses: guest.nics.iter().map(ToString::to_string).collect(),
-        next_step: next_step(difference, record),
-    }
-}
-
-fn next_step(Difference { kind, guest, .. }: &Difference, record: &Record) -> String {
-    let id = guest.id;
-    let adopt = format!("`onepod recover adopt {id}`");
-    if let Some(others) = record.protections.conflicts.get(&id) {
-        let others = format::list(&others.iter().map(i32::to_string).collect::<Vec<_>>());
-        return format!(
-            "VM {others} has the same address: delete that VM or detach its interface, and run {adopt}"
-        );
-    }
-    match (kind, &guest.place) {
-        (Kind::Missing, _) if record.silent.is_empty() => format!(
-            "Register any host that was added after the backup. If the guest was terminated, run `onepod recover remove {id}`"
-        ),
-        (Kind::Missing, _) => "Repair the hosts below".to_owned(),
-        (_, Place::Nowhere) => format!(
-            "Repair or register its host. If the guest no longer exists, run `onepod recover dismiss {id}`"
-        ),
-        (_, Place::Aside(_)) => {
-            format!("Move its folder back into the front-end's datastores, and run {adopt}")
-        }
-        (Kind::Changed, _) => format!(
-            "Run {adopt}. If that is refused, run `onepod recover dismiss {id}`, power it off, and copy the added disks: attaching them again \
-             erases them. Then attach the devices, and copy the data back"
-        ),
-        (Kind::Unknown | Kind::Moved, _) => format!("Run {adopt}"),
     }
 }

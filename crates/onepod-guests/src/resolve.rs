@@ -1,13 +1,14 @@
 //! The administrator's decisions that need no restart of oned.
 
+use jiff::Timestamp;
 use one_xmlrpc::Argument::Int;
 use one_xmlrpc::Client;
 use onepod_os::error::{BoxError, fail};
 
-use crate::FrontEnd;
-use crate::compare::Kind;
 use crate::examine::conclude;
 use crate::record::Record;
+use crate::step::Step;
+use crate::{FrontEnd, history};
 
 /// The operation of `one.vm.recover` that calls no driver.
 const DELETE_FROM_DATABASE: i32 = 5;
@@ -16,7 +17,7 @@ const DELETE_FROM_DATABASE: i32 = 5;
 pub async fn dismiss(ids: &[i32], front_end: FrontEnd<'_>) -> Result<(), BoxError> {
     let _lock = Record::lock(front_end.paths).await?;
     let mut record = Record::load(front_end).await?.unwrap_or_default();
-    for id in ids {
+    for id in ids.iter().filter(|id| !record.unverified.contains(id)) {
         record.difference(*id)?;
     }
     record.dismissed.extend(ids);
@@ -28,7 +29,7 @@ pub async fn remove(ids: &[i32], oned: &Client, front_end: FrontEnd<'_>) -> Resu
     let _lock = Record::lock(front_end.paths).await?;
     let mut record = Record::load(front_end).await?.unwrap_or_default();
     for id in ids {
-        if record.difference(*id)?.kind != Kind::Missing || !record.silent.is_empty() {
+        if Step::of(record.difference(*id)?, &record) != Step::Remove {
             return fail(format!(
                 "the guest of VM {id} may still exist, so nothing was removed: see `onepod recover`"
             ));
@@ -38,6 +39,8 @@ pub async fn remove(ids: &[i32], oned: &Client, front_end: FrontEnd<'_>) -> Resu
         oned.execute("one.vm.unlock", &[Int(*id)]).await?;
         oned.execute("one.vm.recover", &[Int(*id), Int(DELETE_FROM_DATABASE)])
             .await?;
+        let statements = history::close(*id, Timestamp::now().as_second(), front_end).await?;
+        front_end.rows.commit(&statements).await?;
     }
     conclude(&mut record, front_end).await
 }

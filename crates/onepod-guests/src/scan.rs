@@ -1,125 +1,199 @@
-//! Runs `scan.sh` on hosts, with the key and the ssh configuration of the drivers, and on the front-end.
+//! Asks the hosts and the front-end what they have, with `scan.rb`. The work grows with guests plus hosts: each place reads its local
+//! folders and those of its running domains, and only one place reads the rest of a directory that several have.
 
-use std::collections::BTreeSet;
-use std::fs::File;
-use std::io::Write as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::{StreamExt as _, stream};
+use futures_util::future::join_all;
 use onepod_database::local_files;
-use onepod_os::error::{BoxError, fail};
+use onepod_os::error::BoxError;
 use onepod_os::files;
-use onepod_os::paths::Paths;
-use onepod_os::process::tool::{self, Tool, pipe};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
-use tokio::net::unix::pipe::Receiver;
-use tokio::time::{Instant, timeout_at};
+use serde::Serialize;
+use tokio::sync::{Mutex, OnceCell};
 
-use crate::FrontEnd;
-use crate::guest::{Place, bounded};
+use crate::guest::Place;
+use crate::vm::MOVING_DRIVERS;
+use crate::xml::Path as _;
+use crate::{FrontEnd, images};
 
 mod answer;
+mod ceph;
+mod shell;
 
 pub(crate) use answer::Answer;
-use answer::MAX_DOCUMENT_BYTES;
+use answer::{Directory, MAX_DOCUMENT_BYTES};
+pub(crate) use ceph::Listings;
+use shell::Shell;
 
-const SSH_OPTIONS: [&str; 5] = [
-    "-oBatchMode=yes",
-    "-oConnectTimeout=5",
-    "-oControlMaster=no",
-    "-oControlPath=none",
-    "-oLogLevel=ERROR",
-];
+/// `enum DatastoreType`.
+const SYSTEM_DATASTORE: u8 = 1;
 
-const PARALLEL_HOSTS: usize = 32;
+pub(crate) struct Question<'a> {
+    pub(crate) places: BTreeSet<Place>,
+    /// The guests whose `vm.xml` the answers keep.
+    pub(crate) wanted: &'a [i32],
+    /// The guests that need not be read.
+    pub(crate) skipped: BTreeSet<i32>,
+    pub(crate) timeouts: Timeouts,
+}
 
-/// Enough for 10,000 guests on a shared file system.
-const MAX_ANSWER_BYTES: u64 = 512 << 20;
-const MAX_LINE_BYTES: u64 = 2 * MAX_DOCUMENT_BYTES as u64;
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Timeouts {
+    /// For all places together.
+    pub(crate) places: Duration,
+    /// For all pools of Ceph, which are listed meanwhile.
+    pub(crate) pools: Duration,
+}
 
-/// Asks all places within `timeout`. The answers have the XML of the guests in `wanted`.
+pub(crate) type Answers = BTreeMap<Place, Result<Answer, BoxError>>;
+
+/// The input of `scan.rb`.
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+struct Request<'a> {
+    max_document_bytes: usize,
+    /// In ascending order.
+    skipped: &'a [i32],
+    /// The system datastores of which each place has its own.
+    local_datastores: &'a [i32],
+    /// The datastores without guests.
+    image_datastores: &'a [i32],
+    has_domains: bool,
+    /// The ids and paths of images to describe.
+    images: &'a [(i32, String)],
+    /// Asks for the folders of this datastore, and for nothing else.
+    only_datastore: Option<i32>,
+}
+
+impl Request<'_> {
+    fn script(&self) -> Result<String, BoxError> {
+        Ok(format!(
+            "{}__END__\n{}",
+            include_str!("scan.rb"),
+            serde_json::to_string(self)?
+        ))
+    }
+}
+
+struct Scan<'a> {
+    shell: Shell<'a>,
+    /// For shared directories, which must not queue behind the hosts that wait for them.
+    readers: Shell<'a>,
+    location: String,
+    request: Request<'a>,
+    images: Vec<(i32, String)>,
+    wanted: &'a [i32],
+    /// If the place that reads a directory fails, the next one that has it takes over.
+    directories: Mutex<BTreeMap<Directory, Arc<OnceCell<Answer>>>>,
+}
+
 pub(crate) async fn all(
-    places: BTreeSet<Place>,
-    wanted: &[i32],
-    timeout: Duration,
+    question: Question<'_>,
+    is_pool_wanted: impl Fn(&str) -> bool,
     front_end: FrontEnd<'_>,
-    mut visit: impl FnMut(Place, Result<Answer, BoxError>),
-) -> Result<(), BoxError> {
-    let location = &datastore_location(front_end.paths)?;
-    let deadline = Instant::now() + timeout;
-    let scans = stream::iter(places).map(|place| async move {
-        let answer = timeout_at(deadline, scan(&place, location, wanted, timeout, front_end)).await;
-        let late = |_| fail(format!("no complete answer within {} s", timeout.as_secs()));
-        (place, answer.unwrap_or_else(late))
-    });
-    let mut scans = scans.buffer_unordered(PARALLEL_HOSTS);
-    while let Some((place, answer)) = scans.next().await {
-        visit(place, answer);
+) -> Result<(Answers, Listings), BoxError> {
+    let configuration = files::read(&front_end.paths.oned_conf())?.unwrap_or_default();
+    let kinds = front_end
+        .read("datastore_pool", "TRUE", |datastore| {
+            Some((
+                datastore.number::<u8>("TYPE")? == SYSTEM_DATASTORE,
+                MOVING_DRIVERS.contains(&datastore.string("TM_MAD")),
+            ))
+        })
+        .await?;
+    let (mut image_datastores, mut local_datastores) = (Vec::new(), Vec::new());
+    for (id, (is_system, is_local)) in kinds {
+        image_datastores.extend((!is_system).then_some(id));
+        local_datastores.extend(is_local.then_some(id));
     }
-    Ok(())
-}
-
-fn datastore_location(paths: &Paths) -> Result<String, BoxError> {
-    let configuration = files::read(&paths.oned_conf())?.unwrap_or_default();
-    Ok(local_files::location_in(&configuration)?.display().to_string())
-}
-
-async fn scan(
-    place: &Place,
-    location: &str,
-    wanted: &[i32],
-    timeout: Duration,
-    front_end: FrontEnd<'_>,
-) -> Result<Answer, BoxError> {
-    let mut shell = shell(place, location, timeout);
-    // The script fits into the pipe's buffer.
-    let (script, writer) = pipe()?;
-    File::from(writer).write_all(include_bytes!("scan.sh"))?;
-    let (output, writer) = pipe()?;
-    shell.stdin = Some(script);
-    shell.stderr = Some(writer.try_clone()?);
-    shell.stdout = Some(writer);
-    let mut output = BufReader::new(Receiver::from_owned_fd(output)?.take(MAX_ANSWER_BYTES));
-    let read = async move {
-        let mut answer = Answer::new(place.clone(), wanted);
-        let mut complaint = "its answer is incomplete".to_owned();
-        let mut line = Vec::new();
-        while (&mut output)
-            .take(MAX_LINE_BYTES)
-            .read_until(b'\n', &mut line)
-            .await?
-            > 0
-        {
-            let text = String::from_utf8_lossy(&line);
-            match text.trim_end().split_once("onepod:") {
-                Some((_, "end")) => return Ok(answer),
-                Some((_, fields)) => answer.add(fields),
-                None if text.trim().is_empty() => {}
-                None => complaint = bounded(text.trim()),
-            }
-            line.clear();
+    let scan = Scan {
+        shell: Shell::new(front_end.tools, question.timeouts.places),
+        readers: Shell::new(front_end.tools, question.timeouts.places),
+        location: local_files::location_in(&configuration)?.display().to_string(),
+        request: Request {
+            max_document_bytes: MAX_DOCUMENT_BYTES,
+            skipped: &Vec::from_iter(question.skipped),
+            local_datastores: &local_datastores,
+            image_datastores: &image_datastores,
+            ..Request::default()
+        },
+        wanted: question.wanted,
+        images: Vec::from_iter(images::paths(front_end).await?),
+        directories: Mutex::default(),
+    };
+    let bridges = Shell::new(front_end.tools, question.timeouts.pools);
+    let (answers, listings) = tokio::join!(
+        join_all(question.places.iter().map(|place| scan.place(place))),
+        ceph::list(is_pool_wanted, &bridges, front_end)
+    );
+    let mut answers: Answers = question.places.into_iter().zip(answers).collect();
+    for (directory, cell) in scan.directories.into_inner() {
+        if let Some(folders) = Arc::into_inner(cell).and_then(OnceCell::into_inner) {
+            let viewers = answers
+                .values_mut()
+                .flatten()
+                .filter(|answer| answer.directories.contains(&directory));
+            folders.distribute(viewers.collect());
         }
-        fail(complaint)
-    };
-    let (ended, answer) = tokio::join!(tool::run(front_end.tools, shell), read);
-    ended?;
-    answer
+    }
+    Ok((answers, listings?))
 }
 
-/// A shell in that place that reads the script from its input.
-fn shell(place: &Place, location: &str, timeout: Duration) -> Tool {
-    let limit = MAX_DOCUMENT_BYTES.to_string();
-    let remote = format!("sh -s -- '{}' {limit} domains", location.replace('\'', r"'\''"));
-    let (program, arguments) = match place {
-        Place::Host(name) => (
-            "/usr/bin/ssh",
-            [&SSH_OPTIONS[..], &["--", name, &remote]].concat(),
-        ),
-        Place::Aside(directory) => ("/bin/sh", vec!["-s", "--", directory, &limit]),
-        Place::FrontEnd | Place::Nowhere => ("/bin/sh", vec!["-s", "--", location, &limit]),
-    };
-    Tool {
-        arguments: arguments.into_iter().map(Into::into).collect(),
-        ..Tool::new("scan", program, timeout)
+impl Scan<'_> {
+    async fn place(&self, place: &Place) -> Result<Answer, BoxError> {
+        let has_domains = place.host().is_some();
+        let images = if *place == Place::FrontEnd {
+            &self.images[..]
+        } else {
+            &[]
+        };
+        let mut answer = self
+            .ask(
+                place,
+                Request {
+                    has_domains,
+                    images,
+                    ..self.request
+                },
+            )
+            .await?;
+        for directory in &answer.directories {
+            let cell = Arc::clone(
+                self.directories
+                    .lock()
+                    .await
+                    .entry(directory.clone())
+                    .or_default(),
+            );
+            let request = Request {
+                only_datastore: Some(directory.datastore),
+                ..self.request
+            };
+            if let Err(error) = cell.get_or_try_init(|| self.ask(place, request)).await {
+                answer.unread.insert(directory.datastore, error);
+            }
+        }
+        Ok(answer)
+    }
+
+    async fn ask(&self, place: &Place, request: Request<'_>) -> Result<Answer, BoxError> {
+        let location = match place {
+            Place::Aside(directory) => directory,
+            _ => &self.location,
+        };
+        let mut answer = Answer::new(place.clone(), self.wanted);
+        let shell = request.only_datastore.map_or(&self.shell, |_| &self.readers);
+        shell
+            .run(
+                place.host(),
+                &["ruby", "-", location],
+                || request.script(),
+                |line| answer.add(line),
+            )
+            .await?;
+        Ok(answer)
     }
 }
+
+#[cfg(test)]
+mod tests;

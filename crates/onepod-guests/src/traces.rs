@@ -61,7 +61,7 @@ pub(crate) fn last_deployment(directory: &Path) -> Option<Guest> {
         MAX_DEPLOYMENT_BYTES,
     )
     .ok()?;
-    Guest::of_domain(xml::parse(&text).ok()?.root_element()).ok()
+    Guest::of_domain(xml::parse(&text).ok()?.root_element())
 }
 
 fn aside(name: &str, paths: &Paths) -> Vec<PathBuf> {

@@ -6,16 +6,17 @@ use jiff::Timestamp;
 use onepod_database::counters;
 use onepod_database::ids::{self, NETWORKS, SECURITY_GROUPS};
 use onepod_os::error::BoxError;
+use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::{Settings, federation};
-use onepod_status::StatusBoard;
 use onepod_status::guests::GuestsView;
+use onepod_status::{ServiceState, StatusBoard};
 
-use crate::compare::Kind;
+use crate::difference::Kind;
 use crate::record::Record;
-use crate::{FrontEnd, examine};
+use crate::{FrontEnd, examine, protect};
 
 /// The pause between two examinations.
 const INTERVAL: Duration = Duration::from_secs(30);
@@ -25,7 +26,7 @@ const MIN_RECOVERY_SECONDS: i64 = 7 * 86_400;
 
 /// Runs until the recovery has ended, and returns at once without a recovery. `settings` has the database's current password.
 pub async fn watch(settings: impl Fn() -> Settings, paths: &Paths, tools: &Tools, board: &StatusBoard) {
-    let mut examined = Instant::now();
+    let mut examined = None;
     let mut last_error = None;
     while federation::is_single(paths) {
         let settings = settings();
@@ -46,19 +47,25 @@ pub async fn watch(settings: impl Fn() -> Settings, paths: &Paths, tools: &Tools
 
 /// Returns the pause before the next step, or `None` after the last.
 async fn step(
-    examined: &mut Instant,
+    examined: &mut Option<Instant>,
     front_end: FrontEnd<'_>,
     board: &StatusBoard,
 ) -> Result<Option<Duration>, BoxError> {
     let FrontEnd { settings, paths, .. } = front_end;
     let _lock = Record::lock(paths).await?;
     let Some(mut record) = Record::load(front_end).await? else {
-        board.set_guests(view(&Record::default(), front_end).await?);
+        publish(&Record::default(), front_end, board).await?;
         return Ok(None);
     };
-    if examined.elapsed() >= INTERVAL {
+    if examined.is_none() {
+        publish(&record, front_end, board).await?;
+        // Owners wait for the guests that the start had no time to compare.
+        *examined = record.unverified.is_empty().then(Instant::now);
+    }
+    // oned gives each driver 10 s to start, which many ssh clients beside it can use up.
+    if examined.is_none_or(|time| time.elapsed() >= INTERVAL) && is_oned_ready(board) {
         let outcome = examine::repeat(&mut record, &[], front_end).await;
-        *examined = Instant::now();
+        *examined = Some(Instant::now());
         let evidence = outcome?.evidence;
         let mut pools = ids::own_pools(paths)?;
         let own = counters::read(settings, paths).await?;
@@ -66,22 +73,51 @@ async fn step(
         ids::reserve(&pools, evidence, settings, paths).await?;
     } else if !record.differences.is_empty() {
         // A network that was just created can have the address of a guest.
-        examine::conclude(&mut record, front_end).await?;
+        protect::hold_addresses(&mut record, front_end).await?;
     }
-    board.set_guests(view(&record, front_end).await?);
-    if record.is_settled() && Timestamp::now().as_second() - record.since > MIN_RECOVERY_SECONDS {
+    publish(&record, front_end, board).await?;
+    let is_old = Timestamp::now().as_second() - record.since > MIN_RECOVERY_SECONDS;
+    if is_old && record.is_settled() && !has_dismissed_operations(&record, front_end).await? {
         Record::remove(front_end).await?;
-        return Ok(None);
     }
-    Ok(Some(if record.differences.is_empty() {
-        BEAT * 8
-    } else {
-        BEAT
-    }))
+    Ok(Some(
+        if record.differences.is_empty() && record.unverified.is_empty() && record.waiting.is_empty() {
+            BEAT * 8
+        } else {
+            BEAT
+        },
+    ))
+}
+
+fn is_oned_ready(board: &StatusBoard) -> bool {
+    board
+        .services()
+        .iter()
+        .any(|service| service.name == "oned" && service.state == ServiceState::Ready)
+}
+
+/// Without the record, `onepod recover` would advise the retry of such an operation.
+async fn has_dismissed_operations(record: &Record, front_end: FrontEnd<'_>) -> Result<bool, BoxError> {
+    Ok(front_end
+        .vms(&record.dismissed)
+        .await?
+        .values()
+        .any(|vm| vm.operation.is_some()))
+}
+
+async fn publish(record: &Record, front_end: FrontEnd<'_>, board: &StatusBoard) -> Result<(), BoxError> {
+    let file = front_end.paths.unexamined_hosts();
+    let names: String = record.silent.keys().flat_map(|name| [name, "\n"]).collect();
+    if files::read(&file)?.unwrap_or_default() != names.as_bytes() {
+        files::write(&file, names.as_bytes(), 0o600)?;
+    }
+    board.set_guests(view(record, front_end).await?);
+    Ok(())
 }
 
 async fn view(record: &Record, front_end: FrontEnd<'_>) -> Result<GuestsView, BoxError> {
     let mut view = GuestsView::default();
+    view.recovery_open = record.since > 0;
     for difference in &record.differences {
         let ids = match difference.kind {
             Kind::Unknown => &mut view.unknown,
@@ -91,6 +127,8 @@ async fn view(record: &Record, front_end: FrontEnd<'_>) -> Result<GuestsView, Bo
         };
         ids.push(difference.guest.id);
     }
+    view.unverified = record.unverified.iter().copied().collect();
+    view.waiting.clone_from(&record.waiting);
     view.silent_hosts = record.silent.len();
     view.remarks = record.remarks.values().flatten().count();
     let counters = counters::read(front_end.settings, front_end.paths).await?;

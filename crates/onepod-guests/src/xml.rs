@@ -1,5 +1,6 @@
 //! Reads XML by paths, and changes single elements while all other bytes stay.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::str::FromStr;
 
@@ -55,6 +56,67 @@ pub(crate) fn element(name: &str, text: &(impl ToString + ?Sized)) -> String {
     format!("<{name}>{}</{name}>", quick_xml::escape::escape(text.to_string()))
 }
 
+/// The element as it stands in its document.
+pub(crate) fn source<'a>(node: Node<'a, 'a>) -> &'a str {
+    &node.document().input_text()[node.range()]
+}
+
+/// The attributes of a template or of a vector, by their names.
+pub(crate) type Values<'a> = BTreeMap<&'a str, String>;
+
+/// Without empty ones.
+pub(crate) fn values<'a>(parent: Node<'a, 'a>) -> Values<'a> {
+    let children = parent.children().filter(Node::is_element);
+    children
+        .filter_map(|child| {
+            Some((
+                child.tag_name().name(),
+                child.text().filter(|text| !text.is_empty())?.to_owned(),
+            ))
+        })
+        .collect()
+}
+
+/// The attributes with these names. A later parent overrides an earlier one.
+pub(crate) fn inherited<'a>(
+    parents: impl IntoIterator<Item = Node<'a, 'a>>,
+    names: &[impl AsRef<str>],
+) -> Values<'a> {
+    let all = parents.into_iter().flat_map(values);
+    all.filter(|(name, _)| names.iter().any(|wanted| wanted.as_ref() == *name))
+        .collect()
+}
+
+/// For pairs of a name and a path, the texts at that path, with commas between several.
+pub(crate) fn copied<const N: usize>(
+    object: Node<'_, '_>,
+    pairs: [(&'static str, &str); N],
+) -> Values<'static> {
+    let texts = |path| {
+        object
+            .all(path)
+            .iter()
+            .filter_map(Node::text)
+            .collect::<Vec<_>>()
+            .join(",")
+    };
+    pairs.map(|(name, path)| (name, texts(path))).into()
+}
+
+/// A vector attribute of a template, such as `DISK`. Empty values are left out.
+pub(crate) fn vector<K: AsRef<str>>(name: &str, values: impl IntoIterator<Item = (K, String)>) -> String {
+    let values = values.into_iter().filter(|(_, value)| !value.is_empty());
+    let children: String = values.map(|(key, value)| element(key.as_ref(), &value)).collect();
+    format!("<{name}>{children}</{name}>")
+}
+
+/// The document with the changes that `change` asks for at its root.
+pub(crate) fn edit(text: &str, change: impl FnOnce(Node<'_, '_>, &mut Edits)) -> Result<String, BoxError> {
+    let mut edits = Edits::default();
+    change(parse(text)?.root_element(), &mut edits);
+    Ok(edits.apply(text))
+}
+
 /// Changes of one document, which must not overlap.
 #[derive(Debug, Default)]
 pub(crate) struct Edits(Vec<(Range<usize>, String)>);
@@ -64,11 +126,23 @@ impl Edits {
         self.replace(parent, name, element(name, text));
     }
 
-    /// Puts XML in the place of a child. A missing child comes after the others, of which there must be one.
+    /// Puts XML in the place of a child, or else appends it.
     pub(crate) fn replace(&mut self, parent: Node<'_, '_>, name: &str, xml: String) {
-        let end = parent.last_child().map(|last| last.range().end..last.range().end);
-        let range = parent.at(name).map(|child| child.range()).or(end);
-        self.0.extend(range.map(|range| (range, xml)));
+        match parent.at(name) {
+            Some(child) => self.0.push((child.range(), xml)),
+            None => self.append(parent, xml),
+        }
+    }
+
+    /// Adds XML after the children, of which there must be one.
+    pub(crate) fn append(&mut self, parent: Node<'_, '_>, xml: String) {
+        let end = parent.last_child().map(|last| last.range().end);
+        self.0.extend(end.map(|end| (end..end, xml)));
+    }
+
+    pub(crate) fn remove<'a>(&mut self, nodes: impl IntoIterator<Item = Node<'a, 'a>>) {
+        self.0
+            .extend(nodes.into_iter().map(|node| (node.range(), String::new())));
     }
 
     pub(crate) fn apply(mut self, text: &str) -> String {

@@ -187,6 +187,8 @@ paths! {
     declared_request = "run/onepod/cloud.request"
     /// The result of its last pass, for the status.
     declared_report = "run/onepod/cloud.json"
+    /// The hosts that an open recovery has not examined, for `image/hooks/fence_host.rb`.
+    unexamined_hosts = "run/onepod/unexamined-hosts"
     /// The id of a zone that onepod has set up, for `image/fireedge/own-zone.cjs`.
     zone_id = "run/onepod/zone-id"
     /// The places with secrets, for `image/drivers/protected_paths.rb`.

@@ -3,7 +3,7 @@
 //! The stage ends before oned starts, so it precedes every write of a client, the scheduler, OneFlow and the declared cloud. Its
 //! reason stays stored until its last step, so that a killed start repeats it.
 
-use onepod_backup::installation::Installation;
+use onepod_backup::installation::{Installation, replacement};
 use onepod_backup::repository::used_ids;
 use onepod_database::counters;
 use onepod_database::ids::high_water::HighWater;
@@ -51,6 +51,8 @@ pub(crate) async fn run(
     paths: &Paths,
     tools: &Tools,
 ) -> Result<(), BoxError> {
+    // A return to a snapshot of the database server passes no restore.
+    replacement::mark_deletions(settings, paths).await?;
     let mut evidence = onepod_guests::begin(FrontEnd::new(settings, paths, tools)).await?;
     evidence.add(installation.replaced_counters());
     evidence.add(HighWater::load(paths).counters());

@@ -9,14 +9,20 @@ use crate::StatusBoard;
 #[serde(default)]
 #[non_exhaustive]
 pub struct GuestsView {
+    /// Whether a recovery is open. It lasts a week, and beyond that while anything is listed.
+    pub recovery_open: bool,
     /// Guests that the database does not know.
     pub unknown: Vec<i32>,
     /// Guests that are not where the database has them.
     pub moved: Vec<i32>,
-    /// Guests with an interface or a disk that the database does not know.
+    /// Guests with other disks or interfaces than in the database.
     pub changed: Vec<i32>,
     /// Virtual machines of the database that were found nowhere.
     pub missing: Vec<i32>,
+    /// Virtual machines that are locked until their disks are compared.
+    pub unverified: Vec<i32>,
+    /// The orders from before the backup that wait for a decision, such as `action-3`.
+    pub waiting: Vec<String>,
     /// Hosts that have not been examined since the database was set back.
     pub silent_hosts: usize,
     /// Files that could not be read, and domains of others.

@@ -107,7 +107,9 @@ impl<'a> Replacement<'a> {
         // Remove the markers of an unfinished schema migration: they describe the database that was replaced.
         migration::end(settings).await?;
         files::remove(&paths.migration_marker())?;
-        mark_zone(is_clone, settings, paths).await?;
+        mark_deletions(settings, paths).await?;
+        let clone = if is_clone { "yes" } else { "" };
+        zone::update(zone::CLONE, |_| clone.to_owned(), settings, paths).await?;
         rollback_guard::update(settings, paths).await;
         let next = self
             .installation
@@ -143,16 +145,13 @@ async fn keep_vms(settings: &Settings, paths: &Paths) -> Result<(), BoxError> {
     )?)
 }
 
-/// Writes two facts into the restored database: whether the cloud is a clone (a copy beside the original),
-/// and that each object with `ensure: absent` in the Helm values was already deleted once. A backup from
-/// before such a deletion lacks that record, so the front-end would delete the restored object again.
-async fn mark_zone(is_clone: bool, settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
+/// Writes into a database that was set back that each object with `ensure: absent` in the Helm values was already deleted once.
+/// A state from before such a deletion lacks that record, so the front-end would delete the restored object again.
+pub async fn mark_deletions(settings: &Settings, paths: &Paths) -> Result<(), BackupError> {
     let [file, _] = settings.cloud_files();
     let declaration = files::read(&file)?.and_then(|bytes| text::decode(&bytes));
     let record = |record: &str| with_deletions(record, declaration.as_deref().unwrap_or_default());
-    zone::update(zone::DELETED, record, settings, paths).await?;
-    let clone = if is_clone { "yes" } else { "" };
-    Ok(zone::update(zone::CLONE, |_| clone.to_owned(), settings, paths).await?)
+    Ok(zone::update(zone::DELETED, record, settings, paths).await?)
 }
 
 /// Adds the objects that have `ensure: absent` in the YAML `declaration` to `record`, a space-separated list

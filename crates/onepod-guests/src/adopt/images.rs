@@ -1,14 +1,23 @@
-//! Registers the lost images of an adopted guest again, because oned and the LVM driver need the image of every disk.
+//! Makes the images agree with an adopted guest. Lost ones are registered again, because oned and the LVM driver need the image of every disk.
+
+use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use onepod_os::error::{BoxError, fail};
 use roxmltree::Node;
 
 use crate::FrontEnd;
-use crate::xml::{Path as _, element};
+use crate::front_end::among;
+use crate::vm::Vm;
+use crate::vm::disk::snapshot_list;
+use crate::xml::{self, Edits, Path as _, element};
 
 /// `enum DiskType` of `include/Image.h`.
 const DISK_TYPES: [&str; 4] = ["FILE", "CDROM", "BLOCK", "RBD"];
+
+/// `enum ImageState`.
+const READY: u8 = 1;
+const LOCKED: [u8; 3] = [4, 9, 10];
 
 /// `onedb fsck` sets the state and the counts.
 const FIXED: &str = "<STATE>1</STATE><PREV_STATE>1</PREV_STATE><RUNNING_VMS>0</RUNNING_VMS><CLONING_OPS>0</CLONING_OPS>\
@@ -19,13 +28,19 @@ const FIXED: &str = "<STATE>1</STATE><PREV_STATE>1</PREV_STATE><RUNNING_VMS>0</R
 
 /// The images belong to oneadmin, because a disk does not tell whose its image was.
 pub(super) async fn statements(vm: Node<'_, '_>, front_end: FrontEnd<'_>) -> Result<Vec<String>, BoxError> {
-    let mut images = front_end.ids("image_pool", "TRUE").await?;
+    let mut images = BTreeSet::new();
     let datastores = front_end.ids("datastore_pool", "TRUE").await?;
     let mut statements = Vec::new();
     for disk in vm.all("TEMPLATE/DISK") {
         let Some(id) = disk.number("IMAGE_ID").filter(|id| images.insert(*id)) else {
             continue;
         };
+        if let Some(old) = front_end.body("image_pool", id).await? {
+            let new = xml::edit(&old, |image, edits| correct(image, disk, vm, edits))?;
+            statements
+                .extend((new != old).then(|| front_end.rows.compare_and_swap("image_pool", id, &old, &new)));
+            continue;
+        }
         if !disk
             .number("DATASTORE_ID")
             .is_some_and(|id| datastores.contains(&id))
@@ -37,10 +52,62 @@ pub(super) async fn statements(vm: Node<'_, '_>, front_end: FrontEnd<'_>) -> Res
         let name = format!("recovered-{id}");
         statements.push(format!(
             "INSERT INTO image_pool (oid, name, body, uid, gid, owner_u, group_u, other_u) VALUES ({id}, '{name}', {}, 0, 0, 1, 0, 0)",
-            front_end.rows.literal(&document(id, &name, disk))
+            front_end.rows.literal(&xml::edit(&document(id, &name, disk), |image, edits| correct(image, disk, vm, edits))?)
         ));
     }
     Ok(statements)
+}
+
+/// Fails if a virtual machine that is not locked could write to a persistent image of this one.
+pub(super) async fn expect_exclusive(
+    vm: &Vm,
+    locked: &BTreeSet<i32>,
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
+    let other_user = |image: Node<'_, '_>| {
+        let is_exclusive = image.string("PERSISTENT") == "1"
+            && !image
+                .string("TEMPLATE/PERSISTENT_TYPE")
+                .eq_ignore_ascii_case("SHAREABLE");
+        let mut users = image
+            .all("VMS/ID")
+            .into_iter()
+            .filter_map(|id| id.text()?.parse().ok());
+        users.find(|id| is_exclusive && *id != vm.guest.id && !locked.contains(id))
+    };
+    match front_end
+        .read("image_pool", &among(&vm.guest.persistent_images), other_user)
+        .await?
+        .pop_first()
+    {
+        Some((image, other)) => fail(format!(
+            "VM {other} has its persistent image {image} too. Detach that disk from VM {other}"
+        )),
+        None => Ok(()),
+    }
+}
+
+fn correct(image: Node<'_, '_>, disk: Node<'_, '_>, vm: Node<'_, '_>, edits: &mut Edits) {
+    // The backup has caught the image's download or copy.
+    if image.number("STATE").is_some_and(|state| LOCKED.contains(&state)) && !disk.string("SOURCE").is_empty()
+    {
+        edits.set(image, "SOURCE", disk.string("SOURCE"));
+        edits.set(image, "FORMAT", disk.string("FORMAT"));
+        edits.set(image, "STATE", &READY);
+    }
+    // The next guest of a persistent image takes its size and its snapshots from the image.
+    if disk.string("PERSISTENT") == "YES" {
+        edits.set(image, "PERSISTENT", &1);
+        edits.set(image, "SIZE", disk.string("SIZE"));
+        if let Some(list) = disk.number("DISK_ID").and_then(|id| snapshot_list(vm, id)) {
+            let content: String = list
+                .children()
+                .filter(|child| !child.has_tag_name("DISK_ID"))
+                .map(xml::source)
+                .collect();
+            edits.replace(image, "SNAPSHOTS", format!("<SNAPSHOTS>{content}</SNAPSHOTS>"));
+        }
+    }
 }
 
 fn document(id: i32, name: &str, disk: Node<'_, '_>) -> String {

@@ -6,9 +6,10 @@ use onepod_os::error::BoxError;
 use roxmltree::Node;
 
 use super::{images, networks};
-use crate::FrontEnd;
-use crate::guest::{ACTIVE, Guest, HISTORY, POWEROFF, Place, RUNNING, UNDEPLOYED};
+use crate::guest::{Guest, Place};
+use crate::vm::{ACTIVE, HISTORY, POWEROFF, RUNNING, UNDEPLOYED};
 use crate::xml::{self, Edits, Path as _, element};
+use crate::{FrontEnd, history};
 
 /// `enum Action`. Without the first in its history, the next deployment of an undeployed guest would replace its disks by fresh ones.
 const UNDEPLOY_ACTION: u8 = 5;
@@ -28,9 +29,7 @@ pub(super) async fn statements(
     let rights = own.as_ref().map_or(vm, |own| own.root_element());
     let mut edits = Edits::default();
     for name in ["PERMISSIONS", "LOCK", "NAME"] {
-        let source = rights
-            .at(name)
-            .map(|node| &node.document().input_text()[node.range()]);
+        let source = rights.at(name).map(xml::source);
         edits.replace(vm, name, source.unwrap_or_default().to_owned());
     }
     let mut owners = Vec::new();
@@ -79,7 +78,7 @@ pub(super) async fn statements(
     let last = front_end
         .rows
         .select(
-            ["seq", "body"],
+            ["seq", "''"],
             "history",
             &format!("vid = {id} ORDER BY seq DESC LIMIT 1"),
         )
@@ -87,12 +86,7 @@ pub(super) async fn statements(
         .pop_last();
     let sequence = last.as_ref().map_or(0, |(last, _)| last + 1);
     let literal = |text: &str| front_end.rows.literal(text);
-    if let Some((last, body)) = last {
-        let body = literal(&ended(&body, now)?);
-        statements.push(format!(
-            "UPDATE history SET body = {body}, etime = {now} WHERE vid = {id} AND seq = {last} AND etime = 0"
-        ));
-    }
+    statements.extend(history::close(id, now, front_end).await?);
     let end = if state == UNDEPLOYED { now } else { 0 };
     let history = placement(guest, vm, front_end).await?
         + &times(guest, now, end)
@@ -192,17 +186,4 @@ fn times(guest: &Guest, now: i64, end: i64) -> String {
     ]
     .map(|(name, time)| element(name, &time))
     .concat()
-}
-
-/// A history record that ends now.
-fn ended(body: &str, now: i64) -> Result<String, BoxError> {
-    let document = xml::parse(body)?;
-    let history = document.root_element();
-    let mut edits = Edits::default();
-    for (start, end) in [("STIME", "ETIME"), ("RSTIME", "RETIME")] {
-        if history.string(start) != "0" && history.string(end) == "0" {
-            edits.set(history, end, &now);
-        }
-    }
-    Ok(edits.apply(body))
 }

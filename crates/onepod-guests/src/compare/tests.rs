@@ -3,6 +3,8 @@ use proptest::test_runner::RngSeed;
 
 use super::*;
 use crate::guest::Nic;
+use crate::step::Step;
+use crate::storage::domain::{Domain, Interface};
 
 /// A capital letter runs on that host, a small one is off there, `f` is undeployed, and `-` was never deployed.
 fn guest(code: char) -> Guest {
@@ -15,6 +17,7 @@ fn guest(code: char) -> Guest {
         place,
         is_running: code.is_uppercase(),
         datastore: (code != '-').then_some(0),
+        folder: (code != '-').then(Folder::default),
         ..Guest::default()
     }
 }
@@ -82,42 +85,146 @@ fn each_way_to_differ_has_its_kind() {
 }
 
 #[test]
-fn an_attached_interface_differs_and_a_detached_one_does_not() {
-    for (network, expected) in [(None, Some(Kind::Changed)), (Some(1), None)] {
+fn the_domain_decides_about_interfaces_and_not_an_old_vm_xml() {
+    for (own, live, expected) in [
+        (None, Some(1), Some(Kind::Changed)),
+        (Some(1), None, Some(Kind::Changed)),
+        (None, None, None),
+    ] {
+        let interface = |mac| Interface {
+            mac,
+            bridge: String::new(),
+            target: String::new(),
+            model: String::new(),
+        };
         let seen = Guest {
             nics: vec![Nic {
-                network,
+                network: Some(1),
                 ..Nic::default()
             }],
+            domain: Some(Domain {
+                interfaces: Vec::from_iter(live.map(interface)),
+                ..Domain::default()
+            }),
             ..guest('A')
         };
-        assert_eq!(kind(&compare(Some(vm('A', true)), vec![seen], "")), expected);
+        let own = Vm {
+            macs: Vec::from_iter(own),
+            ..vm('A', true)
+        };
+        assert_eq!(kind(&compare(Some(own), vec![seen], "")), expected);
+    }
+}
+
+fn active(lcm_state: u8, disk: &str) -> Option<Vm> {
+    let history = "<HISTORY_RECORDS><HISTORY><HOSTNAME>a</HOSTNAME><DS_ID>0</DS_ID><TM_MAD>local</TM_MAD></HISTORY></HISTORY_RECORDS>";
+    Vm::parse(&format!("<VM><ID>0</ID><STATE>3</STATE><LCM_STATE>{lcm_state}</LCM_STATE><TEMPLATE>{disk}</TEMPLATE>{history}</VM>")).ok()
+}
+
+#[test]
+fn a_guest_that_has_booted_is_adopted_out_of_every_operation() {
+    const RUNNING_UNKNOWN_AND_FAILED_BOOTS: [u8; 6] = [3, 16, 36, 37, 47, 48];
+    for lcm_state in (1..=71).filter(|state| !RUNNING_UNKNOWN_AND_FAILED_BOOTS.contains(state)) {
+        for code in "AaBbf".chars() {
+            let record = compare(
+                active(lcm_state, ""),
+                vec![Guest {
+                    deployed: Some(1),
+                    ..guest(code)
+                }],
+                "",
+            );
+            assert_eq!(
+                Step::of(&record.differences[0], &record),
+                Step::Adopt,
+                "{lcm_state} {code}"
+            );
+        }
+    }
+    assert!(compare(active(1, ""), vec![guest('a')], "").is_settled());
+}
+
+#[test]
+fn the_replaced_database_shows_a_disk_that_was_exchanged_for_a_like_one() {
+    let with = |source: &str, deployed| {
+        let mut vm = active(
+            3,
+            &format!("<DISK><DISK_ID>2</DISK_ID><SOURCE>{source}</SOURCE></DISK>"),
+        )
+        .unwrap();
+        vm.guest.deployed = Some(deployed);
+        vm
+    };
+    let own = with("a", 2);
+    assert_eq!(
+        [with("b", 3), with("a", 3), with("b", 1)].map(|replaced| replaced.supersedes(&own)),
+        [true, false, false]
+    );
+    let record = Record {
+        superseded: [0].into(),
+        ..Record::default()
+    };
+    assert!(matches!(
+        judge(&own, Some(&guest('A')), &record),
+        Verdict::Differs(Kind::Changed, _)
+    ));
+}
+
+#[test]
+fn a_change_that_build_6_has_found_stays_until_its_host_answers_again() {
+    let mut record = compare(Some(vm('A', true)), vec![guest('A').unobserved()], "");
+    assert_eq!((kind(&record), &record.unverified), (None, &[0].into()));
+    record.differences.push(Difference {
+        kind: Kind::Changed,
+        guest: guest('A'),
+        expected: guest('A').place,
+        reasons: Vec::new(),
+    });
+    update(
+        &mut record,
+        &Known {
+            unconfirmed: [(0, vm('A', true))].into(),
+            ..Known::default()
+        },
+    );
+    assert_eq!(kind(&record), Some(Kind::Changed));
+}
+
+#[test]
+fn a_move_that_was_cut_off_is_adopted_at_its_source() {
+    let copy = |code, bytes: u64| Guest {
+        folder: serde_json::from_value(serde_json::json!({"files": [{"layer": {"bytes": bytes}}]})).unwrap(),
+        ..guest(code)
+    };
+    let record = compare(active(8, ""), vec![copy('a', 1), copy('b', 2)], "");
+    assert_eq!(record.differences[0].guest.place.host(), Some("b"));
+}
+
+#[test]
+fn a_guest_is_locked_until_its_disks_are_compared() {
+    let in_ceph = "<DISK><DISK_ID>0</DISK_ID><DISK_TYPE>RBD</DISK_TYPE></DISK>";
+    for (disk, seen, silent) in [
+        ("", vec![], "a"),
+        ("", vec![guest('A').unobserved()], "a"),
+        (in_ceph, vec![guest('A')], ""),
+    ] {
+        let record = compare(active(3, disk), seen, silent);
+        assert_eq!((kind(&record), record.unverified), (None, [0].into()));
     }
 }
 
 #[test]
-fn a_guest_that_has_booted_since_its_prolog_or_has_another_disk_differs() {
-    for (lcm_state, code, last_disk, expected) in [
-        (1, 'A', None, Some(Kind::Moved)),
-        (1, 'a', None, Some(Kind::Moved)),
-        (3, 'a', Some(1), Some(Kind::Changed)),
-        (3, 'a', Some(0), None),
-    ] {
-        let own = format!(
-            "<VM><ID>0</ID><STATE>3</STATE><LCM_STATE>{lcm_state}</LCM_STATE><TEMPLATE><DISK><DISK_ID>0</DISK_ID></DISK></TEMPLATE>\
-             <HISTORY_RECORDS><HISTORY><HOSTNAME>a</HOSTNAME><DS_ID>0</DS_ID></HISTORY></HISTORY_RECORDS></VM>"
-        );
-        let seen = Guest {
-            deployed: Some(1),
-            last_disk,
-            ..guest(code)
-        };
-        assert_eq!(
-            kind(&compare(Vm::parse(&own).ok(), vec![seen], "")),
-            expected,
-            "{lcm_state} {code}"
-        );
-    }
+fn the_record_does_not_grow_with_the_hosts_that_see_a_folder() {
+    let copies = (0..125).map(|host| Guest {
+        place: Place::Host(host.to_string()),
+        ..guest('b')
+    });
+    assert_eq!(
+        compare(Some(vm('a', false)), copies.collect(), "a")
+            .sightings
+            .len(),
+        MAX_SIGHTINGS_OF_GUEST
+    );
 }
 
 #[test]
@@ -153,6 +260,6 @@ proptest! {
         let record = compare(Some(vm(own, !is_shared)), seen.map(guest).collect(), &silent);
         prop_assert!(record.unconfirmed.contains(&0));
         let is_locked = matches!(kind(&record), Some(Kind::Moved | Kind::Missing));
-        prop_assert!(is_locked || silent.contains(own.to_ascii_lowercase()));
+        prop_assert!(is_locked || record.unverified.contains(&0));
     }
 }

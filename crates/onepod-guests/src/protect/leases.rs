@@ -5,19 +5,18 @@
 //! has another id.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 use roxmltree::{Document, Node};
 
-use crate::guest::{Guest, Nic, parse_mac};
-use crate::xml::{Edits, Path as _};
+use crate::guest::{Guest, Nic};
+use crate::record::Holds;
+use crate::text::parse_mac;
+use crate::xml::{Edits, Path as _, Values};
 
 /// The owner of a lease is an object's type plus its id.
 const OF_VM: u64 = 0x10_0000_0000;
 const ON_HOLD: u64 = OF_VM | 0xffff_ffff;
-
-/// The holds of one network by their MAC addresses, each with the virtual machine that had the lease before.
-pub(crate) type Holds = BTreeMap<u64, Option<i32>>;
 
 #[derive(Debug, Default)]
 pub(super) struct Claims<'a> {
@@ -68,6 +67,38 @@ impl<'a> Range<'a> {
             .to_bits()
             .checked_sub(self.node.number::<Ipv4Addr>("IP")?.to_bits())?;
         Some(u64::from(index)).filter(|index| *index < self.size)
+    }
+
+    /// The IP addresses of an index, under the names that they have in an interface.
+    pub(crate) fn addresses(&self, index: u64) -> Values<'static> {
+        let mac = self.first_mac + index;
+        let eui64 = ((mac >> 24 << 40) | 0xff_fe00_0000 | (mac & 0xff_ffff)) ^ (1 << 57);
+        let ipv6 = |first: Option<Ipv6Addr>, offset: u64| {
+            Some(Ipv6Addr::from_bits(first?.to_bits().checked_add(offset.into())?).to_string())
+        };
+        let ipv4 = |first: Ipv4Addr| {
+            Some(Ipv4Addr::from_bits(first.to_bits().checked_add(index.try_into().ok()?)?).to_string())
+        };
+        let link = self
+            .node
+            .string("TYPE")
+            .ends_with('6')
+            .then_some(Ipv6Addr::new(0xfe80, 0, 0, 0, 0, 0, 0, 0));
+        let all = [
+            ("IP", self.node.number("IP").and_then(ipv4)),
+            ("IP6", ipv6(self.node.number("IP6"), index)),
+            ("IP6_GLOBAL", ipv6(self.node.number("GLOBAL_PREFIX"), eui64)),
+            ("IP6_ULA", ipv6(self.node.number("ULA_PREFIX"), eui64)),
+            ("IP6_LINK", ipv6(link, eui64)),
+        ];
+        all.into_iter()
+            .filter_map(|(name, address)| Some((name, address?)))
+            .collect()
+    }
+
+    /// Whether another network or a virtual router has the address.
+    pub(crate) fn is_reserved(&self, index: u64) -> bool {
+        self.leases.get(&index).is_some_and(|owner| owner & OF_VM == 0)
     }
 
     pub(crate) fn vm_at(&self, index: u64) -> Option<i32> {
@@ -174,6 +205,17 @@ mod tests {
             None
         );
         (new, !conflicts.is_empty())
+    }
+
+    #[test]
+    fn an_index_has_the_addresses_that_oned_derives() {
+        let range = "<TYPE>IP4_6</TYPE><MAC>02:00:c0:00:02:01</MAC><IP>192.0.2.1</IP><GLOBAL_PREFIX>2001:db8::</GLOBAL_PREFIX><SIZE>8</SIZE>";
+        let text = format!("<VNET><AR_POOL><AR>{range}</AR></AR_POOL></VNET>");
+        let addresses = Range::all(xml::parse(&text).unwrap().root_element())[0].addresses(2);
+        assert_eq!(
+            addresses.values().collect::<Vec<_>>(),
+            ["192.0.2.3", "2001:db8::c0ff:fe00:203", "fe80::c0ff:fe00:203"]
+        );
     }
 
     #[test]

@@ -1,38 +1,39 @@
-//! Locks a virtual machine or an image against every use. The lock also binds oneadmin, the scheduler and scheduled actions, and
+//! Locks a virtual machine or an image. The lock also binds oneadmin, the scheduler and scheduled actions, and
 //! only an administrator can remove it (7.4.0, `AclManager.cc` and `PoolObjectSQL.cc`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use jiff::Timestamp;
+use onepod_database::rows::Rows;
 use onepod_os::error::BoxError;
 
+use crate::record::Locks;
 use crate::xml::{self, Edits, Path as _};
 
 /// oned numbers its requests from 0, so this marks a lock as onepod's.
 const REQUEST: i32 = -2;
 
-/// For each locked object, the XML of the lock that it had before.
-pub(super) type Locks = BTreeMap<i32, String>;
+/// `enum LockStates`: what is refused, with everything that needs more rights.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Level {
+    Use = 1,
+    Manage = 2,
+}
 
 /// The object's new XML, if its lock must come or go.
 pub(super) fn update(
     id: i32,
     body: &str,
-    wanted: &BTreeSet<i32>,
+    wanted: Option<Level>,
     locks: &mut Locks,
 ) -> Result<Option<String>, BoxError> {
     let document = xml::parse(body)?;
     let object = document.root_element();
-    let lock = match (
-        wanted.contains(&id),
-        object.number("LOCK/REQ_ID") == Some(REQUEST),
-    ) {
-        (true, true) => return Ok(None),
-        (false, false) => {
+    let lock = match (wanted, object.number("LOCK/REQ_ID") == Some(REQUEST)) {
+        (Some(_), true) => return Ok(None),
+        (None, false) => {
             locks.remove(&id);
             return Ok(None);
         }
-        (true, false) => {
+        (Some(level), false) => {
             locks.insert(
                 id,
                 object
@@ -40,16 +41,50 @@ pub(super) fn update(
                     .map(|lock| body[lock.range()].to_owned())
                     .unwrap_or_default(),
             );
+            // An owner's stricter lock must not become weaker.
+            let level = if object.string("LOCK/LOCKED") == "1" {
+                Level::Use
+            } else {
+                level
+            } as u8;
             let now = Timestamp::now().as_second();
             format!(
-                "<LOCK><LOCKED>1</LOCKED><OWNER>0</OWNER><TIME>{now}</TIME><REQ_ID>{REQUEST}</REQ_ID></LOCK>"
+                "<LOCK><LOCKED>{level}</LOCKED><OWNER>0</OWNER><TIME>{now}</TIME><REQ_ID>{REQUEST}</REQ_ID></LOCK>"
             )
         }
-        (false, true) => locks.get(&id).cloned().unwrap_or_default(),
+        (None, true) => locks.get(&id).cloned().unwrap_or_default(),
     };
     let mut edits = Edits::default();
     edits.replace(object, "LOCK", lock);
     Ok(Some(edits.apply(body)))
+}
+
+/// Sends only the part that changes, if that is unambiguous: a large cloud can need a lock on each of its virtual machines.
+pub(super) fn statement(pool: &str, id: i32, old: &str, new: &str, rows: Rows<'_>) -> String {
+    match changed_part(old, new).map(|parts| parts.map(|part| rows.literal(part))) {
+        Some([from, to]) => format!("UPDATE {pool} SET body = REPLACE(body, {from}, {to}) WHERE oid = {id}"),
+        None => rows.compare_and_swap(pool, id, old, new),
+    }
+}
+
+/// The differing parts of both texts with the bytes around them, unless the old part occurs again.
+fn changed_part<'a>(old: &'a str, new: &'a str) -> Option<[&'a str; 2]> {
+    const CONTEXT_BYTES: usize = 32;
+    let is_same = |(left, right): &(u8, u8)| left == right;
+    let prefix = old.bytes().zip(new.bytes()).take_while(is_same).count();
+    let suffix = old
+        .get(prefix..)?
+        .bytes()
+        .rev()
+        .zip(new.get(prefix..)?.bytes().rev())
+        .take_while(is_same)
+        .count();
+    let [start, rest] = [prefix, suffix].map(|bytes| bytes.saturating_sub(CONTEXT_BYTES));
+    let [from, to] = [
+        old.get(start..old.len() - rest)?,
+        new.get(start..new.len() - rest)?,
+    ];
+    (old.replace(from, to) == new).then_some([from, to])
 }
 
 #[cfg(test)]
@@ -57,14 +92,29 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_the_lock_is_sent_unless_a_template_imitates_its_place() {
+        let end = "<BACKUPS><BACKUP_CONFIG/><BACKUP_IDS/></BACKUPS></VM>";
+        for (text, expected) in [("ä", Some(true)), (end, None)] {
+            let body = format!("<VM><A><![CDATA[{text}]]></A>{end}");
+            let locked = update(7, &body, Some(Level::Use), &mut Locks::new())
+                .unwrap()
+                .unwrap();
+            assert_eq!(
+                changed_part(&body, &locked).map(|[from, _]| from.len() < end.len()),
+                expected
+            );
+        }
+    }
+
+    #[test]
     fn an_owner_gets_the_former_lock_back() {
         for body in ["<VM><ID>7</ID></VM>", "<VM><LOCK><OWNER>5</OWNER></LOCK></VM>"] {
             let mut locks = Locks::new();
-            let locked = update(7, body, &[7].into(), &mut locks).unwrap().unwrap();
+            let locked = update(7, body, Some(Level::Use), &mut locks).unwrap().unwrap();
             assert!(locked.contains("<OWNER>0<") && !locked.contains("<OWNER>5<"));
-            assert_eq!(update(7, &locked, &[7].into(), &mut locks).unwrap(), None);
-            assert_eq!(update(7, &locked, &[].into(), &mut locks).unwrap().unwrap(), body);
-            assert_eq!(update(7, body, &[].into(), &mut locks).unwrap(), None);
+            assert_eq!(update(7, &locked, Some(Level::Use), &mut locks).unwrap(), None);
+            assert_eq!(update(7, &locked, None, &mut locks).unwrap().unwrap(), body);
+            assert_eq!(update(7, body, None, &mut locks).unwrap(), None);
             assert!(locks.is_empty());
         }
     }

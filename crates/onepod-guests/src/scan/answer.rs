@@ -1,13 +1,17 @@
-//! Turns the lines of `scan.sh` into guests. Whatever cannot be read becomes a remark.
+//! Turns the lines of `scan.rb` into guests. Whatever cannot be read becomes a remark.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use onepod_database::counters::{self, Counters};
 use onepod_database::ids::{self, NETWORKS, SECURITY_GROUPS, VMS};
 use onepod_os::error::{BoxError, fail};
+use serde::Deserialize;
 
-use crate::guest::{Guest, Place, Vm, bounded};
+use crate::guest::{Guest, Place};
+use crate::storage::folder::{DiskFile, Folder, image_name};
+use crate::text::bounded;
+use crate::vm::Vm;
 use crate::xml::{self, Path as _};
 
 pub(super) const MAX_DOCUMENT_BYTES: usize = 1 << 20;
@@ -24,6 +28,40 @@ const IDS: [(&str, &str); 8] = [
     ("TEMPLATE/SECURITY_GROUP_RULE/SECURITY_GROUP_ID", SECURITY_GROUPS),
 ];
 
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Line<'a> {
+    Folder {
+        datastore: i32,
+        id: i32,
+        document: &'a str,
+        facts: Folder,
+    },
+    Domain {
+        document: &'a str,
+        checkpoint: Option<u32>,
+    },
+    Directory(Directory),
+    Image(DiskFile),
+    Id(i32),
+    Remark(String),
+    End,
+}
+
+/// A datastore that other places may have too. Those that have the same one report the same identity.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+pub(super) struct Directory {
+    pub(super) datastore: i32,
+    identity: String,
+}
+
+/// What a `vm.xml` says about the last boot.
+#[derive(Debug, Default)]
+struct Boot {
+    place: Place,
+    macs: Vec<u64>,
+}
+
 /// What one place has.
 #[derive(Debug, Default)]
 pub(crate) struct Answer {
@@ -34,6 +72,12 @@ pub(crate) struct Answer {
     pub(crate) remarks: Vec<String>,
     /// The `vm.xml` of the wanted guests, by their datastores and ids.
     pub(crate) documents: BTreeMap<(i32, i32), String>,
+    /// Each with the id of its image.
+    pub(crate) images: Vec<DiskFile>,
+    pub(super) directories: Vec<Directory>,
+    /// The datastores of which only the folders of running domains were read.
+    pub(crate) unread: BTreeMap<i32, BoxError>,
+    boots: BTreeMap<i32, Boot>,
 }
 
 impl Answer {
@@ -45,59 +89,115 @@ impl Answer {
         }
     }
 
-    /// Folders must come before domains.
-    pub(super) fn add(&mut self, line: &str) {
-        let mut fields = line.split(' ');
-        let [kind, first, second] = [(); 3].map(|()| fields.next().unwrap_or_default());
-        if kind == "domain" {
-            if let Err(error) = self.add_domain(first) {
-                self.remarks
-                    .push(bounded(&format!("a domain cannot be read: {error}")));
+    /// Returns whether the line ends the answer. Folders must come before domains.
+    pub(super) fn add(&mut self, line: &str) -> bool {
+        let Some((_, json)) = line.split_once("onepod:") else {
+            return false;
+        };
+        match serde_json::from_str(json) {
+            Ok(Line::Folder {
+                datastore,
+                id,
+                document,
+                facts,
+            }) => self.add_folder(datastore, id, document, facts),
+            Ok(Line::Domain { document, checkpoint }) => {
+                if let Err(error) = self.add_domain(document, checkpoint) {
+                    self.remark(&format!("a domain cannot be read: {error}"));
+                }
             }
-            return;
+            Ok(Line::Directory(directory)) => self.directories.push(directory),
+            Ok(Line::Image(file)) => self.images.push(file),
+            Ok(Line::Id(id)) => self.include(VMS, id),
+            Ok(Line::Remark(remark)) => self.remark(&remark),
+            Ok(Line::End) => return true,
+            Err(error) => self.remark(&format!("a line of the answer cannot be read: {error}")),
         }
-        let (first, disks) = first.split_once(',').unwrap_or((first, ""));
-        let Some((Ok(datastore), Ok(id))) = first
-            .split_once('/')
-            .map(|(left, right)| (left.parse(), right.parse()))
-        else {
+        false
+    }
+
+    /// Gives each folder of a shared directory to one of the places that have it: to the host of the guest's last boot, if possible.
+    /// `viewers` are in the order of their places, which puts hosts last.
+    pub(super) fn distribute(mut self, mut viewers: Vec<&mut Self>) {
+        let key = |guest: &Guest| (guest.datastore.unwrap_or_default(), guest.id);
+        let running: BTreeSet<_> = viewers
+            .iter()
+            .flat_map(|viewer| &viewer.guests)
+            .map(key)
+            .collect();
+        let Some(last) = viewers.len().checked_sub(1) else {
             return;
         };
-        self.include("datastore_pool", datastore);
-        self.include(VMS, id);
-        if kind == "folder" {
-            let mut guest = self.read_vm(datastore, id, second).unwrap_or_else(|error| {
-                self.remarks.push(bounded(&format!(
-                    "{datastore}/{id}/vm.xml cannot be read: {error}"
-                )));
-                Guest {
-                    disks: [format!("{datastore}/{id}/disk.*")].into(),
-                    ..Guest::default()
-                }
-            });
-            guest.last_disk = disks.split(',').filter_map(|number| number.parse().ok()).max();
-            // A link out of the folder leads to an image that the guest uses in place.
-            let links = fields.filter_map(|link| decode(link).ok());
-            guest.disks.extend(
-                links
-                    .filter(|link| !link.contains(&format!("/{first}/")))
-                    .map(|link| bounded(link.trim_end())),
-            );
-            self.guests.push(Guest {
-                id,
-                place: self.place.clone(),
-                datastore: Some(datastore),
-                is_running: false,
+        for guest in self
+            .guests
+            .into_iter()
+            .filter(|guest| !running.contains(&key(guest)))
+        {
+            let boot = self.boots.remove(&guest.id).unwrap_or_default();
+            let index = viewers
+                .binary_search_by(|viewer| viewer.place.cmp(&boot.place))
+                .unwrap_or(last);
+            let viewer = &mut *viewers[index];
+            viewer.documents.extend(self.documents.remove_entry(&key(&guest)));
+            viewer.guests.push(Guest {
+                place: viewer.place.clone(),
                 ..guest
             });
         }
+        viewers[last].remarks.append(&mut self.remarks);
+        for (pool, id) in &self.highest_ids {
+            viewers[last].include(pool, *id);
+        }
+    }
+
+    /// Whether earlier news of a guest in this place still stands, because its folder was not read.
+    pub(crate) fn leaves_open(&self, earlier: &Guest) -> bool {
+        earlier.datastore.is_some_and(|id| self.unread.contains_key(&id))
+            && self.guests.iter().all(|guest| guest.id != earlier.id)
+    }
+
+    fn remark(&mut self, text: &str) {
+        self.remarks.push(bounded(text));
+    }
+
+    fn add_folder(&mut self, datastore: i32, id: i32, document: &str, mut folder: Folder) {
+        self.include("datastore_pool", datastore);
+        self.include(VMS, id);
+        if folder.files.is_empty() && document.is_empty() {
+            return;
+        }
+        let mut guest = self.read_vm(datastore, id, document).unwrap_or_else(|error| {
+            self.remark(&format!("{datastore}/{id}/vm.xml cannot be read: {error}"));
+            Guest {
+                disks: [format!("{datastore}/{id}/disk.*")].into(),
+                ..Guest::default()
+            }
+        });
+        for file in &folder.files {
+            if file.is_unreadable() {
+                self.remark(&format!("{datastore}/{id}/disk.{} cannot be read", file.id));
+            }
+            guest
+                .disks
+                .extend(file.link.as_deref().filter(|_| !file.is_dangling).map(bounded));
+        }
+        folder.files.shrink_to_fit();
+        self.guests.push(Guest {
+            id,
+            place: self.place.clone(),
+            datastore: Some(datastore),
+            is_running: false,
+            last_disk: folder.files.iter().map(|file| file.id).max(),
+            folder: Some(folder),
+            ..guest
+        });
     }
 
     fn read_vm(&mut self, datastore: i32, id: i32, encoded: &str) -> Result<Guest, BoxError> {
         let text = decode(encoded)?;
         let document = xml::parse(&text)?;
         let root = document.root_element();
-        let guest = Vm::read(root)?.guest;
+        let Vm { guest, macs, .. } = Vm::read(root)?;
         if guest.id != id {
             return fail(format!("it is that of VM {}", guest.id));
         }
@@ -109,43 +209,37 @@ impl Answer {
         if self.wanted.contains(&id) {
             self.documents.insert((datastore, id), text.clone());
         }
+        self.boots.insert(
+            id,
+            Boot {
+                place: guest.place.clone(),
+                macs,
+            },
+        );
         Ok(guest)
     }
 
-    fn add_domain(&mut self, encoded: &str) -> Result<(), BoxError> {
-        let mut domain = match Guest::of_domain(xml::parse(&decode(encoded)?)?.root_element()) {
-            Ok(domain) => domain,
-            Err(name) => {
-                self.remarks
-                    .push(format!("the domain {name:?} is not OpenNebula's"));
-                return Ok(());
-            }
-        };
-        self.include(VMS, domain.id);
+    fn add_domain(&mut self, encoded: &str, checkpoint: Option<u32>) -> Result<(), BoxError> {
+        let mut guest =
+            Guest::of_domain(xml::parse(&decode(encoded)?)?.root_element()).ok_or("it has another name")?;
+        if let Some(domain) = &mut guest.domain {
+            domain.checkpoint = checkpoint;
+        }
+        self.include(VMS, guest.id);
         let folders = self
             .guests
             .iter()
             .enumerate()
-            .filter(|(_, folder)| folder.id == domain.id && !folder.is_running);
+            .filter(|(_, folder)| folder.id == guest.id && !folder.is_running);
         // A live migration to another datastore can leave the old one in the domain's metadata.
-        if let Some((index, _)) = folders.max_by_key(|(_, folder)| folder.datastore == domain.datastore) {
-            let folder = self.guests.swap_remove(index);
-            domain
-                .nics
-                .retain(|nic| folder.nics.iter().all(|known| known.mac != nic.mac));
-            domain.nics.extend(folder.nics);
-            domain
-                .disks
-                .extend(folder.disks.into_iter().filter(|disk| disk.starts_with('/')));
-            domain.datastore = folder.datastore;
-            domain.last_disk = folder.last_disk;
-            domain.deployed = folder.deployed;
-            domain.persistent_images = folder.persistent_images;
+        if let Some((index, _)) = folders.max_by_key(|(_, folder)| folder.datastore == guest.datastore) {
+            let boot = self.boots.remove(&guest.id).unwrap_or_default();
+            add_folder_to_domain(&mut guest, self.guests.swap_remove(index), &boot);
         }
         self.guests.push(Guest {
             place: self.place.clone(),
             is_running: true,
-            ..domain
+            ..guest
         });
         Ok(())
     }
@@ -157,70 +251,36 @@ impl Answer {
     }
 }
 
+/// The domain says which devices the guest has, and the folder adds their addresses and images.
+fn add_folder_to_domain(guest: &mut Guest, mut stopped: Guest, boot: &Boot) {
+    stopped
+        .nics
+        .retain(|nic| !boot.macs.contains(&nic.mac) || guest.nics.iter().any(|live| live.mac == nic.mac));
+    guest
+        .nics
+        .retain(|nic| stopped.nics.iter().all(|known| known.mac != nic.mac));
+    guest.nics.extend(stopped.nics);
+    for file in stopped.folder.iter().flat_map(|folder| &folder.files) {
+        let is_used = guest
+            .disks
+            .iter()
+            .any(|source| image_name(source) == format!("disk.{}", file.id));
+        guest
+            .disks
+            .extend(file.link.as_deref().filter(|_| is_used).map(bounded));
+    }
+    guest.datastore = stopped.datastore;
+    guest.last_disk = stopped.last_disk;
+    guest.deployed = stopped.deployed;
+    guest.persistent_images = stopped.persistent_images;
+    guest.folder = stopped.folder;
+}
+
 fn decode(encoded: &str) -> Result<String, BoxError> {
     let bytes = BASE64_STANDARD.decode(encoded)?;
     match bytes.len() {
         0 => fail("it is missing or empty"),
         1..=MAX_DOCUMENT_BYTES => Ok(String::from_utf8(bytes)?),
         _ => fail("it is larger than 1 MiB"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn answer(lines: &[(&str, &str)]) -> Answer {
-        let mut answer = Answer::default();
-        for (start, document) in lines {
-            answer.add(&format!("{start} {}", BASE64_STANDARD.encode(document)));
-        }
-        answer
-    }
-
-    #[test]
-    fn a_bad_document_is_named_and_its_id_still_counts() {
-        for (document, words) in [
-            ("", "missing"),
-            ("<VM><ID>7", "cannot be read"),
-            ("<VM><ID>8</ID></VM>", "that of VM 8"),
-            (&"x".repeat(MAX_DOCUMENT_BYTES + 1), "larger than"),
-        ] {
-            let answer = answer(&[("folder 0/7", document), ("empty 0/99999999", "")]);
-            assert!(
-                answer.remarks[0].starts_with("0/7/vm.xml") && answer.remarks[0].contains(words),
-                "{answer:?}"
-            );
-            assert_eq!((answer.guests.len(), answer.highest_ids[VMS]), (1, 7));
-        }
-    }
-
-    #[test]
-    fn a_domain_adds_what_was_attached_after_the_boot() {
-        let nic = |last| format!("<interface><mac address='02:00:00:00:00:0{last}'/></interface>");
-        let answer = answer(&[
-            (
-                "folder 0/7",
-                "<VM><ID>7</ID><TEMPLATE><NIC><MAC>02:00:00:00:00:01</MAC><IP>192.0.2.1</IP></NIC></TEMPLATE></VM>",
-            ),
-            (
-                "domain",
-                &format!(
-                    "<domain><name>one-7</name><devices>{}{}</devices></domain>",
-                    nic(1),
-                    nic(2)
-                ),
-            ),
-            ("domain", "<domain><name>instance-1</name></domain>"),
-        ]);
-        let [guest] = &answer.guests[..] else {
-            panic!("{answer:?}")
-        };
-        assert!(guest.is_running);
-        assert_eq!(
-            guest.nics.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            ["02:00:00:00:00:02", "192.0.2.1"]
-        );
-        assert_eq!(answer.remarks, ["the domain \"instance-1\" is not OpenNebula's"]);
     }
 }

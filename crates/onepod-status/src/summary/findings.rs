@@ -204,9 +204,11 @@ fn guests(view: &GuestsView, mut zombies: Vec<i32>) -> Vec<Finding> {
     let recover = "onepod recover";
     let found = [
         named(Critical, &view.unknown, "unknown to the database", recover),
-        named(Critical, &view.moved, "in another location than in the database", recover),
-        named(Warning, &view.changed, "with devices that the database lacks", recover),
+        named(Critical, &view.moved, "in another location or state than in the database", recover),
+        named(Warning, &view.changed, "with other disks or interfaces than in the database", recover),
         named(Warning, &view.missing, "not found on any host", recover),
+        named(Warning, &view.unverified, "locked until the disks are compared with the restored database", recover),
+        Warning.counted(view.waiting.len(), "order", &format!("from before the backup on hold: {}. Run `{recover}`.", list(&view.waiting))),
         Critical.counted(
             view.silent_hosts,
             "host",

@@ -9,7 +9,7 @@ use onepod_cloud::declared::{self, Apply, DeclaredError, Pass, Source, report};
 use onepod_os::error::BoxError;
 use onepod_os::log::visible::visible;
 use onepod_os::paths::Paths;
-use onepod_planner::{Options, Plan};
+use onepod_planner::{Hold, Options, Plan};
 use onepod_settings as settings;
 
 use super::quiesce::Api;
@@ -118,6 +118,29 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
 }
 
 impl Target {
+    pub(super) fn of_front_end(settings: &settings::Settings, api: &Api) -> Self {
+        Self {
+            source: settings.cloud_files().into(),
+            api: api.clone(),
+        }
+    }
+
+    /// The paths of the objects whose `ensure: absent` waits for `onepod cloud apply`.
+    pub(super) async fn waiting_deletions(&self, paths: &Paths) -> Result<Vec<String>, DeclaredError> {
+        if self.source.is_empty() {
+            return Ok(Vec::new());
+        }
+        let options = Options {
+            retries_downloads: false,
+            deletes_again: false,
+        };
+        let changes = self.plan(options, paths).await?.changes.into_iter();
+        Ok(changes
+            .filter(|change| matches!(change.hold, Some(Hold::Manual(_))))
+            .map(|change| change.path)
+            .collect())
+    }
+
     async fn plan(&self, options: Options, paths: &Paths) -> Result<Plan, DeclaredError> {
         let declaration = self.source.load()?;
         let client = self.api.log_in(paths).await.map_err(other)?;

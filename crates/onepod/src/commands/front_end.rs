@@ -4,6 +4,7 @@ use std::fs::File;
 use std::time::{Duration, Instant};
 
 use one_xmlrpc::Client;
+use onepod_cloud::{operations, settle};
 use onepod_federation::commands::FrontEnd;
 use onepod_health::control::Restarted;
 use onepod_os::error::BoxError;
@@ -13,7 +14,7 @@ use onepod_settings::Settings;
 use onepod_status::ServiceState;
 use onepod_supervisor::hold;
 
-use crate::commands::{Failure, print, print_error, quiesce, restart};
+use crate::commands::{Failure, pod_status, print, print_error, quiesce, restart};
 
 /// How long a command waits for running operations before it restarts oned.
 const OPERATIONS_TIMEOUT: Duration = Duration::from_mins(10);
@@ -50,7 +51,22 @@ impl FrontEnd for LocalFrontEnd<'_> {
     }
 
     async fn wait_until_idle(&self, oned: &Client) -> Result<(), BoxError> {
-        quiesce::wait(oned, OPERATIONS_TIMEOUT, false).await
+        let running = async || {
+            let mut running = operations::all(oned).await?;
+            // Such a virtual machine has no driver of its own: it waits for an image, which is listed too.
+            running.retain(|operation| operation.state != "CLONING");
+            // No driver ends an operation of an earlier oned, unless somebody has retried it: it then has the same state as before.
+            if !running.is_empty()
+                && !settle::is_transferring().await
+                && let Some(interrupted) = pod_status(&self.paths.control())
+                    .await
+                    .and_then(|status| status.interrupted)
+            {
+                running.retain(|operation| !interrupted.operations.contains(operation));
+            }
+            Ok(running)
+        };
+        quiesce::wait(running, OPERATIONS_TIMEOUT, false).await
     }
 
     async fn restart_oned(&self) -> Result<(), BoxError> {

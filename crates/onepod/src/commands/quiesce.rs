@@ -17,6 +17,7 @@ use onepod_os::process::signals::StopRequests;
 use onepod_os::{format, http};
 use onepod_settings::auth;
 use onepod_settings::auth::ONEADMIN;
+use onepod_status::OperationView;
 use tokio::time::{self, Instant};
 
 use super::tools::oneadmin_password;
@@ -57,7 +58,7 @@ pub(crate) struct Args {
 }
 
 /// Arguments of `onepod resume`, and where OpenNebula is.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Api {
     /// oned's XML-RPC endpoint
     #[arg(
@@ -122,7 +123,7 @@ async fn drain(client: &Client, until: Until, args: &Args, paths: &Paths) -> Res
     update_status(paths).await;
     let outcome = tokio::select! {
         () = stop.next() => fail("interrupted"),
-        outcome = wait(client, Duration::from_secs(args.timeout), args.force) => outcome,
+        outcome = wait(async || operations::all(client).await, Duration::from_secs(args.timeout), args.force) => outcome,
     };
     let Err(problem) = outcome else {
         return Ok(());
@@ -145,12 +146,15 @@ async fn update_status(paths: &Paths) {
 }
 
 /// Waits until no driver works, and prints what it waits for.
-pub(super) async fn wait(client: &Client, timeout: Duration, force: bool) -> Result<(), BoxError> {
+pub(super) async fn wait(
+    running: impl AsyncFn() -> Result<Vec<OperationView>, one_xmlrpc::Error>,
+    timeout: Duration,
+    force: bool,
+) -> Result<(), BoxError> {
     let deadline = Instant::now() + timeout;
     let mut shown = Vec::new();
     loop {
-        let running = operations::all(client).await?;
-        let running: Vec<String> = running.iter().map(ToString::to_string).collect();
+        let running: Vec<String> = running().await?.iter().map(ToString::to_string).collect();
         if running.is_empty() {
             return Ok(());
         }

@@ -3,16 +3,17 @@
 
 use std::process::ExitCode;
 use std::time::Duration;
+use std::{env, io};
 
 use hyper::Method;
 use jiff::Timestamp;
 use onepod_cloud::recover::advice::{self, Advice};
 use onepod_cloud::{hooks, operations};
+use onepod_guests::report::Standing;
 use onepod_os::error::Explain as _;
 use onepod_os::format;
 use onepod_os::http;
 use onepod_os::paths::Paths;
-use onepod_status::guests::GuestsView;
 use onepod_status::report::StatusReport;
 use onepod_status::view::Status;
 use onepod_status::{InterruptedView, OperationView, Phase};
@@ -21,9 +22,11 @@ use serde::Serialize;
 use super::quiesce::Api;
 use super::table::{Table, cell, sanitize};
 use super::terminal::View;
+use super::tools::CommandTools;
 use super::{CommandResult, Failure, body, print, print_error};
 
 mod guests;
+mod orders;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -56,18 +59,35 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     if let Some(command) = &args.command {
         return Box::pin(guests::run(command, &args.api, paths)).await;
     }
-    let mut guests = String::new();
-    if !args.json && report.guests != GuestsView::default() {
-        guests = guests::describe(paths).await?;
-        print(&guests);
-    }
+    let recovery = if report.guests.recovery_open {
+        let tools = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
+        Some(Box::pin(guests::report(&args.api, &tools, paths)).await?)
+    } else {
+        None
+    };
+    let guests = recovery
+        .iter()
+        .filter(|report| !args.json && !report.is_empty())
+        .map(guests::text)
+        .collect::<String>();
+    print(&guests);
     let mut found = Vec::new();
     if !operations.is_empty() {
         let client = args.api.log_in(paths).await?;
         for operation in operations {
+            let standing = recovery
+                .as_ref()
+                .map_or(Standing::Confirmed, |report| report.standing(&operation));
+            if standing == Standing::Listed {
+                continue;
+            }
             if let Some(details) = operations::details(&client, &operation).await? {
                 found.push(Interrupted {
-                    choices: advice::of(&operation, &details),
+                    choices: if standing == Standing::Dismissed {
+                        vec![adoption(operation.id)]
+                    } else {
+                        advice::of(&operation, &details)
+                    },
                     host: details.host,
                     operation,
                 });
@@ -90,6 +110,14 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn adoption(vm: i32) -> Advice {
+    Advice {
+        command: format!("onepod recover adopt {vm}"),
+        effect: "examines its dismissed guest again, and keeps the disks. A retry could replace them"
+            .to_owned(),
+    }
 }
 
 fn known(status: Status) -> Result<InterruptedView, Failure> {

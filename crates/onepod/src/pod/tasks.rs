@@ -53,7 +53,7 @@ fn register(tasks: &mut Tasks) {
         uploads::remove_unused(&cx.oned, &cx.paths).await
     });
     tasks.builtin("credentials", async |cx, _| cx.credentials.run().await);
-    tasks.builtin("purge", |cx, _| purge(cx));
+    tasks.builtin("purge", purge);
     tasks.builtin("resume", async |cx, _| cx.resume.at_start().await);
     tasks.builtin("resume-after-deadline", async |cx, _| {
         cx.resume.after_deadline().await
@@ -189,10 +189,16 @@ async fn check_datastores(cx: Arc<Context>) -> Result<(), BoxError> {
     Ok(())
 }
 
-async fn purge(cx: Arc<Context>) -> Result<(), BoxError> {
+async fn purge(cx: Arc<Context>, trigger: Trigger) -> Result<(), BoxError> {
     // A clone is often made to look for what was purged.
     if store::is_clone(&cx.paths)? {
         tracing::info!("purge: skipped, because this installation is a clone");
+        return Ok(());
+    }
+    let settings = cx.credentials.current_settings();
+    let front_end = onepod_guests::FrontEnd::new(&settings, &cx.paths, &cx.tools);
+    if matches!(trigger, Trigger::Automatic) && onepod_guests::orders::holds_purge(front_end).await? {
+        tracing::info!("purge: skipped, because a restore has left decisions open: run `onepod recover`");
         return Ok(());
     }
     let purged = purge::run(&cx.settings, &cx.oned, &cx.paths, &cx.tools, &cx.history_purge).await;

@@ -66,6 +66,7 @@ pub(crate) const CRATES: &[Requirement] = &[
     ("rsync", "rsync"),
     ("ip", "iproute2"),
     ("sqlite3", "sqlite3"),
+    ("qemu-img", "qemu-utils"),
     ("dpkg-deb", "dpkg"),
     ("apt-ftparchive", "apt-utils"),
     ("gpg", "gnupg"),

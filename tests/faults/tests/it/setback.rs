@@ -6,6 +6,9 @@ use support::stand_in_hosts::{self, StandIn};
 use crate::backup_steps::{back_up, configure, lose_everything};
 use crate::prelude::*;
 
+mod interrupted;
+mod orders;
+
 /// Two examinations.
 const EXAMINATION_TIMEOUT: Duration = Duration::from_secs(80);
 
@@ -54,8 +57,21 @@ fn two_restores_of_one_backup_without_the_host(bed: &mut TestBed) -> Result<()> 
         &front_end.exec(&[], &["onepod", "status"])?.text(),
         &["1 host not examined"],
     )?;
+    let fence = || {
+        let script =
+            "echo '<HOST><NAME>stand-in-1</NAME></HOST>' | base64 | /usr/share/onepod/hooks/fence_host.rb";
+        anyhow::Ok(front_end.exec(&[], &["sh", "-c", script])?.text())
+    };
+    expect(
+        &fence()?,
+        &["is not fenced", "not been examined since the restore"],
+    )?;
     host.reconnect()?;
     expect_guests(&front_end, "unknown", &json!([0]))?;
+    ensure!(
+        !fence()?.contains("examined"),
+        "an examined host cannot be fenced"
+    );
     front_end.run(&["onepod", "recover", "dismiss", "0"])?;
     expect_guests(&front_end, "unknown", &json!([]))
 }
@@ -153,6 +169,38 @@ fn ids_from_the_clock_are_named(bed: &mut TestBed) -> Result<()> {
     Ok(())
 }
 
+#[fault]
+fn a_detached_image_gets_its_real_size(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("the files of images") {
+        return Ok(());
+    }
+    configure(bed)?;
+// A backup with the datastores would bring the small file back.
+bed.pod.environment.remove("ONEPOD_BACKUP_INCLUDE");
+let mut front_end = bed.start_services()?;
+let file = add_image(bed, "NAME=data\nPERSISTENT=YES\nFORMAT=qcow2")?;
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &back_up(&front_end)?);
+    front_end.run(&["qemu-img", "resize", &file, "8M"])?;
+    front_end.stop()?;
+    bed.database.clear()?;
+    let _front_end = bed.start_services()?;
+    expect(&bed.call("one.image.info", &[Int(0)])?, &["<SIZE>8<"])
+}
+
+/// An empty image of 1 MiB. Returns its path.
+fn add_image(bed: &TestBed, attributes: &str) -> Result<String> {
+    let template = format!("{attributes}\nTYPE=DATABLOCK\nSIZE=1");
+    let id = until("an image", EXAMINATION_TIMEOUT, || {
+        bed.call("one.image.allocate", &[Text(&template), Int(1), Bool(true)])
+    })?
+    .parse()?;
+    until("a ready image", EXAMINATION_TIMEOUT, || {
+        let image = bed.call("one.image.info", &[Int(id)])?;
+        expect(&image, &["<STATE>1<"])?;
+        Ok(support::opennebula::text(&image, "SOURCE").to_owned())
+    })
+}
+
 /// With SQLite, as under Docker.
 #[fault]
 fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Result<()> {
@@ -171,19 +219,8 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
         bed.call("one.vn.info", &[Int(id)])
     };
     network(bed, "old")?;
-    until("an image", EXAMINATION_TIMEOUT, || {
-        bed.call(
-            "one.image.allocate",
-            &[
-                Text("NAME=data\nTYPE=DATABLOCK\nSIZE=1\nPERSISTENT=YES"),
-                Int(1),
-                Bool(true),
-            ],
-        )
-    })?;
-    until("a ready image", EXAMINATION_TIMEOUT, || {
-        expect(&bed.call("one.image.info", &[Int(0)])?, &["<STATE>1<"])
-    })?;
+    add_image(bed, "NAME=data\nPERSISTENT=YES")?;
+    let base = add_image(bed, "NAME=base")?;
     let waiting = allocate_vm(&bed.session(), "DISK=[TYPE=swap, SIZE=1]")?;
     let backup = back_up(&front_end)?;
     let forgotten = allocate_vm(&bed.session(), "NIC=[NETWORK=old]\nDISK=[IMAGE=data]")?;
@@ -198,6 +235,7 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
     // The first network after the skip is 102, for which oned prefers the VLAN 104.
     let nic = "<NIC><MAC>02:00:00:00:00:01</MAC><NETWORK_ID>1</NETWORK_ID><VLAN_ID>104</VLAN_ID></NIC>";
     host.add_guest(9, &format!("<VM><ID>9</ID><TEMPLATE>{nic}</TEMPLATE></VM>"))?;
+    std::os::unix::fs::symlink(&base, bed.pod.path("-hosts/stand-in-1/0/9/disk.1"))?;
 
     let front_end = restore_after_loss(bed, front_end, &backup)?;
     let next = allocate_vm(&bed.session(), "NIC=[NETWORK=old]")?;
@@ -207,6 +245,11 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
         allocate_vm(&bed.session(), "DISK=[IMAGE=data]").is_err(),
         "the image is used twice"
     );
+    expect(
+        &format!("{:?}", bed.call("one.image.delete", &[Int(1), Bool(false)])),
+        &["is locked"],
+    )?;
+    allocate_vm(&bed.session(), "DISK=[IMAGE=base]")?;
     let deploy = [Int(waiting), Int(0), Bool(false), Int(0), Text("")];
     expect(
         &format!("{:?}", bed.call("one.vm.deploy", &deploy)),
@@ -215,16 +258,16 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
 
     expect_guests(&front_end, "moved", &json!([waiting]))?;
     // This disk was attached after the boot.
-    fs::write(bed.pod.path("-hosts/stand-in-1/0/1/disk.1"), "")?;
+    fs::write(bed.pod.path("-hosts/stand-in-1/0/1/disk.1"), vec![0; 1 << 20])?;
     let adopted = front_end.run(&["onepod", "recover", "adopt", "0", "1"])?;
     expect(
         &adopted,
-        &["VM 0 is adopted", "VM 1 is in the database, but still differs"],
+        &["VM 0 is adopted", "VM 1 is adopted", "disk 1 is volatile"],
     )?;
-    front_end
-        .exec(&[], &["onepod", "recover", "adopt", "1"])?
-        .expect_error(1, &["attached after its last boot"])?;
-    front_end.run(&["onepod", "recover", "dismiss", "1"])?;
+    expect(
+        &bed.call("one.vm.info", &[Int(forgotten)])?,
+        &["<DISK_ID><![CDATA[1]]>", "<BACKUP_VOLATILE><![CDATA[YES]]>"],
+    )?;
     expect_guests(&front_end, "unknown", &json!([9]))?;
     let image = bed.call("one.image.info", &[Int(0)])?;
     ensure!(

@@ -55,8 +55,6 @@ fn an_open_recovery_of_2931480f_continues(bed: &mut TestBed) -> Result<()> {
         sample("record.xml")?
     ))?;
     let front_end = bed.start_services()?;
-    // The command judges the guests anew.
-    front_end.run(&["onepod", "recover"])?;
     for (kind, id) in [("moved", 0), ("missing", 1), ("changed", 3), ("unknown", 4)] {
         expect_guests(&front_end, kind, &[id])?;
     }

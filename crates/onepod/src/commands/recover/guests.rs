@@ -8,19 +8,21 @@ use onepod_backup::installation::store;
 use onepod_federation::commands::FrontEnd as _;
 use onepod_guests::FrontEnd;
 use onepod_guests::adopt::Adoption;
+use onepod_guests::orders::Decision;
 use onepod_guests::report::Report;
 use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::paths::Paths;
 
+use super::orders::{self, Selection};
 use crate::commands::front_end::LocalFrontEnd;
 use crate::commands::quiesce::Api;
 use crate::commands::table::sanitize;
 use crate::commands::tools::CommandTools;
-use crate::commands::{CommandResult, Failure, print};
+use crate::commands::{CommandResult, print};
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
-    /// List only the guests that differ from a restored database
+    /// List only the guests that differ from a restored database, and the orders that wait
     Guests {
         /// Print JSON, on one line
         #[arg(long)]
@@ -44,6 +46,10 @@ pub(super) enum Command {
         #[arg(required = true, value_name = "ID")]
         ids: Vec<i32>,
     },
+    /// Put orders from before the backup in force again; an overdue action that is not repeated runs at once
+    Release(Selection),
+    /// Withdraw orders from before the backup
+    Discard(Selection),
 }
 
 pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandResult {
@@ -54,10 +60,16 @@ pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandR
     let front_end = FrontEnd::new(&tools.settings, paths, &tools.tools);
     match command {
         Command::Guests { json: true } => {
-            print(&(serde_json::to_string(&Report::read(front_end).await?)? + "\n"));
+            print(&(serde_json::to_string(&report(api, &tools, paths).await?)? + "\n"));
         }
-        Command::Guests { json: false } => print(&text(&Report::read(front_end).await?)),
+        Command::Guests { json: false } => print(&text(&report(api, &tools, paths).await?)),
         Command::Adopt { ids } => adopt(ids, api, &tools, paths).await?,
+        Command::Release(selection) => {
+            return orders::decide(selection, Decision::Release, api, &tools, paths).await;
+        }
+        Command::Discard(selection) => {
+            return orders::decide(selection, Decision::Discard, api, &tools, paths).await;
+        }
         Command::Remove { ids } => {
             onepod_guests::remove(ids, &api.log_in(paths).await?, front_end).await?;
             for id in ids {
@@ -74,15 +86,19 @@ pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandR
     Ok(ExitCode::SUCCESS)
 }
 
-/// The guests' part of plain `onepod recover`.
-pub(super) async fn describe(paths: &Paths) -> Result<String, Failure> {
-    let tools = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
-    Ok(text(
-        &Report::read(FrontEnd::new(&tools.settings, paths, &tools.tools)).await?,
-    ))
+pub(super) async fn report(
+    api: &Api,
+    CommandTools { settings, tools }: &CommandTools,
+    paths: &Paths,
+) -> Result<Report, BoxError> {
+    let mut report = Report::read(FrontEnd::new(settings, paths, tools)).await?;
+    if let Some(description) = orders::declared_deletions(api, settings, paths).await {
+        report.add_order(orders::DECLARED_DELETIONS.to_owned(), description);
+    }
+    Ok(report)
 }
 
-fn text(report: &Report) -> String {
+pub(super) fn text(report: &Report) -> String {
     report.lines().iter().map(|line| sanitize(line) + "\n").collect()
 }
 
@@ -98,6 +114,15 @@ async fn adopt(
     supervisor.wait_until_idle(&client).await?;
     print("Examining the guests again\n");
     let mut adoption = Adoption::prepare(ids, FrontEnd::new(settings, paths, tools)).await?;
+    let notes = adoption.notes();
+    for id in ids.iter().filter(|id| !notes.contains_key(id)) {
+        print(&format!(
+            "VM {id} does not differ from the database, and needs no adoption\n"
+        ));
+    }
+    if notes.is_empty() {
+        return Ok(());
+    }
     let hold = supervisor.stop_oned().await?;
     // The hold does not reach the oned of a standby that has taken over.
     let expect_held = async || {
@@ -116,8 +141,11 @@ async fn adopt(
     repaired.explain(|error| format!("{error}. The guests stay locked. {REPEAT}"))?;
     expect_held().await?;
     let differing = adoption.finish().await?;
-    supervisor.start_oned(hold).await?;
-    for id in ids {
+    let started = supervisor.start_oned(hold).await;
+    started.explain(|error| {
+        format!("the adoption is complete, but oned has not started yet: see `onepod status`. {error}")
+    })?;
+    for (id, notes) in &notes {
         if differing.contains(id) {
             print(&format!(
                 "VM {id} is in the database, but still differs and stays locked: run `onepod recover`\n"
@@ -130,6 +158,9 @@ async fn adopt(
             tracing::warn!("recover: a search finds VM {id} only after its next change: {error}");
         }
         print(&format!("VM {id} is adopted\n"));
+        for note in notes {
+            print(&format!("  Tell its owner that {note}.\n"));
+        }
     }
     Ok(())
 }

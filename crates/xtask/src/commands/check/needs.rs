@@ -18,7 +18,7 @@ const RECORDINGS: &str =
     "(package(one-xmlrpc) & test(/::recorded::/)) | (package(onesim) & test(/^answers::|observed/))";
 
 /// Packages of the distribution, and the tests that need them.
-const PACKAGES: [(&[&str], &str); 11] = [
+const PACKAGES: [(&[&str], &str); 12] = [
     (
         &["git"],
         "package(xtask) & test(/^(release::(chart::checkout|report)|site::publish)::/)",
@@ -41,6 +41,10 @@ const PACKAGES: [(&[&str], &str); 11] = [
         "binary_id(onesim::it) & test(/^servers::/)",
     ),
     (&["ruby", "ruby-saml"], "binary_id(onepod::it) & test(/^saml::/)"),
+    (
+        &["ruby", "qemu-utils"],
+        "package(onepod-guests) & test(/^scan::/)",
+    ),
     (&["python3-venv"], "binary_id(onesim::it) & test(/^pyone::/)"),
     (
         &["openssh-server", "openssh-client", "rsync", "iproute2"],

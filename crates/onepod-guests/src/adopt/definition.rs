@@ -1,0 +1,176 @@
+//! The XML under which a guest is adopted: its latest description, corrected by what the guest really has.
+
+use onepod_os::error::{BoxError, fail};
+use roxmltree::Node;
+
+use super::{attached_disks, interfaces, snapshots};
+use crate::disks::{self, Change};
+use crate::guest::Guest;
+use crate::record::Record;
+use crate::storage::folder::QCOW2;
+use crate::vm::disk::{Disk, Store, snapshot_list};
+use crate::vm::{BACKUP_CONFIG, Vm};
+use crate::xml::{self, Edits, Path as _};
+use crate::{FrontEnd, backups};
+
+/// The attributes by which oned finds the device of a running operation. The next operation would act on that device instead of its own.
+const MARKS_OF_OPERATIONS: [(&str, &[&str]); 6] = [
+    (
+        "TEMPLATE/DISK",
+        &[
+            "ATTACH",
+            "CLONING",
+            "RESIZE",
+            "SIZE_PREV",
+            "DISK_SNAPSHOT_ACTIVE",
+            "DISK_SNAPSHOT_ID",
+            "HOTPLUG_SAVE_AS",
+            "HOTPLUG_SAVE_AS_ACTIVE",
+            "HOTPLUG_SAVE_AS_SNAPSHOT_ID",
+            "HOTPLUG_SAVE_AS_SOURCE",
+        ],
+    ),
+    ("TEMPLATE/NIC", &["ATTACH"]),
+    ("TEMPLATE/NIC_ALIAS", &["ATTACH"]),
+    ("TEMPLATE/PCI", &["ATTACH"]),
+    ("TEMPLATE/SNAPSHOT", &["ACTIVE", "ACTION"]),
+    ("TEMPLATE", &["RESIZE", "VNET_UPDATE"]),
+];
+
+#[derive(Debug)]
+pub(super) struct Definition {
+    pub(super) text: String,
+    /// What the owner must know about it.
+    pub(super) notes: Vec<String>,
+}
+
+/// `own` is the XML in the database.
+pub(super) async fn of(
+    guest: &Guest,
+    latest: &str,
+    own: Option<&str>,
+    record: &Record,
+    front_end: FrontEnd<'_>,
+) -> Result<Definition, BoxError> {
+    let text = xml::edit(&with_known_backups(latest, own)?, end_operation)?;
+    let vm = Vm::parse(&text)?;
+    if !disks::are_known(&vm, guest, &record.pools) {
+        return fail("its disks cannot be read. `onepod recover` ends with the reason");
+    }
+    let volumes = record.volumes_of(guest.id);
+    let changes = disks::changes(&vm, guest, volumes);
+    let attached = attached_disks::describe(&changes, &vm, guest, front_end).await?;
+    let text = xml::edit(&text, |vm, edits| {
+        replace_disks(vm, &changes, &attached.xml, edits);
+    })?;
+    // The attached disks can have snapshots too.
+    let changes = disks::changes(&Vm::parse(&text)?, guest, volumes);
+    let text = xml::edit(&text, |vm, edits| {
+        for change in &changes {
+            correct(vm, change, edits);
+        }
+    })?;
+    let text = interfaces::correct(&text, guest, front_end).await?;
+    let mut definition = Definition {
+        text,
+        notes: Vec::new(),
+    };
+    definition.keep_backups_working(&attached.volatile)?;
+    Ok(definition)
+}
+
+/// The images and jobs of later backups are lost, and a retention that waits must go on waiting.
+fn with_known_backups(latest: &str, own: Option<&str>) -> Result<String, BoxError> {
+    let own = own.map(xml::parse).transpose()?;
+    let known = own.as_ref().and_then(|own| own.root_element().at("BACKUPS"));
+    xml::edit(latest, |vm, edits| {
+        if let Some(known) = known {
+            edits.replace(vm, "BACKUPS", xml::source(known).to_owned());
+        } else {
+            edits.remove(vm.all("BACKUPS/BACKUP_IDS/ID"));
+            edits.remove(vm.all(&format!("{BACKUP_CONFIG}/BACKUP_JOB_ID")));
+        }
+    })
+}
+
+fn end_operation(vm: Node<'_, '_>, edits: &mut Edits) {
+    for (path, marks) in MARKS_OF_OPERATIONS {
+        for device in vm.all(path) {
+            if device.has_tag_name("SNAPSHOT") && device.string("HYPERVISOR_ID").is_empty() {
+                edits.remove([device]);
+            } else {
+                edits.remove(marks.iter().filter_map(|mark| device.at(mark)));
+            }
+        }
+    }
+    backups::start_new_chain(vm, edits);
+}
+
+fn disk<'a>(vm: Node<'a, 'a>, id: u32) -> Option<Node<'a, 'a>> {
+    vm.all("TEMPLATE/DISK")
+        .into_iter()
+        .find(|disk| disk.number("DISK_ID") == Some(id))
+}
+
+fn replace_disks(vm: Node<'_, '_>, changes: &[Change<'_>], attached: &str, edits: &mut Edits) {
+    for change in changes {
+        if let Change::Detached(id) = change {
+            edits.remove(disk(vm, *id).into_iter().chain(snapshot_list(vm, *id)));
+        }
+    }
+    if let Some(template) = vm.at("TEMPLATE") {
+        edits.append(template, attached.to_owned());
+    }
+}
+
+fn correct(vm: Node<'_, '_>, change: &Change<'_>, edits: &mut Edits) {
+    match change {
+        Change::Resized { id, mebibytes } if let Some(disk) = disk(vm, *id) => {
+            edits.set(disk, "SIZE", mebibytes);
+        }
+        Change::Snapshots(id, state) if let Some(disk) = disk(vm, *id) => {
+            snapshots::set_of_disk(vm, disk, *id, state, edits);
+        }
+        Change::SystemSnapshots(ids) => snapshots::set_of_system(vm, ids, edits),
+        _ => {}
+    }
+}
+
+impl Definition {
+    /// `volatile` are the attached disks without a known image. Backups leave volatile disks out by default.
+    fn keep_backups_working(&mut self, volatile: &[u32]) -> Result<(), BoxError> {
+        let Vm {
+            disks,
+            system_snapshots,
+            ..
+        } = Vm::parse(&self.text)?;
+        self.notes.extend(volatile.iter().map(|id| {
+            format!("disk {id} is volatile, because no image of it is known: `onevm terminate` and `onevm disk-detach` delete its data")
+        }));
+        self.text = xml::edit(&self.text, |vm, edits| {
+            let Some(backups) = vm.at("BACKUPS") else { return };
+            let mut values = backups.at("BACKUP_CONFIG").map(xml::values).unwrap_or_default();
+            if !volatile.is_empty() {
+                values.insert("BACKUP_VOLATILE", "YES".to_owned());
+                values.entry("MODE").or_insert_with(|| "FULL".to_owned());
+            }
+            let has = |name, value| values.get(name).is_some_and(|other| other == value);
+            let is_backed_up =
+                |disk: &&Disk| !disk.is_read_only && (!disk.source.is_empty() || volatile.contains(&disk.id));
+            // As in `VirtualMachineDisks::backup_increment`.
+            let prevents_increments = |disk: &Disk| {
+                disk.store == Store::File && (disk.format != QCOW2 || !disk.snapshots.is_empty())
+            };
+            if has("MODE", "INCREMENT")
+                && (!system_snapshots.is_empty()
+                    || disks.iter().filter(is_backed_up).any(prevents_increments))
+            {
+                values.insert("MODE", "FULL".to_owned());
+                self.notes
+                    .push("its backups are full ones, because it has snapshots or a raw disk".to_owned());
+            }
+            edits.replace(backups, "BACKUP_CONFIG", xml::vector("BACKUP_CONFIG", values));
+        })?;
+        Ok(())
+    }
+}

@@ -1,0 +1,44 @@
+//! Raises the sizes of persistent images that a guest has enlarged since the backup. The guest may have detached the image, and the
+//! next resize that starts from the old size would cut it off.
+
+use std::collections::BTreeMap;
+
+use onepod_os::error::BoxError;
+
+use crate::FrontEnd;
+use crate::storage::folder::DiskFile;
+use crate::storage::volumes::Volumes;
+use crate::xml::Path as _;
+
+const POOL: &str = "image_pool";
+const PERSISTENT: &str = "body LIKE '%<PERSISTENT>1<%'";
+
+/// The paths of those that are files, by their ids.
+pub(crate) async fn paths(front_end: FrontEnd<'_>) -> Result<BTreeMap<i32, String>, BoxError> {
+    front_end
+        .read(POOL, PERSISTENT, |image| {
+            Some(image.string("SOURCE").to_owned()).filter(|source| source.starts_with('/'))
+        })
+        .await
+}
+
+/// `files` have the ids of their images.
+pub(crate) async fn raise_sizes(
+    files: &[DiskFile],
+    pools: &[&Volumes],
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
+    let files: BTreeMap<u32, &DiskFile> = files.iter().map(|file| (file.id, file)).collect();
+    front_end
+        .rewrite(POOL, PERSISTENT, |image, edits| {
+            let of_file = || files.get(&image.number("ID")?)?.state(image.string("FORMAT"));
+            let state = pools
+                .iter()
+                .find_map(|pool| pool.get(image.string("SOURCE")).cloned())
+                .or_else(of_file);
+            if let Some(state) = state.filter(|state| Some(state.mebibytes) > image.number("SIZE")) {
+                edits.set(image, "SIZE", &state.mebibytes);
+            }
+        })
+        .await
+}

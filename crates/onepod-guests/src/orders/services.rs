@@ -1,0 +1,268 @@
+//! What OneFlow would terminate: by a step that it continues at its start, or by a policy (7.4.0, `LifeCycleManager.rb` and `vmrole.rb`).
+//!
+//! A step waits as a failed one, which `oneflow recover` continues. A policy waits with empty triggers. OneFlow keeps unknown keys.
+
+use std::time::Duration;
+
+use onepod_os::error::BoxError;
+use onepod_os::process::tool::{self, Tool};
+use roxmltree::Node;
+use serde_json::{Map, Value};
+
+use super::order::{Decision, Order, Subject};
+use crate::FrontEnd;
+use crate::front_end::among;
+use crate::xml::Path as _;
+
+type Object = Map<String, Value>;
+
+const POOL: &str = "document_pool";
+const SERVICES: &str = "type = 100";
+const WAITING: &str = "onepod_waiting";
+const TRIGGERS: [&str; 3] = ["expression", "recurrence", "start_time"];
+const RECOVER_TIMEOUT: Duration = Duration::from_mins(5);
+
+/// `Service::STATE`, `Role::STATE` and `Role::SCALE_WAYS`.
+const RUNNING: i64 = 2;
+const UNDEPLOYING: i64 = 3;
+const DONE: i64 = 5;
+const FAILED_UNDEPLOYING: i64 = 6;
+const SCALING: i64 = 8;
+const FAILED_SCALING: i64 = 9;
+const DOWN: i64 = 1;
+
+pub(super) async fn hold(front_end: FrontEnd<'_>) -> Result<(), BoxError> {
+    rewrite(SERVICES, hold_service, front_end).await
+}
+
+fn hold_service(service: &mut Object) {
+    let is_shrinking = roles(service).any(|role| number(role, "scale_way") == Some(DOWN));
+    let failed = match number(service, "state") {
+        Some(DONE) => return,
+        Some(UNDEPLOYING) => Some(FAILED_UNDEPLOYING),
+        Some(SCALING) if is_shrinking => Some(FAILED_SCALING),
+        _ => None,
+    };
+    if let Some(state) = failed {
+        service.insert("state".to_owned(), state.into());
+        service.insert(WAITING.to_owned(), true.into());
+    }
+    for policy in policies(service).filter(|policy| can_shrink(policy) && has_trigger(policy)) {
+        let triggers = policy
+            .iter_mut()
+            .filter(|(key, _)| TRIGGERS.contains(&key.as_str()));
+        let triggers = triggers
+            .map(|(key, value)| (key.clone(), std::mem::replace(value, "".into())))
+            .collect();
+        policy.insert(WAITING.to_owned(), Value::Object(triggers));
+    }
+}
+
+pub(super) async fn waiting(front_end: FrontEnd<'_>) -> Result<Vec<Order>, BoxError> {
+    let orders = |document: Node<'_, '_>| {
+        let (id, mut service) = (document.number("ID")?, body(document)?);
+        let name = format!(
+            "service {id} {:?} of {:?}",
+            document.string("NAME"),
+            document.string("UNAME")
+        );
+        let step = match number(&service, "state").filter(|_| service.contains_key(WAITING)) {
+            Some(FAILED_UNDEPLOYING) => Some(format!("terminates all VMs of {name}")),
+            Some(FAILED_SCALING) => Some(format!("terminates VMs of {name}, which was scaling down")),
+            _ => None,
+        };
+        let scaling = policies(&mut service)
+            .any(|policy| is_waiting(policy))
+            .then(|| format!("lets policies terminate VMs of {name}"));
+        Some([
+            step.map(|text| Subject::Step(id).order(text)),
+            scaling.map(|text| Subject::Scaling(id).order(text)),
+        ])
+    };
+    let found = front_end
+        .read(POOL, &format!("{SERVICES} AND body LIKE '%{WAITING}%'"), orders)
+        .await?;
+    Ok(found.into_values().flatten().flatten().collect())
+}
+
+pub(super) async fn decide_step(
+    id: i32,
+    decision: Decision,
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
+    if decision == Decision::Discard {
+        return rewrite(&among([&id]), discard_step, front_end).await;
+    }
+    let recover = Tool {
+        arguments: vec!["recover".into(), id.to_string().into()],
+        ..Tool::new(
+            "oneflow",
+            front_end.paths.root().join("usr/bin/oneflow"),
+            RECOVER_TIMEOUT,
+        )
+    };
+    tool::run(front_end.tools, recover).await?.success()?;
+    rewrite(&among([&id]), |service| _ = service.remove(WAITING), front_end).await
+}
+
+/// The service runs on with the virtual machines that it has.
+fn discard_step(service: &mut Object) {
+    service.remove(WAITING);
+    service.insert("state".to_owned(), RUNNING.into());
+    for role in roles(service) {
+        let nodes = role.get("nodes").and_then(Value::as_array).map_or(0, Vec::len);
+        role.remove("scale_way");
+        role.insert("state".to_owned(), RUNNING.into());
+        role.insert("cardinality".to_owned(), nodes.into());
+    }
+}
+
+pub(super) async fn decide_policies(
+    id: i32,
+    decision: Decision,
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
+    let decide = match decision {
+        Decision::Release => release_policies,
+        Decision::Discard => discard_policies,
+    };
+    rewrite(&among([&id]), decide, front_end).await
+}
+
+fn release_policies(service: &mut Object) {
+    for policy in policies(service).filter(|policy| is_waiting(policy)) {
+        if let Some(Value::Object(triggers)) = policy.remove(WAITING) {
+            policy.extend(triggers);
+        }
+        // With these, OneFlow would make up for what the policy has missed.
+        policy.remove("last_eval");
+        policy.remove("true_evals");
+    }
+}
+
+fn discard_policies(service: &mut Object) {
+    for list in policy_lists(service) {
+        list.retain(|policy| !policy.as_object().is_some_and(is_waiting));
+    }
+}
+
+async fn rewrite(
+    condition: &str,
+    change: impl Fn(&mut Object),
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
+    front_end
+        .rewrite(POOL, condition, |document, edits| {
+            let (Some(template), Some(old)) = (document.at("TEMPLATE"), body(document)) else {
+                return;
+            };
+            let mut new = old.clone();
+            change(&mut new);
+            if new != old {
+                let json = Value::Object(new).to_string().replace("]]>", r"]]\u003e");
+                edits.replace(template, "BODY", format!("<BODY><![CDATA[{json}]]></BODY>"));
+            }
+        })
+        .await
+}
+
+fn body(document: Node<'_, '_>) -> Option<Object> {
+    serde_json::from_str(document.string("TEMPLATE/BODY")).ok()
+}
+
+fn roles(service: &mut Object) -> impl Iterator<Item = &mut Object> {
+    service
+        .get_mut("roles")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_object_mut)
+}
+
+fn policy_lists(service: &mut Object) -> impl Iterator<Item = &mut Vec<Value>> {
+    let lists = roles(service)
+        .flatten()
+        .filter(|(key, _)| ["elasticity_policies", "scheduled_policies"].contains(&key.as_str()));
+    lists.filter_map(|(_, list)| list.as_array_mut())
+}
+
+fn policies(service: &mut Object) -> impl Iterator<Item = &mut Object> {
+    policy_lists(service).flatten().filter_map(Value::as_object_mut)
+}
+
+fn can_shrink(policy: &Object) -> bool {
+    let sets_size = policy
+        .get("type")
+        .and_then(Value::as_str)
+        .is_some_and(|kind| kind.eq_ignore_ascii_case("CARDINALITY"));
+    sets_size || number(policy, "adjust").is_none_or(|change| change <= 0)
+}
+
+fn has_trigger(policy: &Object) -> bool {
+    TRIGGERS
+        .iter()
+        .filter_map(|key| policy.get(*key)?.as_str())
+        .any(|trigger| !trigger.is_empty())
+}
+
+/// A trigger that the owner has set since is a new order.
+fn is_waiting(policy: &Object) -> bool {
+    policy.contains_key(WAITING) && !has_trigger(policy)
+}
+
+/// OneFlow accepts numbers as strings too.
+fn number(object: &Object, key: &str) -> Option<i64> {
+    let value = object.get(key)?;
+    value.as_i64().or_else(|| value.as_str()?.parse().ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn after(changes: &[fn(&mut Object)], mut service: Value) -> Value {
+        for change in changes {
+            change(service.as_object_mut().unwrap());
+        }
+        service
+    }
+
+    #[test]
+    fn only_steps_that_terminate_wait() {
+        for (state, way, expected) in [(1, 0, 1), (2, 0, 2), (3, 0, 6), (8, 0, 8), (8, 1, 9), (10, 0, 10)] {
+            let held = after(
+                &[hold_service],
+                json!({"state": state, "roles": [{"scale_way": way}, 7]}),
+            );
+            assert_eq!(
+                (&held["state"], held[WAITING] == true),
+                (&json!(expected), state != expected)
+            );
+        }
+    }
+
+    #[test]
+    fn a_policy_that_can_shrink_waits_through_two_restores_and_comes_back_whole() {
+        for (kind, adjust, waits) in [
+            ("CHANGE", json!(1), false),
+            ("CHANGE", json!("-1"), true),
+            ("PERCENTAGE_CHANGE", json!(0), true),
+            ("cardinality", json!(9), true),
+        ] {
+            let service = json!({"roles": [{"scheduled_policies": [{"type": kind, "adjust": adjust, "recurrence": "0 1 * * *"}]}]});
+            let held = after(&[hold_service, hold_service], service.clone());
+            assert_eq!(
+                held["roles"][0]["scheduled_policies"][0]["recurrence"] == "",
+                waits,
+                "{held}"
+            );
+            assert_eq!(after(&[release_policies], held.clone()), service);
+            assert_eq!(
+                after(&[discard_policies], held)["roles"][0]["scheduled_policies"] == json!([]),
+                waits
+            );
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! What OpenNebula's XML of a virtual machine says, in a database or in a `vm.xml`.
+//!
+//! The driver writes `vm.xml` at each boot (7.4.0, `one_vmm_exec.rb`), so that file lacks what has changed since.
+
+use std::collections::BTreeSet;
+
+use onepod_os::error::BoxError;
+use roxmltree::Node;
+
+use crate::guest::{Guest, Nic, Place, interfaces};
+use crate::text::{bounded, parse_mac};
+use crate::xml::{self, Path as _};
+
+pub(crate) mod disk;
+
+use disk::{Disk, Store};
+
+/// The driver of hosts that do not exist.
+pub(crate) const DUMMY: &str = "dummy";
+
+/// `enum VmState`.
+pub(crate) const ACTIVE: u8 = 3;
+const SUSPENDED: u8 = 5;
+pub(crate) const POWEROFF: u8 = 8;
+pub(crate) const UNDEPLOYED: u8 = 9;
+
+/// `enum LcmState`.
+const PROLOG: u8 = 1;
+pub(crate) const RUNNING: u8 = 3;
+const UNKNOWN: u8 = 16;
+const PROLOG_FAILURE: u8 = 39;
+/// The retry of a failed boot changes no disk.
+const BOOT_FAILURES: [u8; 4] = [36, 37, 47, 48];
+
+/// `enum Action`.
+const STOP_ACTION: &str = "9";
+/// The virtual machine has lost its disks, and waits for new ones.
+const RECREATE_ACTION: &str = "14";
+
+pub(crate) const HISTORY: &str = "HISTORY_RECORDS/HISTORY";
+pub(crate) const BACKUP_CONFIG: &str = "BACKUPS/BACKUP_CONFIG";
+
+/// The transfer drivers that remove a guest's folder from a host when the guest leaves it.
+pub(crate) const MOVING_DRIVERS: [&str; 5] = ["local", "ssh", "ceph", "lvm", "fs_lvm_ssh"];
+
+/// An operation that has not ended well. No driver continues it after a restore, and a retry can replace disks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Operation {
+    /// The copy of the first disks.
+    Prolog,
+    Other,
+}
+
+#[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
+pub(crate) struct Vm {
+    pub(crate) guest: Guest,
+    pub(crate) is_dummy: bool,
+    pub(crate) operation: Option<Operation>,
+    /// Whether it resumes from saved memory.
+    pub(crate) needs_memory: bool,
+    /// Whether its folder on a host proves that it is there. Every host sees a folder on a shared file system.
+    pub(crate) has_moving_folder: bool,
+    /// Whether its template gives libvirt devices that OpenNebula does not know.
+    pub(crate) has_raw_devices: bool,
+    /// With the context's disk.
+    pub(crate) disks: Vec<Disk>,
+    /// The MAC addresses that its domain must have: without aliases and PCI devices.
+    pub(crate) macs: Vec<u64>,
+    pub(crate) system_snapshots: BTreeSet<u32>,
+    /// The increment on which its next backup builds.
+    pub(crate) backup_base: Option<u32>,
+    /// Whether its incremental backups collect changes in the top file of a chain, and not in a bitmap.
+    pub(crate) has_backup_overlays: bool,
+}
+
+impl Vm {
+    pub(crate) fn parse(text: &str) -> Result<Self, BoxError> {
+        Self::read(xml::parse(text)?.root_element())
+    }
+
+    /// Whether this is a later description of the same guest, with other devices.
+    pub(crate) fn supersedes(&self, other: &Self) -> bool {
+        let disks = |vm: &Self| {
+            vm.disks
+                .iter()
+                .map(|disk| (disk.id, disk.source.clone()))
+                .collect::<BTreeSet<_>>()
+        };
+        let is_later =
+            self.guest.created == other.guest.created && self.guest.deployed > other.guest.deployed;
+        is_later && (disks(self) != disks(other) || self.guest.nics != other.guest.nics)
+    }
+
+    pub(crate) fn read(vm: Node<'_, '_>) -> Result<Self, BoxError> {
+        let of_backups = |name: &str| vm.string(&format!("{BACKUP_CONFIG}/{name}"));
+        let is_incremental = of_backups("MODE") == "INCREMENT";
+        let disks = Disk::all(vm);
+        let guest = guest(vm, &disks).ok_or("it has no ID")?;
+        let is_stopped = guest.place == Place::FrontEnd && of_history(vm, "ACTION") == STOP_ACTION;
+        Ok(Self {
+            guest,
+            is_dummy: of_history(vm, "VM_MAD") == DUMMY,
+            operation: operation(vm),
+            needs_memory: is_stopped || vm.number("STATE") == Some(SUSPENDED),
+            has_moving_folder: MOVING_DRIVERS.contains(&of_history(vm, "TM_MAD")),
+            has_raw_devices: vm
+                .all("TEMPLATE/RAW")
+                .iter()
+                .any(|raw| raw.string("DATA").contains("<devices")),
+            disks,
+            macs: vm
+                .all("TEMPLATE/NIC")
+                .iter()
+                .filter_map(|nic| parse_mac(nic.string("MAC")))
+                .collect(),
+            system_snapshots: vm
+                .all("TEMPLATE/SNAPSHOT")
+                .into_iter()
+                .filter_map(system_snapshot_id)
+                .collect(),
+            backup_base: of_backups("LAST_INCREMENT_ID")
+                .parse()
+                .ok()
+                .filter(|_| is_incremental),
+            has_backup_overlays: is_incremental && of_backups("INCREMENT_MODE") == "SNAPSHOT",
+        })
+    }
+}
+
+/// The number in libvirt's name of a system snapshot.
+pub(crate) fn system_snapshot_id(snapshot: Node<'_, '_>) -> Option<u32> {
+    snapshot
+        .string("HYPERVISOR_ID")
+        .trim()
+        .strip_prefix("snap-")?
+        .parse()
+        .ok()
+}
+
+fn of_history<'a>(vm: Node<'a, 'a>, name: &str) -> &'a str {
+    vm.at(HISTORY).map_or("", |history| history.string(name))
+}
+
+fn operation(vm: Node<'_, '_>) -> Option<Operation> {
+    match vm
+        .number("LCM_STATE")
+        .filter(|_| vm.number("STATE") == Some(ACTIVE))?
+    {
+        RUNNING | UNKNOWN => None,
+        state if BOOT_FAILURES.contains(&state) => None,
+        PROLOG | PROLOG_FAILURE => Some(Operation::Prolog),
+        _ => Some(Operation::Other),
+    }
+}
+
+fn guest(vm: Node<'_, '_>, disks: &[Disk]) -> Option<Guest> {
+    let id = vm.number("ID")?;
+    let state = vm.number("STATE");
+    let place = match (of_history(vm, "HOSTNAME"), state) {
+        ("", _) => Place::Nowhere,
+        (host, Some(ACTIVE | SUSPENDED | POWEROFF)) => Place::Host(bounded(host)),
+        _ if of_history(vm, "ACTION") == RECREATE_ACTION => Place::Nowhere,
+        _ => Place::FrontEnd,
+    };
+    let datastore = of_history(vm, "DS_ID").parse().ok();
+    let location = |disk: &Disk| match &disk.store {
+        Store::Volume(name) => Some(name.clone()),
+        Store::File | Store::Other => Some(format!("{}/{id}/disk.{}", datastore?, disk.id)),
+        Store::Context => None,
+    };
+    Some(Guest {
+        id,
+        created: vm.number("STIME"),
+        deployed: of_history(vm, "STIME").parse().ok(),
+        name: bounded(vm.string("NAME")),
+        owner: bounded(vm.string("UNAME")),
+        place,
+        datastore,
+        is_running: state == Some(ACTIVE) && matches!(vm.number("LCM_STATE"), Some(RUNNING | UNKNOWN)),
+        nics: interfaces(vm).into_iter().filter_map(Nic::read).collect(),
+        disks: disks.iter().filter_map(location).collect(),
+        targets: disks.iter().map(|disk| disk.target.clone()).collect(),
+        persistent_images: disks.iter().filter_map(|disk| disk.persistent_image).collect(),
+        ..Guest::default()
+    })
+}
