@@ -22,6 +22,7 @@ mod disks;
 mod guides;
 mod ordinary_work;
 mod setup;
+mod shared_folder;
 mod tenants;
 mod upgrades;
 

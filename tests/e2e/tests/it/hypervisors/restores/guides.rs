@@ -9,7 +9,7 @@ use support::wait::{GiveUp, until_every};
 
 use super::cloud::TIMEOUT;
 use super::disks::{self, NO_MARKER};
-use super::setup;
+use super::{setup, shared_folder};
 use crate::expect::expect_words;
 use crate::hypervisors::guest::show;
 use crate::hypervisors::{Hosts, address};
@@ -42,12 +42,7 @@ const PREPARE_HOST: &str = r#"set -e
 uuid=6f0b3c1e-5a7d-4e29-9c44-0d8a2b7e1f35
 echo "<secret><uuid>$uuid</uuid><usage type='ceph'><name>libvirt</name></usage></secret>" >/tmp/secret
 virsh secret-define /tmp/secret
-virsh secret-set-value $uuid "$(ceph-authtool --gen-print-key)"
-# libvirt does not know that the folder is shared.
-echo MIGRATE_OPTIONS=--unsafe >>/etc/environment
-install -d -o oneadmin -g oneadmin /srv/shared/images /srv/shared/guests /var/lib/one/datastores
-mount --mkdir --bind /srv/shared/images /var/lib/one/datastores/102
-mount --mkdir --bind /srv/shared/guests /var/lib/one/datastores/103"#;
+virsh secret-set-value $uuid "$(ceph-authtool --gen-print-key)""#;
 
 #[test]
 #[cfg_attr(
@@ -116,23 +111,15 @@ impl Reader<'_> {
     }
 
     fn install(&self, release: &mut Release) -> Result<()> {
-        let (name, size) = (&release.cluster.namespace, json!({"storage": "1Gi"}));
-        let volume = json!({
-            "apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name},
-            "spec": {"accessModes": ["ReadWriteMany"], "capacity": size, "hostPath": {"path": self.hosts.folder.path().join("shared")}},
-        });
-        let claim = json!({
-            "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "datastores"},
-            "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": size}, "storageClassName": "", "volumeName": name},
-        });
         release.values = json!({
-            "extraObjects": [volume, claim],
+            "extraObjects": shared_folder::objects(release, self.hosts),
             "persistence": {"accessModes": ["ReadWriteMany"]},
             "hypervisors": {"drivers": ["qemu"]},
             "config": {"oned": {"SCHED_MAX_WND_LENGTH": 1}, "monitord": {"MONITORING_INTERVAL_HOST": 45, "PROBES_PERIOD": {"BEACON_HOST": 15}}},
         });
         setup::install_with_hosts(release, self.hosts)?;
         self.hosts.run(PREPARE_HOST)?;
+        shared_folder::mount(self.hosts)?;
         let raw = disks::write_image(release)?;
         release.exec(&["qemu-img", "convert", "-O", "qcow2", raw, "/tmp/guest"])?;
         self.shell

@@ -54,6 +54,11 @@ pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
     // oned learns sooner of a guest that was powered off after the backup.
     release.values["config"]["monitord"]["PROBES_PERIOD"] = json!({"STATE_VM": 15, "SYNC_STATE_VM": 15});
     install_with_hosts(release, hosts)?;
+    add_ceph_and_tenants(release, hosts)
+}
+
+/// Ceph gets the datastores 100 and 101.
+pub(super) fn add_ceph_and_tenants(release: &Release, hosts: &Hosts) -> Result<()> {
     let storage = &hosts.second.address;
     for kind in ["NAME=ceph\nDS_MAD=ceph", "NAME=ceph-system\nTYPE=SYSTEM_DS"] {
         let template = format!(
