@@ -21,6 +21,7 @@ mod cloud;
 mod disks;
 mod guides;
 mod ordinary_work;
+mod series;
 mod setup;
 mod shared_folder;
 mod tenants;
@@ -31,6 +32,7 @@ const NETWORK: u8 = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Incident {
+    DatabaseLost,
     DatabaseLostAndHostCutOff,
     Mistake,
     BothVolumesLost,
@@ -44,7 +46,7 @@ enum Incident {
 fn guests_outlive_restores() -> Result<()> {
     scenario(guests_outlive_restores, |release| {
         let hosts = Hosts::start(release, NETWORK)?;
-        let seed = env::var("SERIES_SEED").map_or(Ok(1), |seed| seed.parse())?;
+        let seed = seed()?;
         let mut cloud = Cloud::new(&hosts, StdRng::seed_from_u64(seed));
         release.step("install", |release| setup::install(release, &hosts))?;
         release.step("the first guests", |release| {
@@ -74,6 +76,10 @@ fn guests_outlive_restores() -> Result<()> {
             },
         )
     })
+}
+
+fn seed() -> Result<u64> {
+    Ok(env::var("SERIES_SEED").map_or(Ok(1), |seed| seed.parse())?)
 }
 
 /// New images, and a guest of each tenant on the second host and in the first network.
@@ -164,7 +170,7 @@ fn restore(release: &mut Release, incident: Incident) -> Result<()> {
     ];
     let (lost, overwrite) = match incident {
         Incident::Mistake => (&volumes[..0], "opennebula"),
-        Incident::DatabaseLostAndHostCutOff => (&volumes[..1], ""),
+        Incident::DatabaseLost | Incident::DatabaseLostAndHostCutOff => (&volumes[..1], ""),
         Incident::BothVolumesLost => (&volumes[..], ""),
     };
     release.replace_pod(|release| {
@@ -199,10 +205,7 @@ fn repair(release: &Release, cloud: &mut Cloud<'_>, report: &Value) -> Result<()
         &release.exec(&["onepod", "recover", "guests"])?,
         &["No guest differs"],
     )?;
-    expect_words(
-        &release.exec(&["sh", "-c", "onedb fsck --dry || true"])?,
-        &["Total errors found: 0"],
-    )?;
+    expect_consistent_database(release)?;
     cloud.check(release)?;
     for (id, guest) in cloud.guests.clone() {
         cloud.wait_for(release, id)?;
@@ -212,6 +215,14 @@ fn repair(release: &Release, cloud: &mut Cloud<'_>, report: &Value) -> Result<()
         cloud.bring(release, id, State::Running)?;
     }
     Ok(())
+}
+
+fn expect_consistent_database(release: &Release) -> Result<()> {
+    expect_words(&database_errors(release)?, &["Total errors found: 0"])
+}
+
+fn database_errors(release: &Release) -> Result<String> {
+    release.exec(&["sh", "-c", "onedb fsck --dry || true"])
 }
 
 fn ids(list: &Value) -> BTreeSet<i64> {

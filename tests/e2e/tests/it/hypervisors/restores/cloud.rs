@@ -288,7 +288,7 @@ pub(super) fn add_security_group(release: &Release) -> Result<i64> {
 }
 
 /// Creates an object that all tenants may use, and waits until it is ready.
-fn publish(release: &Release, kind: &str, arguments: &[Value<'_>]) -> Result<i64> {
+pub(super) fn publish(release: &Release, kind: &str, arguments: &[Value<'_>]) -> Result<i64> {
     let id = as_admin(release, &format!("one.{kind}.allocate"), arguments)?.parse()?;
     until(&format!("the {kind} {id}"), TIMEOUT, || {
         let object = as_admin(release, &format!("one.{kind}.info"), &[Int(id)])?;
