@@ -89,7 +89,7 @@ fn play(release: &mut Release, hosts: &Hosts, fleet: &mut Fleet, seed: u64) -> R
         &format!("an unchanged cloud needs no step after {second:?}"),
         |release| {
             release.exec(&["onepod", "backup", "now"])?;
-            // oned's own counts of VNC ports and quotas differ from those of fsck after some calls.
+            // fsck can report errors without any restore, such as the VNC port that oned keeps for a stopped guest.
             let errors = database_errors(release)?;
             println!("{errors}");
             restore(release, second)?;

@@ -117,8 +117,11 @@ impl Vm {
         numbers(self.get("BACKUP_IDS"), "ID")
     }
 
+    /// Without those that are done, as a discarded one is.
     pub(super) fn schedules(&self) -> Vec<i64> {
-        numbers(&elements(&self.xml, "SCHED_ACTION").concat(), "ID")
+        let mut actions = elements(&self.xml, "SCHED_ACTION");
+        actions.retain(|action| text(action, "DONE") == "-1");
+        numbers(&actions.concat(), "ID")
     }
 
     pub(super) fn has_increments(&self) -> bool {
