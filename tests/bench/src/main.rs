@@ -48,6 +48,9 @@ enum Verb {
     /// Frequent backups and the examination of hosts, in namespaces of their own
     #[command(hide = true)]
     Recovery(front_end::Args),
+    /// One restore beside guests on shared storage, in namespaces of its own
+    #[command(hide = true)]
+    SharedStorage(front_end::Args),
     /// Declared clouds of growing size, in namespaces of their own
     #[command(hide = true)]
     Declared(front_end::Args),
@@ -101,6 +104,7 @@ fn main() -> ExitCode {
         Verb::Metrics(args) => measure::metrics::read(&args),
         Verb::Import(args) => measure::import::serve(&args),
         Verb::Recovery(args) => measure::recovery::run(&args),
+        Verb::SharedStorage(args) => measure::shared_storage::run_case(&args),
         Verb::Backups(args) => measure::backup::back_up(&args),
         Verb::Plain(args) => measure::plain::compare(&args),
         Verb::Calls(args) => measure::calls::serve(&args),

@@ -25,6 +25,7 @@ mod probe;
 pub(crate) mod recovery;
 pub(crate) mod scale;
 pub(crate) mod scheduler;
+pub(crate) mod shared_storage;
 pub(crate) mod start;
 pub(crate) mod status;
 pub(crate) mod sunstone;
@@ -33,7 +34,7 @@ pub(crate) mod upgrade;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 17] = [
+const MEASUREMENTS: [Measurement; 18] = [
     ("calls", calls::measure),
     ("sunstone", sunstone::measure),
     ("old-cloud", old_cloud::measure),
@@ -48,6 +49,7 @@ const MEASUREMENTS: [Measurement; 17] = [
     ("metrics", metrics::measure),
     ("backup", backup::measure),
     ("recovery", recovery::measure),
+    ("shared-storage", shared_storage::measure),
     ("declared", declared::measure),
     ("status", status::measure),
     ("probe", probe::measure),

@@ -74,7 +74,7 @@ impl fmt::Display for Table {
 }
 
 /// Three significant digits, and commas between thousands.
-fn format_figure(figure: f64) -> String {
+pub(crate) fn format_figure(figure: f64) -> String {
     let text = match figure.abs() {
         size if size < 1.0 => format!("{figure:.3}"),
         size if size < 10.0 => format!("{figure:.2}"),

@@ -1,6 +1,7 @@
-//! Hosts named `stand-in-…` that have only the folders of guests. Real OpenSSH reaches them through a pipe, so they need no network.
+//! Hosts named `stand-in-…` that have only the folders and the domains of guests. Real OpenSSH reaches them through a pipe, so they need no network.
 
 use std::fs;
+use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 
 use anyhow::Result;
@@ -15,7 +16,19 @@ exec /usr/sbin/sshd -i -f /run/onepod/sshd_config -o "ForceCommand=/usr/local/bi
 "#;
 
 const SHELL: &str = r#"#!/bin/sh
+export STAND_IN="/hosts/$1"
 eval "$(printf %s "$SSH_ORIGINAL_COMMAND" | sed "s,/var/lib/one/*datastores,/hosts/$1,")"
+"#;
+
+/// Knows `list --name`, and a series of commands in one argument, of which it answers `dumpxml`.
+const VIRSH: &str = r#"#!/bin/sh
+cd "$STAND_IN/domains" 2>/dev/null || exit 0
+case $* in *" list --name") exec ls ;; esac
+for word in $*; do
+  [ "$previous" != dumpxml ] || names="$names ${word%;}"
+  previous=$word
+done
+exec cat $names </dev/null
 "#;
 
 /// Call this before the first start.
@@ -23,6 +36,7 @@ pub fn prepare(bed: &mut TestBed) -> Result<()> {
     bed.pod.add_volume("/hosts")?;
     bed.image.write("usr/local/bin/stand-in", SERVE, 0o755)?;
     bed.image.write("usr/local/bin/stand-in-shell", SHELL, 0o755)?;
+    bed.image.write("usr/local/bin/virsh", VIRSH, 0o755)?;
     let client = "Host stand-in-*\n ProxyCommand /usr/local/bin/stand-in %h\n UserKnownHostsFile /dev/null\n";
     bed.image
         .write("etc/ssh/ssh_config.d/00-stand-ins.conf", client, 0o644)
@@ -51,6 +65,21 @@ impl StandIn {
         fs::create_dir_all(&folder)?;
         fs::write(folder.join("disk.0"), "")?;
         Ok(fs::write(folder.join("vm.xml"), document)?)
+    }
+
+    /// Makes a guest run there, with this XML of libvirt.
+    pub fn add_domain(&self, id: i64, document: &str) -> Result<()> {
+        let folder = self.0.join("domains");
+        fs::create_dir_all(&folder)?;
+        Ok(fs::write(folder.join(format!("one-{id}")), document)?)
+    }
+
+    /// Lets it see the front-end's directory of a datastore, as on a shared file system.
+    pub fn share_datastore(&self, id: i64) -> Result<()> {
+        Ok(symlink(
+            format!("/var/lib/one/datastores/{id}"),
+            self.0.join(id.to_string()),
+        )?)
     }
 
     /// Makes it unreachable.

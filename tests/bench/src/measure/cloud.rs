@@ -4,6 +4,7 @@
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::net::{TcpStream, UdpSocket};
+use std::ops::Range;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Result, ensure};
@@ -21,6 +22,8 @@ use crate::table::print;
 
 /// As in the vendor's own test.
 pub(super) const VMS_PER_HOST: u32 = 16;
+
+pub(super) const VMS_PER_NETWORK: u32 = 250;
 
 /// monitord must not try to start agents on hosts that are silent between two reports.
 pub(super) const DUMMY_DRIVERS: &str = "
@@ -105,13 +108,10 @@ impl Cloud {
     pub(super) fn grow(&mut self, bed: &TestBed, vms: u32) -> Result<()> {
         let session = bed.session();
         self.add_hosts(bed, vms.div_ceil(VMS_PER_HOST))?;
-        for network in self.vms.div_ceil(250)..vms.div_ceil(250) {
-            let template = format!(
-                "NAME = net-{network}\nVN_MAD = dummy\nBRIDGE = br0\nAR = [TYPE = IP4, IP = 10.{network}.0.1, SIZE = 250]"
-            );
-            bed.call("one.vn.allocate", &[Text(&template), Int(-1)])?;
-        }
-        wait_for_networks(bed, vms.div_ceil(250))?;
+        add_networks(
+            bed,
+            self.vms.div_ceil(VMS_PER_NETWORK)..vms.div_ceil(VMS_PER_NETWORK),
+        )?;
         while self.vms < vms {
             let end = vms.min(self.vms + BATCH);
             load::each_client(|client| {
@@ -126,7 +126,7 @@ impl Cloud {
     }
 
     fn deploy(&self, session: &str, number: u32) -> Result<()> {
-        let template = vm_template(number / 250);
+        let template = vm_template(number / VMS_PER_NETWORK);
         let id = call(&self.owner, "one.vm.allocate", &[Text(&template), Bool(true)])?.parse()?;
         let host = Int((number / VMS_PER_HOST).into());
         call(
@@ -161,6 +161,17 @@ impl Cloud {
         }
         Ok(())
     }
+}
+
+/// The addresses of each network begin at 10.ID.0.1.
+pub(super) fn add_networks(bed: &TestBed, ids: Range<u32>) -> Result<()> {
+    for network in ids.clone() {
+        let template = format!(
+            "NAME = net-{network}\nVN_MAD = dummy\nBRIDGE = br0\nAR = [TYPE = IP4, IP = 10.{network}.0.1, SIZE = {VMS_PER_NETWORK}]"
+        );
+        bed.call("one.vn.allocate", &[Text(&template), Int(-1)])?;
+    }
+    wait_for_networks(bed, ids.end)
 }
 
 /// The format of `MonitorClient` (7.4.0, `src/im_mad/remotes/lib/monitord_client.rb`).
