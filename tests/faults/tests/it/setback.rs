@@ -175,10 +175,10 @@ fn a_detached_image_gets_its_real_size(bed: &mut TestBed) -> Result<()> {
         return Ok(());
     }
     configure(bed)?;
-// A backup with the datastores would bring the small file back.
-bed.pod.environment.remove("ONEPOD_BACKUP_INCLUDE");
-let mut front_end = bed.start_services()?;
-let file = add_image(bed, "NAME=data\nPERSISTENT=YES\nFORMAT=qcow2")?;
+    // A backup with the datastores would bring the small file back.
+    bed.pod.environment.remove("ONEPOD_BACKUP_INCLUDE");
+    let mut front_end = bed.start_services()?;
+    let file = add_image(bed, "NAME=data\nPERSISTENT=YES\nFORMAT=qcow2")?;
     bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &back_up(&front_end)?);
     front_end.run(&["qemu-img", "resize", &file, "8M"])?;
     front_end.stop()?;
