@@ -28,7 +28,8 @@ const FIGURES: [[&str; 4]; 4] = [
         "One restore for each line, with real OpenNebula, after the loss of the database and the volume. All hosts see one system \
          datastore with `TM_MAD=shared`, which is in memory, as is the database. Each host is a stand-in on the front-end's cores: sshd, the \
          real scan, and a script in place of virsh. The guests are copies of one virtual machine with a sparse raw disk, a context and an \
-         address of its own, and nine in ten run. The backup has all guests, or none if they are unknown. oned starts after this stage.",
+         address of its own, and nine in ten run. The backup has all guests, or none if they are unknown. oned starts after this stage. \
+         The stage waits at most 20 s for the hosts, and the rest is compared beside oned.",
     ],
     [
         "compared",
@@ -47,7 +48,8 @@ const FIGURES: [[&str; 4]; 4] = [
         "record",
         "the record",
         "KiB",
-        "The row `ONEPOD_RECOVERY` when the stage has ended. Its column holds 16,384 KiB.",
+        "The row `ONEPOD_RECOVERY` when the stage has ended. Its column holds 16,384 KiB. \
+         The row has only what was found by then and is not confirmed, and is compressed above 11 MiB.",
     ],
 ];
 
