@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 
+use jiff::Timestamp;
 use onepod_database::ids::VMS;
 use onepod_database::rows::LIVE_VMS;
 use onepod_os::error::{BoxError, Explain as _, fail};
@@ -26,6 +27,7 @@ mod definition;
 mod images;
 mod interfaces;
 mod networks;
+mod persistent_copies;
 mod rows;
 mod snapshots;
 
@@ -99,7 +101,11 @@ impl<'a> Adoption<'a> {
     /// Writes the virtual machines, and locks them. oned must not run.
     pub async fn write(&mut self) -> Result<(), BoxError> {
         for (id, (guest, definition)) in &self.guests {
-            let statements = rows::statements(guest, &definition.text, self.front_end).await?;
+            let text =
+                persistent_copies::with_new_images(&definition.text, &definition.diverged, self.front_end)
+                    .await?;
+            let statements = rows::statements(guest, &text, self.front_end).await?;
+            self.record.adopted.insert(*id, Timestamp::now().as_second());
             self.record.adopting.insert(*id);
             self.record.superseded.remove(id);
             self.record.unconfirmed.insert(*id);

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::guest::Guest;
+use crate::record::Record;
 use crate::storage::disk_state::{DiskState, Layout};
-use crate::storage::folder::Stamps;
-use crate::storage::volumes::{self, Volumes};
+use crate::storage::volumes;
 use crate::vm::Vm;
 use crate::vm::disk::{Disk, Store};
 
@@ -21,6 +21,7 @@ use leftovers::Leftover;
 pub(crate) enum Change<'a> {
     Attached(Found<'a>),
     Detached(u32),
+    OlderThanImage(u32),
     Resized { id: u32, mebibytes: u64 },
     Snapshots(u32, DiskState),
     SystemSnapshots(BTreeSet<u32>),
@@ -32,6 +33,7 @@ impl fmt::Display for Change<'_> {
         match self {
             Self::Attached(found) => write!(f, "{found} was attached"),
             Self::Detached(id) => write!(f, "disk {id} was detached"),
+            Self::OlderThanImage(id) => write!(f, "disk {id} is older than its persistent image"),
             Self::Resized { id, mebibytes } => write!(f, "disk {id} has {mebibytes} MiB"),
             Self::Snapshots(id, _) => write!(f, "disk {id} has other snapshots"),
             Self::SystemSnapshots(_) => f.write_str("it has other system snapshots"),
@@ -55,23 +57,24 @@ pub(crate) fn are_known(vm: &Vm, seen: &Guest, pools: &BTreeSet<String>) -> bool
     seen.is_observed() && vm.disks.iter().all(is_known)
 }
 
-pub(crate) fn changes<'a>(
-    vm: &Vm,
-    seen: &'a Guest,
-    volumes: &'a Volumes,
-    images: &Stamps,
-) -> Vec<Change<'a>> {
-    let mut unclaimed = found::all(seen, volumes);
+pub(crate) fn changes<'a>(vm: &Vm, seen: &'a Guest, record: &'a Record) -> Vec<Change<'a>> {
+    let mut unclaimed = found::all(seen, record.volumes_of(vm.guest.id));
     let mut changes = Vec::new();
     for disk in &vm.disks {
         let own: Vec<Found<'_>> = unclaimed.extract_if(.., |found| found.is(disk)).collect();
+        match own
+            .first()
+            .and_then(|found| leftovers::of_known_disk(found, disk, vm, record))
+        {
+            Some(Leftover::SameAsImage) => {
+                changes.push(Change::Detached(disk.id));
+                continue;
+            }
+            Some(Leftover::OlderThanImage) => changes.push(Change::OlderThanImage(disk.id)),
+            None => {}
+        }
         match own.first() {
             None if must_be_found(disk, seen) => changes.push(Change::Detached(disk.id)),
-            Some(found) if let Some(leftover) = leftovers::of_known_disk(found, disk, images) => {
-                changes.push(Change::Detached(disk.id));
-                changes
-                    .extend(matches!(leftover, Leftover::OlderThanImage).then_some(Change::Attached(*found)));
-            }
             Some(found) if !disk.is_read_only && matches!(disk.store, Store::File | Store::Volume(_)) => {
                 changes.extend(
                     found
@@ -85,7 +88,7 @@ pub(crate) fn changes<'a>(
     }
     // A detachment leaves the link to an image behind (OpenNebula/one#8000), so only a domain proves that such a disk is in use.
     unclaimed.retain(|found| found.has_own_data() || (found.drive.is_some() && !vm.has_raw_devices));
-    unclaimed.retain(|found| !leftovers::predates(found, vm, seen));
+    unclaimed.retain(|found| !leftovers::predates(found, vm, seen, record));
     changes.extend(unclaimed.into_iter().map(Change::Attached));
     changes.extend(system_snapshots(vm, seen));
     changes

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use onepod_database::local_files;
 use onepod_database::rows::{LIVE_VMS, Rows};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::files;
@@ -137,6 +138,11 @@ impl<'a> FrontEnd<'a> {
             .get_all(&format!("INHERIT_{kind}_ATTR"))
             .map(|name| name.to_uppercase())
             .collect())
+    }
+
+    pub(crate) fn datastore_location(self) -> Result<String, BoxError> {
+        let configuration = files::read(&self.paths.oned_conf())?.unwrap_or_default();
+        Ok(local_files::location_in(&configuration)?.display().to_string())
     }
 
     pub(crate) async fn body(self, pool: &str, id: i32) -> Result<Option<String>, BoxError> {

@@ -56,6 +56,9 @@ pub(crate) struct Record {
     pub(crate) dismissed: BTreeSet<i32>,
     /// The guests whose adoption has begun and not ended.
     pub(crate) adopting: BTreeSet<i32>,
+    /// The Unix time of each adoption.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) adopted: BTreeMap<i32, i64>,
     pub(crate) differences: Vec<Difference>,
     /// What could not be read or is not this cloud's, by its place.
     pub(crate) remarks: BTreeMap<String, BTreeSet<String>>,

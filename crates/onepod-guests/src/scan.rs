@@ -6,9 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use onepod_database::local_files;
 use onepod_os::error::BoxError;
-use onepod_os::files;
 use serde::Serialize;
 use tokio::sync::{Mutex, OnceCell};
 
@@ -19,7 +17,7 @@ use crate::{FrontEnd, images};
 
 mod answer;
 mod ceph;
-mod shell;
+pub(crate) mod shell;
 
 pub(crate) use answer::Answer;
 use answer::{Directory, MAX_DOCUMENT_BYTES};
@@ -92,7 +90,6 @@ pub(crate) async fn all(
     is_pool_wanted: impl Fn(&str) -> bool,
     front_end: FrontEnd<'_>,
 ) -> Result<(Answers, Listings), BoxError> {
-    let configuration = files::read(&front_end.paths.oned_conf())?.unwrap_or_default();
     let kinds = front_end
         .read("datastore_pool", "TRUE", |datastore| {
             Some((
@@ -109,7 +106,7 @@ pub(crate) async fn all(
     let scan = Scan {
         shell: Shell::new(front_end.tools, question.timeouts.places),
         readers: Shell::new(front_end.tools, question.timeouts.places),
-        location: local_files::location_in(&configuration)?.display().to_string(),
+        location: front_end.datastore_location()?,
         request: Request {
             max_document_bytes: MAX_DOCUMENT_BYTES,
             skipped: &Vec::from_iter(question.skipped),

@@ -3,12 +3,12 @@
 use onepod_os::error::{BoxError, fail};
 use roxmltree::Node;
 
-use super::{attached_disks, interfaces, snapshots};
+use super::{attached_disks, interfaces, persistent_copies, snapshots};
 use crate::disks::{self, Change};
 use crate::guest::Guest;
 use crate::record::Record;
 use crate::storage::folder::QCOW2;
-use crate::vm::disk::{Disk, Store, snapshot_list};
+use crate::vm::disk::{Disk, Store, element as disk, snapshot_list};
 use crate::vm::{BACKUP_CONFIG, Vm};
 use crate::xml::{self, Edits, Path as _};
 use crate::{FrontEnd, backups};
@@ -42,6 +42,8 @@ pub(super) struct Definition {
     pub(super) text: String,
     /// What the owner must know about it.
     pub(super) notes: Vec<String>,
+    /// The persistent disks that get a new image.
+    pub(super) diverged: Vec<u32>,
 }
 
 /// `own` is the XML in the database.
@@ -57,14 +59,28 @@ pub(super) async fn of(
     if !disks::are_known(&vm, guest, &record.pools) {
         return fail("its disks cannot be read. `onepod recover` ends with the reason");
     }
-    let volumes = record.volumes_of(guest.id);
-    let changes = disks::changes(&vm, guest, volumes, &record.written_images);
+    let mut changes = disks::changes(&vm, guest, record);
+    let (mut notes, mut diverged) = (Vec::new(), Vec::new());
+    for change in &mut changes {
+        let Change::OlderThanImage(id) = *change else {
+            continue;
+        };
+        if persistent_copies::is_in_image(id, &vm, guest, front_end).await? {
+            *change = Change::Detached(id);
+            notes.push(format!("disk {id} is detached, and its image has all its data"));
+        } else {
+            diverged.push(id);
+            notes.push(format!(
+                "disk {id} has a new persistent image, because its old one has other data"
+            ));
+        }
+    }
     let attached = attached_disks::describe(&changes, &vm, guest, front_end).await?;
     let text = xml::edit(&text, |vm, edits| {
         replace_disks(vm, &changes, &attached.xml, edits);
     })?;
     // The attached disks can have snapshots too.
-    let changes = disks::changes(&Vm::parse(&text)?, guest, volumes, &record.written_images);
+    let changes = disks::changes(&Vm::parse(&text)?, guest, record);
     let text = xml::edit(&text, |vm, edits| {
         for change in &changes {
             correct(vm, change, edits);
@@ -73,7 +89,8 @@ pub(super) async fn of(
     let text = interfaces::correct(&text, guest, front_end).await?;
     let mut definition = Definition {
         text,
-        notes: Vec::new(),
+        notes,
+        diverged,
     };
     definition.keep_backups_working(&attached.volatile)?;
     Ok(definition)
@@ -106,12 +123,6 @@ fn end_operation(vm: Node<'_, '_>, edits: &mut Edits) {
     backups::start_new_chain(vm, edits);
 }
 
-fn disk<'a>(vm: Node<'a, 'a>, id: u32) -> Option<Node<'a, 'a>> {
-    vm.all("TEMPLATE/DISK")
-        .into_iter()
-        .find(|disk| disk.number("DISK_ID") == Some(id))
-}
-
 fn replace_disks(vm: Node<'_, '_>, changes: &[Change<'_>], attached: &str, edits: &mut Edits) {
     for change in changes {
         if let Change::Detached(id) = change {
@@ -131,6 +142,7 @@ fn correct(vm: Node<'_, '_>, change: &Change<'_>, edits: &mut Edits) {
         Change::Snapshots(id, state) if let Some(disk) = disk(vm, *id) => {
             snapshots::set_of_disk(vm, disk, *id, state, edits);
         }
+        Change::OlderThanImage(id) if let Some(disk) = disk(vm, *id) => edits.remove(disk.at("IMAGE_ID")),
         Change::SystemSnapshots(ids) => snapshots::set_of_system(vm, ids, edits),
         _ => {}
     }

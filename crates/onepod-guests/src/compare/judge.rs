@@ -104,11 +104,10 @@ fn without_proof(vm: &Vm, record: &Record) -> Verdict {
 
 fn other_devices(seen: &Guest, vm: &Vm, record: &Record) -> Vec<String> {
     let own = &vm.guest;
-    let mut reasons: Vec<String> =
-        disks::changes(vm, seen, record.volumes_of(own.id), &record.written_images)
-            .iter()
-            .map(ToString::to_string)
-            .collect();
+    let mut reasons: Vec<String> = disks::changes(vm, seen, record)
+        .iter()
+        .map(ToString::to_string)
+        .collect();
     let is_new = |mac: u64| own.nics.iter().all(|known| known.mac != mac);
     let has_other_interfaces = seen.domain.as_ref().is_some_and(|domain| {
         let has_more = domain.interfaces.iter().any(|interface| is_new(interface.mac));

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::*;
+use crate::storage::volumes::Volumes;
 
 /// Each row is a volume, its snapshot or `-`, its MiB, and the volume and the snapshot that it was cloned from.
 fn listing(rows: &str) -> Volumes {
@@ -51,7 +52,11 @@ fn each_change_of_a_volume_is_named() {
         ),
         ("one-4-7-0 - 64", "disk 0 was detached, disk 0 was attached"),
     ] {
-        let found: Vec<_> = changes(&vm, &Guest::default(), &listing(rows), &Stamps::new())
+        let record = Record {
+            volumes: [(7, listing(rows))].into(),
+            ..Record::default()
+        };
+        let found: Vec<_> = changes(&vm, &Guest::default(), &record)
             .iter()
             .map(ToString::to_string)
             .collect();

@@ -63,21 +63,26 @@ the stale link of a stopped guest: {host: chain 0; image ../../1/a 1M; ln -s ../
 a dangling link: {host: chain 0; ln -s ../../1/a.snap/0 disk.2, changes: []}
 a known disk whose image is gone: {host: ln -s ../../1/a disk.0, changes: [disk 0 was detached]}
 
-# The file 1/a is the persistent image 3.
+# The file 1/a is the persistent image 3, and the restore was at the time 9999999999.
 a persistent copy with new data:
   host: truncate -s 64M disk.0 ../../1/a; touch -d @10 ../../1/a
   disk: &persistent <DRIVER>raw</DRIVER><SOURCE>a</SOURCE><IMAGE_ID>3</IMAGE_ID><PERSISTENT>YES</PERSISTENT>
   changes: []
 a persistent copy that was never written: {host: truncate -s 64M ../../1/a; copy ../../1/a disk.0, disk: *persistent, changes: []}
 a persistent copy that was written back: {host: truncate -s 64M disk.0; copy disk.0 ../../1/a, disk: *persistent, changes: [disk 0 was detached]}
+a persistent copy that was never written, after a move of its image with tar:
+  host: truncate -s 64M ../../1/a; touch -d @10 ../../1/a; copy ../../1/a disk.0
+  disk: *persistent
+  vm: <HISTORY_RECORDS><HISTORY><STIME>20</STIME><RETIME>9999999999</RETIME></HISTORY></HISTORY_RECORDS>
+  changes: []
 a persistent copy whose image was used later:
   host: truncate -s 64M disk.0 ../../1/a; touch -d @10 disk.0
   disk: *persistent
-  changes: [disk 0 was detached, disk 0 was attached]
-a persistent chain that was written back:
+  changes: &older [disk 0 is older than its persistent image]
+a persistent chain whose image has the same length:
   host: chain 0; touch -d @10 disk.0; cp disk.0 ../../1/a
   disk: &chain <SOURCE>a</SOURCE><IMAGE_ID>3</IMAGE_ID><PERSISTENT>YES</PERSISTENT>
-  changes: [disk 0 was detached]
+  changes: *older
 an old persistent chain that a domain uses: {host: chain 0; touch -d @10 disk.0; cp disk.0 ../../1/a; run, disk: *chain, changes: []}
 a copy that was detached before the backup:
   host: chain 0; chain 2
@@ -90,4 +95,8 @@ a new disk with the time of its image:
 a new disk of a guest whose end oned has noticed after the restore:
   host: chain 0; chain 2
   vm: <HISTORY_RECORDS><HISTORY><STIME>20</STIME><RETIME>9999999999</RETIME><ACTION>44</ACTION></HISTORY></HISTORY_RECORDS>
+  changes: *attached
+a new disk of a guest that was operated after the restore:
+  host: chain 0; chain 2
+  vm: <HISTORY_RECORDS><HISTORY><STIME>20</STIME><RETIME>10000000000</RETIME></HISTORY></HISTORY_RECORDS>
   changes: *attached

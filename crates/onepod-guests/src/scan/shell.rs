@@ -26,7 +26,7 @@ const MAX_OUTPUT_BYTES: u64 = 2 << 30;
 const MAX_LINE_BYTES: u64 = 128 << 20;
 
 /// All its programs share one deadline.
-pub(super) struct Shell<'a> {
+pub(crate) struct Shell<'a> {
     tools: &'a Tools,
     timeout: Duration,
     deadline: Instant,
@@ -34,7 +34,7 @@ pub(super) struct Shell<'a> {
 }
 
 impl<'a> Shell<'a> {
-    pub(super) fn new(tools: &'a Tools, timeout: Duration) -> Self {
+    pub(crate) fn new(tools: &'a Tools, timeout: Duration) -> Self {
         Self {
             tools,
             timeout,
@@ -44,7 +44,7 @@ impl<'a> Shell<'a> {
     }
 
     /// `read` gets each line of the output, and says whether the answer is complete. `input` is called when the program starts.
-    pub(super) async fn run(
+    pub(crate) async fn run(
         &self,
         host: Option<&str>,
         words: &[&str],

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::disks;
-use crate::storage::volumes::Volumes;
+use crate::record::Record;
 use crate::vm::Vm;
 
 /// Runs in the folder of VM 7. `chain N` is a qcow2 disk, and `snap A B` puts the file B on top of the file A. `copy` keeps
@@ -102,13 +102,16 @@ fn each_change_of_a_file_is_named() {
             answer.remarks.is_empty() && answer.guests.len() == 1,
             "{answer:?}"
         );
-        let volumes = Volumes::new();
-        let images = answer.images[0]
-            .stamp
-            .map(|stamp| (3, stamp))
-            .into_iter()
-            .collect();
-        let changes = disks::changes(&vm, &answer.guests[0], &volumes, &images);
+        let record = Record {
+            since: 9_999_999_999,
+            written_images: answer.images[0]
+                .stamp
+                .map(|stamp| (3, stamp))
+                .into_iter()
+                .collect(),
+            ..Record::default()
+        };
+        let changes = disks::changes(&vm, &answer.guests[0], &record);
         assert_eq!(
             changes.iter().map(ToString::to_string).collect::<Vec<_>>(),
             case.changes

@@ -117,3 +117,10 @@ fn store(disk: Node<'_, '_>, vm: &str) -> Store {
 pub(crate) fn pool_or_default(name: &str) -> &str {
     if name.is_empty() { "one" } else { name }
 }
+
+/// The element `DISK` with this id.
+pub(crate) fn element<'a>(vm: Node<'a, 'a>, id: u32) -> Option<Node<'a, 'a>> {
+    vm.all("TEMPLATE/DISK")
+        .into_iter()
+        .find(|disk| disk.number("DISK_ID") == Some(id))
+}

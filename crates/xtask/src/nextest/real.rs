@@ -31,6 +31,7 @@ pub(crate) const TESTS: &str = "\
     | test(=setback::interrupted::only_a_guest_that_never_booted_is_retried) \
     | test(=setback::orders::oneflow_terminates_nothing) \
     | test(=setback::orders::scheduled_actions_and_retention_wait) \
+    | test(=setback::persistent_copies::a_datastore_without_its_times_loses_no_data) \
     | test(=stalls::clients_read_while_the_server_is_read_only) \
     | test(=stored_recovery::an_open_recovery_of_2931480f_continues) \
     | test(=sunstone::a_link_leads_to_its_page) \

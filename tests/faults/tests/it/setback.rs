@@ -8,6 +8,7 @@ use crate::prelude::*;
 
 mod interrupted;
 mod orders;
+mod persistent_copies;
 
 /// Two examinations.
 const EXAMINATION_TIMEOUT: Duration = Duration::from_secs(80);

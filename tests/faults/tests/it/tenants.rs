@@ -95,7 +95,7 @@ impl Tenant {
 }
 
 /// Waits until the object has this text in an element, and returns its XML. An error of the object is the error of this call.
-fn wait_for(bed: &TestBed, kind: &str, id: i64, (name, value): (&str, &str)) -> Result<String> {
+pub(crate) fn wait_for(bed: &TestBed, kind: &str, id: i64, (name, value): (&str, &str)) -> Result<String> {
     let xml = until(
         &format!("{name} {value} of the {kind} {id}"),
         DRIVER_TIMEOUT,

@@ -1,0 +1,90 @@
+//! Settles the local copy of a persistent disk that is older than its image. Only the content decides: a copy whose data the image has
+//! is detached, and any other gets an image of its own, so that neither file ever replaces the other.
+
+use std::path::Path;
+use std::time::Duration;
+
+use onepod_database::counters;
+use onepod_os::error::{BoxError, Explain as _};
+use onepod_os::files;
+
+use crate::FrontEnd;
+use crate::guest::{Guest, Place};
+use crate::scan::shell::Shell;
+use crate::vm::{Vm, disk};
+use crate::xml::{self, Path as _};
+
+const READ_TIMEOUT: Duration = Duration::from_hours(12);
+
+/// Prints the digest of the disk `$0`, and then those of its snapshots.
+const DIGESTS: &str = r#"echo; digest() { printf 'onepod:'; sha256sum <"$1"; }; digest "$0"
+for file in "$0".snap/[0-9]*; do [ ! -f "$file" ] || [ "$file" -ef "$0" ] || digest "$file"; done"#;
+
+pub(super) async fn is_in_image(
+    id: u32,
+    vm: &Vm,
+    guest: &Guest,
+    front_end: FrontEnd<'_>,
+) -> Result<bool, BoxError> {
+    let (Some(disk), Some(datastore)) = (vm.disks.iter().find(|disk| disk.id == id), guest.datastore) else {
+        return Ok(false);
+    };
+    let location = match &guest.place {
+        Place::Aside(directory) => directory.clone(),
+        _ => front_end.datastore_location()?,
+    };
+    let copy = format!("{location}/{datastore}/{}/disk.{id}", guest.id);
+    tracing::info!(
+        "recovery: reading disk {id} of VM {} and its image, {} MiB each",
+        guest.id,
+        disk.mebibytes
+    );
+    let shell = Shell::new(front_end.tools, READ_TIMEOUT);
+    let (copy, image) = tokio::try_join!(
+        digests(&shell, guest.place.host(), &copy),
+        digests(&shell, None, &disk.source)
+    )?;
+    Ok(copy == image)
+}
+
+async fn digests(shell: &Shell<'_>, host: Option<&str>, path: &str) -> Result<Vec<String>, BoxError> {
+    let mut digests = Vec::new();
+    let read = |line: &str| {
+        digests.extend(line.strip_prefix("onepod:").map(str::to_owned));
+        !digests.is_empty()
+    };
+    shell
+        .run(host, &["sh", "-ec", DIGESTS, path], || Ok(String::new()), read)
+        .await
+        .explain(|error| format!("cannot read {path}: {error}"))?;
+    Ok(digests)
+}
+
+/// Gives these disks the next ids of images, which `images` then registers. Each file is empty until a driver writes its disk back.
+/// oned must not run.
+pub(super) async fn with_new_images(
+    text: &str,
+    disks: &[u32],
+    front_end: FrontEnd<'_>,
+) -> Result<String, BoxError> {
+    let document = xml::parse(text)?;
+    let mut edits = xml::Edits::default();
+    for disk in disks
+        .iter()
+        .filter_map(|id| disk::element(document.root_element(), *id))
+    {
+        let allocate = "UPDATE pool_control SET last_oid = last_oid + 1 WHERE tablename = 'image_pool'";
+        front_end.rows.commit(&[allocate.to_owned()]).await?;
+        let id = counters::read(front_end.settings, front_end.paths)
+            .await?
+            .remove("image_pool")
+            .ok_or("the database has no counter of images")?;
+        let name = format!("recovered-{id}");
+        let source = Path::new(disk.string("SOURCE")).with_file_name(&name);
+        files::write(&source, b"", 0o660)?;
+        edits.set(disk, "IMAGE_ID", &id);
+        edits.set(disk, "IMAGE", &name);
+        edits.set(disk, "SOURCE", &source.display());
+    }
+    Ok(edits.apply(text))
+}

@@ -1,0 +1,87 @@
+//! The local copies of persistent disks, with a guest on libvirt.
+
+use support::hypervisors::{GUEST, Hosts};
+use support::opennebula::text;
+
+use super::add_image;
+use crate::backup_steps::{back_up, configure};
+use crate::prelude::*;
+use crate::tenants::wait_for;
+
+const NETWORK: u8 = 24;
+const POWERED_OFF: (&str, &str) = ("STATE", "8");
+
+/// The disks 0 and 1 stay attached and have new data, which change no file's length. Disk 2 is detached after the backup.
+#[fault]
+fn a_datastore_without_its_times_loses_no_data(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("guests on libvirt") {
+        return Ok(());
+    }
+    configure(bed)?;
+    bed.pod.environment.remove("ONEPOD_BACKUP_INCLUDE");
+    let (hosts, mut front_end) = Hosts::with_front_end(bed, NETWORK)?;
+    let formats = ["qcow2", "raw", "qcow2"];
+    let (mut files, mut disks) = (Vec::new(), Vec::new());
+    for (id, format) in formats.iter().enumerate() {
+        let file = add_image(
+            bed,
+            &format!("NAME=data-{id} PERSISTENT=YES DEV_PREFIX=vd FORMAT={format}"),
+        )?;
+        front_end.run(&["qemu-io", "-f", format, "-c", "write -P 1 0 4k", &file])?;
+        files.push(file);
+        disks.push(format!("DISK=[IMAGE=data-{id}]"));
+    }
+    bed.call(
+        "one.vm.allocate",
+        &[Text(&format!("{GUEST} {}", disks.join(" "))), Bool(true)],
+    )?;
+    bed.call("one.vm.deploy", &[Int(0), Int(0), Bool(false), Int(0)])?;
+    wait_for(bed, "vm", 0, ("LCM_STATE", "3"))?;
+    bed.call("one.vm.action", &[Text("poweroff-hard"), Int(0)])?;
+    wait_for(bed, "vm", 0, POWERED_OFF)?;
+    for (id, format) in formats.iter().enumerate() {
+        hosts.first.run(&format!(
+            "qemu-io -f {format} -c 'write -P 2 0 4k' ~oneadmin/datastores/0/0/disk.{id}"
+        ))?;
+    }
+    bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", &back_up(&front_end)?);
+    bed.call("one.vm.detach", &[Int(0), Int(2)])?;
+    wait_for(bed, "image", 3, ("STATE", "1"))?;
+    for file in &files {
+        front_end.run(&["touch", "--date=2 seconds", file])?;
+    }
+    front_end.stop()?;
+    bed.database.clear()?;
+    let front_end = bed.start_services()?;
+
+    expect(
+        &front_end.run(&["onepod", "recover", "adopt", "0"])?,
+        &[
+            "VM 0 is adopted",
+            "disk 0 has a new",
+            "disk 1 has a new",
+            "disk 2 is detached",
+        ],
+    )?;
+    let vm = bed.call("one.vm.info", &[Int(0)])?;
+    ensure!(vm.matches("<DISK>").count() == 2, "{vm}");
+    bed.call("one.vm.action", &[Text("resume"), Int(0)])?;
+    wait_for(bed, "vm", 0, ("LCM_STATE", "3"))?;
+    bed.call("one.vm.action", &[Text("terminate-hard"), Int(0)])?;
+    wait_for(bed, "vm", 0, ("STATE", "6"))?;
+    let new: i64 = text(&vm, "IMAGE_ID").parse()?;
+    for (id, pattern) in [(1, 1), (2, 1), (3, 2), (new, 2), (new + 1, 2)] {
+        wait_for(bed, "image", id, ("STATE", "1"))?;
+        let image = bed.call("one.image.info", &[Int(id)])?;
+        let read = format!("read -P {pattern} 0 4k");
+        front_end.run(&[
+            "qemu-io",
+            "-f",
+            text(&image, "FORMAT"),
+            "-c",
+            &read,
+            text(&image, "SOURCE"),
+        ])?;
+    }
+    Ok(())
+}
