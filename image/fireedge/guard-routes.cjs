@@ -1,6 +1,7 @@
 // A part of guards.cjs. It has the routes of FireEdge 7.0 to 7.4 that make a file's path or a command's arguments from a request.
 // Each guard is a handler of the route itself, after FireEdge's check of the session, so it sees the parameters as the route does.
 const commands = require("./commands.cjs");
+const consoleTokens = require("./console-tokens.cjs");
 const permissions = require("./permissions.cjs");
 
 const ID = { pattern: /^\d{1,10}$/, description: "a number" };
@@ -19,7 +20,7 @@ const ROUTES = {
   "get /system/profiles": [forms("query", { id: BASENAME })],
   "get /system/vmmconfig": [forms("query", { hypervisor: BASENAME })],
   "get /vm/:id/logs": [forms("params", { id: ID }), permissions.requireLocalVm],
-  "get /vm/:id/guacamole/:type": [forms("params", { id: ID }), permissions.requireVmOfConsole],
+  "get /vm/:id/guacamole/:type": [forms("params", { id: ID }), permissions.requireVmOfConsole, consoleTokens.signAnswer],
   "post /vm/save/:id": [forms("params", { id: ID }), forms("body", { name: NAME })],
   "post /marketapp/vmimport/:id": [forms("params", { id: ID }), forms("body", { marketId: NAME, vmname: NAME })],
   "post /marketapp/export/:id": [

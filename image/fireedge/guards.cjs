@@ -1,5 +1,5 @@
 // Loaded into FireEdge. It attaches the guards to FireEdge's libraries before FireEdge uses them.
-const { existsSync } = require("node:fs");
+const { existsSync, readFileSync } = require("node:fs");
 const { createRequire } = require("node:module");
 
 // The processes that FireEdge forks load this file too, and the simulated FireEdge has none of the libraries.
@@ -8,4 +8,6 @@ if (process.argv[1]?.endsWith("/dist/index.js") && !existsSync("/usr/lib/onesim"
   require("./guard-sessions.cjs").attach(requireOfFireEdge);
   require("./guard-routes.cjs").attach(requireOfFireEdge);
   require("./guard-consoles.cjs").attach(requireOfFireEdge);
+  require("./console-tokens.cjs").attach(requireOfFireEdge);
+  if (readFileSync(process.argv[1]).includes("saml_user")) require("./guard-saml.cjs").attach(requireOfFireEdge);
 }

@@ -29,13 +29,16 @@ async function guacd(client) {
   client.write(`4.name,5.${await receive(vnc, /\((one-\d)\)/)};`);
 }
 
-async function open(answer) {
-  const query = new URLSearchParams({ token: JSON.parse(answer).data, rangeports: "5900:65536" });
-  const [name] = await once(new WebSocket(`ws://127.0.0.1:2616/fireedge/guacamole?${query}`), "message");
-  return /one-\d/.exec(name)[0];
+async function open(token) {
+  const query = new URLSearchParams({ token, rangeports: "5900:65536" });
+  const socket = new WebSocket(`ws://127.0.0.1:2616/fireedge/guacamole?${query}`);
+  const [name] = await Promise.race([once(socket, "message"), once(socket, "close")]);
+  return /one-\d/.exec(name)?.[0] ?? "refused";
 }
 
 createServer(guacd).listen(4822, "127.0.0.1", async () => {
-  console.log(...(await Promise.all(process.argv.slice(1).map(open))));
+  const tokens = process.argv.slice(1).map((answer) => JSON.parse(answer).data);
+  const unsigned = btoa(JSON.stringify({ ...JSON.parse(atob(tokens[0])), signature: undefined }));
+  console.log(...(await Promise.all([...tokens, unsigned].map(open))));
   process.exit();
 });

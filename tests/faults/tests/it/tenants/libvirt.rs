@@ -64,5 +64,5 @@ fn guests_get_their_files_and_their_consoles(bed: &mut TestBed) -> Result<()> {
         &token(0)?,
         &token(1)?,
     ])?;
-    expect(&shown, &["one-0 one-1"])
+    expect(&shown, &["one-0 one-1 refused"])
 }

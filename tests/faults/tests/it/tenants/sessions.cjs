@@ -22,7 +22,11 @@ async function logIn(path, body) {
   let answer = await send("POST", path, body);
   // 7.0 ends a SAML login in Sunstone's page.
   const cookie = answer.headers.get("set-cookie")?.split(";")[0];
-  if (cookie?.startsWith("saml_user=")) answer = await send("GET", "../sunstone", undefined, { cookie });
+  if (cookie?.startsWith("saml_user=")) {
+    // Another browser must not use this login up.
+    await send("GET", "../sunstone", undefined, { cookie: `saml_user=${user}` });
+    answer = await send("GET", "../sunstone", undefined, { cookie });
+  }
   const token = /eyJ[\w-]+\.[\w.-]+/.exec(`${[...answer.headers]} ${await answer.text()}`)?.[0];
   if (!token) return undefined;
   const { aud, jti } = JSON.parse(Buffer.from(token.split(".")[1], "base64url"));
