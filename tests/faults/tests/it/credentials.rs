@@ -111,7 +111,12 @@ fn change_by_hand(bed: &mut TestBed) -> Result<()> {
 #[fault]
 fn only_an_existing_cloud_keeps_a_secret_of_oned(bed: &mut TestBed) -> Result<()> {
     const ADVICE: &str = "rotate serveradmin";
-    const ROTATE: [&str; 3] = ["onepod", "rotate", "serveradmin"];
+    let page = include_str!("../../../../docs/credentials.md");
+    let command = page
+        .lines()
+        .find(|line| line.ends_with(ADVICE))
+        .context("the page has no such command")?;
+    let rotate = ["sh", "-c", &command.replace("kubectl opennebula", "onepod")];
     let folder = bed.pod.volume().join(".one");
     let read = |name| fs::read_to_string(folder.join(name));
     let is_advised = |front_end: &Container| {
@@ -132,7 +137,7 @@ fn only_an_existing_cloud_keeps_a_secret_of_oned(bed: &mut TestBed) -> Result<()
     bed.pod.environment.extend(setting);
     let mut front_end = bed.start_services()?;
     front_end
-        .exec(&[], &ROTATE)?
+        .exec(&[], &rotate)?
         .expect_error(1, &["SERVERADMIN_SECRET"])?;
     ensure!(!is_advised(&front_end)?);
     let weak = read("sunstone_auth")?;
@@ -142,7 +147,7 @@ fn only_an_existing_cloud_keeps_a_secret_of_oned(bed: &mut TestBed) -> Result<()
     let mut front_end = bed.start_services()?;
     ensure!(is_advised(&front_end)? && read("sunstone_auth")? == weak);
     bed.login()?;
-    expect(&front_end.run(&ROTATE)?, &["serveradmin has a new secret"])?;
+    expect(&front_end.run(&rotate)?, &["serveradmin has a new secret"])?;
     bed.login()?;
     front_end.wait_started()?;
     ensure!(!is_advised(&front_end)? && read("oneflow_auth")? != weak && read("one_key")? == key);

@@ -38,7 +38,10 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
         found.extend(pending(&checks.progress, inventory));
         found.extend(objects(&checks.progress, inventory));
     }
-    found.push(checks.is_serveradmin_secret_weak.then(|| Warning.finding("serveradmin's secret looks like one that oned has generated, which can be guessed. Run `onepod rotate serveradmin`.")));
+    found.push(Warning.when(
+        checks.is_serveradmin_secret_weak,
+        "serveradmin's secret looks like one that oned has generated, which can be guessed. Run `onepod rotate serveradmin`.",
+    ));
     found.into_iter().flatten().collect()
 }
 
