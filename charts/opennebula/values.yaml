@@ -652,7 +652,7 @@ hypervisors:
   # @schema address
   address: ""
   # Port for ssh of this Service and of service.ssh. 0 means 22, which a new load balancer on k3s must confirm, because it takes the nodes'
-  # own port. After a change, run the join script again.
+  # own port.
   # @schema {"minimum": 0, "maximum": 65535}
   sshPort: 0
   # Its ports with the type NodePort. With other types they are sshPort, monitord.port and 5030.
@@ -678,6 +678,9 @@ fencing:
   # Secret with the login of the hosts' BMCs, in the keys username and password. Empty: no fencing.
   # @schema secretName
   existingSecret: ""
+  # How long a host must be silent before it is powered off, at least 30. 0: until it has been in the state ERROR for two minutes.
+  # @schema {"minimum": 0, "maximum": 86400}
+  silenceSeconds: 0
 
 # Access by host name, to the web interface and the other services.
 ingress:

@@ -138,6 +138,18 @@ groups:
             {{ $value }} virtual machines or images wait for drivers that are gone. For the commands that continue them: "kubectl -n {{ $labels.namespace }}
             exec {{ $labels.pod }} -c opennebula -- onepod recover".
 
+      # OpenNebulaHostDown follows if guests stay on the host.
+      - alert: OpenNebulaHostFencing
+        expr: |-
+          max by (namespace, pod, one_host_id, state) (onepod_host_fencing{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+"}) == 1
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: Host {{ $labels.one_host_id }} of the cloud {{ $labels.namespace }}/{{ $labels.pod }} does not answer, and is {{ $labels.state }}
+          description: >-
+            For the reason and its guests: "kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c opennebula -- onepod status".
+
       # Half an hour is enough for most downloads. A clone or a quiesced zone is paused, and has no alert.
       - alert: OpenNebulaNotAsDeclared
         expr: |-

@@ -10,6 +10,7 @@ mod credentials;
 mod document;
 mod endpoint;
 mod error;
+mod fields;
 mod objects;
 mod stream;
 mod tls;

@@ -3,14 +3,12 @@
 
 use std::fs;
 
-use one_xmlrpc::{Endpoint, Object, Pool};
+use one_xmlrpc::{Endpoint, Object, Pool, fields};
 use onepod_os::files::mounts;
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
 use onepod_status::StatusBoard;
 use onepod_status::view::UnusableDatastore;
-
-use crate::fields::fields;
 
 /// Drivers that run their commands on the front-end unless `BRIDGE_LIST` names a host (7.4.0, `src/tm_mad` and `src/datastore_mad`).
 const BRIDGED_DRIVERS: [&str; 4] = ["ceph", "fs_lvm", "fs_lvm_ssh", "lvm"];

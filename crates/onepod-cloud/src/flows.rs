@@ -4,11 +4,10 @@
 //! quota and sight (`LifeCycleManager.catch_up`, 7.4.0).
 
 use jiff::{SignedDuration, Timestamp};
-use one_xmlrpc::{Client, Error, Object, Pool};
+use one_xmlrpc::{Client, Error, Object, Pool, fields};
 use onepod_status::{ObjectKind, OperationView};
 use serde::Deserialize;
 
-use crate::fields::fields;
 use crate::operations::details::Details;
 
 /// A service that has not changed for this long waits for something that may never come, such as a host.

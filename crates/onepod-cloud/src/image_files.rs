@@ -9,15 +9,13 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
-use one_xmlrpc::{Endpoint, Object, Pool};
+use one_xmlrpc::{Endpoint, Object, Pool, fields};
 use onepod_os::error::BoxError;
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
 use onepod_status::StatusBoard;
 use tokio::task::spawn_blocking;
-
-use crate::fields::fields;
 
 pub mod guard;
 mod marker;

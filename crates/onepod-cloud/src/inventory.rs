@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use one_xmlrpc::{Client, Endpoint, Object, Pool};
+use one_xmlrpc::{Client, Endpoint, Object, Pool, fields};
 use onepod_os::error::BoxError;
 use onepod_os::files::space::{Capacity, Space};
 use onepod_os::paths::Paths;
@@ -19,7 +19,6 @@ use crate::exporter;
 use crate::exporter::backups::{Backups, Jobs};
 use crate::exporter::pools::{Datastores, Hosts, Networks, PoolMetrics};
 use crate::exporter::vms::VirtualMachines;
-use crate::fields::fields;
 use crate::operations::lcm_states;
 
 mod login;

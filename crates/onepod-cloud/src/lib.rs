@@ -1,4 +1,4 @@
-//! What onepod does with a running OpenNebula through its API: zones, operations, hosts, declared objects, and metrics.
+//! What onepod does with a running OpenNebula through its API: zones, operations, declared objects, and metrics.
 
 #![expect(
     missing_docs,
@@ -10,10 +10,8 @@ pub mod checks;
 pub mod datastores;
 pub mod declared;
 pub mod exporter;
-mod fields;
 mod flows;
 pub mod hooks;
-pub mod hosts;
 pub mod image_files;
 pub mod inventory;
 pub mod leader;
@@ -25,3 +23,12 @@ pub mod recover;
 pub mod settle;
 pub mod showback;
 pub mod uploads;
+
+/// Aliases of items in `onepod_hosts`.
+#[doc(hidden)]
+pub mod hosts {
+    pub use onepod_hosts::{
+        API_TIMEOUT, Driver, Host, HostName, HostState, NO_ADDRESS, check, drivers, join, register,
+        registered, sync,
+    };
+}

@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use one_xmlrpc::{Client, Error, Object, Pool};
+use one_xmlrpc::{Client, Error, Object, Pool, fields};
 use onepod_database::objects;
 use onepod_settings::MySql;
 use onepod_status::{ObjectKind, OperationView};
 
-use crate::fields::fields;
 use crate::flows;
 
 pub(crate) mod details;

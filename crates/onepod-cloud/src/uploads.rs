@@ -6,14 +6,13 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use jiff::{SignedDuration, Timestamp};
-use one_xmlrpc::{Endpoint, Object, Pool};
+use one_xmlrpc::{Endpoint, Object, Pool, fields};
 use onepod_os::error::BoxError;
 use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_settings::auth;
 use tokio::task::spawn_blocking;
 
-use crate::fields::fields;
 use crate::operations;
 
 pub mod new_image;

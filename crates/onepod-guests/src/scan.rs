@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use onepod_hosts::shell::Shell;
 use onepod_os::error::BoxError;
 use serde::Serialize;
 use tokio::sync::{Mutex, OnceCell};
@@ -17,12 +18,13 @@ use crate::{FrontEnd, images};
 
 mod answer;
 mod ceph;
-pub(crate) mod shell;
 
 pub(crate) use answer::Answer;
 use answer::{Directory, MAX_DOCUMENT_BYTES};
 pub(crate) use ceph::Listings;
-use shell::Shell;
+
+/// Enough for 100,000 folders of guests.
+const MAX_OUTPUT_BYTES: u64 = 2 << 30;
 
 /// `enum DatastoreType`.
 const SYSTEM_DATASTORE: u8 = 1;
@@ -103,9 +105,10 @@ pub(crate) async fn all(
         image_datastores.extend((!is_system).then_some(id));
         local_datastores.extend(is_local.then_some(id));
     }
+    let shell = |timeout| Shell::new(front_end.tools, timeout).with_output_limit(MAX_OUTPUT_BYTES);
     let scan = Scan {
-        shell: Shell::new(front_end.tools, question.timeouts.places),
-        readers: Shell::new(front_end.tools, question.timeouts.places),
+        shell: shell(question.timeouts.places),
+        readers: shell(question.timeouts.places),
         location: front_end.datastore_location()?,
         request: Request {
             max_document_bytes: MAX_DOCUMENT_BYTES,
@@ -118,7 +121,7 @@ pub(crate) async fn all(
         images: Vec::from_iter(images::paths(front_end).await?),
         directories: Mutex::default(),
     };
-    let bridges = Shell::new(front_end.tools, question.timeouts.pools);
+    let bridges = shell(question.timeouts.pools);
     let (answers, listings) = tokio::join!(
         join_all(question.places.iter().map(|place| scan.place(place))),
         ceph::list(is_pool_wanted, &bridges, front_end)

@@ -1,5 +1,6 @@
 //! Continues a recovery beside the running oned, and shows it in the status.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
@@ -110,7 +111,17 @@ async fn has_dismissed_operations(record: &Record, front_end: FrontEnd<'_>) -> R
 
 async fn publish(record: &Record, front_end: FrontEnd<'_>, board: &StatusBoard) -> Result<(), BoxError> {
     let file = front_end.paths.unexamined_hosts();
-    let names: String = record.silent.keys().flat_map(|name| [name, "\n"]).collect();
+    // An offline host is not among the silent ones, and can be enabled at any time.
+    let hosts = if record.since > 0 {
+        front_end
+            .rows
+            .select(["oid", "name"], "host_pool", "TRUE")
+            .await?
+    } else {
+        BTreeMap::new()
+    };
+    let unexamined = hosts.values().filter(|name| !record.examined.contains(*name));
+    let names: String = unexamined.flat_map(|name| [name, "\n"]).collect();
     if files::read(&file)?.unwrap_or_default() != names.as_bytes() {
         files::write(&file, names.as_bytes(), 0o600)?;
     }

@@ -5,6 +5,7 @@
 use std::fmt;
 
 use onepod_status::declared::DeclaredState;
+use onepod_status::hosts::HostsView;
 use onepod_status::probes::{BOUNDS, ProbeStats};
 use onepod_status::storage::{StorageView, VolumeState};
 use onepod_status::view::{Phase, Role, Status};
@@ -21,6 +22,8 @@ use prometheus_client::registry::Registry;
 use super::Sources;
 use super::usage::{self, Usage};
 
+mod hosts;
+
 pub(super) const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 pub(super) fn render(sources: &Sources) -> Result<String, fmt::Error> {
@@ -28,6 +31,7 @@ pub(super) fn render(sources: &Sources) -> Result<String, fmt::Error> {
     registry.register_collector(Box::new(Scrape {
         status: sources.status(),
         storage: sources.board.storage(),
+        hosts: sources.board.hosts(),
         probes: sources.board.probes(),
         start_seconds: sources.board.start_seconds(),
         records: sources.log.totals(),
@@ -43,6 +47,7 @@ pub(super) fn render(sources: &Sources) -> Result<String, fmt::Error> {
 struct Scrape {
     status: Status,
     storage: StorageView,
+    hosts: HostsView,
     probes: Vec<ProbeStats>,
     start_seconds: Vec<(String, f64)>,
     records: Vec<(String, u64)>,
@@ -65,6 +70,7 @@ impl Collector for Scrape {
         self.storage(&mut out)?;
         self.lease(&mut out)?;
         self.interrupted(&mut out)?;
+        hosts::encode(&self.hosts, &mut out)?;
         self.declared(&mut out)?;
         self.zones(&mut out)?;
         self.backup(&mut out)?;

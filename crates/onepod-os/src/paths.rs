@@ -143,7 +143,7 @@ paths! {
     timers = "var/lib/one/.onepod/timers"
     /// The list of the remotes that the last release installed.
     remotes_manifest = "var/lib/one/.onepod/remotes.manifest"
-    /// The release and the user's files that the hypervisors got last.
+    /// The remotes that a development build up to 6 has last copied to the hypervisors.
     synced_remotes = "var/lib/one/.onepod/synced-release"
     /// The hypervisors that did not get them.
     unsynced_hosts = "var/lib/one/.onepod/unsynced-hosts"
@@ -189,8 +189,14 @@ paths! {
     declared_request = "run/onepod/cloud.request"
     /// The result of its last pass, for the status.
     declared_report = "run/onepod/cloud.json"
-    /// The hosts that an open recovery has not examined, for `image/hooks/fence_host.rb`.
+    /// The hosts that an open recovery has not examined, for fencing.
     unexamined_hosts = "run/onepod/unexamined-hosts"
+    /// A file for each request of a command to look at hosts again.
+    host_requests = "run/onepod/host-requests"
+    /// The logins of the BMCs. Fencing is on if this directory exists.
+    fencing_logins = "run/secrets/fencing"
+    /// oned writes its configuration here at each start.
+    running_oned_conf = "var/lib/one/config"
     /// The id of a zone that onepod has set up, for `image/fireedge/own-zone.cjs`.
     zone_id = "run/onepod/zone-id"
     /// The places with secrets, for `image/drivers/protected_paths.rb`.

@@ -27,6 +27,7 @@ pub(crate) mod error;
 pub mod external_auth;
 pub mod extra_files;
 pub mod federation;
+mod fencing;
 pub mod helm;
 pub mod identity;
 mod load;
@@ -109,6 +110,7 @@ pub struct Settings {
     /// Boxed, because settings are part of large futures.
     purge: Option<Box<Purge>>,
     hypervisor_drivers: BTreeSet<String>,
+    fencing_silence: Option<Duration>,
     stop_timeout: Option<Duration>,
     disabled: BTreeSet<String>,
     enabled: BTreeSet<String>,
@@ -308,6 +310,11 @@ impl Settings {
     /// Empty: all that the release has.
     pub fn hypervisor_drivers(&self) -> &BTreeSet<String> {
         &self.hypervisor_drivers
+    }
+
+    /// How long a host must be silent before it is fenced, if the user has said so.
+    pub fn fencing_silence(&self) -> Option<Duration> {
+        self.fencing_silence
     }
 
     /// Replaces the time of services.toml in which all services must stop.

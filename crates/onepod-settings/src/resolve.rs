@@ -141,6 +141,7 @@ impl Resolver<'_> {
         let backup = self.backup(source);
         let purge = self.purge();
         let hypervisor_drivers = self.value("OPENNEBULA_HYPERVISOR_DRIVERS", values::driver_names);
+        let fencing_silence = self.value("ONEPOD_FENCING_SILENCE", super::fencing::silence);
         let (config, overrides, external_auth) = self.config_file();
         let restore = self.restore(&overrides);
         let zone_role = self.zone_role(database.as_ref(), &overrides, restore.as_ref());
@@ -191,6 +192,7 @@ impl Resolver<'_> {
             }),
             purge: purge.map(Box::new),
             hypervisor_drivers: hypervisor_drivers.unwrap_or_default(),
+            fencing_silence,
             stop_timeout,
             disabled,
             enabled,

@@ -238,6 +238,13 @@ pub(crate) const TABLE: &[Setting] = &[
         form: Form::Plain,
     },
     Setting {
+        name: "ONEPOD_FENCING_SILENCE",
+        helm_values: &["fencing.silenceSeconds"],
+        default: "2 minutes in the state ERROR",
+        description: "Seconds for which a host must be silent before it is fenced, from 30 to 86400. Fencing needs the login of the BMCs in /run/secrets/fencing.",
+        form: Form::Plain,
+    },
+    Setting {
         name: "ONEPOD_LISTEN",
         helm_values: &[],
         default: LISTEN_ADDRESS,

@@ -20,6 +20,7 @@ pub mod declared;
 mod errors;
 pub mod growth;
 pub mod guests;
+pub mod hosts;
 pub mod inventory;
 pub mod probes;
 mod reasons;
@@ -78,6 +79,7 @@ struct Shared {
     next_inventory: Instant,
     failed_timers: BTreeSet<String>,
     guests: guests::GuestsView,
+    hosts: hosts::HostsView,
     checks: checks::ChecksView,
 }
 
@@ -100,6 +102,7 @@ impl Default for Shared {
             next_inventory: Instant::now(),
             failed_timers: BTreeSet::new(),
             guests: guests::GuestsView::default(),
+            hosts: hosts::HostsView::default(),
             checks: checks::ChecksView::default(),
         }
     }

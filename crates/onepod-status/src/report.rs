@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::StatusBoard;
 use crate::checks::ChecksView;
 use crate::guests::GuestsView;
+use crate::hosts::HostsView;
 use crate::inventory::InventoryView;
 use crate::storage::StorageView;
 use crate::view::Status;
@@ -28,6 +29,8 @@ pub struct StatusReport {
     pub guests: GuestsView,
     #[serde(default)]
     pub checks: ChecksView,
+    #[serde(default)]
+    pub hosts: HostsView,
 }
 
 impl From<Status> for StatusReport {
@@ -49,6 +52,7 @@ impl StatusBoard {
             failed_timers: shared.failed_timers.clone(),
             guests: shared.guests.clone(),
             checks: shared.checks.clone(),
+            hosts: shared.hosts.clone(),
         }
     }
 }

@@ -48,6 +48,12 @@ enum Verb {
     /// One side of the starts of guests, in namespaces of its own
     #[command(hide = true)]
     Boot(front_end::Args),
+    /// One side of the death of a host, in namespaces of its own
+    #[command(hide = true)]
+    DeadHost(front_end::Args),
+    /// Many healthy hosts, in namespaces of their own
+    #[command(hide = true)]
+    HostsAtRest(front_end::Args),
     /// Frequent backups and the examination of hosts, in namespaces of their own
     #[command(hide = true)]
     Recovery(front_end::Args),
@@ -106,6 +112,8 @@ fn main() -> ExitCode {
         Verb::Idle(args) => measure::idle::watch(&args),
         Verb::Metrics(args) => measure::metrics::read(&args),
         Verb::Boot(args) => measure::boot::serve(&args),
+        Verb::DeadHost(args) => measure::dead_host::run(&args),
+        Verb::HostsAtRest(args) => measure::hosts_at_rest::run(&args),
         Verb::Import(args) => measure::import::serve(&args),
         Verb::Recovery(args) => measure::recovery::run(&args),
         Verb::SharedStorage(args) => measure::shared_storage::run_case(&args),

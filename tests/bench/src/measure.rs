@@ -12,9 +12,11 @@ pub(crate) mod backup;
 pub(crate) mod boot;
 pub(crate) mod calls;
 mod cloud;
+pub(crate) mod dead_host;
 pub(crate) mod declared;
 pub(crate) mod expiry;
 pub(crate) mod front_end;
+pub(crate) mod hosts_at_rest;
 pub(crate) mod idle;
 pub(crate) mod import;
 pub(crate) mod long_lists;
@@ -35,13 +37,15 @@ pub(crate) mod upgrade;
 /// A measurement with its name for `--only`.
 type Measurement = (&'static str, fn(&Bench) -> Result<Vec<Table>>);
 
-const MEASUREMENTS: [Measurement; 19] = [
+const MEASUREMENTS: [Measurement; 21] = [
     ("calls", calls::measure),
     ("sunstone", sunstone::measure),
     ("old-cloud", old_cloud::measure),
     ("long-lists", long_lists::measure),
     ("import", import::measure),
     ("boot", boot::measure),
+    ("dead-host", dead_host::measure),
+    ("hosts-at-rest", hosts_at_rest::measure),
     ("scheduler", scheduler::measure),
     ("plain", plain::measure),
     ("expiry", expiry::measure),

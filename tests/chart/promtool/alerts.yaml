@@ -614,6 +614,23 @@ tests:
                 exec FULLNAME-0 -c opennebula -- onepod recover".
       - {alertname: OpenNebulaOperationsInterrupted, eval_time: 65m}
 
+  - name: a host is fenced and returns
+    interval: 1m
+    input_series:
+      - series: onepod_host_fencing{namespace="NAMESPACE", pod="FULLNAME-0", one_host_id="3", state="fenced"}
+        values: _x5 1x10 stale
+    alert_rule_test:
+      - {alertname: OpenNebulaHostFencing, eval_time: 4m}
+      - alertname: OpenNebulaHostFencing
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0, one_host_id: "3", state: fenced}
+            exp_annotations:
+              summary: Host 3 of the cloud NAMESPACE/FULLNAME-0 does not answer, and is fenced
+              description: >-
+                For the reason and its guests: "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
+      - {alertname: OpenNebulaHostFencing, eval_time: 20m}
+
   - name: a download fails and is repeated, then the zone is quiesced
     interval: 1m
     input_series:

@@ -1,4 +1,4 @@
-//! Two hosts with systemd, sshd and libvirt, which `tests/e2e/scripts/hypervisors` runs beside a cluster's node or a test bed.
+//! Hosts with systemd, sshd and libvirt, which `tests/e2e/scripts/hypervisors` runs beside a cluster's node or a test bed.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -34,7 +34,7 @@ const CONFIG: &str = "oned: {SCHED_MAX_WND_LENGTH: 1, MANAGER_TIMER: 1, DATASTOR
 /// A disk whose boot sector halts.
 const WRITE_DISK: &str = r"printf '\372\364%508s\125\252' '' >/tmp/raw; truncate --size=2M /tmp/raw; qemu-img convert -O qcow2 /tmp/raw /var/tmp/disk";
 
-/// Two hosts that have not joined yet. They are removed when this is dropped.
+/// Hosts that have not joined yet. They are removed when this is dropped.
 #[derive(Debug)]
 pub struct Hosts {
     /// kvm-1.
@@ -44,6 +44,7 @@ pub struct Hosts {
     /// The third number of their addresses.
     pub network: u8,
     script: Running,
+    count: u8,
     /// The script's `FOLDER`.
     pub folder: TempDir,
 }
@@ -60,6 +61,10 @@ pub struct Host {
 impl Hosts {
     /// `node` is a process in the front-end's network. Tests that run at the same time need different networks.
     pub fn start(node: u32, network: u8) -> Result<Self> {
+        Self::start_many(node, network, 2)
+    }
+
+    fn start_many(node: u32, network: u8, count: u8) -> Result<Self> {
         let prepared = std::env::var_os("TEST_HYPERVISORS").context("TEST_HYPERVISORS is not set")?;
         let folder = tempfile::tempdir()?;
         let mut command = Command::new("setpriv");
@@ -70,6 +75,7 @@ impl Hosts {
             .arg(node.to_string())
             .arg(network.to_string())
             .arg(folder.path())
+            .env("HOSTS", count.to_string())
             .stdin(Stdio::null());
         let host = |number| Host {
             address: address(network, number),
@@ -80,9 +86,10 @@ impl Hosts {
             second: host(12),
             network,
             script: Running::start(&mut command)?,
+            count,
             folder,
         };
-        until_every(POLL_INTERVAL, "sshd of both hosts", BOOT_TIMEOUT, || {
+        until_every(POLL_INTERVAL, "sshd of all hosts", BOOT_TIMEOUT, || {
             if let Some(code) = hosts.script.exit_code()? {
                 let logs = ["kvm-1.log", "kvm-2.log"]
                     .map(|log| fs::read_to_string(hosts.folder.path().join(log)).unwrap_or_default());
@@ -93,17 +100,23 @@ impl Hosts {
         Ok(hosts)
     }
 
-    /// Starts the test bed's front-end with the first host, and with a public image 0 for [`GUEST`], from `/var/tmp/disk`.
-    pub fn with_front_end(bed: &mut TestBed, network: u8) -> Result<(Self, Container)> {
+    /// Starts hosts for the test bed, and gives its pod the address for them.
+    pub fn beside(bed: &mut TestBed, network: u8, count: u8) -> Result<Self> {
         // The script expects the interface of a node.
         if run_line("ip link show eth0", &[]).is_err() {
             run_line("ip link add eth0 up type bridge", &[])?;
             run_line("ip address add 10.214.255.1/32 dev eth0", &[])?;
         }
-        let hosts = Self::start(std::process::id(), network)?;
+        let hosts = Self::start_many(std::process::id(), network, count)?;
         bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", &hosts.gateway());
         bed.pod.set("OPENNEBULA_ADVERTISED_SSH_PORT", "2222");
         bed.pod.set("OPENNEBULA_HYPERVISOR_DRIVERS", "qemu");
+        Ok(hosts)
+    }
+
+    /// Starts the test bed's front-end with the first host, and with a public image 0 for [`GUEST`], from `/var/tmp/disk`.
+    pub fn with_front_end(bed: &mut TestBed, network: u8) -> Result<(Self, Container)> {
+        let hosts = Self::beside(bed, network, 2)?;
         bed.pod.set_config(CONFIG)?;
         let front_end = bed.start_services()?;
         front_end.run(&["sh", "-ec", &format!("cd remotes/etc; {TUNE_DRIVERS}")])?;
@@ -126,10 +139,27 @@ impl Hosts {
         address(self.network, 1)
     }
 
-    /// Runs a script on both hosts.
+    /// Runs a script on all hosts.
     pub fn run(&self, script: &str) -> Result<()> {
-        self.first.run(script)?;
-        self.second.run(script).map(drop)
+        self.all().try_for_each(|host| host.run(script).map(drop))
+    }
+
+    /// All of them, from kvm-1 on.
+    pub fn all(&self) -> impl Iterator<Item = Host> {
+        (1..=self.count).map(|index| Host {
+            address: address(self.network, 10 + index),
+            ssh: self.first.ssh.clone(),
+        })
+    }
+
+    /// Runs `ip` on the switch, whose ports are `node`, `kvm-1` and so on.
+    pub fn configure_switch(&self, arguments: &str) -> Result<()> {
+        crate::process::run(
+            Command::new(self.folder.path().join("switch"))
+                .arg("ip")
+                .args(arguments.split(' ')),
+        )
+        .map(drop)
     }
 }
 

@@ -9,6 +9,7 @@ pub mod calls;
 pub mod certificates;
 pub mod clock;
 pub mod container;
+pub mod fencing;
 pub mod http;
 pub mod hypervisors;
 pub mod image;

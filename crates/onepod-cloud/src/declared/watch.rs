@@ -21,7 +21,6 @@ use tokio::time::{Instant, sleep_until};
 
 use super::report::{self, Report};
 use super::{DeclaredError, Source, probe};
-use crate::hosts::retry::{Progress, Retry};
 
 const DRIFT_INTERVAL: Duration = Duration::from_mins(5);
 const PENDING_INTERVALS: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
@@ -55,8 +54,8 @@ impl Watch {
     pub async fn run(mut self) {
         let mut fingerprint = None;
         let mut schedule = Schedule::new(Instant::now());
-        let mut last = None;
-        let mut retry = Retry::new();
+        let mut last: Option<Report> = None;
+        let mut monitored = 0;
         self.tools
             .inherited
             .extend(probe::variables_of_oned().map(|(name, _, value)| (name, value)));
@@ -75,26 +74,26 @@ impl Watch {
                 fingerprint = Some(now.clone());
                 schedule = Schedule::new(Instant::now());
             }
+            // The warning about a host without monitoring data may be out of date.
+            let before = std::mem::replace(&mut monitored, self.board.hosts().monitored);
+            let has_warning = last
+                .as_ref()
+                .is_some_and(|last| !last.unmonitored_hosts.is_empty());
+            if has_warning && before != monitored && schedule.pass == Pass::Check {
+                schedule.due = Instant::now();
+            }
             if self.source.is_empty() {
                 self.board.set_declared(None);
                 self.board.set_declared_warnings(Vec::new());
-                retry.set_hosts(&[]);
             } else if let Some(report) = self.result(&schedule, &now).await {
                 schedule.follow(report.view.state, Instant::now());
                 log(&report, last.as_ref());
                 self.board.set_declared(Some(report.view.clone()));
                 self.board.set_declared_warnings(report.warnings.clone());
-                retry.set_hosts(&report.unmonitored_hosts);
-                last = Some(report);
-            }
-            match Box::pin(retry.run(&self.oned, &self.paths, &self.tools)).await {
-                // The warning about that host is out of date.
-                Ok(Progress::FewerWaiting) if schedule.pass == Pass::Check => schedule.due = Instant::now(),
-                Ok(_) => {}
-                // The probes report an oned that does not answer, and a quiesced one refuses changes.
-                Err(error) => {
-                    tracing::debug!("hosts: cannot try those that have never been monitored: {error}");
+                if !report.unmonitored_hosts.is_empty() {
+                    onepod_hosts::sync::look_again(&[], &self.paths);
                 }
+                last = Some(report);
             }
             sleep_until(wakeups::next(wakeups::BEAT)).await;
         }

@@ -6,11 +6,10 @@ use std::sync::Arc;
 
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
-use one_xmlrpc::{Object, Pool};
+use one_xmlrpc::{Object, Pool, fields};
 
 use super::pools::PoolMetrics;
 use super::text::{Gauge, float, quoted};
-use crate::fields::fields;
 
 pub(crate) struct Backups {
     /// By their numbers.

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use one_xmlrpc::{Object, Pool};
+use one_xmlrpc::{Object, Pool, fields};
 
 use super::text::{Gauge, KIB, MIB, Sample, Table, quoted};
-use crate::fields::fields;
 
 /// What metrics need of the objects of a pool.
 pub(crate) trait PoolMetrics: Send {

@@ -3,10 +3,9 @@
 
 use std::time::Duration;
 
-use one_xmlrpc::{Client, Endpoint, Error, Object, Pool, RaftState};
+use one_xmlrpc::{Client, Endpoint, Error, Object, Pool, RaftState, fields};
 
 use super::text::{Gauge, count};
-use crate::fields::fields;
 
 /// For the state of one server.
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,13 +3,12 @@
 
 use std::fmt::Write as _;
 
-use one_xmlrpc::{Object, Pool};
+use one_xmlrpc::{Object, Pool, fields};
 use onepod_settings::VmLabel;
 
 use super::backups::Backups;
 use super::pools::PoolMetrics;
 use super::text::{Gauge, MIB, Sample, Table, number, quoted};
-use crate::fields::fields;
 
 /// The number of a label's value among the wanted ones.
 fn wanted(label: VmLabel) -> usize {

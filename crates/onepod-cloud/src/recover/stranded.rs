@@ -6,10 +6,10 @@
 
 use std::collections::BTreeSet;
 
-use one_xmlrpc::{Client, Error, Object, Pool};
+use one_xmlrpc::{Client, Error, Object, Pool, fields};
+use onepod_hosts::fencing::hooks::{Hook, for_failed_hosts};
 use onepod_status::OperationView;
 
-use crate::fields::fields;
 use crate::{hooks, operations};
 
 /// `ERROR` and `MONITORING_ERROR` of `enum HostState`.
@@ -30,32 +30,13 @@ const HOSTS: Pool = Pool {
     wanted: host::PATHS,
 };
 
-fields! {
-    mod hook {
-        ID = "ID",
-        RESOURCE = "TEMPLATE/RESOURCE",
-        STATE = "TEMPLATE/STATE",
-        COMMAND = "TEMPLATE/COMMAND",
-    }
-}
-
-const HOOKS: Pool = Pool {
-    method: "one.hookpool.info",
-    state: None,
-    has_pages: true,
-    element: "HOOK",
-    wanted: hook::PATHS,
-};
-
 /// The machines in the state UNKNOWN on failed hosts, if the cloud has a hook for failed hosts. `None` while the hook manager with the
 /// pid `manager` runs such a hook.
 pub(super) async fn find(client: &Client, manager: u32) -> Result<Option<Vec<OperationView>>, Error> {
-    let mut commands = Vec::new();
+    let mut acting = for_failed_hosts(client).await?;
+    acting.retain(|hook| !hook.is_replaced());
     let mut guests = BTreeSet::new();
-    client
-        .objects(&HOOKS, |hook| commands.extend(command_for_failed_hosts(hook)))
-        .await?;
-    if !commands.is_empty() {
+    if !acting.is_empty() {
         client
             .objects(&HOSTS, |host| guests.extend(guests_if_failed(host)))
             .await?;
@@ -66,18 +47,8 @@ pub(super) async fn find(client: &Client, manager: u32) -> Result<Option<Vec<Ope
     let mut found = operations::unknown_vms(client).await?;
     found.retain(|vm| guests.contains(&vm.id));
     let running = hooks::running(manager).await.unwrap_or_default();
-    let runs = |command: &String| running.iter().any(|program| program.ends_with(command));
-    Ok((!commands.iter().any(runs)).then_some(found))
-}
-
-fn command_for_failed_hosts(hook: &Object) -> Option<String> {
-    let fits = hook.get(hook::RESOURCE)?.eq_ignore_ascii_case("HOST")
-        && hook.get(hook::STATE)?.eq_ignore_ascii_case("ERROR");
-    hook.get(hook::COMMAND)?
-        .split(' ')
-        .next()
-        .filter(|_| fits)
-        .map(str::to_owned)
+    let runs = |hook: &Hook| running.iter().any(|program| program.ends_with(&hook.program));
+    Ok((!acting.iter().any(runs)).then_some(found))
 }
 
 fn guests_if_failed(host: &Object) -> impl Iterator<Item = i32> {

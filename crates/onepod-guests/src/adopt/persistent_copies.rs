@@ -5,12 +5,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use onepod_database::counters;
+use onepod_hosts::shell::Shell;
 use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 
 use crate::FrontEnd;
 use crate::guest::{Guest, Place};
-use crate::scan::shell::Shell;
 use crate::vm::{Vm, disk};
 use crate::xml::{self, Path as _};
 

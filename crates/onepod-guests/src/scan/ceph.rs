@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
+use onepod_hosts::shell::Shell;
 use onepod_os::error::{BoxError, fail};
 use roxmltree::Node;
 
-use super::shell::Shell;
 use crate::FrontEnd;
 use crate::storage::volumes::{self, Row, Volumes};
 use crate::vm::disk::pool_or_default;

@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_os::log::{Format, Log, Severity};
 use onepod_os::process::reaper::Reaper;
+use onepod_status::hosts::{FencingState, FencingView, HostProblem};
 use onepod_status::{
     BackupView, DatabaseView, DrillView, InterruptedView, LeaseView, OperationView, RemoteDifference,
     RemoteKind, RemotesReport, ServiceView, StatusBoard, TakeoverReason, TakeoverView, TimerView,
@@ -63,6 +64,20 @@ fn add_services(board: &StatusBoard) {
     }
 }
 
+fn add_hosts(board: &StatusBoard) {
+    let mut hosts = HostsView::default();
+    hosts.problems.push(HostProblem::new(
+        3,
+        "ssh".to_owned(),
+        String::new(),
+        String::new(),
+    ));
+    hosts
+        .fencing
+        .push(FencingView::new(3, FencingState::Waiting, String::new()));
+    board.set_hosts(hosts);
+}
+
 /// A board on which everything is written that a board can have.
 fn full_board() -> StatusBoard {
     let board = StatusBoard::new();
@@ -75,6 +90,7 @@ fn full_board() -> StatusBoard {
         onepod_os::files::space::Space::new([0, 1 << 30], [0, 0]),
     );
     add_services(&board);
+    add_hosts(&board);
     board.set_timers(vec![TimerView {
         name: "showback".to_owned(),
         state: ServiceState::Waiting,

@@ -13,6 +13,7 @@ use crate::view::Status;
 use crate::zones::ZoneState;
 use crate::{DatabaseLock, Phase, Role, ServiceState};
 
+mod hosts;
 mod results;
 
 /// The stages whose notes count, and for how long, as in the alert `OpenNebulaStartWarnings`.
@@ -96,6 +97,7 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
     found.extend(guests(&report.guests, report.checks.progress.zombies.clone()));
     found.extend(replication(status));
     found.extend(database(status));
+    found.extend(hosts::problems(&report.hosts));
     found.extend(results::problems(report, inventory, now));
     found.extend(inventory.into_iter().flat_map(objects));
     found.extend(services(status));

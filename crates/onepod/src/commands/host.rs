@@ -1,17 +1,22 @@
-//! `onepod host`: prepares, checks and adds hypervisors.
+//! `onepod host`: prepares, checks, adds and fences hypervisors.
 
-use std::env;
 use std::process::ExitCode;
+use std::{env, io};
 
-use onepod_cloud::hosts::join::{self, NodePackage};
+use one_xmlrpc::Client;
+use onepod_hosts::join::{self, NodePackage};
 use onepod_os::paths::Paths;
 use onepod_render as render;
 use onepod_settings as settings;
 
-use super::{CommandResult, cloud, print, ssh_key, usage};
+use super::quiesce::Api;
+use super::tools::CommandTools;
+use super::{CommandResult, Failure, cloud, print, ssh_key, usage};
 
 mod add;
 mod check;
+mod fencing;
+mod onegate;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -29,6 +34,15 @@ pub(crate) enum Command {
     Add(add::Args),
     /// Check one host or all, and their connections
     Check(check::Args),
+    /// Ask each host's BMC for its power state, and check that another host can be its witness
+    CheckFencing {
+        #[command(flatten)]
+        api: Api,
+    },
+    /// Power a silent host off, for a hook of your own; it moves no guest
+    Fence(fencing::Args),
+    /// Give the guests with another address for OneGate that of this front-end
+    UpdateOnegate(onegate::Args),
 }
 
 pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
@@ -47,5 +61,17 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         }
         Command::Add(args) => add::run(&args, paths).await,
         Command::Check(args) => check::run(&args, paths).await,
+        Command::CheckFencing { api } => fencing::check(&api, paths).await,
+        Command::Fence(args) => fencing::fence(&args, paths).await,
+        Command::UpdateOnegate(args) => onegate::run(&args, paths).await,
     }
+}
+
+async fn connect(api: &Api, paths: &Paths) -> Result<(CommandTools, Client), Failure> {
+    let command = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
+    let client = api
+        .log_in(paths)
+        .await
+        .map_err(|error| format!("{error}: this front-end must be active and ready, see `onepod status`"))?;
+    Ok((command, client.with_timeout(onepod_hosts::API_TIMEOUT)))
 }

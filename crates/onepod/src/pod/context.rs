@@ -5,13 +5,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use one_xmlrpc::{Client, Endpoint};
 use onepod_backup::create::{Backups, status};
 use onepod_cloud::exporter::CloudMetrics;
-use onepod_cloud::hosts::sync::HostSync;
 use onepod_cloud::purge::HistoryPurge;
 use onepod_cloud::recover::Interrupted;
 use onepod_cloud::settle::Settle;
 use onepod_cloud::{declared, operations};
 use onepod_credentials::Reconciler;
 use onepod_database::proxy::{Proxy, Traffic};
+use onepod_hosts::sync::HostSync;
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
@@ -144,6 +144,17 @@ impl Context {
             self.handle.set_bootstrap_complete();
         }
         Ok(())
+    }
+}
+
+impl onepod_hosts::sync::Pod for Context {
+    fn settings(&self) -> Settings {
+        self.credentials.current_settings()
+    }
+
+    /// Until an upgrade is final, the hosts keep the drivers of the release to which a rollback returns.
+    fn is_in_charge(&self) -> bool {
+        *self.readiness.borrow() == PodReadiness::Ready && !self.resume.is_provisional()
     }
 }
 

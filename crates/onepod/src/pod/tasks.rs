@@ -7,7 +7,7 @@ use onepod_backup::BackupError;
 use onepod_backup::create::Origin;
 use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
-use onepod_cloud::{datastores, hosts, image_files, inventory, leader, purge, raft, recover, uploads};
+use onepod_cloud::{datastores, image_files, inventory, leader, purge, raft, recover, uploads};
 use onepod_database::proxy::Traffic;
 use onepod_database::{counters, growth, monitoring};
 use onepod_os::error::BoxError;
@@ -38,6 +38,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(async |cx| growth::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(watch_guests);
+    tasks.background(watch_hosts);
     tasks.background(check_results);
     tasks.background(report_missing_drivers);
     tasks.background(maintain_indexes);
@@ -55,6 +56,9 @@ fn register(tasks: &mut Tasks) {
         uploads::remove_unused(&cx.oned, &cx.paths).await
     });
     tasks.builtin("credentials", async |cx, _| cx.credentials.run().await);
+    tasks.builtin("fencing", async |cx, _| {
+        onepod_hosts::fencing::commands::check_logins(&cx.paths)
+    });
     tasks.builtin("purge", purge);
     tasks.builtin("resume", async |cx, _| cx.resume.at_start().await);
     tasks.builtin("resume-after-deadline", async |cx, _| {
@@ -64,7 +68,7 @@ fn register(tasks: &mut Tasks) {
     tasks.builtin("showback", async |cx, _| {
         onepod_cloud::showback::calculate(&cx.credentials.current_settings(), &cx.oned, &cx.paths).await
     });
-    tasks.builtin("sync-hosts", |cx, _| sync_hosts(cx));
+    tasks.builtin("sync-hosts", sync_hosts);
     tasks.builtin(EXPECT_NO_DATABASE_WORK, async |cx, _| {
         expect_no_database_work(&cx)
     });
@@ -210,7 +214,7 @@ async fn purge(cx: Arc<Context>, trigger: Trigger) -> Result<(), BoxError> {
 
 async fn report_missing_drivers(cx: Arc<Context>) {
     if !cx.settings.hypervisor_drivers().is_empty() && cx.is_ready().await {
-        hosts::drivers::report_missing(&cx.oned, &cx.paths, &cx.board).await;
+        onepod_hosts::drivers::report_missing(&cx.oned, &cx.paths, &cx.board).await;
     }
 }
 
@@ -220,12 +224,17 @@ async fn maintain_indexes(cx: Arc<Context>) {
     }
 }
 
-async fn sync_hosts(cx: Arc<Context>) -> Result<(), BoxError> {
-    // The hosts keep the drivers of the release to which a rollback returns.
-    if cx.resume.is_provisional() {
-        return Ok(());
+async fn watch_hosts(cx: Arc<Context>) {
+    if matches!(store::is_clone(&cx.paths), Ok(false)) {
+        cx.host_sync.watch(&*cx).await;
     }
-    cx.host_sync.run().await
+}
+
+async fn sync_hosts(cx: Arc<Context>, trigger: Trigger) -> Result<(), BoxError> {
+    match trigger {
+        Trigger::Request if !store::is_clone(&cx.paths)? => cx.host_sync.run().await,
+        _ => cx.host_sync.health(),
+    }
 }
 
 async fn wait_for_operations(cx: Arc<Context>) -> Result<(), &'static str> {

@@ -14,6 +14,7 @@ opennebula:
   hostname: cloud.example.org
 fencing:
   existingSecret: bmc
+  silenceSeconds: 60
 proxy:
   url: http://proxy.example.org:3128
   exclude: [.example.org]

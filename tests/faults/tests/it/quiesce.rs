@@ -171,7 +171,7 @@ fn older_image_is_refused_before_the_upgrade(bed: &mut TestBed) -> Result<()> {
     front_end.stop()
 }
 
-/// After an upgrade, hypervisors that did not get the new drivers are named, and nothing is tried again.
+/// After an upgrade, a hypervisor that cannot get the new drivers stays in the status, and is logged only once.
 #[fault]
 fn hosts_without_the_new_drivers_are_named(bed: &mut TestBed) -> Result<()> {
     let mut front_end = bed.start_with_data()?;
@@ -179,19 +179,11 @@ fn hosts_without_the_new_drivers_are_named(bed: &mut TestBed) -> Result<()> {
     for _ in 0..2 {
         front_end.run_timer("sync-hosts")?.success()?;
     }
-    let status = front_end.status()?;
-    let errors = status["errors"].as_array().into_iter().flatten();
-    let of_hosts: Vec<_> = errors.filter(|error| error["source"] == "hosts").collect();
-    ensure!(of_hosts.len() == 1, "not exactly one error: {}", status["errors"]);
-    ensure!(
-        of_hosts[0]["times"] == 1,
-        "the error was repeated: {}",
-        status["errors"]
-    );
-    ensure!(
-        of_hosts[0].to_string().contains("could not be copied to"),
-        "no `could not be copied to`: {}",
-        status["errors"]
-    );
-    front_end.stop()
+    expect(
+        &front_end.run(&["onepod", "status"])?,
+        &["Host 0 fails the check ssh"],
+    )?;
+    front_end.stop()?;
+    ensure!(front_end.output().matches("fails the check ssh").count() == 1);
+    Ok(())
 }

@@ -4,9 +4,9 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use onepod_cloud::hosts::check::{Check, Outcome, Target};
-use onepod_cloud::hosts::register::{self, RegisterError};
-use onepod_cloud::hosts::{Host, HostName, HostState, NO_ADDRESS, sync};
+use onepod_hosts::check::{Check, Outcome, Target};
+use onepod_hosts::register::{self, RegisterError};
+use onepod_hosts::{Host, HostName, HostState, NO_ADDRESS, sync};
 use onepod_os::format;
 use onepod_os::paths::Paths;
 
@@ -95,7 +95,10 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         args.timeout.as_secs()
     ));
     match register::wait_until_monitored(client, id, args.timeout, paths).await {
-        Ok(host) => Ok(report(&host)),
+        Ok(host) => {
+            sync::look_again(&[id], paths);
+            Ok(report(&host))
+        }
         Err(error @ (RegisterError::Monitoring(_) | RegisterError::Timeout { .. }))
             if registered.is_none() =>
         {

@@ -1,12 +1,11 @@
 //! `onepod host check`: prints a table of checks for each host.
 
 use std::process::ExitCode;
-use std::{env, io};
 
 use futures_util::{StreamExt as _, stream};
 use one_xmlrpc::Client;
-use onepod_cloud::hosts::check::{self, Check, FrontEnd, Outcome, Row, Target};
-use onepod_cloud::hosts::{self, Driver, Host, HostName, HostState};
+use onepod_hosts::check::{self, Check, FrontEnd, Outcome, Row, Target};
+use onepod_hosts::{self as hosts, Driver, Host, HostName, HostState};
 use onepod_os::paths::Paths;
 use onepod_render as render;
 
@@ -68,12 +67,7 @@ pub(super) struct Cloud {
 
 impl Cloud {
     pub(super) async fn open(options: &Options, paths: &Paths) -> Result<Self, Failure> {
-        let command = CommandTools::with_log(env::vars_os(), paths, io::stderr())?;
-        let client = options.api.log_in(paths).await;
-        let client = client.map_err(|error| {
-            format!("{error}: this front-end must be active and ready, see `onepod status`")
-        })?;
-        let client = client.with_timeout(hosts::API_TIMEOUT);
+        let (command, client) = super::connect(&options.api, paths).await?;
         Ok(Self {
             hosts: hosts::registered(&client).await?,
             front_end: FrontEnd::read(render::release(paths), &command.settings, paths).await?,
@@ -92,7 +86,13 @@ impl Cloud {
 }
 
 pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
-    let cloud = Cloud::open(&args.options, paths).await?;
+    let mut cloud = Cloud::open(&args.options, paths).await?;
+    let CommandTools { settings, tools } = &cloud.command;
+    cloud
+        .front_end
+        .compare_registered(&cloud.client, settings, paths, tools)
+        .await?;
+    let mut ids = Vec::new();
     let mut targets = Vec::new();
     for name in args
         .name
@@ -100,6 +100,7 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         .map_or_else(|| checkable(&cloud.hosts), |name| vec![name])
     {
         let registered = cloud.find(&name);
+        ids.extend(registered.map(|host| host.id));
         let cluster = registered.map_or(0, |host| host.cluster);
         targets.push(Target::new(
             name,
@@ -121,6 +122,7 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         }
         all.extend(rows);
     }
+    hosts::sync::look_again(&ids, paths);
     if args.json {
         print(&(serde_json::to_string(&all)? + "\n"));
     } else if all.is_empty() {

@@ -142,6 +142,7 @@ async fn adopt(
     expect_held().await?;
     let differing = adoption.finish().await?;
     let started = supervisor.start_oned(hold).await;
+    onepod_hosts::sync::look_again(&[], paths);
     for (id, notes) in &notes {
         if differing.contains(id) {
             print(&format!(

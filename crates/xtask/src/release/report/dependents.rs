@@ -47,7 +47,7 @@ pub(super) const DEPENDENTS: &[Dependent] = &[
     },
     Dependent {
         vendor_path: "oned.conf",
-        file: "crates/onepod-cloud/src/hosts/sync.rs",
+        file: "crates/onepod-hosts/src/repair.rs",
         check: "where hosts keep the drivers, and what the vendor's sync does there",
     },
     Dependent {

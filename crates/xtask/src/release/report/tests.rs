@@ -47,7 +47,7 @@ fn reports_changed_files_without_comments() {
     for part in [
         "- [ ] image/services.toml: command, user, order and environment (opennebula-x.service)\n",
         "- [ ] crates/onepod-settings/src/vendor/keys.rs: new keys that onepod must guard; the build fails for renamed ones (oned.conf)\n",
-        "- [ ] crates/onepod-cloud/src/hosts/sync.rs: ",
+        "- [ ] crates/onepod-hosts/src/repair.rs: ",
         "- [ ] image/packages: what a new dependency brings, and whether a part of it can be removed (opennebula)\n",
         " 5 files changed",
         "\n+GRPC_PORT = 2634\n",

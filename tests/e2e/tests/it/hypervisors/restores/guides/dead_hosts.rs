@@ -13,7 +13,7 @@ use crate::expect::expect_words;
 use crate::release::Release;
 
 const PAGE: &str = include_str!("../../../../../../../docs/dead-hosts.md");
-const HOOK_TIMEOUT: Duration = Duration::from_mins(12);
+const TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) fn steps(release: &mut Release, reader: &Reader<'_>) -> Result<()> {
     let first = &reader.hosts.first;
@@ -44,33 +44,19 @@ pub(super) fn steps(release: &mut Release, reader: &Reader<'_>) -> Result<()> {
              add rule ip fault in ip saddr {} drop; add rule ip fault out ip daddr != 10.215.0.0/16 oifname br0 drop'",
             reader.hosts.gateway()
         ))?;
-        wait_for_log(reader, "it is not silent for")?;
+        wait_for_status(reader, "it is not silent for")?;
         ensure!(release.active()? != active, "the standby has not taken over");
         expect_untouched()
     })?;
-    release.step("a BMC that leaves the power on", |release| {
-        // The step before has shown the pause.
-        release.exec(&[
-            "sh",
-            "-c",
-            r#"echo 'ARGUMENTS="$TEMPLATE --migrate --pause 0"' | onehook update onepod-fencing --append"#,
-        ])?;
+    release.step("a BMC that leaves the power on", |_| {
         fs::write(bmc.join("stuck"), "")?;
         first.run("nft add rule ip fault in tcp dport 22 tcp flags == syn drop")?;
-        reader.play(PAGE, "## If fencing fails", "HOST=0")?;
-        wait_for_log(reader, "leaves the power on")?;
-        until_every(POLL_INTERVAL, "the status", Duration::from_mins(2), || {
-            expect_words(
-                &release.exec(&["onepod", "status"])?,
-                &["2 VMs in an unknown state", "`kubectl opennebula host check`"],
-            )
-        })?;
+        wait_for_status(reader, "leaves the power on")?;
         expect_untouched()
     })?;
     release.step("the guests start on the other host", |release| {
         fs::remove_file(bmc.join("stuck"))?;
-        reader.play(PAGE, "## If fencing fails", "HOST=0")?;
-        wait_for_log(reader, "is powered off")?;
+        wait_for_status(reader, "Host 0 is fenced")?;
         for (storage, _) in GUESTS {
             ensure!(host_of(&wait_for(release, &format!("{storage}-guest"), RUNNING)?) == "1");
         }
@@ -102,8 +88,8 @@ fn set_up(release: &Release, reader: &Reader<'_>) -> Result<()> {
     )
 }
 
-fn wait_for_log(reader: &Reader<'_>, words: &str) -> Result<()> {
-    until_every(POLL_INTERVAL, "the hook", HOOK_TIMEOUT, || {
+fn wait_for_status(reader: &Reader<'_>, words: &str) -> Result<()> {
+    until_every(POLL_INTERVAL, "the status", TIMEOUT, || {
         expect_words(
             &reader.play(PAGE, "## What happens when a host fails", "")?,
             &[words],

@@ -1,0 +1,149 @@
+//! Checks a hypervisor, and every path between it, the front-end and other hypervisors. `probe` collects the facts, and `verdict`
+//! turns them into rows. Nothing is repaired, except that ssh learns new host keys as it does for the drivers.
+
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::Tools;
+use serde::Serialize;
+
+use super::{Driver, Host, HostName, HostState, monitor_log};
+
+mod front_end;
+mod manifest;
+pub(crate) mod probe;
+pub(crate) mod verdict;
+
+pub use front_end::FrontEnd;
+pub(crate) use front_end::hosts_without_data;
+
+/// Each host is tried with this many others: all pairs would be too many connections in a large cluster.
+const MAX_PEERS: usize = 3;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum Check {
+    Ssh,
+    Uid,
+    Version,
+    Libvirt,
+    Virtualization,
+    SshToFrontEnd,
+    SshToHosts,
+    MonitoringTcp,
+    MonitoringUdp,
+    Onegate,
+    State,
+    Console,
+    Remotes,
+    Migration,
+}
+
+impl Check {
+    pub fn name(self) -> String {
+        let value = clap::ValueEnum::to_possible_value(&self);
+        value.map(|value| value.get_name().to_owned()).unwrap_or_default()
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Outcome {
+    Ok,
+    Failed,
+    Skipped,
+    /// The host can run guests, but something else may not work.
+    Warning,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Verdict {
+    pub result: Outcome,
+    pub detail: String,
+    /// Only of a failure or a warning.
+    pub remedy: Option<String>,
+}
+
+#[derive(Debug, Clone, Serialize)]
+pub struct Row {
+    pub host: String,
+    pub check: Check,
+    #[serde(flatten)]
+    pub verdict: Verdict,
+}
+
+/// A host to check.
+#[derive(Debug)]
+pub struct Target {
+    name: HostName,
+    driver: Driver,
+    /// Hosts that it must reach, and that must reach it.
+    peers: Vec<HostName>,
+    registered: Option<Host>,
+}
+
+impl Target {
+    /// Its peers are the monitored hosts of its cluster that follow it in `hosts`, which wraps around.
+    pub fn new(name: HostName, driver: Driver, cluster: i32, hosts: &[Host]) -> Self {
+        let position = hosts.iter().position(|host| host.is_named(&name));
+        let (before, after) = hosts.split_at(position.unwrap_or(0));
+        let is_peer = |host: &&Host| {
+            host.cluster == cluster
+                && host.state == HostState::Monitored
+                && host.driver().is_some()
+                && !host.is_named(&name)
+        };
+        let peers = after.iter().chain(before).filter(is_peer);
+        Self {
+            peers: peers
+                .filter_map(|host| host.name.parse().ok())
+                .take(MAX_PEERS)
+                .collect(),
+            registered: position.and_then(|position| hosts.get(position).cloned()),
+            name,
+            driver,
+        }
+    }
+}
+
+/// A row for each check, except for the state of a host that is not registered.
+pub async fn run(
+    target: &Target,
+    skipped: &[Check],
+    front_end: &FrontEnd,
+    paths: &Paths,
+    tools: &Tools,
+) -> Vec<Row> {
+    let member = target
+        .registered
+        .as_ref()
+        .and_then(|host| front_end.members.get(&host.id));
+    let facts = probe::all(target, member, front_end, paths, tools).await;
+    let facts = facts.as_ref().map_err(String::as_str);
+    let mut verdicts = verdict::of_probes(facts, target, front_end);
+    if let Some(host) = &target.registered {
+        let lacks_data = member.is_some_and(|member| front_end.expects_agent(member))
+            && front_end.without_data.contains(&host.id);
+        let state = facts
+            .ok()
+            .and_then(|facts| verdict::of_agent(facts, host))
+            .or_else(|| lacks_data.then(verdict::without_data));
+        verdicts.push((
+            Check::State,
+            state.unwrap_or_else(|| verdict::of_state(host, || monitor_log::failure(host.id, paths))),
+        ));
+    }
+    let row = |(check, verdict)| Row {
+        host: target.name.to_string(),
+        check,
+        verdict: if skipped.contains(&check) {
+            verdict::skipped("--skip")
+        } else if member.is_some_and(|member| member.skipped.contains(&check)) {
+            verdict::skipped("SKIP_CHECKS")
+        } else {
+            verdict
+        },
+    };
+    verdicts.into_iter().map(row).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,115 @@
+//! Powers a dead host off, and has its guests started elsewhere.
+//!
+//! An attempt reads everything anew from oned, the witnesses and the BMC, so it can follow one that was cut off at any point. No guest
+//! moves unless, in the same attempt, a majority has confirmed the silence and the BMC has reported the power as off.
+
+use std::collections::BTreeMap;
+
+use one_xmlrpc::Client;
+use onepod_os::error::{BoxError, fail};
+use onepod_os::files;
+use onepod_os::paths::Paths;
+use onepod_os::process::tool::Tools;
+use onepod_status::OperationView;
+use tokio::time::{Instant, sleep_until};
+
+use crate::pool::{self, Member, Members};
+use crate::shell::CONNECT_TIMEOUT;
+
+pub(crate) mod bmc;
+pub mod commands;
+mod evacuate;
+mod guests;
+pub mod hooks;
+pub(crate) mod policy;
+mod requirements;
+pub(crate) mod witnesses;
+
+use bmc::{Bmc, Power};
+use guests::Guests;
+use witnesses::{Contact, Doubt, Witnesses};
+
+pub(crate) struct Fencer<'a> {
+    pub(crate) paths: &'a Paths,
+    pub(crate) tools: &'a Tools,
+    /// The last news of each host.
+    pub(crate) contacts: BTreeMap<i32, Contact>,
+}
+
+pub(crate) struct Attempt<'a> {
+    pub(crate) host: i32,
+    /// The end of the required silence.
+    pub(crate) not_before: Instant,
+    /// Whether the BMC has last reported the power as off.
+    pub(crate) was_off: bool,
+    /// The operations that an earlier oned has left unfinished.
+    pub(crate) interrupted: Vec<OperationView>,
+    pub(crate) is_in_charge: &'a (dyn Fn() -> bool + Sync),
+}
+
+impl Fencer<'_> {
+    /// Says what becomes of the guests, or why the host is not fenced. After a [`Doubt`], the silence must begin again.
+    pub(crate) async fn fence(&self, attempt: &Attempt<'_>, client: &Client) -> Result<String, BoxError> {
+        let members = pool::members(client).await?;
+        let member = members.get(&attempt.host).ok_or("it was deleted")?;
+        self.expect_permission(member, client).await?;
+        let mut bmc = Bmc::of(member, &members, self.paths, self.tools)?;
+        let guests = Guests::read(member, &attempt.interrupted, client).await?;
+        let targets = self.targets(member, &members);
+        match bmc.power().await? {
+            Power::On if attempt.was_off => return fail(Doubt::PoweredOn),
+            Power::On => guests.expect_movable(&targets)?,
+            Power::Off if !guests.need_action() => return Ok(guests.summary(&targets)),
+            Power::Off => {}
+        }
+
+        let witnesses = Witnesses::of(member, &members, &self.contacts, self.paths, self.tools);
+        sleep_until(attempt.not_before - CONNECT_TIMEOUT).await;
+        witnesses.confirm_silence().await?;
+        // "No route to host" can come at once.
+        if Instant::now() < attempt.not_before {
+            sleep_until(attempt.not_before).await;
+            witnesses.confirm_own_silence().await?;
+        }
+        self.expect_permission(member, client).await?;
+        if !(attempt.is_in_charge)() {
+            return fail("this front-end is not ready");
+        }
+        bmc.power_off().await?;
+        if !attempt.was_off {
+            tracing::warn!("fencing: {} is powered off", member.host.name);
+        }
+        Ok(
+            match evacuate::run(member, &guests, client, self.paths, self.tools).await {
+                Ok(()) => guests.summary(&targets),
+                Err(error) => format!("its guests cannot be moved yet: {error}"),
+            },
+        )
+    }
+
+    async fn expect_permission(&self, member: &Member, client: &Client) -> Result<(), BoxError> {
+        // After a restore, the guests of such a host may run elsewhere already, and would be started a second time.
+        let unexamined = files::read_text(&self.paths.unexamined_hosts())?.unwrap_or_default();
+        if unexamined.lines().any(|name| name == member.host.name) {
+            return fail("it has not been examined since the restore. Run `onepod recover`");
+        }
+        if !client.own_zone().await?.is_enabled {
+            return fail("no guest can start while the zone is quiesced or disabled");
+        }
+        if !pool::state(client, member.host.id).await?.is_enabled() {
+            return fail("an operator has taken it out of service");
+        }
+        Ok(())
+    }
+
+    /// The hosts that could take guests.
+    fn targets<'a>(&self, dead: &Member, members: &'a Members) -> Vec<&'a Member> {
+        let is_usable = |other: &&Member| {
+            let contact = self.contacts.get(&other.host.id).copied().unwrap_or_default();
+            other.host.id != dead.host.id
+                && other.host.state == crate::HostState::Monitored
+                && contact <= Contact::Unknown
+        };
+        members.values().filter(is_usable).collect()
+    }
+}

@@ -1,0 +1,213 @@
+//! What to do about one host after a look at it, and when to look again. Pure.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::HostState;
+use crate::fencing::policy::Silence;
+
+/// OpenSSH blocks a client whose logins fail more often than every 5 s (`PerSourcePenalties`).
+const MIN_PAUSE: Duration = Duration::from_secs(6);
+const SILENT_PAUSE: Duration = Duration::from_secs(1);
+/// Between two attempts to fence, and between two looks at a host that only some miss.
+const FENCING_PAUSE: Duration = Duration::from_secs(10);
+/// A silence that nobody has watched for this long starts again.
+const MAX_GAP: Duration = Duration::from_mins(3);
+/// The attempt begins this early, so that its own checks end with the silence.
+pub(super) const FENCING_LEAD: Duration = Duration::from_secs(12);
+
+/// A healthy host is looked at less often in a large cloud, which bounds the loop's share of a core.
+const MIN_REST: Duration = Duration::from_mins(5);
+const REST_PER_HOST: Duration = Duration::from_secs(30);
+
+/// For this long, a host that has never been monitored is expected to join at any moment.
+const EAGER_TIME: Duration = Duration::from_hours(1);
+/// The time that the first start of an agent gets. It doubles with each further one.
+const START_TIME: Duration = Duration::from_secs(30);
+/// A restart can fire the user's hooks. After so many, only monitord goes on trying.
+const MAX_RESTARTS: u32 = 5;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Situation {
+    pub(super) state: HostState,
+    pub(super) was_ever_monitored: bool,
+    pub(super) observation: Observation,
+    pub(super) may_repair: bool,
+    /// `None` if it cannot be fenced.
+    pub(super) silence: Option<Silence>,
+    /// The number of all hosts.
+    pub(super) hosts: u32,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Observation {
+    LoggedIn(Drift),
+    /// Anything else that does not prove a silence.
+    NoLogin,
+    /// Neither the front-end nor its witnesses have had an answer since then.
+    Silent {
+        since: Instant,
+    },
+    /// The front-end has no answer, and no witness confirms that.
+    Unconfirmed,
+}
+
+/// How a host differs from what it should be.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
+pub(super) struct Drift {
+    pub(super) is_package_too_old: bool,
+    pub(super) is_libvirt_down: bool,
+    pub(super) has_other_drivers: bool,
+    pub(super) has_extra_files: bool,
+    pub(super) has_wrong_route: bool,
+    pub(super) has_wrong_agent: bool,
+    pub(super) has_failed_check: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Repair {
+    CopyDrivers,
+    RestartAgent,
+    SetRoute,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Action {
+    /// In this order. The list can be empty.
+    Repair(Vec<Repair>),
+    /// The host is silent, but not for long enough.
+    Wait,
+    Fence {
+        not_before: Instant,
+    },
+}
+
+/// What earlier looks have shown. Losing it only delays actions, or repeats a harmless one.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Memory {
+    first_look: Option<Instant>,
+    last_look: Option<Instant>,
+    pub(super) silent_since: Option<Instant>,
+    /// Since when monitord may have been starting the agent.
+    starting_since: Option<Instant>,
+    restarts: u32,
+    has_compared_files: bool,
+    /// The looks in a row that have found a problem.
+    troubled_looks: u32,
+    had_login: bool,
+}
+
+/// Returns the action, the pause after it, and the new memory.
+pub(super) fn decide(situation: &Situation, mut memory: Memory, now: Instant) -> (Action, Duration, Memory) {
+    memory.first_look.get_or_insert(now);
+    let has_login = matches!(situation.observation, Observation::LoggedIn(_));
+    if has_login != std::mem::replace(&mut memory.had_login, has_login) {
+        (memory.troubled_looks, memory.restarts, memory.starting_since) = (0, 0, None);
+    }
+    let is_continuous = memory
+        .last_look
+        .replace(now)
+        .is_some_and(|last| now - last < MAX_GAP);
+    let earlier = memory.silent_since.take().filter(|_| is_continuous);
+    let silence = situation.silence.filter(|_| situation.state.is_enabled());
+    let (action, pause) = match (situation.observation, silence) {
+        (Observation::Silent { .. }, Some(silence))
+            if silence.needs_error && situation.state != HostState::Error =>
+        {
+            (Action::Wait, FENCING_PAUSE)
+        }
+        (Observation::Silent { since }, Some(silence)) => {
+            let not_before = *memory.silent_since.insert(earlier.unwrap_or(since)) + silence.time;
+            if now + FENCING_LEAD >= not_before {
+                // A host that has been dead for hours is asked less often.
+                (
+                    Action::Fence { not_before },
+                    ((now - not_before) / 60).clamp(FENCING_PAUSE, MAX_GAP / 3),
+                )
+            } else {
+                (Action::Wait, SILENT_PAUSE)
+            }
+        }
+        (Observation::Unconfirmed, Some(_)) => (Action::Repair(Vec::new()), FENCING_PAUSE),
+        (Observation::LoggedIn(drift), _) => {
+            let repairs = repairs(situation, drift, &mut memory, now);
+            let is_healthy = repairs.is_empty() && !drift.has_failed_check && is_monitored(situation.state);
+            let pause = if is_healthy {
+                memory.troubled_looks = 0;
+                rest(situation)
+            } else {
+                back_off(situation, &mut memory, now)
+            };
+            (Action::Repair(repairs), pause)
+        }
+        _ => (Action::Repair(Vec::new()), back_off(situation, &mut memory, now)),
+    };
+    (action, pause, memory)
+}
+
+fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instant) -> Vec<Repair> {
+    if !situation.may_repair || situation.state == HostState::Offline {
+        return Vec::new();
+    }
+    let needs_restart = drift.has_wrong_agent || !is_monitored(situation.state);
+    match situation.state {
+        HostState::Init => memory.starting_since = memory.starting_since.or(Some(now)),
+        HostState::Error if memory.restarts == 0 => memory.starting_since = None,
+        _ if !needs_restart => (memory.restarts, memory.starting_since) = (0, None),
+        _ => {}
+    }
+
+    let is_starting = memory
+        .starting_since
+        .is_some_and(|since| now < since + START_TIME * (1 << memory.restarts.saturating_sub(1)));
+    let is_monitord_copying = is_starting && situation.state == HostState::Init;
+    // A host with an old package keeps the drivers and the agent that work there.
+    let may_copy = !drift.is_package_too_old && !is_monitord_copying;
+    // The user's files change only with a start. Files that appear on the host later are a driver's own.
+    let copies =
+        may_copy && (drift.has_other_drivers || (drift.has_extra_files && !memory.has_compared_files));
+    memory.has_compared_files |= may_copy;
+    let restarts =
+        needs_restart && may_copy && !is_starting && !drift.is_libvirt_down && memory.restarts < MAX_RESTARTS;
+    if restarts {
+        memory.restarts += 1;
+        memory.starting_since = Some(now);
+    }
+    let wanted = [
+        copies.then_some(Repair::CopyDrivers),
+        restarts.then_some(Repair::RestartAgent),
+        drift.has_wrong_route.then_some(Repair::SetRoute),
+    ];
+    wanted.into_iter().flatten().collect()
+}
+
+fn back_off(situation: &Situation, memory: &mut Memory, now: Instant) -> Duration {
+    let has_joined = matches!(situation.observation, Observation::LoggedIn(drift) if !drift.is_libvirt_down);
+    let is_awaited = !situation.was_ever_monitored && !has_joined && situation.state.is_enabled();
+    if is_awaited && memory.first_look.is_some_and(|first| now < first + EAGER_TIME) {
+        return MIN_PAUSE;
+    }
+    // A host without a login may have no heartbeat.
+    let longest = if memory.had_login {
+        rest(situation)
+    } else {
+        MIN_REST
+    } / 5;
+    memory.troubled_looks += 1;
+    MIN_PAUSE
+        .saturating_mul(2_u32.saturating_pow(memory.troubled_looks - 1))
+        .min(longest)
+}
+
+fn rest(situation: &Situation) -> Duration {
+    MIN_REST.max(REST_PER_HOST * situation.hosts)
+}
+
+fn is_monitored(state: HostState) -> bool {
+    matches!(state, HostState::Monitored | HostState::Disabled)
+}
+
+#[cfg(test)]
+mod tests;

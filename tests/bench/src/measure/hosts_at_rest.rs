@@ -1,0 +1,157 @@
+//! What the loop costs while all hosts are healthy.
+
+use std::fs;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use support::container::Container;
+use support::opennebula::Value::{Int, Text};
+use support::wait::{pause, until_every};
+use support::{fencing, process};
+
+use super::Bench;
+use super::front_end::{Args, FrontEnd, figure, isolated};
+use crate::table::{Line, Table, print};
+
+const HOSTS: u32 = 200;
+/// The loop looks at each host once in this time.
+const REST_SECONDS: u32 = 30 * HOSTS;
+/// The loop reads all hosts and the remotes once in this time.
+const WINDOW: Duration = Duration::from_mins(5);
+const TICKS_PER_SECOND: f64 = 100.0;
+
+const CLIENT: &str = "Host resting-*\n HostName 127.0.0.1\n Port 2222\n HostKeyAlias resting\n";
+
+pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
+    let Some(rootfs) = &bench.rootfs else {
+        print("bench: skips the hosts at rest, which need --rootfs");
+        return Ok(Vec::new());
+    };
+    let figures = isolated("hosts-at-rest", rootfs, bench)?;
+    let line = |(label, name): (&str, &str)| Line::of_sample(label, figures.get(name));
+    Ok(vec![
+        Table {
+            title: format!("The loop with {HOSTS} hosts at rest"),
+            method: format!(
+                "Simulated OpenNebula; the pod's own sshd stands in for each host, and each has a heartbeat. The processor time of all of PID 1, \
+                 its ssh clients and its ended children for five minutes, plus that of one look at each host, spread over its {REST_SECONDS} s."
+            ),
+            unit: "% of a core",
+            goal: Some("≤ 1 %".to_owned()),
+            lines: [("in all", "total"), ("of which the looks", "looks")]
+                .map(line)
+                .into(),
+        },
+        Table {
+            title: "The memory of a heartbeat".to_owned(),
+            method: "The same run: the proportional set size of an ssh client.".to_owned(),
+            unit: "MiB",
+            goal: None,
+            lines: vec![line(("for each host", "memory"))],
+        },
+    ])
+}
+
+/// Runs in the namespaces, and records figures.
+pub(crate) fn run(args: &Args) -> Result<()> {
+    let FrontEnd { mut bed } = FrontEnd::new(args)?;
+    fencing::enable(&mut bed, 60)?;
+    bed.image
+        .write("etc/ssh/ssh_config.d/00-resting.conf", CLIENT, 0o644)?;
+    bed.pod.set_config(super::cloud::DUMMY_DRIVERS)?;
+    let front_end = bed.start_services()?;
+    front_end.run(&["cp", "-RLp", "/var/lib/one/remotes", "/var/tmp/one"])?;
+    for number in 0..HOSTS {
+        let id = bed
+            .call(
+                "one.host.allocate",
+                &[
+                    Text(&format!("resting-{number}")),
+                    Text("dummy"),
+                    Text("kvm"),
+                    Int(-1),
+                ],
+            )?
+            .parse()?;
+        bed.call(
+            "one.host.update",
+            &[
+                Int(id),
+                Text(&format!(
+                    "FENCE_IP=127.0.1.{number} SKIP_CHECKS=\"version,libvirt\""
+                )),
+                Int(1),
+            ],
+        )?;
+    }
+    let pid = front_end.pid()?;
+    wait_for_rest(&front_end)?;
+    let before = cpu_seconds(pid)?;
+    front_end.run(&["onepod", "restart", "--timeout", "1200", "sync-hosts"])?;
+    wait_for_rest(&front_end)?;
+    let (start, after) = (Instant::now(), cpu_seconds(pid)?);
+    let looks = (after - before) * 100.0 / f64::from(REST_SECONDS);
+    figure("looks", looks);
+    pause(WINDOW);
+    figure(
+        "total",
+        looks + (cpu_seconds(pid)? - after) * 100.0 / start.elapsed().as_secs_f64(),
+    );
+    let kibibytes = clients()
+        .map(|pid| number(pid, "smaps_rollup", "\nPss:", 0))
+        .sum::<Result<f64>>()?;
+    figure("memory", kibibytes / 1024.0 / f64::from(HOSTS));
+    Ok(())
+}
+
+/// The same clients twice in a row are the heartbeats.
+fn wait_for_rest(front_end: &Container) -> Result<()> {
+    let mut last = Vec::new();
+    until_every(
+        Duration::from_secs(5),
+        "hosts at rest",
+        Duration::from_mins(20),
+        || {
+            let view = front_end.status()?["hosts"].take();
+            ensure!(
+                view["compared"] == HOSTS && view["monitored"] == HOSTS && view["problems"][0].is_null(),
+                "{view}"
+            );
+            let earlier = std::mem::replace(&mut last, clients().collect());
+            ensure!(
+                earlier == last && last.len() == HOSTS as usize,
+                "{} ssh clients",
+                last.len()
+            );
+            Ok(())
+        },
+    )
+}
+
+fn clients() -> impl Iterator<Item = u32> {
+    process::pids()
+        .into_iter()
+        .filter(|pid| process::name(*pid).as_deref() == Some("ssh"))
+}
+
+fn cpu_seconds(init: u32) -> Result<f64> {
+    // utime, stime, cutime and cstime. A client needs less than one such tick in a minute.
+    let ticks = (11..15)
+        .map(|index| number(init, "stat", ") ", index))
+        .sum::<Result<f64>>()?;
+    let nanoseconds = clients()
+        .map(|pid| number(pid, "schedstat", "", 0))
+        .sum::<Result<f64>>()?;
+    Ok(ticks / TICKS_PER_SECOND + nanoseconds / 1e9)
+}
+
+/// The word with this index after a mark, in a file about a process.
+fn number(pid: u32, file: &str, mark: &str, index: usize) -> Result<f64> {
+    let text = fs::read_to_string(format!("/proc/{pid}/{file}"))?;
+    let word = text
+        .split_once(mark)
+        .and_then(|(_, rest)| rest.split_whitespace().nth(index));
+    Ok(word
+        .with_context(|| format!("{file} has another form"))?
+        .parse()?)
+}
