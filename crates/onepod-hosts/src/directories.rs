@@ -43,6 +43,11 @@ impl Directories {
         }
     }
 
+    /// Since 7.0, the agent stores here what it was started with.
+    pub(super) fn agent_config(&self) -> String {
+        format!("{}/config", self.state().unwrap_or("/var/tmp/one_db"))
+    }
+
     /// The directory for the state of the probes, if the node package must create it.
     pub(super) fn state(&self) -> Option<&'static str> {
         (*self == Self::Packaged).then_some("/var/lib/one-remotes-db")

@@ -68,6 +68,7 @@ struct Cloud {
     /// `None` without hosts.
     front_end: Option<Arc<FrontEnd>>,
     policy: Policy,
+    without_data: Arc<BTreeSet<i32>>,
     /// For each host, the number of the last request to look at it.
     requested: Arc<BTreeMap<i32, u64>>,
 }
@@ -146,7 +147,6 @@ struct Listing {
     polled: Option<Instant>,
     refreshed: Option<Instant>,
     requests: u64,
-    without_data: BTreeSet<i32>,
     outdated_guests: Vec<i32>,
 }
 
@@ -170,12 +170,9 @@ async fn list(shared: &Shared, pod: &dyn Pod) {
         let cloud = shared.cloud.borrow().clone();
         {
             let reports = reports.borrow_and_update();
-            shared.board.set_hosts(report::view(
-                &cloud,
-                &reports,
-                &listing.without_data,
-                &listing.outdated_guests,
-            ));
+            shared
+                .board
+                .set_hosts(report::view(&cloud, &reports, &listing.outdated_guests));
             if !leads || report::are_current(&cloud, &reports) {
                 passes.clear();
             }
@@ -217,7 +214,7 @@ impl Listing {
         let fingerprint = Rows::new(&settings, paths)
             .select(["oid", column], "host_pool", "TRUE")
             .await?;
-        let has_changed = fingerprint != self.fingerprint;
+        let mut has_changed = fingerprint != self.fingerprint;
         if has_changed || (is_stale && !fingerprint.is_empty()) {
             let client = shared.log_in().await?;
             cloud.members = Arc::new(pool::members(&client).await?);
@@ -231,9 +228,11 @@ impl Listing {
                 FrontEnd::for_loop(&settings, paths, &shared.tools).await?,
             ));
         }
-        if cloud.front_end.is_some() && (is_stale || has_changed || !self.without_data.is_empty()) {
-            self.without_data = check::hosts_without_data(&settings, paths).await?;
-            self.without_data.retain(|id| cloud.expects_agent(*id));
+        if cloud.front_end.is_some() && (is_stale || has_changed || !cloud.without_data.is_empty()) {
+            let mut ids = check::hosts_without_data(&settings, paths).await?;
+            ids.retain(|id| cloud.expects_agent(*id));
+            has_changed |= ids != *cloud.without_data;
+            cloud.without_data = Arc::new(ids);
         }
         if is_pass {
             requested = Some(cloud.members.keys().copied().collect());

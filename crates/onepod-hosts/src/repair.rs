@@ -9,6 +9,7 @@ use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 
 use crate::check::FrontEnd;
+use crate::pool::Member;
 use crate::shell::{SSH_OPTIONS, Shell, quoted, whole_error};
 use crate::{Host, HostName, HostState, NO_ADDRESS, pool, with_variables};
 
@@ -82,6 +83,31 @@ pub(crate) async fn set_route(
     Shell::new(tools, SCRIPT_TIMEOUT)
         .with_agent(paths)
         .output(Some(&host.name), &["bash", "-s"], &script)
+        .await
+        .map(drop)
+}
+
+/// The agent's own next report can be two minutes away.
+pub(crate) async fn request_data(
+    member: &Member,
+    front_end: &FrontEnd,
+    tools: &Tools,
+) -> Result<(), BoxError> {
+    let Host { id, name, .. } = &member.host;
+    let script = with_variables(
+        include_str!("repair/report.sh"),
+        &[
+            ("directory", front_end.directories.drivers()),
+            ("agent_config", &front_end.directories.agent_config()),
+            ("driver", &member.monitoring_driver),
+            ("id", &id.to_string()),
+            ("name", name),
+            ("address", &front_end.monitor_address),
+            ("port", &front_end.monitor_port.to_string()),
+        ],
+    );
+    Shell::new(tools, SCRIPT_TIMEOUT)
+        .output(Some(name), &["bash", "-s"], &script)
         .await
         .map(drop)
 }

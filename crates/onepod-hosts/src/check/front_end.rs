@@ -38,8 +38,8 @@ pub struct FrontEnd {
     pub(crate) hostname: String,
     /// Address and port of its ssh server; `None` without an address for hypervisors.
     pub(crate) ssh: Option<(String, u16)>,
-    pub(super) monitor_address: String,
-    pub(super) monitor_port: u16,
+    pub(crate) monitor_address: String,
+    pub(crate) monitor_port: u16,
     /// Whether monitord's log shows the messages that arrive, which depends on its level.
     pub(super) logs_messages: bool,
     pub(super) onegate: Option<Uri>,

@@ -129,6 +129,7 @@ fn state_script(member: Option<&Member>, front_end: &FrontEnd) -> String {
                 "state_directory",
                 front_end.directories.state().unwrap_or_default(),
             ),
+            ("agent_config", &front_end.directories.agent_config()),
             ("list_remotes", manifest::LIST),
             ("manifest", member.map_or("", |_| &front_end.remotes.manifest)),
             ("library", front_end.remotes.library.unwrap_or_default()),

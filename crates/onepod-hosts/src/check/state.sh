@@ -53,14 +53,14 @@ route() {
   awk '$1 == "HostName" || $1 == "Port" { print $2 }' "$file"
 }
 
-# agent_setting NAME: since 7.0, the agent stores what it was started with.
+# agent_setting NAME
 agent_setting() {
-  sed -nE "s,.*<NETWORK>(.*)</NETWORK>.*,\1,; T; s,.*<$1>(<!\[CDATA\[)?([^]<]*).*,\2,p" "${state_directory:-/var/tmp/one_db}/config" 2>/dev/null
+  sed -nE "s,.*<NETWORK>(.*)</NETWORK>.*,\1,; T; s,.*<$1>(<!\[CDATA\[)?([^]<]*).*,\2,p" "$agent_config" 2>/dev/null
 }
 
 # agent_target PID: fails unless that agent reports to the front-end.
 agent_target() {
-  local address port note=${state_directory:-/var/tmp/one_db}/onepod-agent-$id resolved pid earlier
+  local address port note=${agent_config%/*}/onepod-agent-$id resolved pid earlier
   address=$(agent_setting MONITOR_ADDRESS) port=$(agent_setting PORT)
   [[ $address != auto ]] || address=$(sed -zn 's/^SSH_CLIENT=\([^ ]*\).*/\1/p' "/proc/$1/environ" | tr -d '\0')
   [[ ! $address || "$address $port" == "$monitor_address $monitor_port" ]] || { echo "reports to port $port of $address"; return 1; }

@@ -92,7 +92,7 @@ pub(crate) fn without_data() -> Verdict {
         result: Outcome::Warning,
         ..failed(
             "no monitoring data since oned's start",
-            "by default, a host reports every two minutes",
+            "if this lasts for minutes, see the check monitoring-udp",
         )
     }
 }

@@ -63,6 +63,7 @@ pub(super) struct Drift {
     pub(super) has_extra_files: bool,
     pub(super) has_wrong_route: bool,
     pub(super) has_wrong_agent: bool,
+    pub(super) lacks_data: bool,
     pub(super) has_failed_check: bool,
 }
 
@@ -71,6 +72,7 @@ pub(super) enum Repair {
     CopyDrivers,
     RestartAgent,
     SetRoute,
+    RequestData,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -179,6 +181,7 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
         copies.then_some(Repair::CopyDrivers),
         restarts.then_some(Repair::RestartAgent),
         drift.has_wrong_route.then_some(Repair::SetRoute),
+        (drift.lacks_data && may_copy && !needs_restart).then_some(Repair::RequestData),
     ];
     wanted.into_iter().flatten().collect()
 }

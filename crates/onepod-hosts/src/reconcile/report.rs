@@ -1,6 +1,6 @@
 //! What each worker has found, and the status that follows from it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use onepod_status::hosts::{FencingState, FencingView, HostProblem, HostsView};
 
@@ -56,17 +56,12 @@ pub(super) fn are_current(cloud: &Cloud, reports: &BTreeMap<i32, Report>) -> boo
     })
 }
 
-pub(super) fn view(
-    cloud: &Cloud,
-    reports: &BTreeMap<i32, Report>,
-    without_data: &BTreeSet<i32>,
-    outdated_guests: &[i32],
-) -> HostsView {
+pub(super) fn view(cloud: &Cloud, reports: &BTreeMap<i32, Report>, outdated_guests: &[i32]) -> HostsView {
     let mut view = HostsView::default();
     for (id, member) in cloud.members.iter() {
         let report = reports.get(id);
         let mut verdicts = report.map(|report| report.verdicts.clone()).unwrap_or_default();
-        let lacks_data = without_data.contains(id);
+        let lacks_data = cloud.without_data.contains(id);
         if lacks_data
             && !member.skipped.contains(&Check::State)
             && verdicts.iter().all(|(check, _)| *check != Check::State)

@@ -196,7 +196,7 @@ impl<'a> Worker<'a> {
         let (contact, observation, obstacle) = match facts {
             Ok(facts) => (
                 Contact::LoggedIn,
-                Observation::LoggedIn(self.drift(&facts, member, front_end)),
+                Observation::LoggedIn(self.drift(&facts, member, cloud, front_end)),
                 None,
             ),
             Err(output) if !witnesses::is_silence(&output) => (
@@ -249,7 +249,7 @@ impl<'a> Worker<'a> {
         Contact::Silent
     }
 
-    fn drift(&self, facts: &Facts, member: &Member, front_end: &FrontEnd) -> Drift {
+    fn drift(&self, facts: &Facts, member: &Member, cloud: &Cloud, front_end: &FrontEnd) -> Drift {
         let has_wrong_route = front_end.ssh.as_ref().is_some_and(|(address, port)| {
             // The address of a former node can still lead here, until that node goes.
             facts.failure("ssh-to-front-end").is_some()
@@ -265,6 +265,7 @@ impl<'a> Worker<'a> {
             has_extra_files: counts(Check::Remotes) && facts.get("drivers") == Ok("extra"),
             has_wrong_route: counts(Check::SshToFrontEnd) && has_wrong_route,
             has_wrong_agent: counts(Check::State) && facts.failure("agent").is_some(),
+            lacks_data: counts(Check::State) && cloud.without_data.contains(&member.host.id),
             has_failed_check: !self.report.verdicts.is_empty(),
         }
     }
@@ -278,6 +279,7 @@ impl<'a> Worker<'a> {
                     (Check::State, "has joined, so OpenNebula tries it again now")
                 }
                 Repair::RestartAgent => (Check::State, "gets a new monitoring agent"),
+                Repair::RequestData => (Check::State, "was asked for monitoring data"),
                 Repair::SetRoute => (
                     Check::SshToFrontEnd,
                     "has the front-end's address and host key now",
@@ -286,7 +288,7 @@ impl<'a> Worker<'a> {
             match self.apply(*repair, member, front_end).await {
                 Ok(()) => {
                     tracing::info!("hosts: {name} {result}");
-                    self.report.changes_state |= *repair == Repair::RestartAgent;
+                    self.report.changes_state |= matches!(repair, Repair::RestartAgent | Repair::RequestData);
                     self.report.has_copied |= *repair == Repair::CopyDrivers;
                 }
                 Err(error) => {
@@ -318,6 +320,7 @@ impl<'a> Worker<'a> {
                 let _restart = self.shared.restart.lock().await;
                 repair::restart_agent(host.id, &self.shared.log_in().await?, paths).await
             }
+            Repair::RequestData => repair::request_data(member, front_end, tools).await,
             Repair::SetRoute => repair::set_route(host, front_end, paths, tools).await,
         }
     }

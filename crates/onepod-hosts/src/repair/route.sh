@@ -27,3 +27,5 @@ END
 # At the end, because ssh takes the first value of each setting.
 grep -qsx ' *Include opennebula.conf' config || printf '\nHost *\n  Include opennebula.conf\n' >>config
 mv "$new/opennebula_known_hosts" "$new/opennebula.conf" .
+# shellcheck disable=SC2086
+ssh -n $ssh_options "$front_end" test -S /run/onepod/control || { echo "settings in $PWD/config lead elsewhere" >&2; exit 1; }

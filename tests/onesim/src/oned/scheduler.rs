@@ -117,14 +117,22 @@ fn monitor_hosts(oned: &Oned, scheduler: &mut Scheduler) -> Result<(), DbError> 
 }
 
 /// Whether ssh reaches a host. That is enough to be monitored, because the first data come through it; no probe runs here. Without
-/// oneadmin's ssh configuration, no new host key is accepted (both seen with 7.4.0).
+/// oneadmin's ssh configuration, no new host key is accepted (both seen with 7.4.0). As the real driver does, it copies the remotes.
 #[expect(clippy::disallowed_methods, reason = "the simulator has no reaper")]
 fn log_in(oned: &Oned, host: &str) -> JoinHandle<bool> {
     let is_configured = oned.place.var().join(".ssh/config").exists();
     let mut ssh = Command::new("ssh");
     ssh.args(["-oBatchMode=yes", "-oConnectTimeout=5", "--", host, "true"])
         .stdin(Stdio::null());
-    std::thread::spawn(move || is_configured && ssh.output().is_ok_and(|output| output.status.success()))
+    let mut rsync = Command::new("rsync");
+    rsync
+        .args(["-La", "--delete", "--"])
+        .arg(oned.place.var().join("remotes/"))
+        .arg(format!("{host}:/var/tmp/one/"))
+        .stdin(Stdio::null());
+    std::thread::spawn(move || {
+        is_configured && ssh.output().is_ok_and(|output| output.status.success()) && rsync.output().is_ok()
+    })
 }
 
 /// Asks a new datastore for its space in MB. The real daemon repeats it.

@@ -25,7 +25,7 @@ struct Phase {
 }
 
 fn drifts() -> impl Strategy<Value = Drift> {
-    any::<[bool; 7]>().prop_map(|flags| Drift {
+    any::<[bool; 8]>().prop_map(|flags| Drift {
         is_package_too_old: flags[0],
         is_libvirt_down: flags[1],
         has_other_drivers: flags[2],
@@ -33,6 +33,7 @@ fn drifts() -> impl Strategy<Value = Drift> {
         has_wrong_route: flags[4],
         has_wrong_agent: flags[5],
         has_failed_check: flags[6],
+        lacks_data: flags[7],
     })
 }
 
@@ -153,6 +154,7 @@ proptest! {
             prop_assert!(!(drift.is_package_too_old && (copies || restarts)));
             prop_assert!(!copies || drift.has_other_drivers || drift.has_extra_files);
             prop_assert!(!restarts || drift.has_wrong_agent || !is_monitored(phase.state));
+            prop_assert!(!has(&action, Repair::RequestData) || (drift.lacks_data && !drift.has_wrong_agent));
             prop_assert_eq!(has(&action, Repair::SetRoute), drift.has_wrong_route);
         }
     }

@@ -91,15 +91,16 @@ fn join_add_check() -> Result<()> {
         release.step("a host like AlmaLinux", |release| {
             distributions::rhel(release, second, &script)
         })?;
-        release.step("change to node ports, and join again", |release| {
+        release.step("the hosts follow a change to node ports", |release| {
             // The tutorial has the default ports, and may run at the same time.
             let values = json!({
                 "service": {"hypervisors": {"type": "NodePort"}},
                 "hypervisors": {"nodePorts": {"ssh": 30041, "monitord": 30042, "onegate": 30043}},
             });
             release.replace_pod(|release| release.upgrade(&values))?;
-            hosts.run(&onepod_host(release, "join-script")?.success()?)?;
-            expect_all_ok(release, "", 2)
+            until("both hosts", Duration::from_mins(1), || {
+                expect_all_ok(release, "", 2)
+            })
         })
     })
 }

@@ -8,6 +8,7 @@ use crate::tenants::wait_for;
 
 /// The test bed's other address.
 const NEW_ADDRESS: &str = "10.214.255.1";
+const FIND_AGENT: &str = "pgrep --oldest --full 'monitord-client[.]rb'";
 const RUNNING: (&str, &str) = ("LCM_STATE", "3");
 
 fn deploy(bed: &TestBed, context: &str) -> Result<i64> {
@@ -108,7 +109,7 @@ fn old_drivers_wait_for_the_node_package(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_DISABLE", "fireedge,guacd,oneflow");
     let (hosts, front_end) = Hosts::with_front_end(bed, 26)?;
     let host = &hosts.first;
-    let agent = || host.run("pgrep --oldest --full 'monitord-client[.]rb'");
+    let agent = || host.run(FIND_AGENT);
     let check = || front_end.exec(&[], &["onepod", "host", "check"]);
     let first_agent = agent()?;
     bed.call("one.host.status", &[Int(0), Int(1)])?;
@@ -134,4 +135,24 @@ fn old_drivers_wait_for_the_node_package(bed: &mut TestBed) -> Result<()> {
     })?;
     host.run("grep ^7 /var/tmp/one/VERSION")?;
     check()?.expect_exit(0, &["disabled by an operator"])
+}
+
+#[fault]
+fn an_ordinary_restart_keeps_the_agent_and_gets_data(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("the monitoring agent") {
+        return Ok(());
+    }
+    bed.pod.set("ONEPOD_DISABLE", "fireedge,guacd,oneflow");
+    let (hosts, mut front_end) = Hosts::with_front_end(bed, 34)?;
+    let agent = hosts.first.run(FIND_AGENT)?;
+    front_end.stop()?;
+    // A frozen agent sends nothing by itself.
+    hosts.first.run(&format!("kill -STOP {agent}"))?;
+    let front_end = bed.start_services()?;
+    wait("monitoring data", || {
+        ensure!(view(&front_end)?["monitored"] == 1, "no data");
+        expect_healthy(&front_end)
+    })?;
+    ensure!(hosts.first.run(FIND_AGENT)? == agent, "the agent was replaced");
+    Ok(())
 }

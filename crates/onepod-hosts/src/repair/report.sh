@@ -1,0 +1,15 @@
+#!/bin/bash
+# Runs on a hypervisor as oneadmin. Sends the host's next report now, with the agent's own probes and client, because the agent has no
+# signal for that.
+# shellcheck disable=SC2154
+set -eu
+
+# VARIABLES
+
+# Only the agent encrypts its reports.
+if grep -q 'PUBLIC KEY' "$agent_config"; then exit; fi
+[[ $address != auto ]] || address=${SSH_CLIENT%% *}
+data=$(for probe in "$directory/im/$driver-probes.d/host/monitor"/*; do
+  [[ ! -x $probe ]] || LANG=C "$probe" "$driver" "$id" "$name" <"$agent_config" || exit
+done)
+ruby -r "$directory/im/lib/monitord_client" -e 'MonitorClient.new(*ARGV).monitor_host_udp(true, STDIN.read.strip)' "$address" "$port" "$id" <<<"$data"
