@@ -3,15 +3,16 @@
 //! An attempt reads everything anew from oned, the witnesses and the BMC, so it can follow one that was cut off at any point. No guest
 //! moves unless, in the same attempt, a majority has confirmed the silence and the BMC has reported the power as off.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
 use one_xmlrpc::Client;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
-use onepod_status::OperationView;
-use tokio::time::{Instant, sleep_until};
+use onepod_status::InterruptedView;
+use tokio::time::{Duration, Instant, sleep_until};
 
 use crate::pool::{self, Member, Members};
 use crate::shell::CONNECT_TIMEOUT;
@@ -29,6 +30,12 @@ use bmc::{Bmc, Power};
 use guests::Guests;
 use witnesses::{Contact, Doubt, Witnesses};
 
+/// monitord can store a report this long after it was sent.
+const REPORT_DELAY: Duration = Duration::from_secs(5);
+
+/// The interrupted moves that were continued, by the start of that oned and the guest. Their state does not show it.
+pub(crate) type Resumed = BTreeSet<(Timestamp, i32)>;
+
 pub(crate) struct Fencer<'a> {
     pub(crate) paths: &'a Paths,
     pub(crate) tools: &'a Tools,
@@ -38,23 +45,35 @@ pub(crate) struct Fencer<'a> {
 
 pub(crate) struct Attempt<'a> {
     pub(crate) host: i32,
+    pub(crate) silent_since: Instant,
     /// The end of the required silence.
     pub(crate) not_before: Instant,
     /// Whether the BMC has last reported the power as off.
     pub(crate) was_off: bool,
     /// The operations that an earlier oned has left unfinished.
-    pub(crate) interrupted: Vec<OperationView>,
+    pub(crate) interrupted: Option<InterruptedView>,
     pub(crate) is_in_charge: &'a (dyn Fn() -> bool + Sync),
 }
 
 impl Fencer<'_> {
     /// Says what becomes of the guests, or why the host is not fenced. After a [`Doubt`], the silence must begin again.
-    pub(crate) async fn fence(&self, attempt: &Attempt<'_>, client: &Client) -> Result<String, BoxError> {
+    pub(crate) async fn fence(
+        &self,
+        attempt: &Attempt<'_>,
+        resumed: &mut Resumed,
+        client: &Client,
+    ) -> Result<String, BoxError> {
         let members = pool::members(client).await?;
         let member = members.get(&attempt.host).ok_or("it was deleted")?;
         self.expect_permission(member, client).await?;
         let mut bmc = Bmc::of(member, &members, self.paths, self.tools)?;
-        let guests = Guests::read(member, &attempt.interrupted, client).await?;
+        let (started, mut operations) = attempt
+            .interrupted
+            .clone()
+            .map(|view| (view.since, view.operations))
+            .unwrap_or_default();
+        operations.retain(|operation| !resumed.contains(&(started, operation.id)));
+        let guests = Guests::read(member, &operations, client, self.paths).await?;
         let targets = self.targets(member, &members);
         match bmc.power().await? {
             Power::On if attempt.was_off => return fail(Doubt::PoweredOn),
@@ -72,6 +91,7 @@ impl Fencer<'_> {
             witnesses.confirm_own_silence().await?;
         }
         self.expect_permission(member, client).await?;
+        expect_no_report(attempt, client).await?;
         if !(attempt.is_in_charge)() {
             return fail("this front-end is not ready");
         }
@@ -79,12 +99,16 @@ impl Fencer<'_> {
         if !attempt.was_off {
             tracing::warn!("fencing: {} is powered off", member.host.name);
         }
-        Ok(
-            match evacuate::run(member, &guests, client, self.paths, self.tools).await {
-                Ok(()) => guests.summary(&targets),
-                Err(error) => format!("its guests cannot be moved yet: {error}"),
-            },
-        )
+        let mut moved = evacuate::run(member, &guests, client, self.paths).await;
+        for guest in &guests.interrupted {
+            let result = evacuate::resume(guest, client, self.tools).await;
+            resumed.extend(result.is_ok().then_some((started, guest.id)));
+            moved = moved.and(result);
+        }
+        Ok(match moved {
+            Ok(()) => guests.summary(&targets),
+            Err(error) => format!("its guests cannot be moved yet: {error}"),
+        })
     }
 
     async fn expect_permission(&self, member: &Member, client: &Client) -> Result<(), BoxError> {
@@ -112,4 +136,18 @@ impl Fencer<'_> {
         };
         members.values().filter(is_usable).collect()
     }
+}
+
+async fn expect_no_report(attempt: &Attempt<'_>, client: &Client) -> Result<(), BoxError> {
+    let host = crate::info(client, "one.host.info", attempt.host).await?;
+    let now = Timestamp::now();
+    let silence = (now - attempt.silent_since.elapsed() + REPORT_DELAY).as_second()..=now.as_second();
+    if host
+        .text_at("MONITORING/TIMESTAMP")
+        .parse()
+        .is_ok_and(|time| silence.contains(&time))
+    {
+        return fail(Doubt::heard("monitord", "its agent reports"));
+    }
+    Ok(())
 }

@@ -88,6 +88,11 @@ impl Member {
         self.host.driver_name != DUMMY && self.host.state != HostState::Offline
     }
 
+    /// A restart of its agent resets its capacity.
+    pub(crate) fn was_ever_monitored(&self) -> bool {
+        self.host.cpus > 0 || !self.vms.is_empty()
+    }
+
     fn read(object: &Object) -> Option<Self> {
         let number = |field| object.parse::<f64>(field).unwrap_or_default();
         let skipped = object.get(field::SKIP_CHECKS).unwrap_or_default().split(',');

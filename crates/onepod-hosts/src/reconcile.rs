@@ -18,7 +18,7 @@ use onepod_os::process::tool::Tools;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::auth;
 use onepod_status::{ServiceState, StatusBoard};
-use tokio::sync::{Mutex, Semaphore, watch};
+use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep_until};
 
 use crate::check::{self, FrontEnd};
@@ -57,8 +57,8 @@ pub(crate) struct Shared {
     reports: watch::Sender<BTreeMap<i32, Report>>,
     logins: Semaphore,
     /// Held while a host is offline for the restart of its agent.
-    restart: Mutex<()>,
-    running: Mutex<()>,
+    restart: Semaphore,
+    running: Semaphore,
 }
 
 /// The last listing.
@@ -85,8 +85,8 @@ impl Shared {
             cloud: watch::Sender::default(),
             reports: watch::Sender::default(),
             logins: Semaphore::new(CONCURRENT_LOGINS),
-            restart: Mutex::default(),
-            running: Mutex::default(),
+            restart: Semaphore::new(1),
+            running: Semaphore::new(1),
         }
     }
 
@@ -119,7 +119,7 @@ impl Shared {
 
 /// Runs until it is dropped. A second call waits for that.
 pub(crate) async fn run(shared: &Shared, pod: &dyn Pod) {
-    let _running = shared.running.lock().await;
+    let _running = shared.running.acquire().await;
     tokio::join!(list(shared, pod), run_workers(shared, pod));
 }
 
@@ -147,7 +147,8 @@ struct Listing {
     polled: Option<Instant>,
     refreshed: Option<Instant>,
     requests: u64,
-    outdated_guests: Vec<i32>,
+    /// `None` until they have been counted.
+    outdated_guests: Option<Vec<i32>>,
 }
 
 async fn list(shared: &Shared, pod: &dyn Pod) {
@@ -155,8 +156,12 @@ async fn list(shared: &Shared, pod: &dyn Pod) {
     let mut reports = shared.reports.subscribe();
     let mut passes = Vec::new();
     loop {
-        let new_passes = shared.requests.take_passes();
         let leads = shared.leads(pod);
+        let new_passes = if leads {
+            shared.requests.take_passes()
+        } else {
+            Vec::new()
+        };
         let listed = if leads {
             Box::pin(listing.update(!new_passes.is_empty(), shared, pod)).await
         } else {
@@ -170,10 +175,12 @@ async fn list(shared: &Shared, pod: &dyn Pod) {
         let cloud = shared.cloud.borrow().clone();
         {
             let reports = reports.borrow_and_update();
-            shared
-                .board
-                .set_hosts(report::view(&cloud, &reports, &listing.outdated_guests));
-            if !leads || report::are_current(&cloud, &reports) {
+            shared.board.set_hosts(report::view(
+                &cloud,
+                &reports,
+                listing.outdated_guests.as_deref().unwrap_or_default(),
+            ));
+            if leads && report::are_current(&cloud, &reports) {
                 passes.clear();
             }
         }
@@ -206,7 +213,7 @@ impl Listing {
             return Ok(());
         }
         let settings = pod.settings();
-        let restart = shared.restart.lock().await;
+        let restart = shared.restart.acquire().await;
         if paths.restarted_host().exists() {
             repair::finish_restart(&shared.log_in().await?, paths).await?;
         }
@@ -238,8 +245,7 @@ impl Listing {
             requested = Some(cloud.members.keys().copied().collect());
         }
         // This query reads all guests. New ones have the right address, and an adoption ends with a request.
-        let must_count =
-            self.refreshed.is_none() || requested.is_some() || (is_stale && !self.outdated_guests.is_empty());
+        let must_count = requested.is_some() || (is_stale && self.outdated_guests != Some(Vec::new()));
         self.requests += 1;
         Arc::make_mut(&mut cloud.requested)
             .extend(requested.into_iter().flatten().map(|id| (id, self.requests)));
@@ -247,7 +253,12 @@ impl Listing {
             shared.cloud.send_replace(cloud);
         }
         if must_count {
-            self.outdated_guests = onegate::outdated(&settings, paths).await?;
+            let counted = onegate::outdated(&settings, paths).await;
+            self.outdated_guests = counted
+                .inspect_err(|error| {
+                    tracing::warn!("hosts: cannot read the guests' addresses for OneGate: {error}")
+                })
+                .ok();
         }
         self.fingerprint = fingerprint;
         self.polled = Some(Instant::now());

@@ -69,7 +69,7 @@ pub async fn power_off(name: &str, client: &Client, paths: &Paths, tools: &Tools
         .iter()
         .any(hooks::Hook::needs_no_disks)
     {
-        Guests::read(member, &[], client)
+        Guests::read(member, &[], client, paths)
             .await?
             .expect_movable(&fencer.targets(member, &members))?;
     }

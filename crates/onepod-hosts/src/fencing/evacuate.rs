@@ -29,7 +29,6 @@ pub(super) async fn run(
     guests: &Guests,
     client: &Client,
     paths: &Paths,
-    tools: &Tools,
 ) -> Result<(), BoxError> {
     let host = member.host.id;
     let waiting: Vec<&Guest> = guests
@@ -57,9 +56,6 @@ pub(super) async fn run(
         results.push((*id, reschedule(*id, client).await));
     }
     close_window(&unknown, client, paths).await?;
-    for guest in &guests.interrupted {
-        results.push((guest.id, resume(guest, client, tools).await));
-    }
     results
         .into_iter()
         .try_for_each(|(id, result)| result.explain(|error| format!("VM {id}: {error}")))
@@ -102,8 +98,8 @@ async fn close_window(ids: &[i32], client: &Client, paths: &Paths) -> Result<(),
     Ok(())
 }
 
-/// Neither of its two steps changes a disk, and libvirt starts no second domain with the same name.
-async fn resume(guest: &Guest, client: &Client, tools: &Tools) -> Result<(), BoxError> {
+/// Continues an interrupted move. Neither of its two steps changes a disk, and libvirt starts no second domain with the same name.
+pub(super) async fn resume(guest: &Guest, client: &Client, tools: &Tools) -> Result<(), BoxError> {
     let list = [
         "virsh",
         "--readonly",

@@ -6,6 +6,7 @@ use std::collections::btree_map::Entry;
 use one_xmlrpc::{Client, Element};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::format;
+use onepod_os::paths::Paths;
 use onepod_status::{ObjectKind, OperationView};
 
 use super::requirements;
@@ -30,6 +31,8 @@ pub(super) struct Guest {
     vm: Element,
     /// The clusters that share its system datastore. `None` for a local one.
     clusters: Option<Vec<i32>>,
+    /// oned migrates a guest with a PCI device only with a `COLD_MIGRATE_MODE` that powers it off.
+    is_tied_to_device: bool,
 }
 
 impl Guests {
@@ -37,8 +40,10 @@ impl Guests {
         member: &Member,
         operations: &[OperationView],
         client: &Client,
+        paths: &Paths,
     ) -> Result<Self, BoxError> {
         let host = member.host.id.to_string();
+        let mode: u8 = crate::number(&crate::configuration(&paths.oned_conf())?, "COLD_MIGRATE_MODE", 0);
         let mut datastores = BTreeMap::new();
         let (mut resident, mut interrupted) = (Vec::new(), Vec::new());
         for id in &member.vms {
@@ -55,6 +60,7 @@ impl Guests {
                     new.insert(clusters).clone()
                 }
             };
+            guest.is_tied_to_device = mode == 0 && guest.vm.find("TEMPLATE/PCI").is_some();
             resident.push(guest);
         }
         for operation in operations
@@ -126,6 +132,7 @@ impl Guest {
                 id,
                 vm: vm?,
                 clusters: None,
+                is_tied_to_device: false,
             })),
         }
     }
@@ -156,12 +163,12 @@ impl Guest {
         match self.state() {
             INACTIVE => Some("powered off or suspended"),
             RUNNING | UNKNOWN if self.clusters.is_none() => Some("on local disks"),
+            RUNNING | UNKNOWN if self.is_tied_to_device => Some("with a PCI device"),
             RUNNING | UNKNOWN => self.is_locked().then_some("locked"),
             _ => Some("in an operation or failed"),
         }
     }
 
-    /// By default, oned migrates no guest with a PCI device.
     fn fits(&self, targets: &[&Member]) -> bool {
         let number = |path| self.vm.text_at(path).parse::<f64>().unwrap_or_default();
         let fits = |target: &&Member| {
@@ -179,7 +186,7 @@ impl Guest {
                 && number("TEMPLATE/MEMORY") * 1024.0 <= target.free_memory_kib;
             is_allowed && has_datastore && has_room
         };
-        self.vm.find("TEMPLATE/PCI").is_none() && targets.iter().any(fits)
+        targets.iter().any(fits)
     }
 }
 

@@ -16,12 +16,13 @@ use crate::shell::{CONNECT_TIMEOUT, SSH_OPTIONS, Shell, printable, whole_error};
 /// The witnesses of each look during the wait. The majority is asked before the power goes.
 const SAMPLE: usize = 3;
 const AT_A_TIME: usize = 64;
-const TIMEOUT: Duration = Duration::from_secs(20);
+/// ssh's own timeout applies to each address of a name, and not to a resolver that has died with the host.
+const TIMEOUT: Duration = Duration::from_mins(1);
 /// With enough answers, a slower witness still has this long from the start to object.
 const OBJECTION_TIME: Duration = CONNECT_TIMEOUT.saturating_add(Duration::from_secs(2));
 
 /// Runs on a witness, with the arguments of its ssh.
-const ASK: &str = r#"answer=$(LC_ALL=C timeout 8 ssh -n "$@" 'echo it logs in' 2>&1 | head -c 500 | tr -s '\r\n' ' '); printf '\nonepod:%s\n' "$answer""#;
+const ASK: &str = r#"answer=$(LC_ALL=C timeout 40 ssh -n "$@" 'echo it logs in' 2>&1 | head -c 500 | tr -s '\r\n' ' '); printf '\nonepod:%s\n' "$answer""#;
 
 /// The front-end's last contact with a host. The best witness comes first.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -17,6 +17,9 @@ const MAX_GAP: Duration = Duration::from_mins(3);
 /// The attempt begins this early, so that its own checks end with the silence.
 pub(super) const FENCING_LEAD: Duration = Duration::from_secs(12);
 
+/// What monitord needs to put a silent host into the state ERROR. A host that was there for another reason gets this time too.
+const TIME_TO_ERROR: Duration = Duration::from_mins(5);
+
 /// A healthy host is looked at less often in a large cloud, which bounds the loop's share of a core.
 const MIN_REST: Duration = Duration::from_mins(5);
 const REST_PER_HOST: Duration = Duration::from_secs(30);
@@ -64,6 +67,8 @@ pub(super) struct Drift {
     pub(super) has_wrong_route: bool,
     pub(super) has_wrong_agent: bool,
     pub(super) lacks_data: bool,
+    /// By `SKIP_CHECKS`.
+    pub(super) is_agent_exempt: bool,
     pub(super) has_failed_check: bool,
 }
 
@@ -99,6 +104,7 @@ pub(super) struct Memory {
     /// The looks in a row that have found a problem.
     troubled_looks: u32,
     had_login: bool,
+    has_answered_in_error: bool,
 }
 
 /// Returns the action, the pause after it, and the new memory.
@@ -108,6 +114,8 @@ pub(super) fn decide(situation: &Situation, mut memory: Memory, now: Instant) ->
     if has_login != std::mem::replace(&mut memory.had_login, has_login) {
         (memory.troubled_looks, memory.restarts, memory.starting_since) = (0, 0, None);
     }
+    memory.has_answered_in_error = situation.state == HostState::Error
+        && (memory.has_answered_in_error || has_login || situation.observation == Observation::NoLogin);
     let is_continuous = memory
         .last_look
         .replace(now)
@@ -121,7 +129,8 @@ pub(super) fn decide(situation: &Situation, mut memory: Memory, now: Instant) ->
             (Action::Wait, FENCING_PAUSE)
         }
         (Observation::Silent { since }, Some(silence)) => {
-            let not_before = *memory.silent_since.insert(earlier.unwrap_or(since)) + silence.time;
+            let grace = TIME_TO_ERROR * u32::from(silence.needs_error && memory.has_answered_in_error);
+            let not_before = *memory.silent_since.insert(earlier.unwrap_or(since)) + silence.time + grace;
             if now + FENCING_LEAD >= not_before {
                 // A host that has been dead for hours is asked less often.
                 (
@@ -171,8 +180,12 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
     let copies =
         may_copy && (drift.has_other_drivers || (drift.has_extra_files && !memory.has_compared_files));
     memory.has_compared_files |= may_copy;
-    let restarts =
-        needs_restart && may_copy && !is_starting && !drift.is_libvirt_down && memory.restarts < MAX_RESTARTS;
+    let may_monitor = may_copy && !drift.is_agent_exempt;
+    let restarts = needs_restart
+        && may_monitor
+        && !is_starting
+        && !drift.is_libvirt_down
+        && memory.restarts < MAX_RESTARTS;
     if restarts {
         memory.restarts += 1;
         memory.starting_since = Some(now);
@@ -181,7 +194,7 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
         copies.then_some(Repair::CopyDrivers),
         restarts.then_some(Repair::RestartAgent),
         drift.has_wrong_route.then_some(Repair::SetRoute),
-        (drift.lacks_data && may_copy && !needs_restart).then_some(Repair::RequestData),
+        (drift.lacks_data && may_monitor && !needs_restart).then_some(Repair::RequestData),
     ];
     wanted.into_iter().flatten().collect()
 }

@@ -26,6 +26,10 @@ impl<'a> Heartbeat<'a> {
         }
     }
 
+    pub(super) fn is_connected(&self) -> bool {
+        self.0.is_some()
+    }
+
     pub(super) fn stop(&mut self) {
         self.0 = None;
     }

@@ -18,7 +18,7 @@ use crate::check::{Check, FrontEnd, Outcome, verdict};
 use crate::fencing::bmc::{Bmc, Power};
 use crate::fencing::policy::Silence;
 use crate::fencing::witnesses::{self, Contact, Doubt, Witnesses};
-use crate::fencing::{Attempt, Fencer};
+use crate::fencing::{Attempt, Fencer, Resumed};
 use crate::pool::Member;
 use crate::sync::{Pod, look_again};
 use crate::{HostState, repair};
@@ -35,6 +35,8 @@ struct Worker<'a> {
     memory: Memory,
     report: Report,
     heartbeat_lost: Option<Instant>,
+    has_heartbeat: bool,
+    resumed: Resumed,
 }
 
 /// What must not change unnoticed during a pause.
@@ -69,6 +71,8 @@ pub(super) async fn run(id: i32, shared: &Shared, pod: &dyn Pod) -> i32 {
         memory: Memory::default(),
         report: Report::default(),
         heartbeat_lost: None,
+        has_heartbeat: false,
+        resumed: Resumed::new(),
     };
     let mut listings = shared.cloud.subscribe();
     let mut heartbeat = Heartbeat::default();
@@ -86,6 +90,7 @@ pub(super) async fn run(id: i32, shared: &Shared, pod: &dyn Pod) -> i32 {
             sleep(BEAT).await;
             continue;
         }
+        worker.has_heartbeat = heartbeat.is_connected();
         let pause = tokio::select! {
             pause = Box::pin(worker.look(member, &key, &cloud, front_end)) => pause,
             Some(since) = heartbeat.lost() => {
@@ -97,11 +102,10 @@ pub(super) async fn run(id: i32, shared: &Shared, pod: &dyn Pod) -> i32 {
         shared
             .reports
             .send_modify(|reports| drop(reports.insert(id, worker.report.clone())));
-        match worker.report.contact {
-            _ if key.silence.is_none_or(|silence| silence.needs_error) => heartbeat.stop(),
-            Contact::LoggedIn => heartbeat.start(&key.name, &shared.tools),
-            Contact::Silent | Contact::PoweredOff => heartbeat.stop(),
-            Contact::NoLogin | Contact::Unknown => {}
+        if key.silence.is_none_or(|silence| silence.needs_error) {
+            heartbeat.stop();
+        } else if worker.report.contact == Contact::LoggedIn {
+            heartbeat.start(&key.name, &shared.tools);
         }
         tokio::select! {
             // The hosts of a large cloud must not all come due at once.
@@ -125,7 +129,7 @@ impl<'a> Worker<'a> {
             .any(|timer| timer.name == TIMER && timer.state == ServiceState::Off);
         let situation = Situation {
             state: key.state,
-            was_ever_monitored: member.host.cpus > 0,
+            was_ever_monitored: member.was_ever_monitored(),
             observation,
             may_repair: status.quiesced.is_none() && !is_switched_off && self.shared.leads(self.pod),
             silence: key.silence,
@@ -204,8 +208,14 @@ impl<'a> Worker<'a> {
                 Observation::NoLogin,
                 Some(Doubt::heard("the front-end", &output).to_string()),
             ),
+            // A new rule of a firewall stops only new connections.
+            Err(_) if self.has_heartbeat => (
+                Contact::NoLogin,
+                Observation::NoLogin,
+                Some(Doubt::heard("the front-end", "an earlier connection is open").to_string()),
+            ),
             Err(_) if key.silence.is_none() => (
-                Contact::Silent,
+                self.ask_bmc(member, cloud).await,
                 Observation::Unconfirmed,
                 Some(crate::fencing::bmc::NO_ADDRESS.to_owned()),
             ),
@@ -224,23 +234,28 @@ impl<'a> Worker<'a> {
                     None,
                 ),
                 Err(doubt) => (
-                    self.contact_despite(&doubt, member, cloud).await,
+                    if matches!(doubt, Doubt::NoMajority { .. }) {
+                        self.ask_bmc(member, cloud).await
+                    } else {
+                        Contact::Silent
+                    },
                     Observation::Unconfirmed,
                     Some(doubt.to_string()),
                 ),
             },
         };
         self.report.contact = contact;
-        let is_expected = cloud.policy.silence.is_some() && key.state.is_enabled() && member.host.cpus > 0;
+        let is_expected =
+            cloud.policy.silence.is_some() && key.state.is_enabled() && member.was_ever_monitored();
         self.report.fencing = obstacle
             .filter(|_| is_expected)
             .map(|reason| (FencingState::NotFenced, reason));
         observation
     }
 
-    /// Hosts that were fenced before a restart would otherwise count against each other's majority for good.
-    async fn contact_despite(&self, doubt: &Doubt, member: &Member, cloud: &Cloud) -> Contact {
-        if matches!(doubt, Doubt::NoMajority { .. })
+    /// A silent host that is disabled, or was fenced before a restart, would otherwise count against the majority for good.
+    async fn ask_bmc(&self, member: &Member, cloud: &Cloud) -> Contact {
+        if cloud.policy.silence.is_some()
             && let Ok(mut bmc) = Bmc::of(member, &cloud.members, &self.shared.paths, &self.shared.tools)
             && matches!(bmc.power().await, Ok(Power::Off))
         {
@@ -264,8 +279,9 @@ impl<'a> Worker<'a> {
             has_other_drivers: counts(Check::Remotes) && facts.failure("drivers").is_some(),
             has_extra_files: counts(Check::Remotes) && facts.get("drivers") == Ok("extra"),
             has_wrong_route: counts(Check::SshToFrontEnd) && has_wrong_route,
-            has_wrong_agent: counts(Check::State) && facts.failure("agent").is_some(),
-            lacks_data: counts(Check::State) && cloud.without_data.contains(&member.host.id),
+            is_agent_exempt: !counts(Check::State),
+            has_wrong_agent: facts.failure("agent").is_some(),
+            lacks_data: cloud.without_data.contains(&member.host.id),
             has_failed_check: !self.report.verdicts.is_empty(),
         }
     }
@@ -275,7 +291,7 @@ impl<'a> Worker<'a> {
         for repair in repairs {
             let (check, result) = match repair {
                 Repair::CopyDrivers => (Check::Remotes, "has the front-end's drivers now"),
-                Repair::RestartAgent if member.host.cpus == 0 => {
+                Repair::RestartAgent if !member.was_ever_monitored() => {
                     (Check::State, "has joined, so OpenNebula tries it again now")
                 }
                 Repair::RestartAgent => (Check::State, "gets a new monitoring agent"),
@@ -317,7 +333,7 @@ impl<'a> Worker<'a> {
             }
             Repair::RestartAgent => {
                 repair::stop_old_agents(host, directory, tools).await?;
-                let _restart = self.shared.restart.lock().await;
+                let _restart = self.shared.restart.acquire().await;
                 repair::restart_agent(host.id, &self.shared.log_in().await?, paths).await
             }
             Repair::RequestData => repair::request_data(member, front_end, tools).await,
@@ -326,20 +342,21 @@ impl<'a> Worker<'a> {
     }
 
     async fn fence(&mut self, member: &Member, not_before: Instant, before: Contact) {
+        let (shared, pod) = (self.shared, self.pod);
         let attempt = Attempt {
             host: member.host.id,
             not_before,
             was_off: before == Contact::PoweredOff,
-            interrupted: self
-                .shared
-                .board
-                .status()
-                .interrupted
-                .map(|view| view.operations)
-                .unwrap_or_default(),
-            is_in_charge: &|| self.shared.leads(self.pod),
+            silent_since: self.memory.silent_since.unwrap_or(not_before),
+            interrupted: shared.board.status().interrupted,
+            is_in_charge: &|| shared.leads(pod),
         };
-        let outcome = async { self.fencer().fence(&attempt, &self.shared.log_in().await?).await }.await;
+        let outcome = async {
+            self.fencer()
+                .fence(&attempt, &mut self.resumed, &shared.log_in().await?)
+                .await
+        }
+        .await;
         self.report.fencing = Some(match outcome {
             Ok(summary) => {
                 self.report.contact = Contact::PoweredOff;

@@ -232,7 +232,9 @@ async fn watch_hosts(cx: Arc<Context>) {
 
 async fn sync_hosts(cx: Arc<Context>, trigger: Trigger) -> Result<(), BoxError> {
     match trigger {
-        Trigger::Request if !store::is_clone(&cx.paths)? => cx.host_sync.run().await,
+        Trigger::Request if !store::is_clone(&cx.paths)? && !cx.resume.is_provisional() => {
+            cx.host_sync.run().await
+        }
         _ => cx.host_sync.health(),
     }
 }

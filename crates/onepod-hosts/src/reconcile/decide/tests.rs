@@ -25,7 +25,7 @@ struct Phase {
 }
 
 fn drifts() -> impl Strategy<Value = Drift> {
-    any::<[bool; 8]>().prop_map(|flags| Drift {
+    any::<[bool; 9]>().prop_map(|flags| Drift {
         is_package_too_old: flags[0],
         is_libvirt_down: flags[1],
         has_other_drivers: flags[2],
@@ -34,6 +34,7 @@ fn drifts() -> impl Strategy<Value = Drift> {
         has_wrong_agent: flags[5],
         has_failed_check: flags[6],
         lacks_data: flags[7],
+        is_agent_exempt: flags[8],
     })
 }
 
@@ -128,13 +129,16 @@ proptest! {
                 }
                 since = Some(*time);
             }
-            prop_assert_eq!(Some(*not_before), since.map(|since| since + silence.time));
+            let mut in_error = looks[..=index].iter().rev().take_while(|look| look.0.state == HostState::Error);
+            let has_answered = in_error.any(|look| matches!(look.0.observation, Some(Observation::LoggedIn(_) | Observation::NoLogin)));
+            let grace = if silence.needs_error && has_answered { TIME_TO_ERROR } else { Duration::ZERO };
+            prop_assert_eq!(Some(*not_before), since.map(|since| since + silence.time + grace));
         }
     }
 
     #[test]
     fn a_dead_host_is_fenced_in_time_and_again(mut history in histories(), silence in silences()) {
-        history.push(lasting(HostState::Error, None));
+        history.extend([lasting(HostState::Monitored, Some(Observation::NoLogin)), lasting(HostState::Error, None)]);
         let looks = play(&history, Some(silence));
         let dead = &looks[looks.len() - 100..];
         for (_, time, action) in dead {
@@ -152,6 +156,7 @@ proptest! {
             };
             let (copies, restarts) = (has(&action, Repair::CopyDrivers), has(&action, Repair::RestartAgent));
             prop_assert!(!(drift.is_package_too_old && (copies || restarts)));
+            prop_assert!(!(drift.is_agent_exempt && restarts));
             prop_assert!(!copies || drift.has_other_drivers || drift.has_extra_files);
             prop_assert!(!restarts || drift.has_wrong_agent || !is_monitored(phase.state));
             prop_assert!(!has(&action, Repair::RequestData) || (drift.lacks_data && !drift.has_wrong_agent));

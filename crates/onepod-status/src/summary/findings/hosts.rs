@@ -13,7 +13,12 @@ pub(super) fn problems(view: &HostsView) -> Vec<Finding> {
         .iter()
         .filter_map(|state| fencing(view, *state))
         .collect();
-    let mut named: BTreeSet<i32> = view.fencing.iter().map(|entry| entry.host).collect();
+    // A host that is not fenced may only refuse the login, which has a remedy.
+    let silent = view
+        .fencing
+        .iter()
+        .filter(|entry| entry.state != FencingState::NotFenced);
+    let mut named: BTreeSet<i32> = silent.map(|entry| entry.host).collect();
     let mut groups = BTreeMap::new();
     for problem in view.problems.iter().filter(|problem| named.insert(problem.host)) {
         groups

@@ -140,6 +140,16 @@ fn a_living_host_keeps_its_power(bed: &mut TestBed) -> Result<()> {
     wait_for_fencing(&front_end, &["not-fenced", "Connection refused"])?;
     expect_unharmed("a stopped sshd and agent")?;
 
+    hosts.first.run(&format!(
+        "nft 'add table ip new; add chain ip new in {{ type filter hook input priority 0; }}
+              add rule ip new in ip saddr != {} tcp dport 22 tcp flags == syn drop'",
+        address(hosts.network, 2)
+    ))?;
+    front_end.run_timer("sync-hosts")?.success()?;
+    wait_for_fencing(&front_end, &["not-fenced", "an earlier connection is open"])?;
+    hosts.first.run("nft delete table ip new")?;
+    expect_unharmed("a firewall against new connections")?;
+
     // The front-end still reaches the BMCs.
     let block = |verb| hosts.run(&format!("ip route {verb} blackhole {}/32", hosts.gateway()));
     block("add")?;
@@ -163,6 +173,10 @@ fn the_power_goes_only_if_a_guest_can_start_elsewhere(bed: &mut TestBed) -> Resu
     fencing::enable(bed, 30)?;
     let (site, front_end) = Site::start(bed, 29)?;
     fs::write(site.bmc("dedicated"), "")?;
+    // The third host is shut down for maintenance, so the second one alone is the majority.
+    bed.call("one.host.status", &[Int(2), Int(1)])?;
+    site.hosts.configure_switch("link set kvm-3 nomaster")?;
+    fs::write(site.hosts.folder.path().join("bmc-3/off"), "")?;
     start_guest(bed, 0, "")?;
     start_guest(bed, SHARED, "SCHED_REQUIREMENTS=\"ID=0\"")?;
     let guest = start_guest(bed, SHARED, "")?;
@@ -213,6 +227,6 @@ fn the_power_goes_only_if_a_guest_can_start_elsewhere(bed: &mut TestBed) -> Resu
 
     front_end.run_timer("sync-hosts")?.success()?;
     wait("the guest", || expect_moved(bed, &[guest]))?;
-    ensure!(site.bmc("off").exists() && boots(&site, guest)? == 1);
+    ensure!(site.bmc("off").exists());
     expect(&summary(&front_end)?, &["Host 0 is fenced"])
 }

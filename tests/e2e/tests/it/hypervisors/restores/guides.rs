@@ -200,6 +200,12 @@ impl Reader<'_> {
 
     /// restic fails on the remaining host. The guest's owner can read the attribute `ERROR` and the log.
     fn fail_backup(&self, release: &Release) -> Result<()> {
+        // The front-end would repair this fault.
+        release.exec(&[
+            "sh",
+            "-c",
+            "echo SKIP_CHECKS=remotes | onehost update 1 --append && onepod restart sync-hosts",
+        ])?;
         self.hosts
             .second
             .run("chmod -x /var/tmp/one/datastore/restic/restic")?;
