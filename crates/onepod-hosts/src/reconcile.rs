@@ -22,13 +22,15 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep_until};
 
 use crate::check::{self, FrontEnd};
-use crate::fencing::policy::Policy;
-use crate::pool::{self, Members};
+use crate::fencing::policy::{Policy, Silence};
+use crate::fencing::witnesses::Contact;
+use crate::pool::{self, Member, Members};
 use crate::sync::Pod;
 use crate::{API_TIMEOUT, HostState, onegate, repair};
 
 mod decide;
 mod heartbeat;
+mod observe;
 mod report;
 pub(crate) mod requests;
 mod worker;
@@ -98,6 +100,11 @@ impl Shared {
             }
             _ => Ok(()),
         }
+    }
+
+    fn contacts(&self) -> BTreeMap<i32, Contact> {
+        let reports = self.reports.borrow();
+        reports.iter().map(|(id, report)| (*id, report.contact)).collect()
     }
 
     async fn log_in(&self) -> Result<Client, BoxError> {
@@ -228,7 +235,7 @@ impl Listing {
             cloud.policy = Policy::read(&client, &settings, paths, &shared.board.services()).await?;
         }
         drop(restart);
-        if (is_stale || cloud.front_end.is_none()) && cloud.members.values().any(pool::Member::is_managed) {
+        if (is_stale || cloud.front_end.is_none()) && cloud.members.values().any(Member::is_managed) {
             // After a rollback, development builds up to 6 would trust this record of their own last copy.
             files::remove(&paths.synced_remotes())?;
             cloud.front_end = Some(Arc::new(
@@ -268,6 +275,13 @@ impl Listing {
 }
 
 impl Cloud {
+    /// `None` if this host cannot be fenced.
+    fn silence_of(&self, member: &Member) -> Option<Silence> {
+        self.policy
+            .silence
+            .filter(|_| member.bmc.is_some() && member.host.state.is_enabled())
+    }
+
     fn expects_agent(&self, id: i32) -> bool {
         self.front_end
             .as_ref()

@@ -1,30 +1,25 @@
-//! Looks at one host, carries out what `decide` says, and reports.
+//! The cycle of one host: observe, decide, act, report and wait.
 
-use std::pin::pin;
 use std::time::Duration;
 
 use onepod_os::error::BoxError;
 use onepod_os::wakeups::BEAT;
 use onepod_status::ServiceState;
 use onepod_status::hosts::FencingState;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
-use super::decide::{Action, Drift, Memory, Observation, Repair, Situation, decide};
+use super::decide::{Action, Memory, Observation, Repair, Situation, decide};
 use super::heartbeat::Heartbeat;
+use super::observe::Look;
 use super::report::Report;
 use super::{Cloud, Shared};
-use crate::check::probe::{self, Facts};
-use crate::check::{Check, FrontEnd, Outcome, verdict};
-use crate::fencing::bmc::{Bmc, Power};
+use crate::check::{Check, FrontEnd};
 use crate::fencing::policy::Silence;
-use crate::fencing::witnesses::{self, Contact, Doubt, Witnesses};
+use crate::fencing::witnesses::{Contact, Doubt};
 use crate::fencing::{Attempt, Fencer, Resumed};
 use crate::pool::Member;
 use crate::sync::{Pod, look_again};
 use crate::{HostState, repair};
-
-/// A login that takes longer waits for its host, and gives its turn to the next one.
-const TURN: Duration = Duration::from_secs(1);
 
 /// Switching this timer off also stops the repairs.
 const TIMER: &str = "sync-hosts";
@@ -54,10 +49,7 @@ impl Key {
         Some(Self {
             name: member.host.name.clone(),
             state: member.host.state,
-            silence: cloud
-                .policy
-                .silence
-                .filter(|_| member.bmc.is_some() && member.host.state.is_enabled()),
+            silence: cloud.silence_of(member),
             request: cloud.requested.get(&id).copied(),
         })
     }
@@ -92,7 +84,7 @@ pub(super) async fn run(id: i32, shared: &Shared, pod: &dyn Pod) -> i32 {
         }
         worker.has_heartbeat = heartbeat.is_connected();
         let pause = tokio::select! {
-            pause = Box::pin(worker.look(member, &key, &cloud, front_end)) => pause,
+            pause = Box::pin(worker.step(member, &key, &cloud, front_end)) => pause,
             Some(since) = heartbeat.lost() => {
                 worker.heartbeat_lost = Some(since);
                 continue;
@@ -116,11 +108,23 @@ pub(super) async fn run(id: i32, shared: &Shared, pod: &dyn Pod) -> i32 {
     }
 }
 
-impl<'a> Worker<'a> {
+impl Worker<'_> {
     /// Returns the pause before the next look.
-    async fn look(&mut self, member: &Member, key: &Key, cloud: &Cloud, front_end: &FrontEnd) -> Duration {
-        let before = self.report.clone();
-        let observation = self.observe(member, key, cloud, front_end).await;
+    async fn step(&mut self, member: &Member, key: &Key, cloud: &Cloud, front_end: &FrontEnd) -> Duration {
+        let look = Look {
+            shared: self.shared,
+            cloud,
+            front_end,
+            member,
+            suspected: self
+                .heartbeat_lost
+                .take()
+                .or(self.memory.silent_since.map(|_| Instant::now())),
+            has_heartbeat: self.has_heartbeat,
+            last_contact: self.report.contact,
+        };
+        let (observation, report) = look.take().await;
+        let before = std::mem::replace(&mut self.report, report);
         self.report.log_verdicts(&before, &key.name);
         let status = self.shared.board.status();
         let is_switched_off = status
@@ -154,136 +158,6 @@ impl<'a> Worker<'a> {
         }
         self.report.log_fencing(&before, &key.name);
         pause
-    }
-
-    /// Begins a new report.
-    async fn observe(
-        &mut self,
-        member: &Member,
-        key: &Key,
-        cloud: &Cloud,
-        front_end: &FrontEnd,
-    ) -> Observation {
-        let Shared { paths, tools, .. } = self.shared;
-        let is_suspect = self.heartbeat_lost.is_some() || self.memory.silent_since.is_some();
-        let turn = if is_suspect {
-            None
-        } else {
-            self.shared.logins.acquire().await.ok()
-        };
-        let since = self.heartbeat_lost.take().unwrap_or_else(Instant::now);
-        let fencer = self.fencer();
-        let witnesses = Witnesses::of(member, &cloud.members, &fencer.contacts, paths, tools);
-        let login = async {
-            let mut login = pin!(probe::state(member, front_end, paths, tools));
-            if let Ok(facts) = timeout(TURN, &mut login).await {
-                return facts;
-            }
-            drop(turn);
-            login.await
-        };
-        let (facts, early) = tokio::join!(login, async {
-            if is_suspect {
-                Some(witnesses.sample().await)
-            } else {
-                None
-            }
-        });
-        let mut verdicts = verdict::of_member(facts.as_ref().map_err(String::as_str), member, front_end);
-        verdicts.retain(|(_, verdict)| verdict.result == Outcome::Failed);
-        let was_off = self.report.contact == Contact::PoweredOff;
-        self.report = Report {
-            request: key.request,
-            verdicts,
-            ..Report::default()
-        };
-        let (contact, observation, obstacle) = match facts {
-            Ok(facts) => (
-                Contact::LoggedIn,
-                Observation::LoggedIn(self.drift(&facts, member, cloud, front_end)),
-                None,
-            ),
-            Err(output) if !witnesses::is_silence(&output) => (
-                Contact::NoLogin,
-                Observation::NoLogin,
-                Some(Doubt::heard("the front-end", &output).to_string()),
-            ),
-            // A new rule of a firewall stops only new connections.
-            Err(_) if self.has_heartbeat => (
-                Contact::NoLogin,
-                Observation::NoLogin,
-                Some(Doubt::heard("the front-end", "an earlier connection is open").to_string()),
-            ),
-            Err(_) if key.silence.is_none() => (
-                self.ask_bmc(member, cloud).await,
-                Observation::Unconfirmed,
-                Some(crate::fencing::bmc::NO_ADDRESS.to_owned()),
-            ),
-            Err(_) => match if let Some(answer) = early {
-                answer
-            } else {
-                witnesses.sample().await
-            } {
-                Ok(()) => (
-                    if was_off {
-                        Contact::PoweredOff
-                    } else {
-                        Contact::Silent
-                    },
-                    Observation::Silent { since },
-                    None,
-                ),
-                Err(doubt) => (
-                    if matches!(doubt, Doubt::NoMajority { .. }) {
-                        self.ask_bmc(member, cloud).await
-                    } else {
-                        Contact::Silent
-                    },
-                    Observation::Unconfirmed,
-                    Some(doubt.to_string()),
-                ),
-            },
-        };
-        self.report.contact = contact;
-        let is_expected =
-            cloud.policy.silence.is_some() && key.state.is_enabled() && member.was_ever_monitored();
-        self.report.fencing = obstacle
-            .filter(|_| is_expected)
-            .map(|reason| (FencingState::NotFenced, reason));
-        observation
-    }
-
-    /// A silent host that is disabled, or was fenced before a restart, would otherwise count against the majority for good.
-    async fn ask_bmc(&self, member: &Member, cloud: &Cloud) -> Contact {
-        if cloud.policy.silence.is_some()
-            && let Ok(mut bmc) = Bmc::of(member, &cloud.members, &self.shared.paths, &self.shared.tools)
-            && matches!(bmc.power().await, Ok(Power::Off))
-        {
-            return Contact::PoweredOff;
-        }
-        Contact::Silent
-    }
-
-    fn drift(&self, facts: &Facts, member: &Member, cloud: &Cloud, front_end: &FrontEnd) -> Drift {
-        let has_wrong_route = front_end.ssh.as_ref().is_some_and(|(address, port)| {
-            // The address of a former node can still lead here, until that node goes.
-            facts.failure("ssh-to-front-end").is_some()
-                || facts
-                    .get("route")
-                    .is_ok_and(|route| route != format!("{address} {port}"))
-        });
-        let counts = |check| !member.skipped.contains(&check);
-        Drift {
-            is_package_too_old: facts.is_package_too_old(),
-            is_libvirt_down: member.host.driver().is_some() && facts.failure("libvirt").is_some(),
-            has_other_drivers: counts(Check::Remotes) && facts.failure("drivers").is_some(),
-            has_extra_files: counts(Check::Remotes) && facts.get("drivers") == Ok("extra"),
-            has_wrong_route: counts(Check::SshToFrontEnd) && has_wrong_route,
-            is_agent_exempt: !counts(Check::State),
-            has_wrong_agent: facts.failure("agent").is_some(),
-            lacks_data: cloud.without_data.contains(&member.host.id),
-            has_failed_check: !self.report.verdicts.is_empty(),
-        }
     }
 
     async fn repair(&mut self, repairs: &[Repair], member: &Member, front_end: &FrontEnd) {
@@ -351,8 +225,13 @@ impl<'a> Worker<'a> {
             interrupted: shared.board.status().interrupted,
             is_in_charge: &|| shared.leads(pod),
         };
+        let fencer = Fencer {
+            paths: &shared.paths,
+            tools: &shared.tools,
+            contacts: shared.contacts(),
+        };
         let outcome = async {
-            self.fencer()
+            fencer
                 .fence(&attempt, &mut self.resumed, &shared.log_in().await?)
                 .await
         }
@@ -371,20 +250,5 @@ impl<'a> Worker<'a> {
                 (FencingState::NotFenced, error.to_string())
             }
         });
-    }
-
-    fn fencer(&self) -> Fencer<'a> {
-        let contacts = self
-            .shared
-            .reports
-            .borrow()
-            .iter()
-            .map(|(id, report)| (*id, report.contact))
-            .collect();
-        Fencer {
-            paths: &self.shared.paths,
-            tools: &self.shared.tools,
-            contacts,
-        }
     }
 }

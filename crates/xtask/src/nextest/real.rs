@@ -7,7 +7,8 @@ use anyhow::{Result, ensure};
 
 /// A filterset of nextest.
 pub(crate) const TESTS: &str = "\
-    (package(e2e) & test(/^(hypervisors|federation|nodes::api_proxy)::/)) | (package(faults) & (test(/^(federation|disks::churn|hosts::dead|hosts::following|status_summary::faults|tenants)::/) \
+    (package(e2e) & test(/^(hypervisors|federation|nodes::api_proxy)::/)) | (package(faults) & (test(/^(federation|disks::churn|status_summary::faults|tenants)::/) \
+    | test(/^hosts::(dead|following)::/) \
     | test(=archive::a_clone_leaves_its_original_alone) \
     | test(=cache::a_machine_is_read_once_and_never_stale) \
     | test(=cache::changes_of_a_login_count_at_the_next_call) \

@@ -39,7 +39,12 @@ fn drifts() -> impl Strategy<Value = Drift> {
 }
 
 fn histories() -> impl Strategy<Value = Vec<Phase>> {
-    let observations = prop_oneof![3 => Just(None), 1 => Just(Some(Observation::NoLogin)), 1 => Just(Some(Observation::Unconfirmed)), 3 => drifts().prop_map(|drift| Some(Observation::LoggedIn(drift)))];
+    let observations = prop_oneof![
+        3 => Just(None),
+        1 => Just(Some(Observation::NoLogin)),
+        1 => Just(Some(Observation::Unconfirmed)),
+        3 => drifts().prop_map(|drift| Some(Observation::LoggedIn(drift))),
+    ];
     let phases = (
         prop::sample::select(&STATES[..]),
         observations,
