@@ -11,9 +11,9 @@ use onepod_os::process::tool::Tools;
 pub use super::bmc::check_logins;
 use super::bmc::{Bmc, Power};
 use super::guests::Guests;
-use super::witnesses::Witnesses;
+use super::witnesses::{Contact, Witnesses};
 use super::{Fencer, hooks};
-use crate::pool::{self, Member, Members};
+use crate::pool;
 
 const CONCURRENT_CHECKS: usize = 8;
 
@@ -25,29 +25,31 @@ pub async fn check(
     mut visit: impl FnMut(&str, Result<&str, BoxError>),
 ) -> Result<(), BoxError> {
     let members = &pool::members(client).await?;
-    let checks = members
-        .values()
-        .map(|member| async move { (member, check_host(member, members, paths, tools).await) });
+    let ask = |member| async move { Bmc::of(member, members, paths, tools)?.power().await };
+    let powers: Vec<_> = stream::iter(members.values().map(ask))
+        .buffered(CONCURRENT_CHECKS)
+        .collect()
+        .await;
+    let without_power = members
+        .keys()
+        .zip(&powers)
+        .filter(|(_, power)| matches!(power, Ok(Power::Off)));
+    let contacts = &without_power.map(|(id, _)| (*id, Contact::PoweredOff)).collect();
+    let checks = members.values().zip(powers).map(|(member, power)| async move {
+        let result = match power {
+            Ok(Power::On) => Witnesses::of(member, members, contacts, paths, tools)
+                .confirm_contact()
+                .await
+                .map(|()| "on"),
+            other => other.map(|_| "off"),
+        };
+        (member, result)
+    });
     let mut checks = stream::iter(checks).buffered(CONCURRENT_CHECKS);
     while let Some((member, result)) = checks.next().await {
         visit(&member.host.name, result);
     }
     Ok(())
-}
-
-async fn check_host(
-    member: &Member,
-    members: &Members,
-    paths: &Paths,
-    tools: &Tools,
-) -> Result<&'static str, BoxError> {
-    if Bmc::of(member, members, paths, tools)?.power().await? == Power::Off {
-        return Ok("off");
-    }
-    Witnesses::of(member, members, &BTreeMap::new(), paths, tools)
-        .confirm_contact()
-        .await?;
-    Ok("on")
 }
 
 /// Powers a silent host off for a hook, which has waited and which deals with the guests.

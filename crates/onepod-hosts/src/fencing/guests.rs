@@ -106,7 +106,7 @@ impl Guests {
         let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for guest in &self.resident {
             let fate = guest.obstacle().unwrap_or(if guest.fits(targets) {
-                "with the scheduler"
+                "waiting for the scheduler"
             } else {
                 "without another suitable host"
             });
@@ -117,7 +117,7 @@ impl Guests {
             .map(|(fate, ids)| format!("VM {} {fate}", format::list(ids)))
             .collect();
         if parts.is_empty() {
-            "it has no guests".to_owned()
+            "no guest is left to move".to_owned()
         } else {
             format!("it has {}", parts.join("; "))
         }

@@ -122,7 +122,7 @@ impl<'a> Witnesses<'a> {
             .iter()
             .min_by_key(|name| (**name < self.name, **name));
         match self
-            .ask(next.ok_or("its cluster has no other host, which fencing needs as a witness")?)
+            .ask(next.ok_or("its cluster has no other running host, which fencing needs as a witness")?)
             .await
         {
             (witness, None) => fail(format!(

@@ -26,7 +26,7 @@ const REST_PER_HOST: Duration = Duration::from_secs(30);
 
 /// For this long, a host that has never been monitored is expected to join at any moment.
 const EAGER_TIME: Duration = Duration::from_hours(1);
-/// The time that the first start of an agent gets. It doubles with each further one.
+/// The time that monitord's own start of an agent gets. It doubles with each restart.
 const START_TIME: Duration = Duration::from_secs(30);
 /// A restart can fire the user's hooks. After so many, only monitord goes on trying.
 const MAX_RESTARTS: u32 = 5;
@@ -172,7 +172,7 @@ fn repairs(situation: &Situation, drift: Drift, memory: &mut Memory, now: Instan
 
     let is_starting = memory
         .starting_since
-        .is_some_and(|since| now < since + START_TIME * (1 << memory.restarts.saturating_sub(1)));
+        .is_some_and(|since| now < since + START_TIME * (1 << memory.restarts));
     let is_monitord_copying = is_starting && situation.state == HostState::Init;
     // A host with an old package keeps the drivers and the agent that work there.
     let may_copy = !drift.is_package_too_old && !is_monitord_copying;

@@ -99,7 +99,11 @@ pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now
     found.extend(database(status));
     found.extend(hosts::problems(&report.hosts));
     found.extend(results::problems(report, inventory, now));
-    found.extend(inventory.into_iter().flat_map(objects));
+    found.extend(
+        inventory
+            .into_iter()
+            .flat_map(|inventory| objects(inventory, hosts::fenced(&report.hosts))),
+    );
     found.extend(services(status));
     found.extend(Critical.when(
         report.checks.is_backup_password_wrong,
@@ -246,7 +250,8 @@ fn replication(status: &Status) -> impl Iterator<Item = Finding> {
     zones.into_iter().chain(raft)
 }
 
-fn objects(inventory: &Inventory) -> Vec<Finding> {
+/// Fenced hosts are in error too, and have a finding of their own.
+fn objects(inventory: &Inventory, fenced_hosts: usize) -> Vec<Finding> {
     let Inventory {
         hosts,
         vms,
@@ -260,7 +265,11 @@ fn objects(inventory: &Inventory) -> Vec<Finding> {
         are_all_disabled.then(|| {
             Warning.finding("New VMs stay pending: every host is disabled or offline. Run `onehost list`.")
         }),
-        Critical.counted(hosts.error, "host", "in error. Run `onepod host check`."),
+        Critical.counted(
+            hosts.error.saturating_sub(fenced_hosts),
+            "host",
+            "in error. Run `onepod host check`.",
+        ),
         Critical.counted(
             full,
             "datastore",

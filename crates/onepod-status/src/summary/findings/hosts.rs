@@ -67,6 +67,13 @@ pub(super) fn problems(view: &HostsView) -> Vec<Finding> {
     found
 }
 
+pub(super) fn fenced(view: &HostsView) -> usize {
+    view.fencing
+        .iter()
+        .filter(|entry| entry.state == FencingState::Fenced)
+        .count()
+}
+
 fn fencing(view: &HostsView, state: FencingState) -> Option<Finding> {
     let entries = view.fencing.iter().filter(|entry| entry.state == state);
     let hosts: Vec<i32> = entries.clone().map(|entry| entry.host).collect();

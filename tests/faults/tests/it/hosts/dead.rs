@@ -177,6 +177,10 @@ fn the_power_goes_only_if_a_guest_can_start_elsewhere(bed: &mut TestBed) -> Resu
     bed.call("one.host.status", &[Int(2), Int(1)])?;
     site.hosts.configure_switch("link set kvm-3 nomaster")?;
     fs::write(site.hosts.folder.path().join("bmc-3/off"), "")?;
+    expect(
+        &front_end.run(&["onepod", "host", "check-fencing"])?,
+        &[".12: power is on", ".13: power is off"],
+    )?;
     start_guest(bed, 0, "")?;
     start_guest(bed, SHARED, "SCHED_REQUIREMENTS=\"ID=0\"")?;
     let guest = start_guest(bed, SHARED, "")?;
