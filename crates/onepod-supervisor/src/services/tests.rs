@@ -31,12 +31,12 @@ fn file_of_the_image_is_valid_and_has_the_roles_of_the_vendor() {
     // As in share/hooks/raft/vip.sh, OneKS, and our own timers.
     let leader = [
         "backup-check",
+        "fencing",
         "backup",
         "oneflow",
         "oneform",
         "onegate",
         "onehem",
-        "fencing",
         "oneks",
         "purge",
         "showback",

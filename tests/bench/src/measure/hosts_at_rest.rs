@@ -14,12 +14,15 @@ use super::front_end::{Args, FrontEnd, figure, isolated};
 use crate::table::{Line, Table, print};
 
 const HOSTS: u32 = 200;
+/// The stand-ins share the cores, so only this many are looked at together.
+const BATCH: u32 = 20;
 /// The loop looks at each host once in this time.
 const REST_SECONDS: u32 = 30 * HOSTS;
 /// The loop reads all hosts and the remotes once in this time.
 const WINDOW: Duration = Duration::from_mins(5);
 const TICKS_PER_SECOND: f64 = 100.0;
 
+const CONFIG: &str = "monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: dummy}}";
 const CLIENT: &str = "Host resting-*\n HostName 127.0.0.1\n Port 2222\n HostKeyAlias resting\n";
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
@@ -34,7 +37,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             title: format!("The loop with {HOSTS} hosts at rest"),
             method: format!(
                 "Simulated OpenNebula; the pod's own sshd stands in for each host, and each has a heartbeat. The processor time of all of PID 1, \
-                 its ssh clients and its ended children for five minutes, plus that of one look at each host, spread over its {REST_SECONDS} s."
+                 its ssh clients and its ended children for five minutes, plus that of a look at {BATCH} hosts, scaled to all hosts once in {REST_SECONDS} s."
             ),
             unit: "% of a core",
             goal: Some("≤ 1 %".to_owned()),
@@ -58,7 +61,7 @@ pub(crate) fn run(args: &Args) -> Result<()> {
     fencing::enable(&mut bed, 60)?;
     bed.image
         .write("etc/ssh/ssh_config.d/00-resting.conf", CLIENT, 0o644)?;
-    bed.pod.set_config(super::cloud::DUMMY_DRIVERS)?;
+    bed.pod.set_config(CONFIG)?;
     let front_end = bed.start_services()?;
     front_end.run(&["cp", "-RLp", "/var/lib/one/remotes", "/var/tmp/one"])?;
     for number in 0..HOSTS {
@@ -83,14 +86,17 @@ pub(crate) fn run(args: &Args) -> Result<()> {
                 Int(1),
             ],
         )?;
+        if (number + 1).is_multiple_of(BATCH) {
+            look_at(&front_end, 0)?;
+            wait_for_rest(&front_end, number + 1)?;
+        }
     }
     let pid = front_end.pid()?;
-    wait_for_rest(&front_end)?;
     let before = cpu_seconds(pid)?;
-    front_end.run(&["onepod", "restart", "--timeout", "1200", "sync-hosts"])?;
-    wait_for_rest(&front_end)?;
+    look_at(&front_end, BATCH)?;
+    wait_for_rest(&front_end, HOSTS)?;
     let (start, after) = (Instant::now(), cpu_seconds(pid)?);
-    let looks = (after - before) * 100.0 / f64::from(REST_SECONDS);
+    let looks = (after - before) * f64::from(HOSTS / BATCH) * 100.0 / f64::from(REST_SECONDS);
     figure("looks", looks);
     pause(WINDOW);
     figure(
@@ -104,22 +110,36 @@ pub(crate) fn run(args: &Args) -> Result<()> {
     Ok(())
 }
 
+/// Has the loop list the hosts and look at the first ones, as a command does.
+fn look_at(front_end: &Container, hosts: u32) -> Result<()> {
+    const FILE: &str = "/run/onepod/host-requests/bench";
+    let ids: Vec<String> = (0..hosts).map(|id| id.to_string()).collect();
+    front_end.run(&[
+        "sh",
+        "-ec",
+        &format!("printf '{}' | install -D /dev/stdin {FILE}", ids.join(" ")),
+    ])?;
+    until_every(Duration::from_secs(1), "the loop", WINDOW, || {
+        front_end.run(&["test", "!", "-e", FILE]).map(drop)
+    })
+}
+
 /// The same clients twice in a row are the heartbeats.
-fn wait_for_rest(front_end: &Container) -> Result<()> {
+fn wait_for_rest(front_end: &Container, hosts: u32) -> Result<()> {
     let mut last = Vec::new();
     until_every(
-        Duration::from_secs(5),
+        Duration::from_secs(2),
         "hosts at rest",
         Duration::from_mins(20),
         || {
             let view = front_end.status()?["hosts"].take();
             ensure!(
-                view["compared"] == HOSTS && view["monitored"] == HOSTS && view["problems"][0].is_null(),
+                view["compared"] == hosts && view["monitored"] == hosts && view["problems"][0].is_null(),
                 "{view}"
             );
             let earlier = std::mem::replace(&mut last, clients().collect());
             ensure!(
-                earlier == last && last.len() == HOSTS as usize,
+                earlier == last && last.len() == hosts as usize,
                 "{} ssh clients",
                 last.len()
             );
