@@ -263,7 +263,7 @@ impl Listing {
             let counted = onegate::outdated(&settings, paths).await;
             self.outdated_guests = counted
                 .inspect_err(|error| {
-                    tracing::warn!("hosts: cannot read the guests' addresses for OneGate: {error}")
+                    tracing::warn!("hosts: cannot read the guests' addresses for OneGate: {error}");
                 })
                 .ok();
         }
