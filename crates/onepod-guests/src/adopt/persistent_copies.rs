@@ -1,7 +1,7 @@
 //! Settles the local copy of a persistent disk that is older than its image. Only the content decides: a copy whose data the image has
 //! is detached, and any other gets an image of its own, so that neither file ever replaces the other.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use onepod_database::counters;
@@ -80,11 +80,28 @@ pub(super) async fn with_new_images(
             .remove("image_pool")
             .ok_or("the database has no counter of images")?;
         let name = format!("recovered-{id}");
-        let source = Path::new(disk.string("SOURCE")).with_file_name(&name);
-        files::write(&source, b"", 0o660)?;
+        let source = create_file(Path::new(disk.string("SOURCE")).with_file_name(&name))?;
         edits.set(disk, "IMAGE_ID", &id);
         edits.set(disk, "IMAGE", &name);
         edits.set(disk, "SOURCE", &source.display());
     }
     Ok(edits.apply(text))
+}
+
+/// An earlier adoption, which the database has forgotten, may have left an image under the wanted name.
+fn create_file(mut path: PathBuf) -> Result<PathBuf, BoxError> {
+    while path.symlink_metadata().is_ok() {
+        path.as_mut_os_string().push("-new");
+    }
+    files::write(&path, b"", 0o660)?;
+    Ok(path)
+}
+
+#[test]
+fn a_new_image_replaces_no_file() {
+    let datastore = tempfile::tempdir().unwrap();
+    let earlier = datastore.path().join("recovered-7");
+    std::fs::write(&earlier, "data").unwrap();
+    assert!(create_file(earlier.clone()).unwrap().is_file());
+    assert_eq!(std::fs::read(earlier).unwrap(), b"data");
 }
