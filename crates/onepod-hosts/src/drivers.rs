@@ -3,10 +3,9 @@
 use std::error::Error;
 
 use one_xmlrpc::Endpoint;
-use oned_conf::Document;
+use onepod_os::format;
 use onepod_os::paths::Paths;
 use onepod_os::wakeups::{self, BEAT};
-use onepod_os::{files, format};
 use onepod_settings::auth;
 use onepod_status::StatusBoard;
 use tokio::time::sleep_until;
@@ -36,7 +35,7 @@ pub async fn report_missing(oned: &Endpoint, paths: &Paths, board: &StatusBoard)
 }
 
 async fn without_driver(oned: &Endpoint, paths: &Paths) -> Result<Vec<String>, Box<dyn Error + Send + Sync>> {
-    let configuration = Document::parse(files::read(&paths.oned_conf())?.unwrap_or_default())?;
+    let configuration = crate::configuration(&paths.oned_conf())?;
     let client = auth::log_in(oned, None, paths).await?.with_timeout(API_TIMEOUT);
     let mut hosts = super::registered(&client).await?;
     hosts.retain(|host| {

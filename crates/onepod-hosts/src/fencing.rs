@@ -1,6 +1,6 @@
 //! Powers a dead host off, and has its guests started elsewhere.
 //!
-//! An attempt reads everything anew from oned, the witnesses and the BMC, so it can follow one that was cut off at any point. No guest
+//! An attempt reads everything again from oned, the witnesses and the BMC, so it can follow one that was cut off at any point. No guest
 //! moves unless, in the same attempt, a majority has confirmed the silence and the BMC has reported the power as off.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,7 +4,7 @@ use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use tokio::sync::{Notify, oneshot, watch};
 
-/// Dropping it ends the wait of whoever has asked.
+/// Dropping it ends the caller's wait.
 pub(super) type Pass = oneshot::Sender<()>;
 
 #[derive(Default)]
