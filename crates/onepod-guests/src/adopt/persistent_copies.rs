@@ -16,8 +16,8 @@ use crate::xml::{self, Path as _};
 
 const READ_TIMEOUT: Duration = Duration::from_hours(12);
 
-/// Prints the digest of the disk `$0`, and then those of its snapshots.
-const DIGESTS: &str = r#"echo; digest() { printf 'onepod:'; sha256sum <"$1"; }; digest "$0"
+/// Prints what the command `$1` says of the disk `$0`, and then of its snapshots.
+const DIGESTS: &str = r#"echo; digest() { printf 'onepod:'; $command <"$1"; }; command=$1; digest "$0"
 for file in "$0".snap/[0-9]*; do [ ! -f "$file" ] || [ "$file" -ef "$0" ] || digest "$file"; done"#;
 
 pub(super) async fn is_in_image(
@@ -40,21 +40,36 @@ pub(super) async fn is_in_image(
         disk.mebibytes
     );
     let shell = Shell::new(front_end.tools, READ_TIMEOUT);
-    let (copy, image) = tokio::try_join!(
-        digests(&shell, guest.place.host(), &copy),
-        digests(&shell, None, &disk.source)
-    )?;
-    Ok(copy == image)
+    for command in ["wc -c", "sha256sum"] {
+        let (copy, image) = tokio::try_join!(
+            digests(&shell, guest.place.host(), &copy, command),
+            digests(&shell, None, &disk.source, command)
+        )?;
+        if copy != image {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
-async fn digests(shell: &Shell<'_>, host: Option<&str>, path: &str) -> Result<Vec<String>, BoxError> {
+async fn digests(
+    shell: &Shell<'_>,
+    host: Option<&str>,
+    path: &str,
+    command: &str,
+) -> Result<Vec<String>, BoxError> {
     let mut digests = Vec::new();
     let read = |line: &str| {
         digests.extend(line.strip_prefix("onepod:").map(str::to_owned));
         !digests.is_empty()
     };
     shell
-        .run(host, &["sh", "-ec", DIGESTS, path], || Ok(String::new()), read)
+        .run(
+            host,
+            &["sh", "-ec", DIGESTS, path, command],
+            || Ok(String::new()),
+            read,
+        )
         .await
         .explain(|error| format!("cannot read {path}: {error}"))?;
     Ok(digests)

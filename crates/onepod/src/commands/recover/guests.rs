@@ -123,6 +123,8 @@ async fn adopt(
     if notes.is_empty() {
         return Ok(());
     }
+    // The comparison of large disks can take hours, in which tenants go on working.
+    supervisor.wait_until_idle(&client).await?;
     let hold = supervisor.stop_oned().await?;
     // The hold does not reach the oned of a standby that has taken over.
     let expect_held = async || {

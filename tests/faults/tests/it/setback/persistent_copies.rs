@@ -3,13 +3,49 @@
 use support::hypervisors::{GUEST, Hosts};
 use support::opennebula::text;
 
-use super::add_image;
+use super::{EXAMINATION_TIMEOUT, add_image};
 use crate::backup_steps::{back_up, configure};
 use crate::prelude::*;
 use crate::tenants::wait_for;
 
 const NETWORK: u8 = 24;
 const POWERED_OFF: (&str, &str) = ("STATE", "8");
+
+/// The digest of a disk waits for /tmp/go.
+const HOLD_DIGESTS: &str = r#"install /dev/stdin /usr/local/bin/sha256sum <<'END'
+#!/bin/sh
+[ $# != 0 ] || [ -e /tmp/go ] || { touch /tmp/reading; until [ -e /tmp/go ]; do sleep 0.1; done; }
+exec /usr/bin/sha256sum "$@"
+END"#;
+
+const HOLD_IMAGES: &str =
+    "sed -i '1a until grep -q \"waiting for\" /tmp/adopt; do sleep 0.1; done' remotes/datastore/fs/mkfs";
+
+/// Returns the command's output. An image is begun while the disks are read, and can end only if the command waits for it.
+fn adopt_beside_an_operation(bed: &TestBed, front_end: &Container, hosts: &Hosts) -> Result<String> {
+    hosts.first.run(HOLD_DIGESTS)?;
+    front_end.run(&["sh", "-ec", HOLD_IMAGES])?;
+    thread::scope(|scope| {
+        let adoption =
+            scope.spawn(|| front_end.run(&["sh", "-c", "onepod recover adopt 0 | tee /tmp/adopt"]));
+        until("the digest", EXAMINATION_TIMEOUT, || {
+            hosts.first.run("ls /tmp/reading")
+        })?;
+        let image = bed.call(
+            "one.image.allocate",
+            &[Text("NAME=late TYPE=DATABLOCK SIZE=1"), Int(1), Bool(true)],
+        );
+        hosts.first.run("touch /tmp/go")?;
+        let output = adoption
+            .join()
+            .map_err(|_| anyhow!("the adoption's thread has panicked"))??;
+        expect(
+            &bed.call("one.image.info", &[Int(image?.parse()?)])?,
+            &["<STATE>1<"],
+        )?;
+        Ok(output)
+    })
+}
 
 /// The disks 0 and 1 stay attached and have new data, which change no file's length. Disk 2 is detached after the backup.
 #[fault]
@@ -55,7 +91,7 @@ fn a_datastore_without_its_times_loses_no_data(bed: &mut TestBed) -> Result<()> 
     let front_end = bed.start_services()?;
 
     expect(
-        &front_end.run(&["onepod", "recover", "adopt", "0"])?,
+        &adopt_beside_an_operation(bed, &front_end, &hosts)?,
         &[
             "VM 0 is adopted",
             "disk 0 has a new",
