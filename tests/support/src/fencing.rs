@@ -17,7 +17,7 @@ use crate::wait::until_every;
 pub const SHARED: i64 = 100;
 
 /// With the values of docs/dead-hosts.md. The frequent probes of three hosts would keep two cores busy.
-const CONFIG: &str = "oned: {MAX_ACTIONS_PER_HOST: 10}\nmonitord: {PROBES_PERIOD: {EXEC_VM: 600, MONITOR_VM: 600, STATE_VM: 600}}";
+const CONFIG: &str = "oned: {MAX_ACTIONS_PER_HOST: 10}\nmonitord: {PROBES_PERIOD: {EXEC_VM: 600, MONITOR_HOST: 600, STATE_VM: 600}}";
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const TIMEOUT: Duration = Duration::from_mins(1);

@@ -2,6 +2,7 @@
 
 use super::probe::Facts;
 use super::{Check, FrontEnd, Outcome, Target, Verdict};
+use crate::fencing::witnesses::is_silence;
 use crate::pool::Member;
 use crate::{Driver, Host, HostState, NO_ADDRESS};
 
@@ -151,7 +152,9 @@ fn login(error: Option<&str>, name: &str) -> Verdict {
         SshFailure::Name => {
             "use the host's address, or add its name to your DNS or to hostAliases".to_owned()
         }
-        SshFailure::Connection => {
+        SshFailure::Connection if is_silence(output) => {
+ "see whether the host has power, and allow TCP port 22 in its firewall and in networkPolicy.hypervisors".to_owned() }
+SshFailure::Connection => {
             "start sshd on the host, and allow TCP port 22 in its firewall and in networkPolicy.hypervisors"
                 .to_owned()
         }

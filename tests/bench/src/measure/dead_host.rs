@@ -31,7 +31,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         title: "Beside the vendor's hook: a dead host's guests run elsewhere".to_owned(),
         method: format!(
             "Real OpenNebula in the image, three hosts with QEMU and a shared folder, and `ipmi_sim`; one run. From the cut of a host's cable \
-             until its {GUESTS} guests are RUNNING on the others. Both sides have the guide's `MAX_ACTIONS_PER_HOST`, and rare probes of guests."
+             until its {GUESTS} guests are RUNNING on the others. Both sides have the guide's `MAX_ACTIONS_PER_HOST`, and rare probes of the hosts' load and the guests' states."
         ),
         unit: "s",
         goal: Some(format!("≤ {} s", SILENCE_SECONDS + 30)),

@@ -147,6 +147,9 @@ fn a_living_host_keeps_its_power(bed: &mut TestBed) -> Result<()> {
     ))?;
     front_end.run_timer("sync-hosts")?.success()?;
     wait_for_fencing(&front_end, &["not-fenced", "an earlier connection is open"])?;
+    // Without that connection, as after a restart of the front-end, only the agent's reports are left.
+    front_end.run(&["pkill", "--full", "ssh -N"])?;
+    wait_for_fencing(&front_end, &["not-fenced", "its agent reports"])?;
     hosts.first.run("nft delete table ip new")?;
     expect_unharmed("a firewall against new connections")?;
 
