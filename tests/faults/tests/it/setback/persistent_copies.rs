@@ -26,8 +26,13 @@ fn adopt_beside_an_operation(bed: &TestBed, front_end: &Container, hosts: &Hosts
     hosts.first.run(HOLD_DIGESTS)?;
     front_end.run(&["sh", "-ec", HOLD_IMAGES])?;
     thread::scope(|scope| {
-        let adoption =
-            scope.spawn(|| front_end.run(&["sh", "-c", "onepod recover adopt 0 | tee /tmp/adopt"]));
+        let adoption = scope.spawn(|| {
+            front_end.run(&[
+                "bash",
+                "-c",
+                "set -o pipefail; onepod recover adopt 0 | tee /tmp/adopt",
+            ])
+        });
         until("the digest", EXAMINATION_TIMEOUT, || {
             hosts.first.run("ls /tmp/reading")
         })?;
