@@ -153,8 +153,10 @@ fn login(error: Option<&str>, name: &str) -> Verdict {
             "use the host's address, or add its name to your DNS or to hostAliases".to_owned()
         }
         SshFailure::Connection if is_silence(output) => {
- "see whether the host has power, and allow TCP port 22 in its firewall and in networkPolicy.hypervisors".to_owned() }
-SshFailure::Connection => {
+            "power the host on, or allow TCP port 22 in its firewall and in networkPolicy.hypervisors"
+                .to_owned()
+        }
+        SshFailure::Connection => {
             "start sshd on the host, and allow TCP port 22 in its firewall and in networkPolicy.hypervisors"
                 .to_owned()
         }
