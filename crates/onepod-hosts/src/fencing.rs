@@ -12,7 +12,7 @@ use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_status::InterruptedView;
-use tokio::time::{Duration, Instant, sleep_until};
+use tokio::time::{Instant, sleep_until};
 
 use crate::pool::{self, Member, Members};
 use crate::shell::CONNECT_TIMEOUT;
@@ -23,17 +23,13 @@ mod evacuate;
 mod guests;
 pub mod hooks;
 pub(crate) mod policy;
+mod reports;
 mod requirements;
 pub(crate) mod witnesses;
 
 use bmc::{Bmc, Power};
-use guests::{Guests, RUNNING};
+use guests::Guests;
 use witnesses::{Contact, Doubt, Witnesses};
-
-/// monitord can store a report this long after it was sent.
-const REPORT_DELAY: Duration = Duration::from_secs(5);
-/// One report has all guests of a host, so a few of them show it.
-const REPORTING_GUESTS: usize = 3;
 
 /// The interrupted moves that were continued, by the start of that oned and the guest. Their state does not show it.
 pub(crate) type Resumed = BTreeSet<(Timestamp, i32)>;
@@ -93,7 +89,7 @@ impl Fencer<'_> {
             witnesses.confirm_own_silence().await?;
         }
         self.expect_permission(member, client).await?;
-        expect_no_report(attempt, &guests, client).await?;
+        reports::expect_none(attempt, &guests, client).await?;
         if !(attempt.is_in_charge)() {
             return fail("this front-end is not ready");
         }
@@ -138,27 +134,4 @@ impl Fencer<'_> {
         };
         members.values().filter(is_usable).collect()
     }
-}
-
-/// By default, an agent reports its guests every 30 s, and its host only every two minutes.
-async fn expect_no_report(attempt: &Attempt<'_>, guests: &Guests, client: &Client) -> Result<(), BoxError> {
-    let mut objects = vec![crate::info(client, "one.host.info", attempt.host).await?];
-    for guest in guests
-        .resident
-        .iter()
-        .filter(|guest| guest.state() == RUNNING)
-        .take(REPORTING_GUESTS)
-    {
-        objects.push(crate::info(client, "one.vm.info", guest.id).await?);
-    }
-    let now = Timestamp::now();
-    let silence = (now - attempt.silent_since.elapsed() + REPORT_DELAY).as_second()..=now.as_second();
-    if objects
-        .iter()
-        .filter_map(|object| object.text_at("MONITORING/TIMESTAMP").parse().ok())
-        .any(|time| silence.contains(&time))
-    {
-        return fail(Doubt::heard("monitord", "its agent reports"));
-    }
-    Ok(())
 }

@@ -11,6 +11,7 @@ use onepod_os::process::tool::Tools;
 pub use super::bmc::check_logins;
 use super::bmc::{Bmc, Power};
 use super::guests::Guests;
+pub use super::reports::gap_between_reports;
 use super::witnesses::{Contact, Witnesses};
 use super::{Fencer, hooks};
 use crate::pool;

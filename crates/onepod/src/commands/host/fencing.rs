@@ -31,6 +31,11 @@ pub(super) async fn check(api: &Api, paths: &Paths) -> CommandResult {
         }
     })
     .await?;
+    if let Some(silence) = command.settings.fencing_silence()
+        && let Some(warning) = commands::gap_between_reports(silence, paths)?
+    {
+        tracing::warn!("fencing: {warning}");
+    }
     onepod_hosts::sync::look_again(&[], paths);
     Ok(code)
 }
