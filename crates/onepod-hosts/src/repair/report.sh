@@ -6,6 +6,8 @@ set -eu
 
 # VARIABLES
 
+# An agent that is still starting will report by itself.
+[[ -e $agent_config ]] || exit 0
 # Only the agent encrypts its reports.
 if grep -q 'PUBLIC KEY' "$agent_config"; then exit; fi
 [[ $address != auto ]] || address=${SSH_CLIENT%% *}
