@@ -41,6 +41,9 @@ advice for the same cloud, without a token:
   prints: <KUBECTL_OPENNEBULA=kubectl opennebula --token=HIDDEN --namespace=prod>
 a local disk: {arguments: upload --name a front-ends, prints: <onepod><upload><--size>}
 a disk in the pod: {arguments: upload /var/tmp/absent --name front-ends, prints: <onepod><upload></var/tmp/absent>}
+a local archive: {arguments: import front-ends, prints: "write: - < front-ends"}
+an import whose exit code is lost: {arguments: import --compare - <front-ends, code: 1, prints: has not reported a success}
+a declaration whose exit code is lost: {arguments: cloud apply --file=- <front-ends, code: 1, prints: has not reported a success}
 a local disk after --path: {arguments: oneimage create --path front-ends, prints: "run: kubectl opennebula upload front-ends"}
 an object that is named like a file: {arguments: onevm show front-ends, prints: <--><onevm><show><front-ends>}
 a template that does not arrive: {arguments: onevm create front-ends, code: 1, prints: did not arrive whole}
