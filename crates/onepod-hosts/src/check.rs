@@ -11,6 +11,7 @@ mod front_end;
 mod manifest;
 pub(crate) mod probe;
 pub(crate) mod verdict;
+pub mod visit;
 
 pub use front_end::FrontEnd;
 pub(crate) use front_end::hosts_without_data;

@@ -14,41 +14,47 @@ use onepod_backup::installation::restore_marker::RestoreMarker;
 use onepod_backup::installation::store;
 use onepod_backup::restore::install_files;
 use onepod_database::dump::ClientPrograms;
-use onepod_database::objects::{self, Objects};
+use onepod_database::objects;
 use onepod_database::state::DatabaseState;
-use onepod_database::{encoded_twice, encryption, mysql};
+use onepod_database::{encoded_twice, mysql};
 use onepod_os::error::{BoxError, explained, fail};
-use onepod_os::files;
-use onepod_os::format;
+use onepod_os::files::{self, FileError};
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_render as render;
-use onepod_settings::auth;
 use onepod_settings::{Database, Secret, Settings};
 use onepod_status::{Stage, StatusBoard};
+use tempfile::TempDir;
 
 use crate::database::{self, OpenDatabase};
+use crate::migrate::labels;
+use crate::ssh;
 
+mod admission;
+mod comparison;
 mod configuration;
 mod dump;
 mod feed;
+mod findings;
 mod kind;
+mod machine;
 mod mysqldump;
+mod read_only;
 mod source;
 mod sqlite;
+mod tables;
 
+use configuration::Changes;
+use findings::{Phase, Survey};
+pub use read_only::{DryRun, compare, dry_run};
 use source::Source;
+use tables::Tables;
+
+/// Prints the archive of a machine with the vendor's packages.
+pub const ARCHIVE_SCRIPT: &str = include_str!("import/archive.sh");
 
 /// Begins the name of a database that an import has replaced.
 const OLD_PREFIX: &str = "before-import";
-
-/// Pools that people know, and their names for one object and for several.
-const COUNTED_POOLS: [(&str, &str, &str); 4] = [
-    ("vm_pool", "virtual machine", "virtual machines"),
-    ("host_pool", "host", "hosts"),
-    ("image_pool", "image", "images"),
-    ("user_pool", "user", "users"),
-];
 
 #[derive(Debug)]
 pub struct Request<'a> {
@@ -79,10 +85,7 @@ pub async fn run(
     let mut database = Box::pin(crate::open(settings, paths, board, tools)).await?;
     let stage = board.stage("import");
     let settings = database.settings.clone();
-    // Removed on drop, or by the next start.
-    let directory = tempfile::Builder::new()
-        .prefix(files::TEMPORARY_PREFIX)
-        .tempdir_in(paths.own_data())?;
+    let directory = temporary_directory(paths)?;
     let import = Import {
         request,
         settings: &settings,
@@ -161,8 +164,8 @@ impl Import<'_> {
             Ok(()) => self.validate(database, &source, &one_key).await,
             Err(error) => Err(error),
         };
-        let imported = match validated {
-            Ok(imported) => imported,
+        let (summary, changes) = match validated {
+            Ok(validated) => validated,
             Err(error) => {
                 if let Err(failed) = self.undo(&old, had_file).await {
                     return fail(format!(
@@ -173,6 +176,7 @@ impl Import<'_> {
                 return Err(unchanged(error));
             }
         };
+        labels::forget(self.paths)?;
         let placed = install_files::place(&files, self.paths)?;
         if let Some(aside) = placed.aside {
             self.stage.note(&format!(
@@ -185,46 +189,44 @@ impl Import<'_> {
                 .note(&format!("the database that was replaced is in {}", old.display()));
         }
         replacement.finish(None, false).await?;
-        Ok(imported)
+        // A drill must touch no host.
+        if !self.request.is_own {
+            self.warn(&source, &changes).await;
+        }
+        Ok(Imported {
+            summary,
+            values: changes.to_string(),
+        })
+    }
+
+    async fn warn(&self, source: &Source, changes: &Changes) {
+        let survey = Survey {
+            phase: Phase::Imported,
+            source,
+            tables: &Tables::of_front_end(self.settings, self.paths),
+            home: &self.paths.data(),
+            settings: self.settings,
+            paths: self.paths,
+            tools: self.tools,
+        };
+        for finding in Box::pin(survey.findings(changes)).await {
+            tracing::warn!("import: {finding}");
+        }
     }
 
     /// The dump, the directory with the files to place, and the key of the database.
     async fn read_source(&self) -> Result<(Source, PathBuf, Secret), BoxError> {
         let source = Source::open(self.request, self.directory, self.tools).await?;
-        let release = self.paths.pristine_data().join("remotes");
-        let files = source.copy_files(&self.directory.join("data"), &release).await?;
-        let one_key = self.check_credentials(&files)?;
-        Ok((source, files, one_key))
-    }
-
-    /// Finds the `one_key` that the next start will use. An empty file would replace a key that is given otherwise.
-    fn check_credentials(&self, files: &Path) -> Result<Secret, BoxError> {
-        let one_key = files.join(".one/one_key");
-        let one_auth = files.join(".one/one_auth");
-        if one_key.exists() && auth::one_key(&one_key)?.is_none() {
+        if source.machine.is_running {
             return fail(
-                "the imported one_key is empty, and without it the passwords in the database are lost",
+                "the archive was made while the old front-end ran, so it serves only for --dry-run: stop that front-end, and make the archive again",
             );
         }
-        if one_auth.exists() && auth::read(&one_auth)?.is_none() {
-            return fail("the imported one_auth has no line name:password. Write oneadmin's login into it");
-        }
-        let found = match auth::one_key(&one_key)? {
-            Some(key) => Some(key),
-            None => auth::one_key(&self.paths.one_key())?.or_else(|| self.settings.one_key().cloned()),
-        };
-        let has_login = one_auth.exists()
-            || self.paths.one_auth().exists()
-            || self.settings.oneadmin_password().is_some();
-        match found {
-            Some(key) if has_login => Ok(key),
-            Some(_) => {
-                fail("oneadmin's password is missing: import .one/one_auth too, or set ONEADMIN_PASSWORD")
-            }
-            None => fail(
-                "the key of the database is missing: import .one/one_key too, or set ONE_KEY to its content",
-            ),
-        }
+        let release = self.paths.pristine_data().join("remotes");
+        let files = source.copy_files(&self.directory.join("data"), &release).await?;
+        let one_key = admission::credentials(&files, self.settings, self.paths)?;
+        ssh::keep_host_key(&files.join(".ssh"), self.paths)?;
+        Ok((source, files, one_key))
     }
 
     /// Gives the database the content that it had before. `had_file` says whether there was one of sqlite.
@@ -245,13 +247,13 @@ impl Import<'_> {
         }
     }
 
-    /// Whether the next start can use the database with this key.
+    /// Whether the next start can use the database with this key. Returns a summary, and the changes of the configuration.
     async fn validate(
         &self,
         database: &mut OpenDatabase,
         source: &Source,
         one_key: &Secret,
-    ) -> Result<Imported, BoxError> {
+    ) -> Result<(String, Changes), BoxError> {
         database.refresh(self.paths, self.board, self.stage).await?;
         if let Database::MySql(server) = self.settings.database()
             && self.settings.converts_charset()
@@ -264,31 +266,8 @@ impl Import<'_> {
             tracing::info!("import: converted {tables} tables to utf8mb4");
             database.refresh(self.paths, self.board, self.stage).await?;
         }
-        match &database.state {
-            DatabaseState::Empty | DatabaseState::Unversioned => {
-                return fail("the dump has no tables of OpenNebula");
-            }
-            DatabaseState::Foreign(tables) => {
-                return fail(format!(
-                    "the dump is not of OpenNebula: its tables are {}",
-                    format::list(tables)
-                ));
-            }
-            DatabaseState::Incomplete { missing, .. } => {
-                return fail(format!(
-                    "the dump is incomplete: it lacks {}",
-                    format::list(missing)
-                ));
-            }
-            state => database::admit(state, self.settings, self.paths)?,
-        }
-        let trial = encryption::try_key(one_key, self.settings, self.paths).await?;
-        if !trial.key_fits() {
-            return fail(format!(
-                "one_key decrypts only {} of {} passwords and other values in the database: it belongs to another OpenNebula",
-                trial.readable, trial.values
-            ));
-        }
+        admission::state(&database.state, self.settings, self.paths)?;
+        admission::key(one_key, &Tables::of_front_end(self.settings, self.paths)).await?;
         if let Database::MySql(server) = self.settings.database()
             && encoded_twice::is_in(server)
                 .await
@@ -301,10 +280,10 @@ impl Import<'_> {
         }
         let objects = objects::count(self.settings, self.paths).await?;
         let is_older = matches!(database.state, DatabaseState::Older { .. });
-        Ok(Imported {
-            summary: summary(&database.state, &objects),
-            values: configuration::values(source, !is_older, self.paths)?,
-        })
+        Ok((
+            admission::summary(&database.state, &objects),
+            configuration::changes(source, !is_older, self.settings, self.paths)?,
+        ))
     }
 }
 
@@ -312,16 +291,12 @@ fn unchanged(error: BoxError) -> BoxError {
     explained(format!("{error}. Nothing was changed"), error)
 }
 
-fn summary(state: &DatabaseState, objects: &Objects) -> String {
-    let numbers = COUNTED_POOLS.iter().filter_map(|(pool, one, several)| {
-        let number = usize::try_from(*objects.get(*pool)?).ok()?;
-        Some(format::count(number, one, several))
-    });
-    let next = match state {
-        DatabaseState::Older { found, needed } => {
-            format!("the next start migrates schema {found} to {needed}")
-        }
-        _ => "the next start uses it as it is".to_owned(),
-    };
-    format!("{}; {next}", numbers.collect::<Vec<_>>().join(", "))
+/// It is removed on drop, or by the next start.
+fn temporary_directory(paths: &Paths) -> Result<TempDir, FileError> {
+    let parent = paths.own_data();
+    files::directory(&parent, 0o700)?;
+    tempfile::Builder::new()
+        .prefix(files::TEMPORARY_PREFIX)
+        .tempdir_in(&parent)
+        .map_err(files::failed("write to", &parent))
 }

@@ -12,7 +12,7 @@ use std::path::Path;
 
 use onepod_database::lease::LeaseHandle;
 use onepod_database::migration;
-use onepod_database::schema::Schema;
+use onepod_database::schema::{Schema, Version};
 use onepod_database::state::DatabaseState;
 use onepod_os::error::{BoxError, fail};
 use onepod_os::files::versioned::{self};
@@ -29,6 +29,7 @@ use crate::marker::{Marker, State};
 
 mod charset;
 mod dump;
+pub(crate) mod labels;
 mod onedb;
 pub mod provisional;
 
@@ -199,6 +200,9 @@ impl Migration<'_> {
             self.database
         ))?;
         tracing::info!("migrate: {} from {found} to {needed}", self.database);
+        if precedes_7(found) {
+            labels::provide(self.paths)?;
+        }
         let onedb = self.onedb()?;
         let file = dump::path(self.paths, &found.local.to_string(), &needed.local.to_string());
         self.dump(&file).await?;
@@ -230,6 +234,9 @@ impl Migration<'_> {
         };
         let cause = match outcome {
             Ok(state) => {
+                if precedes_7(found) {
+                    self.recount(&onedb).await;
+                }
                 self.finish(marker).await?;
                 for name in dump::prune(self.paths, self.settings, &file)? {
                     tracing::info!("migrate: removed the old dump {name} (ONEPOD_KEEP_DUMPS)");
@@ -254,6 +261,14 @@ impl Migration<'_> {
             marker.failures,
             file.display()
         )))
+    }
+
+    /// The migration to 7.0 terminates imported wild guests, and leaves their capacity and quotas to `onedb fsck`.
+    async fn recount(&self, onedb: &Onedb<'_>) {
+        let fsck = async { onedb.fsck(&[]).await.map(drop) };
+        if let Err(error) = self.with_progress("checking", fsck, || None).await {
+            self.stage.note(&format!("the use of hosts and quotas was not counted again: run `onedb fsck` in maintenance mode. {error}"));
+        }
     }
 
     /// Writes the marker to the database, where there is a server.
@@ -402,6 +417,10 @@ impl Migration<'_> {
         tracing::info!("migrate: {step} took {:.1} s", started.elapsed().as_secs_f64());
         Ok(())
     }
+}
+
+pub(crate) fn precedes_7(schema: &Schema) -> bool {
+    schema.local < Version::parse("7.0")
 }
 
 fn mebibytes(bytes: u64) -> String {

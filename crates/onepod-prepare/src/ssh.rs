@@ -69,6 +69,21 @@ pub fn prepare(settings: &Settings, paths: &Paths, note: Note<'_>) -> Result<boo
     Ok(written)
 }
 
+/// Creates the host key ahead of the first start, so that hosts can join before it.
+pub fn create_host_key(settings: &Settings, paths: &Paths) -> Result<(), SshError> {
+    server::host_key(settings.ssh_key(), &paths.ssh_host_key(), &|_| {}).map(drop)
+}
+
+/// Copies the host key into a directory that will replace `.ssh`, because hosts may know it already.
+pub(crate) fn keep_host_key(directory: &Path, paths: &Paths) -> Result<(), FileError> {
+    let key = paths.ssh_host_key();
+    let copy = directory.join(key.file_name().unwrap_or_default());
+    match files::read(&key)? {
+        Some(content) if directory.is_dir() && !copy.exists() => files::write(&copy, &content, 0o600),
+        _ => Ok(()),
+    }
+}
+
 struct KeptKeys {
     /// The private keys that can be read.
     keys: Vec<SshKey>,

@@ -15,6 +15,8 @@ use crate::commands::{
     render, restart, restore, rotate, route, run, secrets, ssh_key, status, upload, verify, zone,
 };
 
+mod unread_input;
+
 /// PID 1 of the OpenNebula image: prepares the front-end, supervises its services, and answers for their health
 #[derive(Debug, Parser)]
 #[command(
@@ -235,14 +237,17 @@ Examples:
     #[command(after_help = "\
 The source has a dump of the database, made by `onedb backup`, mysqldump or sqlite, also with gzip. An archive or directory can have
 the files of the old front-end too: var/lib/one/.one, var/lib/one/.ssh, var/lib/one/remotes and etc/one. If this image cannot use
-them, nothing is changed. The changes of the old configuration are printed as values of the chart.
+them, nothing is changed. The changes of the old configuration are printed as values of the chart, and what is left to settle goes to
+standard error. The procedure is in docs/migrate-from-packages.md.
 
 Exit codes:
-   0  imported
-   1  failed, or the database is in use; the reason is on standard error
+   0  imported; --dry-run: the source is usable, whatever is left to settle; --compare: nothing has changed
+   1  failed, the database is in use, or --compare has found a change; the reason is on standard error
   64  an argument or a setting is not valid
 
 Examples:
+  kubectl opennebula import --archive-script | ssh root@old-front-end sh > opennebula.tar.gz
+  kubectl opennebula import --dry-run - < opennebula.tar.gz
   onepod import opennebula.tar.gz > config.yaml
   kubectl opennebula import - < opennebula.sql")]
     Import(import::Args),
@@ -440,6 +445,14 @@ fn command() -> clap::Command {
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn run() -> ExitCode {
+    let code = parse_and_dispatch();
+    if code != ExitCode::SUCCESS {
+        unread_input::discard(std::env::args_os());
+    }
+    code
+}
+
+fn parse_and_dispatch() -> ExitCode {
     match command()
         .try_get_matches()
         .and_then(|matches| Cli::from_arg_matches(&matches))

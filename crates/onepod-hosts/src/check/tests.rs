@@ -92,6 +92,19 @@ fn each_fault_fails_one_row_with_its_remedy() {
 }
 
 #[test]
+fn only_a_silent_host_may_lack_power() {
+    for (reason, advice) in [
+        ("No route to host", "power the host on"),
+        ("Connection timed out", "power the host on"),
+        ("Connection refused", "start sshd"),
+    ] {
+        let error = format!("ssh: connect to host a port 22: {reason}");
+        let remedy = verdict::login(Some(&error), "a").remedy.unwrap();
+        assert!(remedy.starts_with(advice), "{reason}: {remedy}");
+    }
+}
+
+#[test]
 fn udp_is_not_ok_without_a_proof_of_arrival() {
     let quiet = FrontEnd {
         logs_messages: false,

@@ -113,28 +113,32 @@ pub(super) fn of_state(host: &Host, reason: impl FnOnce() -> String) -> Verdict 
 }
 
 /// Why ssh has failed, by OpenSSH's messages.
-enum SshFailure {
+pub(super) enum SshFailure {
     HostKey,
     Login,
     Name,
+    /// Not even the kernel of the other side answers.
+    Silence,
     Connection,
 }
 
 impl SshFailure {
-    fn of(output: &str) -> Self {
+    pub(super) fn of(output: &str) -> Self {
         if output.contains("Host key verification failed") {
             Self::HostKey
         } else if output.contains("Permission denied (") {
             Self::Login
         } else if output.contains("Could not resolve") {
             Self::Name
+        } else if is_silence(output) {
+            Self::Silence
         } else {
             Self::Connection
         }
     }
 }
 
-fn login(error: Option<&str>, name: &str) -> Verdict {
+pub(super) fn login(error: Option<&str>, name: &str) -> Verdict {
     let Some(output) = error else {
         return ok("logged in as oneadmin");
     };
@@ -152,7 +156,7 @@ fn login(error: Option<&str>, name: &str) -> Verdict {
         SshFailure::Name => {
             "use the host's address, or add its name to your DNS or to hostAliases".to_owned()
         }
-        SshFailure::Connection if is_silence(output) => {
+        SshFailure::Silence => {
             "power the host on, or allow TCP port 22 in its firewall and in networkPolicy.hypervisors"
                 .to_owned()
         }
@@ -270,7 +274,7 @@ fn ssh_to_front_end(facts: &Facts, front_end: &FrontEnd) -> Verdict {
         (Ok(_), _) => ok(&front_end.hostname),
         (Err(error), None) => failed(error, NO_ADDRESS),
         (Err(error), Some((address, port))) => match SshFailure::of(error) {
-            SshFailure::Connection => {
+            SshFailure::Silence | SshFailure::Connection => {
                 let path = allow(&format!("TCP port {port} of {address}"));
                 failed(
                     error,
@@ -301,7 +305,9 @@ fn ssh_to_hosts(facts: &Facts, target: &Target) -> Verdict {
                 }
                 SshFailure::Login => format!("allow agent forwarding in the sshd of {from}, and {JOIN} {to}"),
                 SshFailure::Name => format!("add {to} to your DNS, or to /etc/hosts on {from}"),
-                SshFailure::Connection => format!("allow TCP port 22 from {from} to {to}"),
+                SshFailure::Silence | SshFailure::Connection => {
+                    format!("allow TCP port 22 from {from} to {to}")
+                }
             };
             return failed(format!("from {from} to {to}: {error}"), remedy);
         }
@@ -354,6 +360,20 @@ fn onegate(facts: &Facts, front_end: &FrontEnd) -> Verdict {
     match (&front_end.onegate, facts.get("onegate")) {
         (None, _) => skipped("ONEGATE_ENDPOINT names no address for hosts"),
         (Some(url), Ok(_)) => ok(url.to_string()),
+        (Some(url), Err(error))
+            if front_end.ssh.as_ref().is_some_and(|(address, _)| {
+                url.host()
+                    .is_none_or(|host| host.trim_matches(['[', ']']) != address)
+            }) =>
+        {
+            failed(
+                format!("{url}: {error}"),
+                format!(
+                    "this is not the front-end's address: remove config.oned.ONEGATE_ENDPOINT, or {}",
+                    allow(&url.to_string())
+                ),
+            )
+        }
         (Some(url), Err(error)) => failed(
             format!("{url}: {error}"),
             format!("{}, and see onegate in `onepod status`", allow(&url.to_string())),

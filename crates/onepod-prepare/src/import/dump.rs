@@ -11,7 +11,7 @@ use onepod_os::error::{BoxError, fail};
 use onepod_os::files::failed;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
-use onepod_settings::{Database, Settings};
+use onepod_settings::{Database, MySql, Settings};
 
 use super::feed::feed;
 use super::kind::{Kind, open};
@@ -48,29 +48,21 @@ impl Dump {
         })
     }
 
-    /// Replaces the content of the database. The file of sqlite gets the name `old`, and `directory` is for temporary files.
-    pub(super) async fn load(
-        &self,
-        old: &Path,
-        settings: &Settings,
-        paths: &Paths,
-        tools: &Tools,
-        directory: &Path,
-    ) -> Result<(), BoxError> {
+    /// Fails if the database of this front-end cannot take it.
+    pub(super) fn check_backend(&self, settings: &Settings) -> Result<(), BoxError> {
+        self.selection
+            .as_ref()
+            .map_or(Ok(()), |_| server(settings).map(drop))
+    }
+
+    /// Makes a new file of sqlite. Of a server's dump, it gets only the objects.
+    pub(super) async fn write_sqlite(&self, file: &Path, tools: &Tools) -> Result<(), BoxError> {
         let input = open(&self.path).map_err(failed("read", &self.path))?;
         if let Some(selection) = &self.selection {
-            let Database::MySql(server) = settings.database() else {
-                return fail(
-                    "the dump is of MariaDB or MySQL, and this front-end has a database of sqlite: set DB_BACKEND=mysql",
-                );
-            };
-            let programs = ClientPrograms::new(server, paths, tools)?;
-            return mysqldump::load(input, selection, server, &programs).await;
-        }
-        let file = directory.join("one.db");
-        if self.kind == Kind::SqliteStatements {
+            mysqldump::extract(input, selection, file)?;
+        } else if self.kind == Kind::SqliteStatements {
             let mut sqlite3 = Tool::new("sqlite3", "/usr/bin/sqlite3", SQLITE_TIMEOUT);
-            sqlite3.arguments = vec!["-bail".into(), file.clone().into()];
+            sqlite3.arguments = vec!["-bail".into(), file.into()];
             feed(
                 |output| sqlite::copy(input, output),
                 async |dump| {
@@ -80,8 +72,28 @@ impl Dump {
             )
             .await?;
         } else {
-            copy_file(&self.path, input, &file)?;
+            copy_file(&self.path, input, file)?;
         }
+        Ok(())
+    }
+
+    /// Replaces the content of the database. The file of sqlite gets the name `old`, and `directory` is for temporary files.
+    pub(super) async fn load(
+        &self,
+        old: &Path,
+        settings: &Settings,
+        paths: &Paths,
+        tools: &Tools,
+        directory: &Path,
+    ) -> Result<(), BoxError> {
+        if let Some(selection) = &self.selection {
+            let server = server(settings)?;
+            let input = open(&self.path).map_err(failed("read", &self.path))?;
+            let programs = ClientPrograms::new(server, paths, tools)?;
+            return mysqldump::load(input, selection, server, &programs).await;
+        }
+        let file = directory.join("one.db");
+        self.write_sqlite(&file, tools).await?;
         match settings.database() {
             Database::Sqlite => {
                 // Opening it undoes an unfinished transaction, whose journal is beside it.
@@ -101,6 +113,15 @@ impl Dump {
                 .await
             }
         }
+    }
+}
+
+fn server(settings: &Settings) -> Result<&MySql, BoxError> {
+    match settings.database() {
+        Database::MySql(server) => Ok(server),
+        Database::Sqlite => fail(
+            "the dump is of MariaDB or MySQL, and this front-end has a database of sqlite: set DB_BACKEND=mysql",
+        ),
     }
 }
 

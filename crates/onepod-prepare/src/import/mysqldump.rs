@@ -14,6 +14,7 @@ use onepod_settings::MySql;
 use super::feed::{CopyError, feed};
 
 mod collation;
+mod extract;
 mod reader;
 mod script;
 mod statement;
@@ -22,6 +23,7 @@ mod table;
 mod tokens;
 
 use collation::Replacements;
+pub(super) use extract::extract;
 pub(super) use reader::check_message;
 use statement::{Change, Statement};
 pub(super) use survey::{Selection, survey};

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
-use onepod_os::error::{BoxError, fail};
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::files::{self, FileError, copy, failed};
 use onepod_os::format;
 use onepod_os::process::tool::{self, Ended, Tool, Tools};
@@ -14,6 +14,8 @@ use onepod_os::process::tool::{self, Ended, Tool, Tools};
 use super::Request;
 use super::dump::Dump;
 use super::kind::{Head, Kind};
+use super::machine::Machine;
+use crate::migrate::labels;
 
 /// What is imported from oneadmin's home. Datastores are too large for an archive.
 const PARTS: [&str; 3] = [".one", ".ssh", "remotes"];
@@ -30,6 +32,9 @@ const CHANGED_FILES: &str = "changed-files.txt";
 
 /// What onepod knows about the drivers of its own volume.
 const MANIFEST: &str = ".onepod/remotes.manifest";
+
+/// `onehost sync` leaves this empty file, which would count as the user's own driver.
+const SYNC_STAMP: &str = "remotes/.update";
 
 /// oned's own database. A dump takes precedence: front-ends that changed to a server still have the old file.
 const SQLITE: &str = "one.db";
@@ -51,6 +56,7 @@ pub(super) struct Source {
     pub(super) defaults: Option<PathBuf>,
     /// Files of the packages that the user has changed, if that is known.
     pub(super) changed: Option<BTreeSet<PathBuf>>,
+    pub(super) machine: Machine,
 }
 
 impl Source {
@@ -82,6 +88,7 @@ impl Source {
                         configuration: None,
                         defaults: None,
                         changed: None,
+                        machine: Machine::default(),
                     });
                 }
                 None => {
@@ -106,10 +113,12 @@ impl Source {
         }
         let directories: &[&str] = if is_own { &[""] } else { &DUMP_DIRECTORIES };
         let (dump, kind) = find_dump(&root, directories, &description)?;
+        let configuration = first(&CONFIGURATIONS, "oned.conf");
         Ok(Self {
             dump: Dump::inspect(dump, kind).await?,
             description,
-            configuration: first(&CONFIGURATIONS, "oned.conf"),
+            machine: Machine::read(&root, configuration.as_deref())?,
+            configuration,
             defaults: first(&["defaults/etc/one"], "oned.conf"),
             changed: match first(&DUMP_DIRECTORIES, CHANGED_FILES) {
                 Some(directory) => {
@@ -143,12 +152,17 @@ impl Source {
             files::write(&copy, &text, 0o600)?;
         }
         if let Some(changed) = &self.changed {
+            files::remove(&directory.join(SYNC_STAMP))?;
             remove_unchanged(
                 &directory.join("remotes"),
                 release,
                 Path::new("/var/lib/one/remotes"),
                 changed,
+                &self.machine.packaged,
             )?;
+        }
+        if let Some(configuration) = &self.configuration {
+            labels::keep(configuration, directory)?;
         }
         Ok(directory.to_owned())
     }
@@ -164,17 +178,22 @@ fn changed_files(text: &str) -> BTreeSet<PathBuf> {
         .collect()
 }
 
-/// Removes files that `release` has too and the user has not changed. `place` is where `path` was on the old front-end.
+/// Removes the files of either release that the user has not changed. `place` is where `path` was on the old front-end.
 fn remove_unchanged(
     path: &Path,
     release: &Path,
     place: &Path,
     changed: &BTreeSet<PathBuf>,
+    packaged: &BTreeSet<PathBuf>,
 ) -> Result<(), FileError> {
+    let is_in_release = release.symlink_metadata().is_ok();
     if path.is_symlink() || !path.is_dir() {
-        return match release.symlink_metadata() {
-            Ok(_) if !changed.contains(place) => files::remove(path),
-            _ => Ok(()),
+        // An addon can have a file that only the new release ships. Without the list of the old package, that is not known.
+        let is_vendors = packaged.contains(place) || (packaged.is_empty() && is_in_release);
+        return if is_vendors && !changed.contains(place) {
+            files::remove(path)
+        } else {
+            Ok(())
         };
     }
     for name in files::names(path)? {
@@ -183,9 +202,31 @@ fn remove_unchanged(
             &release.join(&name),
             &place.join(&name),
             changed,
+            packaged,
         )?;
     }
+    if packaged.contains(place) && !is_in_release && files::names(path)?.is_empty() {
+        fs::remove_dir(path).map_err(failed("remove", path))?;
+    }
     Ok(())
+}
+
+/// The relative paths of all files, without those in linked directories. The directory need not exist.
+pub(super) fn files_below(root: &Path) -> Result<BTreeSet<String>, FileError> {
+    let mut found = BTreeSet::new();
+    let mut pending = Vec::from_iter(root.is_dir().then(String::new));
+    while let Some(directory) = pending.pop() {
+        for name in files::names(&root.join(&directory))? {
+            let relative = format!("{directory}{name}");
+            let path = root.join(&relative);
+            if path.is_file() {
+                found.insert(relative);
+            } else if path.is_dir() && !path.is_symlink() {
+                pending.push(relative + "/");
+            }
+        }
+    }
+    Ok(found)
 }
 
 async fn read_standard_input(path: &Path) -> Result<(), BoxError> {
@@ -210,7 +251,9 @@ async fn unpack(archive: &Path, directory: &Path, tools: &Tools) -> Result<PathB
     if let Some(line) = ended.lines.iter().find(|line| line.contains("..")) {
         return fail(format!("the archive has paths that lead out of it, {line}"));
     }
-    Ended::success(ended)?;
+    Ended::success(ended).explain(|error| {
+        format!("the archive cannot be unpacked; if it is incomplete, make it again. {error}")
+    })?;
     Ok(directory.to_owned())
 }
 
@@ -335,7 +378,14 @@ mod tests {
                 fs::write(root.join("etc").join(name), "").unwrap();
             }
         }
-        remove_unchanged(&old, &new, Path::new("/var/lib/one/remotes"), &changed).unwrap();
+        remove_unchanged(
+            &old,
+            &new,
+            Path::new("/var/lib/one/remotes"),
+            &changed,
+            &BTreeSet::new(),
+        )
+        .unwrap();
         assert_eq!(files::names(&old.join("etc")).unwrap(), ["kvmrc", "mine"]);
         assert!(changed.contains(Path::new("/etc/one/a b")));
         assert_eq!(changed.len(), 2);

@@ -39,7 +39,11 @@ pub(super) fn prepare(
 }
 
 /// Creates the host key once: hypervisors remember it.
-fn host_key(given: Option<&SshKey>, path: &Path, note: Note<'_>) -> Result<Option<String>, SshError> {
+pub(super) fn host_key(
+    given: Option<&SshKey>,
+    path: &Path,
+    note: Note<'_>,
+) -> Result<Option<String>, SshError> {
     let key = if let Some(text) = files::read_text(path)? {
         match SshKey::parse(&text) {
             Ok(key) => key,

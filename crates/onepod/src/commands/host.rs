@@ -1,5 +1,6 @@
 //! `onepod host`: prepares, checks, adds and fences hypervisors.
 
+use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 use std::{env, io};
 
@@ -50,6 +51,10 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         Command::JoinScript { package, cloud_init } => {
             let settings = settings::load(env::vars_os()).map_err(usage)?;
             let keys = ssh_key::public_keys(paths);
+            // In maintenance mode, no start creates it.
+            if !keys.is_empty() && UnixStream::connect(paths.control()).is_err() {
+                onepod_prepare::ssh::create_host_key(&settings, paths)?;
+            }
             let script = join::script(&package, &render::release(paths), &keys, &settings, paths)?;
             cloud::wait::until_created(&settings.cloud_files().into(), paths).await;
             print(&if cloud_init {

@@ -99,6 +99,21 @@ fn streams(shell: &Shell) -> Result<()> {
             1,
             "must be one of",
         ),
+        (
+            "timeout 60 kubectl opennebula import - <disk 2>&1",
+            1,
+            "a front-end runs",
+        ),
+        (
+            "timeout 60 sh -c '! kubectl opennebula import --typo -' <disk 2>&1",
+            0,
+            "--typo",
+        ),
+        (
+            "timeout 60 sh -c '! kubectl opennebula cloud plan --file -' <disk 2>&1",
+            0,
+            "more than",
+        ),
     ] {
         as_user(shell, commands)?.expect_exit(code, &[expected])?;
     }

@@ -55,6 +55,27 @@ impl<'a> Definition<'a> {
         self.charset.as_deref().or_else(of_collation).unwrap_or("utf8mb4")
     }
 
+    /// In their order, which is that of a row's values.
+    pub(super) fn column_names(&self) -> Vec<String> {
+        const KEYS: [&str; 9] = [
+            "CHECK",
+            "CONSTRAINT",
+            "FOREIGN",
+            "FULLTEXT",
+            "INDEX",
+            "KEY",
+            "PRIMARY",
+            "SPATIAL",
+            "UNIQUE",
+        ];
+        let items = Tokens::new(self.columns).list().unwrap_or_default();
+        let first_words = items.iter().filter_map(|item| item.first());
+        first_words
+            .filter(|word| !word.is_any(&KEYS))
+            .map(|word| word.name())
+            .collect()
+    }
+
     /// Those of the table and of its columns.
     pub(super) fn collations(&self) -> BTreeSet<String> {
         let of_columns = pieces(self.columns).filter_map(|(_, collation)| collation);

@@ -54,6 +54,21 @@ impl<'a> Tokens<'a> {
         is_next
     }
 
+    /// The items of a list in parentheses, if one comes next.
+    pub(super) fn list(&mut self) -> Option<Vec<Vec<Token<'a>>>> {
+        let mut depth = self.accept(&["("]).then_some(1)?;
+        let mut items = vec![Vec::new()];
+        loop {
+            let token = self.next()?;
+            depth = depth + usize::from(token.is("(")) - usize::from(token.is(")"));
+            match depth {
+                0 => return Some(items),
+                1 if token.is(",") => items.push(Vec::new()),
+                _ => items.last_mut()?.push(token),
+            }
+        }
+    }
+
     /// The value of an option, with or without `=` before it.
     pub(super) fn value(&mut self) -> Option<Token<'a>> {
         self.accept(&["="]);

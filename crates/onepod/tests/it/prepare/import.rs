@@ -12,6 +12,8 @@ use super::mariadb::{PASSWORD, Server};
 use super::program::onepod;
 use crate::pod::{assert_contains, exits_with};
 
+mod findings;
+
 /// Columns to which `rows.sql` gives values.
 const FILLED: [(&str, &[&str]); 5] = [
     ("user_pool", &["oid", "name", "body"]),
@@ -84,6 +86,9 @@ impl World {
         self.server.recreate("one_test", "", &[]).await;
         let before = self.rest_of_server().await;
         println!("importing {name}");
+        let tried = exits_with(0, self.command(dump).arg("--dry-run")).stderr;
+        assert_contains(&tried, &["1 virtual machine, 0 hosts, 0 images, 5 users"]);
+        assert!(!tried.contains("could not be checked"), "{tried}");
         let log = exits_with(0, &mut self.command(dump)).stderr;
         assert_eq!(
             self.contents("one_test").await,

@@ -249,7 +249,7 @@ async fn dumps_and_migrates_without_showing_the_password() {
     assert_eq!(status["database"]["class"], "current");
     assert_eq!(status["database"]["schema"], "7.0.0");
     let end = pod.stop(Signal::TERM).await;
-    assert_eq!(end.calls, ["upgrade", "version"]);
+    assert_eq!(end.calls, ["upgrade", "version", "fsck"]);
     assert_eq!(world.schema().await, current());
     assert!(!world.is_marked().await);
     let kept: Vec<_> = fs::read_dir(&dumps)
@@ -323,7 +323,7 @@ async fn the_next_start_undoes_an_interrupted_migration() {
     // Somebody tried to help.
     world.server.administer(&["DROP DATABASE one_test"]).await;
     let end = world.start(&[]).ready_and_stop().await;
-    assert_eq!(end.calls, ["upgrade", "version"], "{}", end.log);
+    assert_eq!(end.calls, ["upgrade", "version", "fsck"], "{}", end.log);
     let parts = [
         "was interrupted by the end of pod ",
         "has failed 2 times and is tried again",
@@ -382,7 +382,7 @@ async fn migrates_an_sqlite_file_and_undoes_a_failure() {
 
     fs::remove_file(fail).unwrap();
     let end = Pod::start(&front, in_namespace(), &[]).ready_and_stop().await;
-    assert_eq!(end.calls, ["backup", "upgrade", "version"]);
+    assert_eq!(end.calls, ["backup", "upgrade", "version", "fsck"]);
     assert_eq!(
         front.query("SELECT version FROM local_db_versioning"),
         ["6.10.0", "7.0.0"]

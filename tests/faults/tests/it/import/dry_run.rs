@@ -1,0 +1,58 @@
+//! The archive's script, and the commands that only read its result.
+
+use super::*;
+
+const SCRIPT: &str = "onepod import --archive-script | HOME=/tmp ONE_AUTH=/var/lib/one/.one/one_auth sh > \
+                      /tmp/opennebula.tar.gz";
+
+#[fault]
+fn a_running_front_end_is_tried_but_not_imported(bed: &mut TestBed) -> Result<()> {
+    // The vendor's tool cannot log in with every password.
+    bed.rotate_database_password()?;
+    let mut front_end = bed.start_with_data()?;
+    front_end.run(&["sh", "-ec", SCRIPT])?;
+    let archive = bed.pod.path(ARCHIVE);
+    fs::copy(bed.pod.path("tmp").join(ARCHIVE), &archive)?;
+    let later = bed.call("one.vm.allocate", &[Text("CPU=1 MEMORY=1"), Bool(true)])?;
+    front_end.stop()?;
+    let mut machine = start_with_archive(bed, &archive)?;
+    import(&machine, ARCHIVE, &["--compare"])?.expect_exit(1, &[&format!("VM {later} is new")])?;
+    machine.stop()?;
+
+    lose_everything(bed)?;
+    let machine = start_with_archive(bed, &archive)?;
+    import(&machine, ARCHIVE, &["--dry-run"])?.expect_error(0, &["Nothing was changed. The source has"])?;
+    ensure!(
+        bed.query("SELECT table_name FROM information_schema.tables WHERE table_schema = 'opennebula'")?
+            .is_empty()
+    );
+    import(&machine, ARCHIVE, &[])?.expect_error(1, &["while the old front-end ran"])
+}
+
+#[fault]
+fn hosts_can_join_before_the_import(bed: &mut TestBed) -> Result<()> {
+    bed.create_stopped()?;
+    fs::remove_file(bed.pod.volume().join(".ssh/ssh_host_ed25519_key"))?;
+    let archive = leave_machine(bed)?;
+    lose_everything(bed)?;
+    bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", "192.0.2.1");
+    let mut machine = start_with_archive(bed, &archive)?;
+    machine.run(&[
+        "tar",
+        "-xf",
+        &format!("/tmp/{ARCHIVE}"),
+        "-C",
+        "/",
+        "var/lib/one/.ssh",
+    ])?;
+    let script = ["onepod", "host", "join-script"];
+    let early = machine.run(&script)?;
+    import(&machine, ARCHIVE, &[])?.success()?;
+    machine.stop()?;
+    bed.pod.replace_empty_dirs()?;
+    ensure!(
+        bed.start_services()?.run(&script)? == early,
+        "the hosts have other keys than the front-end"
+    );
+    Ok(())
+}
