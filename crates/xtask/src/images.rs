@@ -56,14 +56,23 @@ impl Images {
 
     /// Prepares test hosts for the packages of these images, and returns their folder.
     pub(crate) fn hypervisors(&self, repo: &Repo) -> Result<PathBuf> {
-        hypervisor::prepare(repo, &self.origin)
+        hypervisor::prepare(repo, &self.origin, None)
+    }
+
+    /// The same for hosts that begin with an older release, if real packages of both can be had.
+    pub(crate) fn old_hypervisors(&self, repo: &Repo) -> Result<Option<PathBuf>> {
+        let old = (self.origin != Origin::Simulated)
+            .then(packages::old_repository)
+            .flatten();
+        old.map(|old| hypervisor::prepare(repo, &self.origin, Some(&old)))
+            .transpose()
     }
 }
 
 /// Prepares test hosts without the other images, and returns their folder.
 pub(crate) fn hypervisors(repo: &Repo) -> Result<PathBuf> {
     let _lock = lock(repo)?;
-    hypervisor::prepare(repo, &Origin::choose(repo))
+    hypervisor::prepare(repo, &Origin::choose(repo), None)
 }
 
 /// Builds the images of the cluster, with the vendor's packages where they can be reached.

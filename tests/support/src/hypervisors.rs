@@ -61,11 +61,16 @@ pub struct Host {
 impl Hosts {
     /// `node` is a process in the front-end's network. Tests that run at the same time need different networks.
     pub fn start(node: u32, network: u8) -> Result<Self> {
-        Self::start_many(node, network, 2)
+        Self::start_many("TEST_HYPERVISORS", node, network, 2)
     }
 
-    fn start_many(node: u32, network: u8, count: u8) -> Result<Self> {
-        let prepared = std::env::var_os("TEST_HYPERVISORS").context("TEST_HYPERVISORS is not set")?;
+    /// Three machines that can also install the older packages at `ONE_REPOSITORY-old`.
+    pub fn start_old(node: u32, network: u8) -> Result<Self> {
+        Self::start_many("TEST_OLD_HYPERVISORS", node, network, 3)
+    }
+
+    fn start_many(variable: &str, node: u32, network: u8, count: u8) -> Result<Self> {
+        let prepared = std::env::var_os(variable).with_context(|| format!("{variable} is not set"))?;
         let folder = tempfile::tempdir()?;
         let mut command = Command::new("setpriv");
         command
@@ -107,7 +112,7 @@ impl Hosts {
             run_line("ip link add eth0 up type bridge", &[])?;
             run_line("ip address add 10.214.255.1/32 dev eth0", &[])?;
         }
-        let hosts = Self::start_many(std::process::id(), network, count)?;
+        let hosts = Self::start_many("TEST_HYPERVISORS", std::process::id(), network, count)?;
         bed.pod.set("OPENNEBULA_ADVERTISED_ADDRESS", &hosts.gateway());
         bed.pod.set("OPENNEBULA_ADVERTISED_SSH_PORT", "2222");
         bed.pod.set("OPENNEBULA_HYPERVISOR_DRIVERS", "qemu");

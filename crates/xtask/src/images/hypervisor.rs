@@ -17,22 +17,35 @@ use crate::sh::{Cmd, cmd, curl};
 use crate::vendor::SUITE;
 
 const NODE_PACKAGE: &str = "opennebula-node-kvm";
+/// What `tests/e2e/scripts/old-cloud` installs.
+const OLD_PACKAGES: [&str; 4] = [NODE_PACKAGE, "opennebula", "opennebula-tools", "opennebula-gate"];
 
-/// Returns a folder with `root` and `repository`. With real packages, `root` also has a guest. The caller holds the lock of the
-/// images.
-pub(super) fn prepare(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
+/// Returns a folder with `root` and `repository`. With real packages, `root` also has a guest. With `old`, there is also
+/// `repository-old`, with a whole cloud of that release. The caller holds the lock of the images.
+pub(super) fn prepare(repo: &Repo, origin: &Origin, old: Option<&Repository>) -> Result<PathBuf> {
     let is_real = *origin != Origin::Simulated;
-    let name = Path::new("hypervisors").join(if is_real { "real" } else { "simulated" });
+    let name = Path::new("hypervisors").join(match old {
+        Some(_) => "old",
+        None if is_real => "real",
+        None => "simulated",
+    });
     let folder = repo.state.join(&name);
     files::empty_folder(&folder)?;
     let repository = Source::prepare(repo, origin)?.repository;
-    let depends = mirror(&repository, &folder.join("repository"))?;
+    let depends = mirror(&repository, &[NODE_PACKAGE], &folder.join("repository"))?;
 
     let store = Store::open(repo);
     let mut image = store.recipe("hypervisor", &store.base()?, &[])?;
     if is_real {
         let argument = format!("--build-arg=DEPENDS={depends}");
         image = store.recipe("hypervisor-guest", &image, &[&argument])?;
+    }
+    if let Some(old) = old {
+        let argument = format!(
+            "--build-arg=DEPENDS={}",
+            mirror(old, &OLD_PACKAGES, &folder.join("repository-old"))?
+        );
+        image = store.recipe("hypervisor-old", &image, &[&argument])?;
     }
     let cache = repo.cache.join(name);
     let root = cache.join("root");
@@ -46,8 +59,8 @@ pub(super) fn prepare(repo: &Repo, origin: &Origin) -> Result<PathBuf> {
     Ok(folder)
 }
 
-/// Copies the key, the signed index and the node's packages. Returns what they need from the distribution, as in `Depends`.
-fn mirror(repository: &Repository, to: &Path) -> Result<String> {
+/// Copies the key, the signed index and these packages. Returns what they need from the distribution, as in `Depends`.
+fn mirror(repository: &Repository, names: &[&str], to: &Path) -> Result<String> {
     let copy = |file: &str| download(&format!("{}/{file}", repository.address), &to.join(file));
     let list = package_list();
     for file in [
@@ -67,7 +80,7 @@ fn mirror(repository: &Repository, to: &Path) -> Result<String> {
     }
     let list = to.join("dists").join(SUITE).join(list);
     let list = cmd("zcat").arg("--force").arg(list).read()?;
-    let (packages, depends) = resolve(&list);
+    let (packages, depends) = resolve(&list, names);
     ensure!(
         !packages.is_empty(),
         "{} has no {NODE_PACKAGE}",
@@ -89,11 +102,11 @@ fn download(address: &str, to: &Path) -> Cmd {
         .arg(to)
 }
 
-/// The files of the node package and of its dependencies in a list of packages, and the dependencies that the list does not have.
-fn resolve(list: &str) -> (BTreeSet<&str>, BTreeSet<&str>) {
+/// The files of these packages and of their dependencies in a list of packages, and the dependencies that the list does not have.
+fn resolve<'a>(list: &'a str, names: &[&'a str]) -> (BTreeSet<&'a str>, BTreeSet<&'a str>) {
     let mut packages = BTreeSet::new();
     let mut external = BTreeSet::new();
-    let mut pending = vec![NODE_PACKAGE];
+    let mut pending = names.to_vec();
     while let Some(dependency) = pending.pop() {
         let name = dependency.split([' ', ':']).next();
         let stanzas = list.split("\n\n");
@@ -123,6 +136,7 @@ mod tests {
             "Package: opennebula-node-kvm\nDepends: opennebula-common (= 7), a | b\nFilename: node.deb\n\n\
              Package: opennebula-common\nPre-Depends: adduser\nFilename: common.deb\n\n\
              Package: opennebula\nDepends: sqlite3\nFilename: core.deb\n",
+            &[NODE_PACKAGE],
         );
         assert_eq!(packages, ["common.deb", "node.deb"].into());
         assert_eq!(external, ["a | b", "adduser"].into());

@@ -18,6 +18,9 @@ use crate::vendor::{SUITE, VENDOR, vendor_key};
 /// In seconds. Without an answer, the simulated packages are used.
 const ANSWER_TIMEOUT: &str = "5";
 
+/// The oldest line that `onepod import` supports.
+const OLD_LINE: &str = "6.10";
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// An apt repository.
@@ -41,16 +44,31 @@ impl Origin {
         if let Some(named) = &repo.repository {
             return Self::Repository(named.clone());
         }
-        let release = format!("{vendor}/dists/{SUITE}/Release");
-        if curl().args(["--max-time", ANSWER_TIMEOUT, &release]).succeeds() {
-            Self::Repository(Repository {
-                address: vendor.to_owned(),
-                key: vendor_key(),
-            })
-        } else {
-            Self::Simulated
-        }
+        reachable(vendor).map_or(Self::Simulated, Self::Repository)
     }
+}
+
+/// The packages of the cloud that moves in: those of `ONE_OLD_REPOSITORY`, or else the vendor's if they can be reached.
+pub(super) fn old_repository() -> Option<Repository> {
+    let read = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+    match read("ONE_OLD_REPOSITORY") {
+        Some(address) => Some(Repository {
+            address,
+            key: read("ONE_OLD_REPOSITORY_KEY").unwrap_or_else(vendor_key),
+        }),
+        None => reachable(&vendor(OLD_LINE, &Distribution::read())),
+    }
+}
+
+fn reachable(vendor: &str) -> Option<Repository> {
+    let release = format!("{vendor}/dists/{SUITE}/Release");
+    curl()
+        .args(["--max-time", ANSWER_TIMEOUT, &release])
+        .succeeds()
+        .then(|| Repository {
+            address: vendor.to_owned(),
+            key: vendor_key(),
+        })
 }
 
 /// The address of the vendor's repository for a distribution.

@@ -7,6 +7,7 @@ mod firewall;
 mod guest;
 mod inspect;
 mod joining;
+mod moves;
 mod restart;
 mod restores;
 mod tutorial;
@@ -19,10 +20,12 @@ use support::hypervisors::{Host, Hosts, address};
 use crate::release::Release;
 
 fn start_hosts(release: &Release, network: u8) -> Result<Hosts> {
+    Hosts::start(node(release)?, network)
+}
+
+/// A process of the node.
+fn node(release: &Release) -> Result<u32> {
     let node = fs::read_to_string(release.helm.kubeconfig.with_file_name("pid"))
         .context("TEST_CLUSTER must be the kubeconfig of a running cluster/cluster")?;
-    Hosts::start(
-        node.split_whitespace().next().unwrap_or_default().parse()?,
-        network,
-    )
+    Ok(node.split_whitespace().next().unwrap_or_default().parse()?)
 }

@@ -1,5 +1,4 @@
-//! The ways into the chart: from the earlier chart with MariaDB or `SQLite`, and from a machine with the vendor's packages. The commands are those of
-//! the pages, as they stand there.
+//! The ways into the chart: from the earlier chart with MariaDB or `SQLite`, by the commands of its page, and from an archive.
 
 use std::fs;
 use std::path::Path;
@@ -16,9 +15,15 @@ use crate::release::{FRONT_END, Release, dummy_drivers, expect_oneadmin, scenari
 use crate::shell::Shell;
 
 const FROM_CHART_PAGE: &str = include_str!("../../../../docs/migrate-from-0.2.6.md");
-const FROM_PACKAGES_PAGE: &str = include_str!("../../../../docs/migrate-from-packages.md");
 const UPGRADING_PAGE: &str = include_str!("../../../../docs/upgrading.md");
 const IMAGES: &str = include_str!("../../../../charts/opennebula/images.txt");
+
+/// With an archive that was made by hand. `hypervisors::moves` follows docs/migrate-from-packages.md.
+const IMPORT_ARCHIVE: &str = "
+    helm install opennebula $CHART --namespace opennebula -f values.yaml -f before.yaml --set maintenance.enabled=true
+    until kubectl opennebula exec -- sh -c 'grep -q sh /proc/1/comm && test -f /etc/one/oned.conf'; do sleep 2; done
+    kubectl opennebula import - < opennebula.tar.gz > config.yaml
+    helm upgrade opennebula $CHART --namespace opennebula -f values.yaml -f before.yaml -f config.yaml --wait --timeout 10m";
 
 /// The password of oneadmin in the old release.
 const PASSWORD: &str = "ThePasswordOfOldTimes4";
@@ -49,7 +54,8 @@ fn ways_in(release: &mut Release) -> Result<()> {
         leave_archive(release, &shell)
     })?;
     release.step("the steps with the archive", |release| {
-        shell.play(FROM_PACKAGES_PAGE, "## In the cluster")?;
+        shell.run("sed -i '/^persistence:/,+1d' before.yaml")?;
+        shell.run(IMPORT_ARCHIVE)?;
         let config = fs::read_to_string(shell.directory.path().join("config.yaml"))?;
         ensure!(config.contains("VM_MAD[NAME=dummy]"), "config.yaml is {config}");
         check(release, &key)
@@ -136,7 +142,7 @@ fn install_earlier(release: &mut Release, earlier: Earlier) -> Result<()> {
     Ok(())
 }
 
-/// Leaves `opennebula.tar.gz` in the directory of the commands, with the files that docs/migrate-from-packages.md puts into it.
+/// Leaves `opennebula.tar.gz` in the directory of the commands, and of the release only the Secret with the password.
 fn leave_archive(release: &mut Release, shell: &Shell) -> Result<()> {
     release.exec(&["onepod", "dump", "/var/tmp/opennebula.sql"])?;
     let tar = "tar --create --gzip --file /var/tmp/opennebula.tar.gz --directory / var/tmp/opennebula.sql etc/one var/lib/one/.one \
@@ -152,7 +158,6 @@ fn leave_archive(release: &mut Release, shell: &Shell) -> Result<()> {
         size.trim()
     ))?;
     release.helm.uninstall()?;
-    release.cluster.delete::<Secret>("opennebula-before")?;
     for claim in release.cluster.names::<PersistentVolumeClaim>()? {
         release.cluster.delete::<PersistentVolumeClaim>(&claim)?;
     }

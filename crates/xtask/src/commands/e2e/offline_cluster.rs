@@ -26,9 +26,10 @@ impl<'a> OfflineCluster<'a> {
     /// Starts it, loads the images, and checks its features.
     pub(crate) fn start(repo: &'a Repo, images: &Images, progress: &mut Progress) -> Self {
         let cluster = Cluster::of_scenarios(repo);
-        let mut hypervisors = None;
+        let (mut hypervisors, mut old_hypervisors) = (None, None);
         progress.check("test hosts", || {
             hypervisors = Some(images.hypervisors(repo)?);
+            old_hypervisors = images.old_hypervisors(repo)?;
             Ok(())
         });
         let mut before = None;
@@ -54,6 +55,7 @@ impl<'a> OfflineCluster<'a> {
             programs: offline::programs(repo).ok(),
             missing_features: Some(""),
             hypervisors,
+            old_hypervisors,
             workers: Some(cluster.state.clone()),
             has_guest: images.origin != Origin::Simulated,
             has_older_image,

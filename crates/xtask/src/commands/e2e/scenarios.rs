@@ -31,6 +31,8 @@ pub(super) struct Target {
     pub(super) missing_features: Option<&'static str>,
     /// The folder of the test hosts, which attach only to the offline cluster.
     pub(super) hypervisors: Option<PathBuf>,
+    /// The same for hosts that begin with an older release.
+    pub(super) old_hypervisors: Option<PathBuf>,
     /// The state folder of the offline cluster, to which a scenario can add nodes.
     pub(super) workers: Option<PathBuf>,
     /// Whether the test hosts have real packages, and a guest to boot.
@@ -187,6 +189,12 @@ fn needs<'a>(
             value: target.hypervisors.as_deref().map(AsRef::as_ref),
             what: "test hosts, which only the offline cluster has",
             tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::restores::/)",
+        },
+        Need {
+            variable: "TEST_OLD_HYPERVISORS",
+            value: target.old_hypervisors.as_deref().map(AsRef::as_ref),
+            what: "real packages of two releases: set ONE_REPOSITORY and ONE_OLD_REPOSITORY",
+            tests: "test(/^hypervisors::moves::/)",
         },
         Need {
             variable: "TEST_WORKERS",
