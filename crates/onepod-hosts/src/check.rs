@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::{Driver, Host, HostName, HostState, monitor_log};
 
 mod front_end;
+mod key_exchange;
 mod manifest;
 pub(crate) mod probe;
 pub(crate) mod verdict;

@@ -77,7 +77,10 @@ pub(crate) async fn state(
         .parse()
         .map_err(|error| format!("its name {error}"))?;
     let script = state_script(Some(member), front_end) + "wait\n";
-    run(&name, &script, Shell::new(tools, STATE_TIMEOUT).with_agent(paths)).await
+    let option = super::key_exchange::cheapest_first(&member.host.name, tools).await;
+    let options = Vec::from_iter(option.as_deref());
+    let shell = Shell::new(tools, STATE_TIMEOUT).with_options(&options);
+    run(&name, &script, shell.with_agent(paths)).await
 }
 
 /// The same with all probes. `member` is given for a host that should have the drivers already.
