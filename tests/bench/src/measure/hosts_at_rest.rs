@@ -20,10 +20,20 @@ const BATCH: u32 = 20;
 const REST_SECONDS: u32 = 30 * HOSTS;
 /// The loop reads all hosts and the remotes once in this time.
 const WINDOW: Duration = Duration::from_mins(5);
+/// The front-end's other timers run once in this time.
+const BASELINE_WINDOW: Duration = Duration::from_mins(1);
+/// Keeps the work after a start out of the baseline.
+const SETTLING_TIME: Duration = Duration::from_secs(20);
 const TICKS_PER_SECOND: f64 = 100.0;
 
 const CONFIG: &str = "monitord: {'IM_MAD[NAME=dummy]': {EXECUTABLE: one_im_sh, ARGUMENTS: dummy}}";
-const CLIENT: &str = "Host resting-*\n HostName 127.0.0.1\n Port 2222\n HostKeyAlias resting\n";
+const CLIENT: &str = "Host resting-*\n HostName 127.0.0.1\n Port 2223\n HostKeyAlias resting\n";
+
+/// The sshd of all hosts. Its parent adopts their sessions (`PR_SET_CHILD_SUBREAPER`), whose time would otherwise count as PID 1's.
+const SERVER: &str = "import ctypes, os
+ctypes.CDLL(None).prctl(36, 1, 0, 0, 0)
+os.system('/usr/sbin/sshd -f /run/onepod/sshd_config -p 2223 -E /tmp/hosts.log')
+while os.wait(): pass";
 
 pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
     let Some(rootfs) = &bench.rootfs else {
@@ -36,14 +46,18 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         Table {
             title: format!("The loop with {HOSTS} hosts at rest"),
             method: format!(
-                "Simulated OpenNebula; the pod's own sshd stands in for each host, and each has a heartbeat. The processor time of all of PID 1, \
-                 its ssh clients and its ended children for five minutes, plus that of a look at {BATCH} hosts, scaled to all hosts once in {REST_SECONDS} s."
+                "Simulated OpenNebula; one sshd stands in for all hosts, and each has a heartbeat. The processor time of PID 1, its ssh clients \
+                 and its ended children for five minutes, less their rate without hosts, plus that of a look at {BATCH} hosts, scaled to all hosts once in {REST_SECONDS} s."
             ),
             unit: "% of a core",
             goal: Some("≤ 1 %".to_owned()),
-            lines: [("in all", "total"), ("of which the looks", "looks")]
-                .map(line)
-                .into(),
+            lines: [
+                ("the loop", "loop"),
+                ("of which the looks", "looks"),
+                ("onepod without hosts", "baseline"),
+            ]
+            .map(line)
+            .into(),
         },
         Table {
             title: "The memory of a heartbeat".to_owned(),
@@ -64,6 +78,16 @@ pub(crate) fn run(args: &Args) -> Result<()> {
     bed.pod.set_config(CONFIG)?;
     let front_end = bed.start_services()?;
     front_end.run(&["cp", "-RLp", "/var/lib/one/remotes", "/var/tmp/one"])?;
+    front_end.run(&[
+        "sh",
+        "-c",
+        "python3 -c \"$0\" </dev/null >/dev/null 2>&1 &",
+        SERVER,
+    ])?;
+    let pid = front_end.pid()?;
+    pause(SETTLING_TIME);
+    let baseline = share_of_a_core(pid, BASELINE_WINDOW)?;
+    figure("baseline", baseline);
     for number in 0..HOSTS {
         let id = bed
             .call(
@@ -91,18 +115,23 @@ pub(crate) fn run(args: &Args) -> Result<()> {
             wait_for_rest(&front_end, number + 1)?;
         }
     }
-    let pid = front_end.pid()?;
-    let before = cpu_seconds(pid)?;
+    let logins = || {
+        anyhow::Ok(
+            fs::read_to_string(bed.pod.path("tmp/hosts.log"))?
+                .matches("Accepted publickey")
+                .count(),
+        )
+    };
+    let (before, expected) = (cpu_seconds(pid)?, logins()? + BATCH as usize);
     look_at(&front_end, BATCH)?;
+    until_every(Duration::from_secs(1), "the looks", WINDOW, || {
+        ensure!(logins()? >= expected);
+        Ok(())
+    })?;
     wait_for_rest(&front_end, HOSTS)?;
-    let (start, after) = (Instant::now(), cpu_seconds(pid)?);
-    let looks = (after - before) * f64::from(HOSTS / BATCH) * 100.0 / f64::from(REST_SECONDS);
+    let looks = (cpu_seconds(pid)? - before) * f64::from(HOSTS / BATCH) * 100.0 / f64::from(REST_SECONDS);
     figure("looks", looks);
-    pause(WINDOW);
-    figure(
-        "total",
-        looks + (cpu_seconds(pid)? - after) * 100.0 / start.elapsed().as_secs_f64(),
-    );
+    figure("loop", looks + share_of_a_core(pid, WINDOW)? - baseline);
     let kibibytes = clients()
         .map(|pid| number(pid, "smaps_rollup", "\nPss:", 0))
         .sum::<Result<f64>>()?;
@@ -152,6 +181,13 @@ fn clients() -> impl Iterator<Item = u32> {
     process::pids()
         .into_iter()
         .filter(|pid| process::name(*pid).as_deref() == Some("ssh"))
+}
+
+/// In percent.
+fn share_of_a_core(init: u32, window: Duration) -> Result<f64> {
+    let (start, before) = (Instant::now(), cpu_seconds(init)?);
+    pause(window);
+    Ok((cpu_seconds(init)? - before) * 100.0 / start.elapsed().as_secs_f64())
 }
 
 fn cpu_seconds(init: u32) -> Result<f64> {
