@@ -247,6 +247,7 @@ impl Supervisor {
         }
         self.publish();
         self.reply_to_waiters();
+        self.run_queued();
     }
 
     /// Returns the event that the action causes at once.

@@ -1,5 +1,7 @@
 //! Handles requests to the supervisor, and replies when they are done.
 
+use std::collections::BTreeSet;
+
 use super::handle::{Command, CommandError, Reply};
 use super::machine::{Event, Index, Outcome, State};
 use super::{Runner, Supervisor};
@@ -20,6 +22,8 @@ enum Until {
     Starts(u32),
     /// This many runs have ended.
     Exits(u32),
+    /// The current run of a timer has ended, and then one more. The schedule alone would skip that one.
+    NextRun,
 }
 
 impl Supervisor {
@@ -78,6 +82,9 @@ impl Supervisor {
             (Kind::Task, State::Running | State::Stopping { .. }) => {
                 (Event::Due(index), Until::Exits(runner.exits + 2))
             }
+            (Kind::Timer, State::Running | State::Stopping { .. }) => {
+                return Ok((index, None, Until::NextRun));
+            }
             _ => return Err(conflict(runner, state)),
         };
         Ok((index, Some(event), until))
@@ -89,6 +96,24 @@ impl Supervisor {
                 Some(result) => drop(waiter.reply.send(result)),
                 None => self.waiters.push(waiter),
             }
+        }
+    }
+
+    /// Starts the timers that were requested during their last run.
+    pub(super) fn run_queued(&mut self) {
+        let mut due = BTreeSet::new();
+        for waiter in &mut self.waiters {
+            if matches!(
+                (waiter.until, self.machine.state(waiter.unit)),
+                (Until::NextRun, State::Scheduled)
+            ) && let Some(runner) = self.runners.get(waiter.unit)
+            {
+                waiter.until = Until::Exits(runner.exits + 1);
+                due.insert(waiter.unit);
+            }
+        }
+        for unit in due {
+            self.step(Event::Due(unit));
         }
     }
 
@@ -121,7 +146,6 @@ fn conflict(runner: &Runner, state: State) -> CommandError {
         State::Waiting => "waiting for a dependency; `onepod status` says for which",
         State::Standby => "on standby, because this front-end does not lead its zone",
         State::Fenced => "waiting for the lease of the database",
-        State::Running | State::Stopping { .. } => "running already",
         _ => "stopped",
     };
     CommandError::Conflict {

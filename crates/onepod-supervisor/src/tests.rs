@@ -306,6 +306,20 @@ async fn missed_daily_run_is_made_up_for_once() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn requests_during_a_timers_run_share_the_next_one() {
+    let calls = Calls::default().taking(30).failing(1);
+    let pod = Pod::new(&timer("cron = \"0 19 * * *\""), &calls);
+    sleep(HOUR + Duration::from_secs(1)).await;
+    tokio::try_join!(pod.handle.restart("a"), pod.handle.restart("a")).unwrap();
+    assert_eq!(calls.times(), [3_600, 3_630]);
+    assert_eq!(
+        *calls.triggers.lock().unwrap(),
+        [Trigger::Automatic, Trigger::Request]
+    );
+    assert_eq!(pod.stop().await, ShutdownReason::Requested);
+}
+
+#[tokio::test(start_paused = true)]
 async fn task_of_the_leader_waits_for_the_lead() {
     let calls = Calls::default();
     let services = TASK.to_owned() + "role = \"leader\"\n";

@@ -308,11 +308,7 @@ impl Container {
 
     /// Runs a timer now, or after its scheduled run if that is in progress.
     pub fn run_timer(&self, name: &str) -> Result<Output> {
-        until(&format!("a run of {name}"), self.timeouts.ready, || {
-            let output = self.exec(&[], &["onepod", "restart", name])?;
-            ensure!(!output.stderr.contains("running already"), "{}", output.stderr);
-            Ok(output)
-        })
+        self.exec(&[], &["onepod", "restart", name])
     }
 
     /// Runs a program in the container that must succeed; returns its standard output.

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
 /// A daily schedule whose moment is half a day away, and the same throughout a test. With the default schedules, a test
-/// would depend on the time of day: a scheduled run refuses a requested one, and a scheduled backup becomes the latest.
+/// would depend on the time of day: a scheduled backup becomes the latest, and a scheduled purge comes before the requested one.
 #[must_use]
 pub fn distant() -> &'static str {
     static SCHEDULE: LazyLock<String> = LazyLock::new(|| {

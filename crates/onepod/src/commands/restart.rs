@@ -21,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Arguments of `onepod restart`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Other services keep running, including dependent ones. A task or timer runs once, now.
+Other services keep running, including dependent ones. A task or timer runs once, after any current run.
 
 Exit codes:
    0  the service is ready again, or the task or timer succeeded
