@@ -158,6 +158,8 @@ async fn logs(
     let units = sources.board.units();
     let mut names: Vec<String> = units.into_iter().map(|(unit, _)| unit).collect();
     names.extend(sources.log.services());
+    // The runbooks ask for its log, which is empty as long as it has no error.
+    names.extend(sources.board.backup().map(|_| "restic".to_owned()));
     if !names.contains(&name) {
         names.sort_unstable();
         names.dedup();
