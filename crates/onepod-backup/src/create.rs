@@ -13,7 +13,7 @@ use onepod_os::process::tool::Tools;
 use onepod_settings::auth;
 use onepod_settings::backup::OPTIONAL_DIRECTORIES;
 use onepod_settings::{Backup, Database, Settings};
-use onepod_status::StatusBoard;
+use onepod_status::{BackupView, StatusBoard};
 use tokio::sync::Mutex;
 
 use crate::installation::Installation;
@@ -21,6 +21,7 @@ use crate::installation::store;
 use crate::manifest::{self, Manifest};
 use crate::repository::list::{DUMP_TAG, Entry, MANUAL_TAG, TAG};
 use crate::repository::restic::{Restic, Snapshot};
+use crate::repository::writer::Writer;
 use crate::repository::{drill_results, used_ids};
 use crate::restore::volume;
 use crate::{BackupError, cloud_id, configured, dump};
@@ -62,18 +63,26 @@ pub struct Backups {
 }
 
 impl Backups {
+    /// Continues the report of the front-end that was active before.
+    pub async fn take_over(&self) {
+        let _turn = REPOSITORY.lock().await;
+        status::share(&self.settings, &self.paths, &self.board).await;
+    }
+
     /// Removes unused data from the repository, and checks the remaining data for damage.
     pub async fn prune_and_check(&self) -> Result<(), BackupError> {
         let settings = self.settings.reload()?;
         let backup = configured(&settings)?;
-        let restic = Restic::new(backup, &self.paths, &self.tools)?;
+        let restic = self.restic(&settings)?;
         let _turn = REPOSITORY.lock().await;
-        self.open(&restic, backup).await?;
+        self.open(&restic, &settings).await?;
         restic.prune().await?;
         restic.check(CHECKED_PART).await?;
-        Ok(status::update(backup, &self.paths, &self.board, |view| {
+        status::update(backup, &self.paths, &self.board, |view| {
             view.last_check = Some(Timestamp::now());
-        })?)
+        })?;
+        status::share(&settings, &self.paths, &self.board).await;
+        Ok(())
     }
 
     /// Makes a backup. Cancelling is safe at any point, because the next backup removes unfinished parts.
@@ -83,25 +92,16 @@ impl Backups {
         // Read the settings again, because the repository's credentials may have changed since the start.
         let settings = self.settings.reload()?;
         let backup = configured(&settings)?;
-        let restic = Restic::new(backup, &self.paths, &self.tools)?;
+        let restic = self.restic(&settings)?;
         let is_frequent = !is_manual && is_frequent(backup, started);
         let hour = |time: Timestamp| time.as_second() / 3600;
         let is_first_of_hour =
             self.board.backup().and_then(|view| view.last_success).map(hour) != Some(hour(started));
         let running = Running(&self.board);
-        running.step("waiting for the repository");
+        running.step(BackupView::WAITING);
         let _turn = REPOSITORY.lock().await;
-        self.open(&restic, backup).await?;
-        let installation = store::current(&settings, &self.paths).await?;
-        if matches!(settings.database(), Database::MySql(_)) && store::in_database(&settings).await?.is_none()
-        {
-            return Err(BackupError::new(
-                "the database was emptied or replaced while this front-end ran, so it is not backed up. Restart the pod",
-            ));
-        }
-        let one_key = auth::one_key(&self.paths.one_key())?
-            .ok_or_else(|| BackupError::new(format!("{} does not exist", self.paths.one_key().display())))?;
-        let cloud = cloud_id(one_key.expose());
+        self.open(&restic, &settings).await?;
+        let (installation, cloud) = self.identity(&settings).await?;
 
         running.step("saving the database");
         let before = objects::count(&settings, &self.paths).await?;
@@ -172,6 +172,7 @@ impl Backups {
             view.added_bytes = added;
             view.total_bytes = dump.total_bytes_processed + files.total_bytes_processed;
         })?;
+        status::share(&settings, &self.paths, &self.board).await;
         // Each run of restic spends half a second on deriving its key, and the retention needs up to four runs.
         if is_frequent && !is_first_of_hour {
             return Ok(());
@@ -182,12 +183,34 @@ impl Backups {
         if let Err(error) = removal.await {
             tracing::warn!("backup: cannot remove old backups, the next one tries again: {error}");
         }
-        Ok(status::include_retention(backup, &self.paths, &self.board)?)
+        status::include_retention(backup, &self.paths, &self.board)?;
+        status::share(&settings, &self.paths, &self.board).await;
+        Ok(())
+    }
+
+    /// The installation and the id of the cloud.
+    async fn identity(&self, settings: &Settings) -> Result<(Installation, String), BackupError> {
+        let installation = store::current(settings, &self.paths).await?;
+        if matches!(settings.database(), Database::MySql(_)) && store::in_database(settings).await?.is_none()
+        {
+            return Err(BackupError::new(
+                "the database was emptied or replaced while this front-end ran, so it is not backed up. Restart the pod",
+            ));
+        }
+        let one_key = auth::one_key(&self.paths.one_key())?
+            .ok_or_else(|| BackupError::new(format!("{} does not exist", self.paths.one_key().display())))?;
+        Ok((installation, cloud_id(one_key.expose())))
+    }
+
+    fn restic<'a>(&'a self, settings: &'a Settings) -> Result<Restic<'a>, BackupError> {
+        let paths = &self.paths;
+        Ok(Restic::new(configured(settings)?, paths, &self.tools)?.with_writer(Writer { settings, paths }))
     }
 
     /// Creates the repository at its first use, and waits until the repository can be written. After a first
     /// successful backup, a missing repository is an error, because somebody has deleted the backups.
-    async fn open(&self, restic: &Restic<'_>, backup: &Backup) -> Result<(), BackupError> {
+    async fn open(&self, restic: &Restic<'_>, settings: &Settings) -> Result<(), BackupError> {
+        let backup = configured(settings)?;
         // The repository's address may have changed in a Secret. The status must show the new repository.
         if self
             .board
@@ -196,10 +219,18 @@ impl Backups {
         {
             status::publish(backup, &self.paths, &self.board);
         }
-        if !status::has_success_in(backup, &self.paths) {
+        status::share(settings, &self.paths, &self.board).await;
+        if self.board.backup().is_none_or(|view| view.last_success.is_none()) {
             restic.create_if_missing().await?;
         }
-        restic.unlock().await
+        // A backup can also be waiting behind the check.
+        let show = |lock: &str| {
+            if self.board.backup().is_some_and(|view| view.running.is_some()) {
+                self.board
+                    .set_backup_step(Some(&format!("{}: {lock}", BackupView::WAITING)));
+            }
+        };
+        restic.wait_for_locks(&show).await
     }
 
     /// Removes expired backups, and the database dumps that no remaining backup needs. Also copies the result

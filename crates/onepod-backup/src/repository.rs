@@ -6,3 +6,4 @@ pub mod list;
 pub(crate) mod restic;
 pub mod select;
 pub mod used_ids;
+pub mod writer;

@@ -115,10 +115,19 @@ pub(super) async fn write_state(server: &MySql, table: &str, state: &str) -> Res
         let create =
             format!("CREATE TABLE IF NOT EXISTS {table} (id INTEGER PRIMARY KEY, state TEXT) ENGINE=InnoDB");
         execute(connection, &[create]).await?;
-        let write = connection.exec_drop(format!("REPLACE INTO {table} VALUES (1, ?)"), (state,));
-        within(REQUEST_TIMEOUT, async { Ok(write.await?) }).await
+        replace_state(connection, &table, 1, state).await
     })
     .await
+}
+
+pub(super) async fn replace_state(
+    connection: &mut Conn,
+    table: &str,
+    id: u8,
+    state: &str,
+) -> Result<(), MySqlError> {
+    let write = connection.exec_drop(format!("REPLACE INTO {table} VALUES ({id}, ?)"), (state,));
+    within(REQUEST_TIMEOUT, async { Ok(write.await?) }).await
 }
 
 /// Records how far the bootstrap has come.

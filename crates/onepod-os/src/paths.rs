@@ -124,6 +124,8 @@ paths! {
     backup_known_hosts = "var/lib/one/.onepod/backup.known_hosts"
     /// The last backup and the last check.
     backup_report = "var/lib/one/.onepod/backup.json"
+    /// The process that may have locked the repository of the backups.
+    backup_writer = "var/lib/one/.onepod/cache/writer.json"
     /// The restore that runs or ran last.
     restore_record = "var/lib/one/.onepod/restore.json"
     /// The files of a backup while it is restored.

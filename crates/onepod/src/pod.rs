@@ -106,6 +106,7 @@ impl Pod {
             reason = lease => reason,
         };
         tracing::info!("all services stopped");
+        onepod_backup::repository::writer::wait_for_exit().await;
         if let Some(prepared) = prepared {
             let _ = time::timeout(RELEASE_TIMEOUT, prepared.database.release()).await;
         }

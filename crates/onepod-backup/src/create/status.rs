@@ -1,14 +1,17 @@
 //! Keeps the status of this front-end's backups, such as the time of the last success, for the HTTP endpoint
-//! `/status` and the metrics. The status is also saved on the volume, so that the next pod shows it too.
+//! `/status` and the metrics. The status is also saved on the volume and in a database server, so that the next pod
+//! shows it too.
 
 use std::time::Duration;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use onepod_database::installation::{self as row, Detail};
+use onepod_os::error::BoxError;
 use onepod_os::files::FileError;
 use onepod_os::files::versioned;
 use onepod_os::paths::Paths;
-use onepod_settings::Backup;
+use onepod_settings::{Backup, Database, MySql, Settings};
 use onepod_status::{BackupView, StatusBoard};
 
 /// Loads the backup status that earlier pods have saved on the volume, for the HTTP endpoint `/status`. If
@@ -34,19 +37,65 @@ pub fn publish(backup: &Backup, paths: &Paths, board: &StatusBoard) {
     }
 }
 
+/// Exchanges the status with the database, which has that of the front-ends with other volumes. A restore leaves it there.
+pub(super) async fn share(settings: &Settings, paths: &Paths, board: &StatusBoard) {
+    if let (Some(backup), Database::MySql(server)) = (settings.backup(), settings.database())
+        && let Err(error) = Box::pin(exchange(server, backup, paths, board)).await
+    {
+        tracing::warn!("backup: the report may differ from that of other front-ends: {error}");
+    }
+}
+
+async fn exchange(
+    server: &MySql,
+    backup: &Backup,
+    paths: &Paths,
+    board: &StatusBoard,
+) -> Result<(), BoxError> {
+    let text = row::read_detail(server, Detail::BackupReport)
+        .await
+        .map_err(|error| error.with_server(server))?;
+    // A report of a newer format is replaced, as on the volume.
+    let stored: Option<BackupView> = text.and_then(|text| versioned::parse(text.as_bytes()).ok());
+    if let Some(stored) = &stored {
+        update(backup, paths, board, |view| merge(view, stored))?;
+    }
+    let own = BackupView {
+        running: None,
+        read_bytes: 0,
+        ..board.backup().unwrap_or_default()
+    };
+    if stored.as_ref() != Some(&own) {
+        row::write_detail(server, Detail::BackupReport, &versioned::to_json(&own)?)
+            .await
+            .map_err(|error| error.with_server(server))?;
+    }
+    Ok(())
+}
+
+/// Takes the newer backup and the newer check. A drill's result is read after a backup, and so belongs to it.
+fn merge(own: &mut BackupView, other: &BackupView) {
+    if own.repository != other.repository {
+        return;
+    }
+
+    let newer = if other.last_success > own.last_success {
+        other
+    } else {
+        &*own
+    };
+    *own = BackupView {
+        configured: own.configured.min(other.configured),
+        last_check: own.last_check.max(other.last_check),
+        running: own.running.clone(),
+        read_bytes: own.read_bytes,
+        ..newer.clone()
+    };
+}
+
 /// Whether the status on this volume records a successful backup, in any repository.
 pub(crate) fn has_success(paths: &Paths) -> bool {
-    successful(paths).is_some()
-}
-
-/// Whether the status on this volume records a successful backup in the configured repository.
-pub(crate) fn has_success_in(backup: &Backup, paths: &Paths) -> bool {
-    successful(paths).is_some_and(|kept| kept.repository == backup.repository.location())
-}
-
-fn successful(paths: &Paths) -> Option<BackupView> {
-    let kept: BackupView = versioned::load(&paths.backup_report()).ok()??;
-    kept.last_success.is_some().then_some(kept)
+    matches!(versioned::load::<BackupView>(&paths.backup_report()), Ok(Some(kept)) if kept.last_success.is_some())
 }
 
 /// Applies `change` to the backup status, both at the HTTP endpoint `/status` and in the file on the volume.
@@ -120,6 +169,33 @@ mod tests {
             };
             set_due(&mut view, settings.backup().unwrap());
             assert_eq!(view.due.unwrap().to_string(), due);
+        }
+    }
+
+    #[test]
+    fn the_newer_of_each_result_counts_on_both_front_ends() {
+        let at = |second| Timestamp::from_second(second).unwrap();
+        let report = |backup, check| BackupView {
+            last_success: Some(at(backup)),
+            snapshot: Some(format!("of {backup}")),
+            last_check: Some(at(check)),
+            last_drill: Some(onepod_status::DrillView {
+                time: at(backup),
+                ..Default::default()
+            }),
+            ..BackupView::default()
+        };
+        let elsewhere = BackupView {
+            repository: "/other".to_owned(),
+            ..report(9, 9)
+        };
+        for (mut own, other) in [
+            (report(2, 1), report(1, 2)),
+            (report(1, 2), report(2, 1)),
+            (report(2, 2), elsewhere),
+        ] {
+            merge(&mut own, &other);
+            assert_eq!(own, report(2, 2));
         }
     }
 }

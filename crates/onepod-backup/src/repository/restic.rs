@@ -7,9 +7,10 @@ use std::ffi::OsString;
 use std::io::{self, Read as _, Seek as _};
 use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use onepod_os::error::explained;
 use onepod_os::files::secrets::SecretFiles;
 use onepod_os::paths::Paths;
@@ -19,10 +20,13 @@ use onepod_settings::Backup;
 use serde::Deserialize;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, BufReader};
 use tokio::net::unix::pipe::Receiver;
-use tokio::time::{self, Instant};
+use tokio::time;
 
 use crate::BackupError;
 use crate::repository::directory;
+use crate::repository::writer::Writer;
+
+mod locks;
 
 /// The time limit for one run of restic. The scheduled tasks that make and check backups have shorter limits.
 const TIMEOUT: Duration = Duration::from_hours(24);
@@ -33,13 +37,7 @@ const MAX_OUTPUT: u64 = 64 * 1024 * 1024;
 /// The most bytes that are read of an error message of restic.
 const MAX_MESSAGE: u64 = 2000;
 
-/// A repository lock that was not renewed for this long counts as abandoned by its process.
-const ABANDONED_LOCK: SignedDuration = SignedDuration::from_mins(15);
-
-/// How long to wait for another process that has locked the repository, for example to remove old data.
-const LOCK_TIMEOUT: Duration = Duration::from_hours(4);
-
-const LOCK_POLL_INTERVAL: Duration = Duration::from_secs(10);
+const NO_LOCK: &str = "--no-lock";
 
 /// Environment variables that limit restic, so that OpenNebula keeps enough processor time and memory.
 const LIMITS: [(&str, &str); 3] = [
@@ -58,7 +56,7 @@ const ADVICE: [(&str, &str); 8] = [
     ),
     (
         "already locked",
-        "Another process uses the repository: try again when it has finished. The lock of a killed one is removed after 15 minutes",
+        "Another process uses the repository: try again when it has finished. The lock of a killed one is removed after at most 30 minutes",
     ),
     ("Access Denied", "Check the access key and its rights"),
     ("(403)", "Check the login and its rights"),
@@ -82,9 +80,13 @@ pub struct Restic<'a> {
     tools: &'a Tools,
     program: PathBuf,
     /// Temporary files that pass the repository's password and other secrets to restic.
-    files: SecretFiles,
+    files: Arc<SecretFiles>,
     environment: Vec<(&'static str, OsString)>,
     options: Vec<OsString>,
+    /// The repository, unless it is on a server.
+    directory: Option<PathBuf>,
+    /// `None` outside of the front-end's timers.
+    writer: Option<Writer<'a>>,
 }
 
 /// A snapshot in the output of `restic snapshots`.
@@ -94,24 +96,6 @@ pub(crate) struct Snapshot {
     pub(crate) time: Timestamp,
     #[serde(default)]
     pub(crate) tags: Vec<String>,
-}
-
-/// A lock on the repository, as `restic cat lock` prints it.
-#[derive(Debug, Clone, Deserialize)]
-struct Lock {
-    /// When the lock was last renewed. A running restic renews its lock every 5 minutes.
-    time: Timestamp,
-    /// Whether the lock keeps all other processes from using the repository.
-    exclusive: bool,
-    hostname: String,
-    #[serde(default)]
-    username: String,
-}
-
-impl Lock {
-    fn is_abandoned(&self, now: Timestamp) -> bool {
-        now.duration_since(self.time) > ABANDONED_LOCK
-    }
 }
 
 /// One line of the JSON output of `restic backup`.
@@ -146,9 +130,11 @@ impl<'a> Restic<'a> {
         let mut restic = Self {
             tools,
             program: paths.restic(),
-            files: SecretFiles::new(paths)?,
+            files: Arc::new(SecretFiles::new(paths)?),
             environment: LIMITS.map(|(name, value)| (name, value.into())).to_vec(),
             options: Vec::new(),
+            directory: backup.repository.directory().map(Path::to_owned),
+            writer: None,
         };
         let identity = backup.identity.iter();
         restic
@@ -178,6 +164,13 @@ impl<'a> Restic<'a> {
         Ok(restic)
     }
 
+    pub(crate) fn with_writer(self, writer: Writer<'a>) -> Self {
+        Self {
+            writer: Some(writer),
+            ..self
+        }
+    }
+
     fn set(&mut self, name: &'static str, value: PathBuf) {
         self.environment.push((name, value.into_os_string()));
     }
@@ -197,14 +190,14 @@ impl<'a> Restic<'a> {
     /// A restic command that only reads, and takes no lock. Taking a lock would need write access to the
     /// repository, and would wait for a lock that a killed process has left behind.
     fn reader(&self, arguments: &[&str]) -> Tool {
-        self.tool(&[&["--no-lock"], arguments].concat())
+        self.tool(&[&[NO_LOCK], arguments].concat())
     }
 
     /// Runs a restic command and returns its standard output.
     async fn run(&self, mut tool: Tool) -> Result<String, BackupError> {
         let mut output = tempfile::tempfile_in(self.files.path())?;
         tool.stdout = Some(output.try_clone()?.into());
-        execute(self.tools, tool).await?;
+        self.execute(tool, None).await?;
         output.rewind()?;
         let mut text = String::new();
         output.take(MAX_OUTPUT).read_to_string(&mut text)?;
@@ -237,8 +230,8 @@ impl<'a> Restic<'a> {
         tool.arguments.push("--retry-lock=1m".into());
         let (output, input) = pipe()?;
         tool.stdout = Some(input);
-        let output = BufReader::new(Receiver::from_owned_fd(output)?);
-        let (result, summary) = tokio::join!(execute(self.tools, tool), follow(output, progress));
+        let lines = BufReader::new(Receiver::from_owned_fd(output.try_clone()?)?);
+        let (result, summary) = tokio::join!(self.execute(tool, Some(output)), follow(lines, progress));
         let summary = summary?;
         if let (Err(_), Some(incomplete)) = (&result, &summary) {
             self.forget(std::slice::from_ref(&incomplete.snapshot_id)).await?;
@@ -268,43 +261,6 @@ impl<'a> Restic<'a> {
                 let problem = format!("restic cannot open the repository: {}", text.trim());
                 return Err(BackupError::new(with_advice(&problem)));
             }
-        }
-    }
-
-    /// Waits while another process has locked the repository exclusively, and removes abandoned locks.
-    ///
-    /// `restic unlock` removes a lock with this pod's host name if this pod has no process with the lock's
-    /// process id. A front-end in another cluster has the same host name, so its live lock could be removed,
-    /// and its backup damaged. `restic unlock` therefore runs only when all locks are abandoned.
-    pub async fn unlock(&self) -> Result<(), BackupError> {
-        let deadline = Instant::now() + LOCK_TIMEOUT;
-        loop {
-            let ids = self.run(self.reader(&["list", "locks"])).await?;
-            let mut locks = Vec::new();
-            for id in ids.lines() {
-                // Skip a lock that cannot be read: its process may have removed the lock since the listing.
-                if let Ok(text) = self.run(self.reader(&["cat", "lock", id])).await {
-                    locks.push(serde_json::from_str::<Lock>(&text)?);
-                }
-            }
-            let now = Timestamp::now();
-            let in_use: Vec<&Lock> = locks.iter().filter(|lock| !lock.is_abandoned(now)).collect();
-            if in_use.is_empty() {
-                if !locks.is_empty() {
-                    self.run(self.tool(&["unlock"])).await?;
-                }
-                return Ok(());
-            }
-            let Some(other) = in_use.iter().find(|lock| lock.exclusive) else {
-                return Ok(());
-            };
-            if Instant::now() > deadline {
-                return Err(BackupError::new(format!(
-                    "{} on {} has locked the repository since {:.0}",
-                    other.username, other.hostname, other.time
-                )));
-            }
-            time::sleep(LOCK_POLL_INTERVAL).await;
         }
     }
 
@@ -373,7 +329,7 @@ impl<'a> Restic<'a> {
     ) -> Result<(), BackupError> {
         let mut tool = self.reader(&["dump", snapshot, path]);
         tool.stdout = Some(output);
-        execute(self.tools, tool).await
+        self.execute(tool, None).await
     }
 
     /// Returns the subset of `paths` that exists in the snapshot.
@@ -447,20 +403,31 @@ impl<'a> Restic<'a> {
         let part = format!("--read-data-subset={part}");
         self.run(self.tool(&["check", &part])).await.map(drop)
     }
-}
 
-/// Runs restic until it exits, and retries a failed SFTP login. An error gets advice for the administrator.
-async fn execute(tools: &Tools, tool: Tool) -> Result<(), BackupError> {
-    let mut attempts = 0;
-    loop {
-        let Err(error) = tool::run(tools, tool.try_clone()?)
-            .await
-            .and_then(tool::Ended::success)
-        else {
-            return Ok(());
-        };
-        if !waits_to_reconnect(&error.to_string(), &mut attempts).await {
-            return Err(explained(with_advice(&error.to_string()), error).into());
+    /// Runs restic until it exits, and retries a failed SFTP login. An error gets advice for the administrator.
+    /// `reader` is the other end of the tool's output, if that is a pipe.
+    async fn execute(&self, tool: Tool, reader: Option<OwnedFd>) -> Result<(), BackupError> {
+        let takes_lock = !tool
+            .arguments
+            .iter()
+            .any(|word| word == NO_LOCK || word == "unlock");
+        let mut attempts = 0;
+        loop {
+            let ended = match self.writer.filter(|_| takes_lock) {
+                Some(writer) => {
+                    // To remove its lock, restic reads the access key again, and must not get SIGPIPE.
+                    let reader = reader.as_ref().map(OwnedFd::try_clone).transpose()?;
+                    Box::pin(writer.run(self.tools, tool.try_clone()?, (Arc::clone(&self.files), reader)))
+                        .await?
+                }
+                None => tool::run(self.tools, tool.try_clone()?).await,
+            };
+            let Err(error) = ended.and_then(tool::Ended::success) else {
+                return Ok(());
+            };
+            if !waits_to_reconnect(&error.to_string(), &mut attempts).await {
+                return Err(explained(with_advice(&error.to_string()), error).into());
+            }
         }
     }
 }

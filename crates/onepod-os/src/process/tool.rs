@@ -39,6 +39,10 @@ pub struct Tools {
 /// The maximum length of a program's last lines in an error, in bytes.
 const MAX_QUOTED_OUTPUT: usize = 1500;
 
+const CLEANUP_AFTER_FAILURE: Duration = Duration::from_secs(30);
+/// A handover waits for this.
+const CLEANUP_AFTER_STOP: Duration = Duration::from_secs(5);
+
 /// A program that could not be started, did not finish in time, or failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ToolError {
@@ -155,6 +159,15 @@ pub fn pipe() -> io::Result<(OwnedFd, OwnedFd)> {
 
 /// Runs the program and waits until it exits.
 pub async fn run(tools: &Tools, tool: Tool) -> Result<Ended, ToolError> {
+    run_until(tools, tool, |_| std::future::pending()).await
+}
+
+/// The same, but interrupts the program when `stop` is ready, and lets it clean up for a few seconds. `stop` gets its process id.
+pub async fn run_until<F: Future<Output = ()>>(
+    tools: &Tools,
+    tool: Tool,
+    stop: impl FnOnce(i32) -> F,
+) -> Result<Ended, ToolError> {
     let Tool {
         name,
         program,
@@ -189,7 +202,8 @@ pub async fn run(tools: &Tools, tool: Tool) -> Result<Ended, ToolError> {
     let captures = Capture::start_all([started.stdout, started.stderr], &output);
     let exit = tokio::select! {
         exit = time::timeout(timeout, started.exit) => exit,
-        never = interrupt_after(tool.is_fatal, &tail, &group) => match never {},
+        never = group.interrupt_after(fatal_line(tool.is_fatal, &tail), CLEANUP_AFTER_FAILURE) => match never {},
+        never = group.interrupt_after(stop(group.pid.as_raw_nonzero().get()), CLEANUP_AFTER_STOP) => match never {},
     };
     drop(group);
     captures.iter().for_each(Capture::drain);
@@ -209,28 +223,32 @@ pub async fn run(tools: &Tools, tool: Tool) -> Result<Ended, ToolError> {
     }
 }
 
-async fn interrupt_after(
-    is_fatal: Option<fn(&str) -> bool>,
-    tail: &Tail,
-    group: &ProcessGroup<'_>,
-) -> Infallible {
-    if let Some(is_fatal) = is_fatal {
-        while !tail.lines().iter().any(|line| is_fatal(line)) {
-            time::sleep(Duration::from_secs(1)).await;
-        }
-        // SIGINT lets it clean up.
-        for (seconds, signal) in [(3, Signal::INT), (30, Signal::KILL)] {
-            time::sleep(Duration::from_secs(seconds)).await;
-            group.reaper.signal(group.pid, signal);
-        }
+/// Ready when the program should have ended by itself after such a line.
+async fn fatal_line(is_fatal: Option<fn(&str) -> bool>, tail: &Tail) {
+    let Some(is_fatal) = is_fatal else {
+        return std::future::pending().await;
+    };
+    while !tail.lines().iter().any(|line| is_fatal(line)) {
+        time::sleep(Duration::from_secs(1)).await;
     }
-    std::future::pending().await
+    time::sleep(Duration::from_secs(3)).await;
 }
 
 /// Kills the group on drop. If the program has been reaped, that does nothing.
 struct ProcessGroup<'a> {
     reaper: &'a Reaper,
     pid: Pid,
+}
+
+impl ProcessGroup<'_> {
+    async fn interrupt_after(&self, event: impl Future<Output = ()>, cleanup: Duration) -> Infallible {
+        event.await;
+        // It may need its children to clean up, as restic needs ssh.
+        self.reaper.signal_member(self.pid, self.pid, Signal::INT);
+        time::sleep(cleanup).await;
+        self.reaper.signal(self.pid, Signal::KILL);
+        std::future::pending().await
+    }
 }
 
 impl Drop for ProcessGroup<'_> {

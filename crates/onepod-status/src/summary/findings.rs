@@ -334,13 +334,17 @@ fn backups(status: &Status, now: Timestamp) -> Vec<Finding> {
     let Some(backup) = &status.backup else {
         return found;
     };
-    if let Some(due) = backup.due.filter(|due| {
-        now.duration_since(*due.max(&status.started_at)) > BACKUP_DELAY && backup.running.is_none()
-    }) {
+    if let Some(due) = backup
+        .due
+        .filter(|due| now.duration_since(*due.max(&status.started_at)) > BACKUP_DELAY && !backup.is_working())
+    {
         let delay = span(now.duration_since(due));
-        found.push(Warning.finding(format!(
-            "The backup is overdue by {delay}. Run `onepod backup now`."
-        )));
+        found.push(Warning.finding(match &backup.running {
+            Some(step) => format!(
+                "The backup is overdue by {delay}, and {step}. See docs/runbooks/OpenNebulaBackupOverdue.md."
+            ),
+            None => format!("The backup is overdue by {delay}. Run `onepod backup now`."),
+        }));
     }
     found.extend(
         Warning.when(

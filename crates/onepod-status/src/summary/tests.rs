@@ -76,7 +76,7 @@ fn a_healthy_cloud_has_no_problems() {
 
 #[test]
 fn each_problem_is_found() {
-    let cases: [(&str, Change); 15] = [
+    let cases: [(&str, Change); 16] = [
         ("every host is disabled", |it| {
             counts(it).hosts.on = 0;
             counts(it).hosts.disabled = 2;
@@ -97,6 +97,11 @@ fn each_problem_is_found() {
         }),
         ("overdue by 1h0m", |it| {
             it.status.backup.as_mut().unwrap().due = Some(hour_ago());
+        }),
+        ("1h0m, and waiting for the repository", |it| {
+            let backup = it.status.backup.as_mut().unwrap();
+            backup.due = Some(hour_ago());
+            backup.running = Some(BackupView::WAITING.to_owned());
         }),
         ("1 zone not in sync", |it| {
             it.status.zones = vec![ZoneView::unknown("lisbon", "no answer".to_owned())];

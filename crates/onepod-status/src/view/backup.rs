@@ -72,6 +72,16 @@ pub struct DrillView {
 }
 
 impl BackupView {
+    /// Begins the step of a backup that has not started to save anything.
+    pub const WAITING: &str = "waiting for the repository";
+
+    /// Whether a backup runs, and does more than wait.
+    pub fn is_working(&self) -> bool {
+        self.running
+            .as_ref()
+            .is_some_and(|step| !step.starts_with(Self::WAITING))
+    }
+
     /// The last backup, the next one and the last check, for people.
     pub fn describe(&self, now: Timestamp) -> String {
         let ago = |time: Timestamp| span(now.duration_since(time));

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use one_xmlrpc::{Client, Endpoint};
+use onepod_backup::BackupError;
 use onepod_backup::create::{Backups, status};
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_cloud::purge::HistoryPurge;
@@ -15,7 +16,7 @@ use onepod_hosts::sync::HostSync;
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
-use onepod_prepare::{self as prepare, Prepared};
+use onepod_prepare::{self as prepare, LeaseState, Prepared};
 use onepod_settings::Settings;
 use onepod_status::StatusBoard;
 use onepod_supervisor::handle::Handle;
@@ -41,6 +42,7 @@ pub(super) struct Context {
     pub(super) history_purge: HistoryPurge,
     /// `None` without a proxy.
     pub(super) traffic: Option<Traffic>,
+    lease: Option<watch::Receiver<LeaseState>>,
     readiness: watch::Receiver<PodReadiness>,
     is_bootstrapping: AtomicBool,
 }
@@ -98,6 +100,7 @@ impl Context {
             interrupted,
             history_purge: HistoryPurge::default(),
             traffic: prepared.proxy.as_ref().map(Proxy::traffic),
+            lease: prepared.database.lease_state(),
             readiness: supervisor.readiness.subscribe(),
             is_bootstrapping: prepared.bootstrapping.into(),
         })
@@ -109,6 +112,21 @@ impl Context {
             paths: self.paths.clone(),
             tools: self.tools.clone(),
             board: self.board.clone(),
+        }
+    }
+
+    /// Cancels the work as soon as a standby may take over, which would take its lock on the repository for abandoned.
+    pub(super) async fn while_active(
+        &self,
+        work: impl Future<Output = Result<(), BackupError>>,
+    ) -> Result<(), BoxError> {
+        let Some(mut lease) = self.lease.clone().filter(|_| self.settings.has_standby()) else {
+            return Ok(work.await?);
+        };
+        tokio::select! {
+            biased;
+            _ = lease.wait_for(|state| *state != LeaseState::Held) => Err("the lease of the database was not renewed in time".into()),
+            result = work => Ok(result?),
         }
     }
 

@@ -3,7 +3,6 @@
 use std::pin::Pin;
 use std::sync::Arc;
 
-use onepod_backup::BackupError;
 use onepod_backup::create::Origin;
 use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
@@ -37,6 +36,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(|cx| cx.declared_cloud().run());
     tasks.background(async |cx| growth::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
+    tasks.background(async |cx| cx.backups().take_over().await);
     tasks.background(watch_guests);
     tasks.background(watch_hosts);
     tasks.background(check_results);
@@ -46,7 +46,9 @@ fn register(tasks: &mut Tasks) {
     tasks.background(onepod_federation::watch::follow_logins);
     tasks.background(onepod_federation::watch::bridge_grpc);
     tasks.builtin("backup", back_up);
-    tasks.builtin("backup-check", async |cx, _| cx.backups().prune_and_check().await);
+    tasks.builtin("backup-check", async |cx, _| {
+        cx.while_active(Box::pin(cx.backups().prune_and_check())).await
+    });
     tasks.builtin("bootstrap", async |cx, _| cx.confirm_bootstrap().await);
     tasks.builtin("check-datastores", |cx, _| check_datastores(cx));
     tasks.builtin("check-image-files", async |cx, _| {
@@ -182,12 +184,12 @@ async fn export_metrics(cx: Arc<Context>) {
     Box::pin(exporter.run()).await;
 }
 
-async fn back_up(cx: Arc<Context>, trigger: Trigger) -> Result<(), BackupError> {
+async fn back_up(cx: Arc<Context>, trigger: Trigger) -> Result<(), BoxError> {
     let origin = match trigger {
         Trigger::Automatic => Origin::Schedule,
         Trigger::Request => Origin::Manual,
     };
-    cx.backups().back_up(origin).await
+    cx.while_active(Box::pin(cx.backups().back_up(origin))).await
 }
 
 async fn check_datastores(cx: Arc<Context>) -> Result<(), BoxError> {

@@ -10,11 +10,10 @@ use support::process::Running;
 use support::{http, python, relay};
 
 use crate::backup_steps::{
-    PASSWORD, STUCK_MYSQL, back_up, configure, create_backed_up, drill, list, lose_everything, notes,
-    restore_after_loss, set_secret, try_backup,
+    PASSWORD, STUCK_MYSQL, back_up, configure, configure_sftp, create_backed_up, drill, list,
+    lose_everything, notes, restore_after_loss, set_secret, try_backup,
 };
 use crate::import::start_maintenance;
-use crate::keys::generate;
 use crate::migration::OLDER;
 use crate::prelude::*;
 use crate::repository::{RESTIC, STOPPING_RESTIC, kill_half_way};
@@ -247,14 +246,7 @@ fn damage(folder: &Path) -> Result<(PathBuf, Vec<u8>)> {
 #[fault]
 fn backs_up_by_sftp(bed: &mut TestBed) -> Result<()> {
     const RESET: &str = "kex_exchange_identification: read: Connection reset by peer";
-    configure(bed)?;
-    let repository = "sftp://oneadmin@127.0.0.1:2222//backup/by-sftp";
-    bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
-    let key = generate(&bed.pod.path("key"))?;
-    // The front-end's server accepts the front-end's key.
-    for setting in ["SSH_PRIVATE_KEY", "ONEPOD_BACKUP_SSH_KEY"] {
-        set_secret(bed, setting, &key)?;
-    }
+    configure_sftp(bed)?;
     let mut front_end = bed.start_services()?;
     // The first login to create the repository fails, and so does the first one after that.
     let unreliable = format!(

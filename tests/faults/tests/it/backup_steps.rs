@@ -2,6 +2,7 @@
 
 use support::process::Output;
 
+use crate::keys::generate;
 use crate::prelude::*;
 
 /// All printable characters of ASCII but for a blank.
@@ -19,6 +20,19 @@ pub(crate) fn configure(bed: &mut TestBed) -> Result<()> {
         .set("ONEPOD_BACKUP_SCHEDULE", support::schedule::distant());
     bed.pod.set("ONEPOD_BACKUP_INCLUDE", "datastores");
     set_secret(bed, "ONEPOD_BACKUP_PASSWORD", PASSWORD)
+}
+
+/// The same in the folder `by-sftp`, through the front-end's own server.
+pub(crate) fn configure_sftp(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let repository = "sftp://oneadmin@127.0.0.1:2222//backup/by-sftp";
+    bed.pod.set("ONEPOD_BACKUP_REPOSITORY", repository);
+    let key = generate(&bed.pod.path("key"))?;
+    // The front-end's server accepts the front-end's key.
+    for setting in ["SSH_PRIVATE_KEY", "ONEPOD_BACKUP_SSH_KEY"] {
+        set_secret(bed, setting, &key)?;
+    }
+    Ok(())
 }
 
 /// Gives a setting as a file, and watches whether its value gets anywhere else.

@@ -16,6 +16,7 @@
 
 mod archive;
 mod backup;
+mod backup_handover;
 mod backup_steps;
 mod bytecode;
 mod cache;

@@ -292,7 +292,7 @@ fn backup(status: &Status, now: Timestamp, view: View) -> String {
     let Some(backup) = &status.backup else {
         return String::new();
     };
-    let is_overdue = backup.running.is_none() && backup.due.is_some_and(|due| due < now);
+    let is_overdue = !backup.is_working() && backup.due.is_some_and(|due| due < now);
     let colour = if is_overdue { Colour::Bad } else { Colour::Plain };
     let installation = status
         .installation

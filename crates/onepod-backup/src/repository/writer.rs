@@ -1,0 +1,137 @@
+//! Runs the front-end's restic so that its lock does not outlast it.
+//!
+//! A cancelled run is interrupted, and removes its lock. A killed one cannot, and a lock names only a host name and a process id.
+//! The front-ends of other installations have the same host names, so each run is recorded for the next front-end.
+
+use onepod_database::installation::{self as row, Detail};
+use onepod_os::error::BoxError;
+use onepod_os::files::{
+    self,
+    versioned::{self, Versioned},
+};
+use onepod_os::paths::Paths;
+use onepod_os::process::reaper::Exit;
+use onepod_os::process::tool::{self, Ended, Tool, ToolError, Tools};
+use onepod_settings::{Database, MySql, Settings};
+use serde::{Deserialize, Serialize};
+use tokio::sync::{Mutex, oneshot};
+
+use crate::BackupError;
+
+/// Held until restic has exited.
+static RUN: Mutex<()> = Mutex::const_new(());
+
+/// Waits until a cancelled run has cleaned up.
+pub async fn wait_for_exit() {
+    drop(RUN.lock().await);
+}
+
+/// As a lock of restic names it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Process {
+    pub(crate) hostname: String,
+    pub(crate) pid: i32,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Record {
+    /// The installation's name. A copy must not remove the lock of its original.
+    name: Option<String>,
+    /// `None` after a success.
+    process: Option<Process>,
+}
+
+impl Versioned for Record {
+    const NAME: &'static str = "the record of the repository's writer";
+    const VERSION: u32 = 1;
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Writer<'a> {
+    pub(crate) settings: &'a Settings,
+    pub(crate) paths: &'a Paths,
+}
+
+impl Writer<'_> {
+    /// `needed` is dropped only when restic has exited.
+    pub(crate) async fn run(
+        &self,
+        tools: &Tools,
+        tool: Tool,
+        needed: impl Send + 'static,
+    ) -> Result<Result<Ended, ToolError>, BackupError> {
+        let (announce, pid) = oneshot::channel();
+        let (_cancel_on_drop, cancelled) = oneshot::channel::<()>();
+        let (tools, turn) = (tools.clone(), RUN.lock().await);
+        let task = tokio::spawn(async move {
+            let _held = (turn, needed);
+            let stop = |pid| async move {
+                if announce.send(pid).is_ok() {
+                    let _ = cancelled.await;
+                }
+            };
+            tool::run_until(&tools, tool, stop).await
+        });
+        if let Ok(pid) = pid.await {
+            let hostname = rustix::system::uname().nodename().to_string_lossy().into_owned();
+            self.record(Some(Process { hostname, pid })).await;
+        }
+        let ended = task.await?;
+        if ended.as_ref().is_ok_and(|ended| ended.exit == Exit::Code(0)) {
+            self.record(None).await;
+        }
+        Ok(ended)
+    }
+
+    /// The last run of this installation, if it may have left a lock.
+    pub(crate) async fn unfinished(&self) -> Option<Process> {
+        wait_for_exit().await;
+        let record = self
+            .load()
+            .await
+            .inspect_err(|error| tracing::warn!("backup: cannot read {}: {error}", Record::NAME));
+        record
+            .ok()?
+            .filter(|record| record.name.as_deref() == self.settings.installation_name())?
+            .process
+    }
+
+    /// Without the record, a lock only stays for longer.
+    async fn record(&self, process: Option<Process>) {
+        let name = self.settings.installation_name().map(str::to_owned);
+        if let Err(error) = self.save(&Record { name, process }).await {
+            tracing::warn!("backup: cannot write {}: {error}", Record::NAME);
+        }
+    }
+
+    async fn load(&self) -> Result<Option<Record>, BoxError> {
+        let Some(server) = self.server() else {
+            return Ok(versioned::load(&self.paths.backup_writer())?);
+        };
+        let text = row::read_detail(server, Detail::RepositoryWriter)
+            .await
+            .map_err(|error| error.with_server(server))?;
+        Ok(text.map(|text| versioned::parse(text.as_bytes())).transpose()?)
+    }
+
+    async fn save(&self, record: &Record) -> Result<(), BoxError> {
+        let Some(server) = self.server() else {
+            let path = self.paths.backup_writer();
+            files::directory(path.parent().unwrap_or(&path), 0o700)?;
+            return Ok(versioned::save(&path, record, 0o600)?);
+        };
+        Ok(
+            row::write_detail(server, Detail::RepositoryWriter, &versioned::to_json(record)?)
+                .await
+                .map_err(|error| error.with_server(server))?,
+        )
+    }
+
+    /// The record is there if the next front-end may have another volume.
+    fn server(&self) -> Option<&MySql> {
+        match self.settings.database() {
+            Database::MySql(server) if self.settings.has_standby() => Some(server),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! A front-end ends while it uses the repository, and the next one continues its backups.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use crate::backup_steps::{back_up, configure, configure_sftp, try_backup};
+use crate::lease::start_standby;
+use crate::pods::add_second_with_backups;
+use crate::prelude::*;
+use crate::repository::RESTIC;
+
+/// With the file `/tmp/slow`, a check holds its exclusive lock for minutes.
+const SLOW_RESTIC: &str = r#"#!/bin/bash
+[[ -e /tmp/slow && " $* " == *" check "* ]] || exec "$0.image" "$@"
+touch /tmp/half-way
+exec "$0.image" "$@" --read-data-subset=100% --limit-download 1
+"#;
+
+/// It writes more than a pipe holds, so it gets half-way only when restic reads.
+const STUCK_DUMP: &str = "#!/bin/sh\nhead -c 2M /dev/zero\ntouch /tmp/half-way\nexec sleep 1000\n";
+
+/// Holds a shared lock under the front-end's host name, as a front-end of another cluster would.
+const OTHER_BACKUP: &str = r#"exec </dev/null >/dev/null 2>&1
+sleep 1000 | "$0" --no-cache --repo /backup --password-file "$ONEPOD_BACKUP_PASSWORD_FILE" backup --stdin &"#;
+
+fn locks(repository: &Path) -> Result<BTreeSet<String>> {
+    let files = fs::read_dir(repository.join("locks"))?.flatten();
+    let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
+    Ok(names.filter(|name| !name.contains('-')).collect())
+}
+
+fn wait_for_locks(repository: &Path, count: usize) -> Result<BTreeSet<String>> {
+    until("the locks", Duration::from_mins(2), || {
+        let locks = locks(repository)?;
+        ensure!(locks.len() == count, "{locks:?}");
+        Ok(locks)
+    })
+}
+
+fn wait_half_way(bed: &TestBed) -> Result<()> {
+    until("the step", Duration::from_mins(2), || {
+        Ok(fs::remove_file(bed.pod.path("tmp/half-way"))?)
+    })
+}
+
+fn start_timer(front_end: &Container, name: &str) -> Result<()> {
+    front_end
+        .run(&["sh", "-c", "onepod restart $0 </dev/null >/dev/null 2>&1 &", name])
+        .map(drop)
+}
+
+fn start_slow_check(bed: &TestBed, front_end: &Container, repository: &Path) -> Result<()> {
+    fs::write(bed.pod.path("tmp/slow"), "")?;
+    start_timer(front_end, "backup-check")?;
+    wait_half_way(bed)?;
+    wait_for_locks(repository, 1).map(drop)
+}
+
+fn stop_during_a_backup(bed: &TestBed, front_end: &mut Container, repository: &Path) -> Result<()> {
+    let others = locks(repository)?;
+    bed.image.replace_program("usr/bin/mysqldump", STUCK_DUMP)?;
+    start_timer(front_end, "backup")?;
+    wait_half_way(bed)?;
+    wait_for_locks(repository, others.len() + 1)?;
+    front_end.stop()?;
+    ensure!(locks(repository)? == others, "{}", front_end.output());
+    Ok(())
+}
+
+fn report(front_end: &Container) -> Result<Value> {
+    Ok(front_end.status()?["backup"].take())
+}
+
+#[fault]
+fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Result<()> {
+    let mut second = add_second_with_backups(bed)?;
+    let repository = bed.pod.path("-backup");
+    bed.image.replace_program(RESTIC, SLOW_RESTIC)?;
+    let mut first = bed.start_with_data()?;
+    let mut standby = start_standby(bed, &mut second)?;
+    back_up(&first)?;
+    first.run_timer("backup-check")?.success()?;
+    let before = report(&first)?;
+    start_slow_check(bed, &first, &repository)?;
+    first.kill()?;
+
+    standby.wait_ready()?;
+    until("the report", Duration::from_secs(10), || {
+        let after = report(&standby)?;
+        ensure!(after == before, "{after} instead of {before}");
+        Ok(())
+    })?;
+    standby.run(&["onepod", "logs", "restic"])?;
+    // The standby has made no backup itself, and must still notice a deleted repository.
+    let [config, aside] = ["config", "aside"].map(|name| repository.join(name));
+    fs::rename(&config, &aside)?;
+    try_backup(&standby)?.expect_exit(1, &["backup init"])?;
+    fs::rename(aside, config)?;
+    back_up(&standby)?;
+    wait_for_locks(&repository, 0)?;
+    standby.stop()
+}
+
+#[fault]
+fn neither_a_kill_nor_a_stop_leaves_a_lock_on_a_server(bed: &mut TestBed) -> Result<()> {
+    configure_sftp(bed)?;
+    // The front-end's own sshd would stop with it.
+    bed.image.write(
+        "usr/local/bin/ssh",
+        "#!/bin/sh\nexec /usr/lib/openssh/sftp-server\n",
+        0o755,
+    )?;
+    let repository = bed.pod.path("-backup/by-sftp");
+    bed.image.replace_program(RESTIC, SLOW_RESTIC)?;
+    let mut front_end = bed.start_services()?;
+    back_up(&front_end)?;
+    start_slow_check(bed, &front_end, &repository)?;
+    front_end.kill()?;
+    bed.pod.replace_empty_dirs()?;
+    let mut front_end = bed.start_services()?;
+    back_up(&front_end)?;
+    wait_for_locks(&repository, 0)?;
+    stop_during_a_backup(bed, &mut front_end, &repository)
+}
+
+#[fault]
+fn a_stop_leaves_only_the_locks_of_others(bed: &mut TestBed) -> Result<()> {
+    configure(bed)?;
+    let repository = bed.pod.path("-backup");
+    let mut front_end = bed.start_services()?;
+    back_up(&front_end)?;
+    front_end.run(&["sh", "-c", OTHER_BACKUP, &format!("/{RESTIC}")])?;
+    wait_for_locks(&repository, 1)?;
+    stop_during_a_backup(bed, &mut front_end, &repository)
+}
