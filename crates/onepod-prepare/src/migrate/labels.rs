@@ -12,7 +12,7 @@ pub(crate) fn keep(configuration: &Path, volume: &Path) -> Result<(), FileError>
     copy(configuration, &volume.join(".onepod"))
 }
 
-/// Gives the migration the kept file, unless the user has given it one. The next start fills `/etc/one` anew.
+/// Gives the migration the kept file, unless the user has given it one. The next start fills `/etc/one` again.
 pub(super) fn provide(paths: &Paths) -> Result<(), FileError> {
     copy(&paths.own_data(), &paths.etc_one())
 }

@@ -13,7 +13,7 @@ pub(super) struct Versions<'a> {
 /// Values for the chart, each with the suffix of its name.
 type Edits = Vec<(&'static str, Value)>;
 
-/// `None` if it is no list. In OpenNebula's own grammar, a text can be one.
+/// `None` if it is not a list. In OpenNebula's own grammar, a text can be one.
 pub(super) fn edits(versions: Versions<'_>, has_lists_in_texts: bool) -> Option<Edits> {
     let all = [versions.default, versions.own, versions.release];
     if let [Some(default), Some(own), Some(release)] = all.map(Value::as_str) {
