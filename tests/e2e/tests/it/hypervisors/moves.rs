@@ -36,6 +36,7 @@ fn an_old_cloud_moves_in() -> Result<()> {
 )]
 fn a_move_is_undone_and_repeated() -> Result<()> {
     scenario(a_move_is_undone_and_repeated, |release| {
+        release.values["replicas"] = json!(2);
         let site = Site::prepare(release, 12, 0)?;
         site.attempt(release)?;
         release.step("going back", |_| site.go_back())?;
@@ -47,6 +48,7 @@ fn a_move_is_undone_and_repeated() -> Result<()> {
 struct Site {
     hosts: Hosts,
     shell: Shell,
+    replicas: u64,
     /// Only such a release has imported wild guests and the old Sunstone's labels.
     is_before_7: bool,
 }
@@ -72,12 +74,19 @@ impl Site {
         let mut site = Self {
             hosts,
             shell,
+            replicas: release.values["replicas"].as_u64().unwrap_or(1),
             is_before_7: false,
         };
         release.step("the old cloud", |_| site.create_old_cloud(gibibytes))?;
         release.step("the dry run, and what it finds", |_| site.settle())?;
         release.step("the hosts join, and the datastores are copied", |_| {
             site.shell.play(PAGE, "## 3.").map(drop)
+        })?;
+        release.step("a broken connection fails the copy", |_| {
+            // This kubectl finds the pod in maintenance mode, and then exits with 0 without a copy.
+            let broken = r"mkdir broken; printf '#!/bin/sh\necho sh; echo unused' | install /dev/stdin broken/kubectl
+                           PATH=$PWD/broken:$PATH sh copy.sh $OLD $DATASTORES";
+            expect_failure(site.shell.run(broken), &["Not copied: rsync has not finished"])
         })?;
         release.step("the old cloud still works", |_| site.old_tenant("work"))?;
         Ok(site)
@@ -112,7 +121,11 @@ impl Site {
                 json!({"nodePorts": {"ssh": port, "monitord": port + 1, "onegate": port + 2}}),
             ),
             ("hostAliases", aliases.collect()),
-            ("persistence", json!({"size": "20Gi"})),
+            ("replicas", json!(self.replicas)),
+            (
+                "persistence",
+                json!({"size": "20Gi", "accessModes": ["ReadWriteMany"]}),
+            ),
             ("mariadb", json!({"resources": resources})),
             ("resources", resources),
             // This probe would keep the processors busy.
@@ -254,8 +267,18 @@ impl Site {
         })?;
         release.step("the tenant uses all guests", |_| tenant("use"))?;
         release.step("the way back is closed", |_| {
-            expect_failure(self.shell.play(PAGE, "## 5."), &["would overwrite the disks"])?;
+            let list = || {
+                self.shell
+                    .run("kubectl opennebula exec -- ls -lR --full-time datastores/1")
+            };
+            let images = list()?;
+            let repeat = || self.shell.play(PAGE, "## 5.");
+            expect_failure(repeat(), &["Not copied: the new front-end runs"])?;
             expect_failure(self.shell.play(PAGE, GOING_BACK), &["do not start it"])?;
+            expect_failure(repeat(), &["Not copied: the cluster may have newer disks"])?;
+            self.shell.run("rm imported.tar.gz")?;
+            expect_failure(repeat(), &["Not copied: the cluster may have newer disks"])?;
+            ensure!(list()? == images, "the old disks have replaced the newer ones");
             self.on_old("! pgrep -x oned").map(drop)
         })
     }
