@@ -25,6 +25,10 @@ const FOREIGN_MODES: [&str; 9] = [
     "POSTGRESQL",
 ];
 
+/// Lifts the limits with which oned's lists would fail or lack rows. Only MariaDB reads the first comment, and only MySQL the second.
+const LIFT_LIMITS: &str = "SET SESSION sql_select_limit = 18446744073709551615, sql_big_selects = 1, sql_safe_updates = 0 \
+                           /*M! , max_statement_time = 0 */ /*!50708 , max_execution_time = 0 */";
+
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
@@ -41,6 +45,11 @@ pub(crate) struct Session {
 impl Session {
     /// Overrides settings of the server with which oned would fail, or never commit. Returns the session's character set.
     pub(super) async fn adjust(&mut self) -> Result<String, UpstreamError> {
+        match self.query(LIFT_LIMITS).await {
+            // Another kind of server may not know these limits.
+            Ok(_) | Err(UpstreamError::Rejected(_)) => {}
+            Err(error) => return Err(error),
+        }
         let values = self
             .query("SELECT @@sql_mode, @@autocommit, @@max_allowed_packet, @@character_set_client")
             .await?;

@@ -20,10 +20,11 @@ fn a_locked_counter_is_not_reset(bed: &mut TestBed) -> Result<()> {
     let session = bed.session();
     let database = &bed.database;
     let before = allocate(&session)?;
-    database.query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 0.5; KILL USER oneadmin")?;
+    database.query("SET GLOBAL lock_wait_timeout = 1; KILL USER oneadmin")?;
     let next = thread::scope(|scope| {
-        scope
-            .spawn(|| database.query("LOCK TABLES opennebula.pool_control WRITE; SELECT SLEEP(8) AS locked"));
+        scope.spawn(|| {
+            database.query("LOCK TABLES opennebula.pool_control WRITE WAIT 30; SELECT SLEEP(8) AS locked")
+        });
         until("the lock", Duration::from_secs(5), || {
             expect(&database.query("SHOW PROCESSLIST")?, &["AS locked"])
         })?;

@@ -76,10 +76,12 @@ fn a_strict_server_loses_no_write(bed: &mut TestBed) -> Result<()> {
     update(&bed.session(), "it's")?;
     ensure!(is_stored(bed, "it's")?, "it is not stored as it was sent");
 
-    bed.query("ALTER USER oneadmin WITH MAX_STATEMENT_TIME 1; KILL USER oneadmin")?;
+    bed.query("SET GLOBAL lock_wait_timeout = 1; KILL USER oneadmin")?;
     let session = bed.session();
     thread::scope(|scope| {
-        scope.spawn(|| bed.query("FLUSH TABLES WITH READ LOCK; SELECT SLEEP(100) AS backup"));
+        scope.spawn(|| {
+            bed.query("SET lock_wait_timeout = 30; FLUSH TABLES WITH READ LOCK; SELECT SLEEP(100) AS backup")
+        });
         let backup = until("the backup", TIMEOUT, || {
             let find = "SELECT id FROM information_schema.processlist WHERE info LIKE 'SELECT SLEEP%'";
             Ok(bed.query(find)?.parse::<u64>()?)
@@ -92,6 +94,22 @@ fn a_strict_server_loses_no_write(bed: &mut TestBed) -> Result<()> {
     })?;
     ensure!(is_stored(bed, "after-a-backup")?, "an acknowledged write is lost");
     front_end.expect_not_restarted(&oned)
+}
+
+#[fault]
+fn limits_for_statements_leave_lists_whole(bed: &mut TestBed) -> Result<()> {
+    let front_end = bed.start_with_data()?;
+    bed.query(
+        "SET GLOBAL max_statement_time = 0.005, GLOBAL sql_select_limit = 1, GLOBAL max_join_size = 1, GLOBAL sql_safe_updates = 1; \
+         KILL USER oneadmin",
+    )?;
+    expect(
+        &bed.call("one.userpool.info", &[])?,
+        &["<NAME>oneadmin<", "<NAME>serveradmin<"],
+    )?;
+    update(&bed.session(), "within-limits")?;
+    let slow = r#"mysql --defaults-extra-file=<(printf "[client]\npassword='%s'" "$(<"$DB_PASSWORD_FILE")") --user=oneadmin --execute="SELECT 'whole' FROM DUAL WHERE SLEEP(0.1) = 0""#;
+    expect(&front_end.run(&["bash", "-ec", slow])?, &["whole"])
 }
 
 /// The server accepts no new connection of oned's user, and has ended two of its sessions.
