@@ -206,6 +206,12 @@ pub fn plan(declaration: &Declaration, state: &State, options: Options) -> Resul
             }
         }
     }
+    plan.warnings
+        .extend(warnings::datastores::mismatches(state, |datastore| {
+            known
+                .get(&(Kind::Datastore, datastore.id))
+                .is_some_and(|declared| !declared.is_absent)
+        }));
     if problems.is_empty() {
         Ok(plan)
     } else {

@@ -228,6 +228,36 @@ fn what_contradicts_the_cloud_is_refused() {
 }
 
 #[test]
+fn a_system_datastore_that_does_not_fit_old_images_is_a_warning() {
+    let datastore = |id: u8, name: &str, kind: &str, driver: &str, more: &str| {
+        format!(
+            "<DATASTORE><ID>{id}</ID><NAME>{name}</NAME><CLUSTERS><ID>0</ID></CLUSTERS>\
+             <TEMPLATE><TYPE>{kind}_DS</TYPE><TM_MAD>{driver}</TM_MAD>{more}</TEMPLATE></DATASTORE>\n"
+        )
+    };
+    for (declared, attributes, count) in [
+        ("rbd", "", 1),
+        ("old", "", 1),
+        ("disks", "", 0),
+        ("rbd", "<COMPATIBLE_SYS_DS>100</COMPATIBLE_SYS_DS>", 0),
+        ("rbd", "<CLONE_TARGET_CEPH>SELF</CLONE_TARGET_CEPH>", 0),
+    ] {
+        let datastores = [
+            datastore(100, "disks", "SYSTEM", "local", ""),
+            datastore(101, "old", "IMAGE", "local", attributes),
+            datastore(102, "rbd", "SYSTEM", "ceph", ""),
+        ];
+        let cloud = format!("{{datastores: {{{declared}: {{}}}}}}");
+        let warnings = try_plan(&cloud, &state(&datastores.concat())).unwrap().warnings;
+        assert_eq!(warnings.len(), count, "{declared} {attributes}: {warnings:?}");
+        for warning in warnings {
+            assert!(warning.contains("old does not work with rbd"), "{warning}");
+            assert!(warning.ends_with("`COMPATIBLE_SYS_DS: disks`"), "{warning}");
+        }
+    }
+}
+
+#[test]
 fn what_is_declared_and_of_no_use_is_a_warning() {
     let cloud = "{hosts: {kvm: {}, lxc: {}}, datastores: {d: {}}, templates: {t: {}}}";
     let state = state(include_str!("tests/of_no_use.xml"));

@@ -3,8 +3,9 @@
 use crate::access::WILDCARD_ID;
 use crate::attributes::{Item, get};
 use crate::state::{ONEADMIN, Object};
-use crate::{Kind, State, ids};
+use crate::{Kind, State};
 
+pub(super) mod datastores;
 mod security_groups;
 
 /// `enum HostState` of 7.4.0.
@@ -31,7 +32,7 @@ fn of_kind(kind: Kind, object: &Object, state: &State) -> Option<String> {
             "is shared, but not its image {}, so others cannot start it. Give the image the same group and permissions",
             private_image(object, state)?.name
         ),
-        Kind::Datastore if object.attributes.text("TYPE") == "IMAGE_DS" && lacks_system_datastore(object, state) => {
+        Kind::Datastore if datastores::lacks_system_datastore(object, state) => {
             "has no system datastore in its clusters that fits its TM_MAD and COMPATIBLE_SYS_DS, so guests with its images stay pending".to_owned()
         }
         Kind::Group if creates_only_elsewhere(object, state) => {
@@ -59,25 +60,6 @@ fn creates_only_elsewhere(group: &Object, state: &State) -> bool {
 
 pub(super) fn is_unmonitored(host: &Object) -> bool {
     host.field("HOST_SHARE/TOTAL_CPU") == "0" && !HOST_OFF.contains(&host.state)
-}
-
-/// As `VirtualMachineDisks::check_tm_mad` of 7.4.0: oned describes each other driver that fits in attributes such as `CLONE_TARGET_SSH`.
-fn lacks_system_datastore(images: &Object, state: &State) -> bool {
-    let own = &images.attributes;
-    let is_allowed = |id: i32| {
-        let listed = own.text("COMPATIBLE_SYS_DS");
-        listed.is_empty() || ids::parts(listed).any(|part| part.parse() == Ok(id))
-    };
-    !state.all(Kind::Datastore).any(|system| {
-        let driver = system.attributes.text("TM_MAD").to_ascii_uppercase();
-        let fits = own.text("TM_MAD").eq_ignore_ascii_case(&driver)
-            || !own.text(&format!("CLONE_TARGET_{driver}")).is_empty();
-        let shares_cluster = system
-            .parents
-            .iter()
-            .any(|cluster| images.parents.contains(cluster));
-        system.attributes.text("TYPE") == "SYSTEM_DS" && fits && shares_cluster && is_allowed(system.id)
-    })
 }
 
 /// Whether the group and whether all others may use an object.
