@@ -198,6 +198,10 @@ spec:
             {{- if $hasStandby }}
             - name: ONEPOD_POD_UID
               valueFrom: {fieldRef: {fieldPath: metadata.uid}}
+            - name: STATEFULSET_REVISION
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['controller-revision-hash']"}}
+            - name: STATEFULSET_UPDATED_FIRST
+              value: {{ include "opennebula.podNames" . | splitList "," | last | quote }}
             {{- end }}
           ports:
             - name: api

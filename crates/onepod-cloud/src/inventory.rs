@@ -106,7 +106,7 @@ async fn read_pools(client: &Client) -> Result<Inventory, BoxError> {
     let add_vm = |vm: &Object| {
         count_vm(&mut found.vms, vm.parse(field::STATE), vm.parse(field::LCM_STATE));
         if vm.get(field::STATE) == Some("1") && vm.get(field::SCHED_MESSAGE).is_none() {
-            found.pending_without_reason.extend(vm.parse::<i32>(field::ID));
+            add_pending(&mut found, vm);
         }
         if let Some(backups) = &mut backups {
             backups.expect(vm.get(field::ID).unwrap_or_default(), "", vm.get(field::ERROR));
@@ -156,6 +156,21 @@ async fn read_hosts(client: &Client, found: &mut Inventory) -> Result<(), BoxErr
     let percent = |used: u64, all| used.saturating_mul(100).checked_div(all).unwrap_or(0);
     found.allocated_percent = percent(used_memory, memory).max(percent(used_cpu, cpu));
     Ok(())
+}
+
+/// `PlanManager::start_action` of 7.4.0 leaves the error of its deployment in the machine.
+fn add_pending(found: &mut Inventory, vm: &Object) {
+    const MAX_REASON_LENGTH: usize = 120;
+    let id = vm.parse::<i32>(field::ID);
+    found.pending_without_reason.extend(id);
+    if let Some((_, reason)) = vm
+        .get(field::ERROR)
+        .and_then(|error| error.split_once("deploy] "))
+    {
+        found.refused.extend(id);
+        let printable = reason.chars().filter(|character| !character.is_control());
+        found.refusal = Some(printable.take(MAX_REASON_LENGTH).collect());
+    }
 }
 
 /// The numbers are those of `enum ImageState`.

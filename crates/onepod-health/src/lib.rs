@@ -181,6 +181,13 @@ impl ProbePath {
             && self != Self::Live
             && let Some(state) = sources.board.standby()
         {
+            if self == Self::Ready && sources.board.awaits_rollout() && !sources.board.reasons().is_empty() {
+                // The sidecar `route` reads the first line.
+                return (
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    format!("{state}no front-end of this revision has served yet\n"),
+                );
+            }
             return (StatusCode::OK, state.to_owned());
         }
         let (good, reasons) = match self {
@@ -225,6 +232,9 @@ async fn status(
     rendered(move || {
         let mut report = sources.board.report(sources.status().without_lines());
         report.checks.files.remove_names();
+        if let Some(inventory) = &mut report.inventory.counts {
+            inventory.refusal = None;
+        }
         if html {
             helm_values::add_to(&mut report.status);
             page::response(&report, query.refresh)

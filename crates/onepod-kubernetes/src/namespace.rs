@@ -156,7 +156,7 @@ impl Namespace {
 
 /// Kubernetes gives a pod its own name as host name.
 fn own_pod_name() -> String {
-    rustix::system::uname().nodename().to_string_lossy().into_owned()
+    onepod_os::host::name()
 }
 
 /// The reference by which Kubernetes deletes another object together with `owner`.

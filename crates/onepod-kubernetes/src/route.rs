@@ -121,10 +121,10 @@ async fn follow(
 async fn role(sidecar: &Sidecar) -> Option<&'static str> {
     let url = format!("http://{}/readyz?standbyok", sidecar.health);
     let answer = http::get(&url, REQUEST_TIMEOUT).await.ok()?;
-    match (answer.status, answer.body.trim()) {
-        (200, STANDBY) => Some(STANDBY),
+    match answer.body.lines().next()? {
+        STANDBY => Some(STANDBY),
         // At once, while oned starts: its former address leads to a front-end that has ended.
-        (200, "ready" | "taking over") => Some(ACTIVE),
+        "ready" | "taking over" => Some(ACTIVE),
         _ => None,
     }
 }

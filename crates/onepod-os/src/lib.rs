@@ -10,6 +10,7 @@ mod compat;
 pub mod error;
 pub mod files;
 pub mod format;
+pub mod host;
 pub mod http;
 pub mod log;
 pub mod paths;

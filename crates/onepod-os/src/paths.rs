@@ -183,6 +183,8 @@ paths! {
     run_onepod = "run/onepod"
     /// The socket on which onepod takes commands.
     control = "run/onepod/control"
+    /// The seconds before the last repetition of a failed start.
+    restart_delay = "run/onepod/restart-delay"
     /// The drivers' copy of the context files that are granted to virtual machines.
     context_grants = "run/onepod/context-grants"
     /// Held while a declared cloud is applied.

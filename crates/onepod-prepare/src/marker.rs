@@ -50,7 +50,7 @@ impl Versioned for Marker {
 impl Marker {
     /// The host name, which is the pod's name in Kubernetes.
     pub(crate) fn this_pod() -> String {
-        rustix::system::uname().nodename().to_string_lossy().into_owned()
+        onepod_os::host::name()
     }
 
     /// Whether the database had a row with this marker, so that its absence means something.

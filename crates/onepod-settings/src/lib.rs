@@ -96,6 +96,8 @@ pub struct Settings {
     has_standby: bool,
     has_own_volume: bool,
     pod_uid: Option<String>,
+    pod_revision: Option<String>,
+    pod_updated_first: Option<String>,
     service_address: Option<String>,
     converts_charset: bool,
     /// Boxed, because settings are part of large futures.
@@ -295,6 +297,15 @@ impl Settings {
 
     pub fn pod_uid(&self) -> Option<&str> {
         self.pod_uid.as_deref()
+    }
+
+    pub fn pod_revision(&self) -> Option<&str> {
+        self.pod_revision.as_deref()
+    }
+
+    /// The name of the pod that a rolling update replaces first.
+    pub fn pod_updated_first(&self) -> Option<&str> {
+        self.pod_updated_first.as_deref()
     }
 
     /// `None`: there are no metrics of OpenNebula's own objects.

@@ -125,6 +125,8 @@ impl Resolver<'_> {
         let has_own_volume = self.value_or_default("ONEPOD_OWN_VOLUME", values::yes_or_no);
         let service_url = self.value("OPENNEBULA_SERVICE_URL", values::service_url);
         let pod_uid = self.value("ONEPOD_POD_UID", values::pod_uid);
+        let pod_revision = self.value("STATEFULSET_REVISION", |text| Ok(text.to_owned()));
+        let pod_updated_first = self.value("STATEFULSET_UPDATED_FIRST", |text| Ok(text.to_owned()));
         let converts_charset = self.value_or_default("ONEPOD_CONVERT_CHARSET", values::yes_or_no);
         let metrics_interval = self.value("ONEPOD_METRICS_INTERVAL", values::metrics_interval);
         let metrics_port = self.value("ONEPOD_METRICS_PORT", values::port);
@@ -177,6 +179,8 @@ impl Resolver<'_> {
             has_standby: has_standby?,
             has_own_volume: has_own_volume?,
             pod_uid,
+            pod_revision,
+            pod_updated_first,
             service_address: service_url.map(|url| url.authority()),
             converts_charset: converts_charset?,
             backup: backup.map(Box::new),

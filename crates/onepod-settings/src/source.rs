@@ -43,7 +43,7 @@ pub(super) struct Pod {
 impl Pod {
     pub(super) fn of_this_process() -> Self {
         Self {
-            hostname: rustix::system::uname().nodename().to_string_lossy().into_owned(),
+            hostname: onepod_os::host::name(),
             any_address: any_address(),
         }
     }

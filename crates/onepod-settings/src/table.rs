@@ -286,6 +286,21 @@ pub(crate) const TABLE: &[Setting] = &[
         description: "UID of the pod. With ONEPOD_STANDBY, a container that restarts in the same pod continues at once.",
         form: Form::Plain,
     },
+    // The chart always sets these two for several replicas, and earlier images refuse an unknown `ONEPOD_` variable.
+    Setting {
+        name: "STATEFULSET_REVISION",
+        helm_values: &[],
+        default: "none",
+        description: "Revision of the pod in its StatefulSet. With ONEPOD_STANDBY, /readyz?standbyok then fails until a front-end of this revision has served, or one of another revision is active.",
+        form: Form::Plain,
+    },
+    Setting {
+        name: "STATEFULSET_UPDATED_FIRST",
+        helm_values: &[],
+        default: "none",
+        description: "Name of the pod that a rolling update replaces first. With ONEPOD_STANDBY, the other pods repeat a failed start in the same container.",
+        form: Form::Plain,
+    },
     Setting {
         name: "ONEPOD_LEASE_DURATION",
         helm_values: &["extraEnv"],

@@ -48,6 +48,10 @@ pub struct Inventory {
     pub allocated_percent: u64,
     /// The ids of pending machines on which the scheduler has left no message.
     pub pending_without_reason: BTreeSet<i32>,
+    /// The ids of pending machines for which oned has refused the scheduler's choice.
+    pub refused: BTreeSet<i32>,
+    /// oned's reason for one of them. A tenant can change it, and clients without a login do not get it.
+    pub refusal: Option<String>,
     pub failed_images: Vec<i32>,
     /// Images that have been waiting for their content for minutes.
     pub locked_images: Vec<i32>,

@@ -25,6 +25,7 @@ pub mod inventory;
 pub mod probes;
 mod reasons;
 pub mod report;
+mod rollout;
 pub mod routing;
 mod stage;
 pub mod storage;
@@ -64,6 +65,7 @@ struct Shared {
     stages: Vec<StageRecord>,
     started_up: bool,
     has_start_hung: bool,
+    awaits_rollout: bool,
     /// When this front-end ceased to be a standby, or continued as the active one in a new container.
     took_over: Option<Instant>,
     /// `None` while this front-end is ready.
@@ -91,6 +93,7 @@ impl Default for Shared {
             stages: Vec::new(),
             started_up: false,
             has_start_hung: false,
+            awaits_rollout: false,
             took_over: None,
             downtime: None,
             failure: None,

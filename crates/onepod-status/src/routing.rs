@@ -190,7 +190,10 @@ impl StatusBoard {
 
     /// The same for this pod, if it became the active one.
     pub fn route_as_standby(&self) -> Option<Route> {
-        self.lock().routing.standby_route(Instant::now())
+        let shared = self.lock();
+        // A standby that is not ready only for want of a serving front-end must still replace one whose start hangs.
+        let route = shared.routing.standby_route(Instant::now());
+        route.filter(|route| !(shared.awaits_rollout && *route == Route::Unrouted))
     }
 }
 

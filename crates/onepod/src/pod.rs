@@ -17,6 +17,7 @@ use tokio::time;
 
 mod context;
 mod lease;
+pub(crate) mod restart;
 mod resume;
 mod start;
 pub(crate) mod tasks;
@@ -24,6 +25,7 @@ pub(crate) mod termination_message;
 pub(crate) mod volumes;
 
 use context::Context;
+use restart::Restart;
 pub(crate) use start::StartError;
 
 /// How long the last log lines may take to be written, if standard output is slow.
@@ -42,13 +44,16 @@ pub(crate) struct Pod {
 
 impl Pod {
     /// Runs the stages, then the services until a signal or a failure. A signal during the stages ends them immediately.
+    /// With `restart`, a failed start is repeated.
     pub(crate) async fn run(
         mut self,
         config: Config,
+        restart: Option<Restart>,
         stages: impl Future<Output = Result<Option<Prepared>, PrepareError>>,
     ) -> ExitCode {
         let log = self.context.log.clone();
         let paths = self.context.paths.clone();
+        let board = self.context.board.clone();
         let prepared = tokio::select! {
             biased;
             () = self.stop.next() => None,
@@ -71,6 +76,14 @@ impl Pod {
             ShutdownReason::Requested => ExitCode::SUCCESS,
             ShutdownReason::Failed(reason) => {
                 termination_message::write(paths.root(), &log.without_secrets(&reason));
+                if let Some(restart) = restart.filter(|_| !board.started_up()) {
+                    board.fail(&log.without_secrets(&reason));
+                    board.expect_others();
+                    tracing::warn!("the start has failed, and is repeated in this container after a delay");
+                    if let Err(error) = restart.run(&paths).await {
+                        tracing::error!("cannot repeat the start: {error}");
+                    }
+                }
                 ExitCode::FAILURE
             }
         };

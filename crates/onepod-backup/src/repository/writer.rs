@@ -73,7 +73,7 @@ impl Writer<'_> {
             tool::run_until(&tools, tool, stop).await
         });
         if let Ok(pid) = pid.await {
-            let hostname = rustix::system::uname().nodename().to_string_lossy().into_owned();
+            let hostname = onepod_os::host::name();
             self.record(Some(Process { hostname, pid })).await;
         }
         let ended = task.await?;

@@ -15,7 +15,7 @@ use super::machine::{Candidate, Tenure, Timing, Verdict};
 use super::named::{self, NamedLock};
 use super::others::{Former, Recognition, Suspects, wait_for_other_clients};
 use super::renew::HeldLease;
-use super::row::Row;
+use super::row::{Row, STARTING};
 use super::sql::Lease;
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT};
 
@@ -50,9 +50,13 @@ impl LeaseRequest {
     /// `drift` compares this front-end's settings with the active one's. It is `None` for a single front-end.
     pub fn new(server: &MySql, claimant: Holder, duration: Duration, drift: Option<SettingsDrift>) -> Self {
         let timing = Timing::new(duration);
+        let mut lease = Lease::new(server, claimant, timing);
+        if drift.is_some() {
+            lease.phase = STARTING;
+        }
         Self {
             drift,
-            lease: Lease::new(server, claimant, timing),
+            lease,
             candidate: Candidate::new(timing),
             former: None,
             offering: None,
@@ -118,9 +122,11 @@ impl LeaseRequest {
             self.lease.create(connection).await?;
             return Ok(Claim::RetryAfter(Duration::ZERO));
         };
+        let is_renewed = self.candidate.is_renewed(&row);
         let verdict = self.candidate.observe(&row, &self.lease.claimant, Instant::now());
         if verdict == Verdict::Wait {
-            self.report_holder(&row, connection, server, stage).await;
+            self.report_holder(&row, is_renewed, connection, server, stage)
+                .await;
             if self.drift.is_some() {
                 let offering = self
                     .offering
@@ -169,7 +175,14 @@ impl LeaseRequest {
         })))
     }
 
-    async fn report_holder(&mut self, row: &Row, connection: &mut Conn, server: &MySql, stage: &Stage) {
+    async fn report_holder(
+        &mut self,
+        row: &Row,
+        is_renewed: bool,
+        connection: &mut Conn,
+        server: &MySql,
+        stage: &Stage,
+    ) {
         let holder = &row.holder;
         let seconds = row
             .token
@@ -180,7 +193,14 @@ impl LeaseRequest {
             let cause = format!(
                 "{holder} is active; this front-end takes over when that one ends, or has not renewed its lease for {seconds} s"
             );
-            stage.standby(&cause, row.view(drift.compare(connection, &row.token.0).await));
+            let differences = drift.compare(connection, &row.token.0).await;
+            let has_other_revision = differences.iter().any(|name| name == "STATEFULSET_REVISION");
+            // A lease that is not renewed can be that of the killed pod which this one replaces.
+            // A holder that stops may have no successor whose readiness would count, as after a scale-down.
+            if is_renewed && (row.phase == 0 || row.phase == STARTING && has_other_revision) {
+                stage.board().end_rollout();
+            }
+            stage.standby(&cause, row.view(differences));
         } else {
             stage.waiting(&format!(
                 "{holder} uses {}, and two front-ends on one database corrupt it. This one continues when that one has \

@@ -26,7 +26,7 @@ impl Holder {
     /// front-ends share, is the `pod_uid` if given, and otherwise the id of the `volume` lock. A pod's uid is
     /// such an id because a restarted container never runs beside the old one.
     pub fn this_pod(volume: Option<String>, pod_uid: Option<&str>) -> Self {
-        let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
+        let name = onepod_os::host::name();
         // Keep only harmless characters, because the name is put into SQL statements and into a file.
         let is_plain = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
         Self {

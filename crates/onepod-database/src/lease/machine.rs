@@ -193,6 +193,13 @@ impl Candidate {
             .is_none_or(|seen| now >= seen.since + self.timing.duration)
     }
 
+    /// Whether the holder has renewed the lease since the last observation.
+    pub(super) fn is_renewed(&self, row: &Row) -> bool {
+        self.seen
+            .as_ref()
+            .is_some_and(|seen| seen.row.renewals < row.renewals)
+    }
+
     pub(super) fn observe(&mut self, row: &Row, claimant: &Holder, now: Instant) -> Verdict {
         let (since, watched) = match &self.seen {
             Some(seen) if seen.row.is_unchanged(row) && now > seen.read_at + MAX_GAP => {
@@ -203,11 +210,7 @@ impl Candidate {
             }
             _ => (now, Duration::ZERO),
         };
-        if self
-            .seen
-            .as_ref()
-            .is_some_and(|seen| seen.row.renewals < row.renewals)
-        {
+        if self.is_renewed(row) {
             self.renewal_seen = Some(now);
         }
         self.seen = Some(Seen {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use mysql_async::{Conn, Error};
 use onepod_os::wakeups::until;
 use onepod_settings::MySql;
-use onepod_status::StatusBoard;
+use onepod_status::{Phase, StatusBoard};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{self, Instant};
@@ -16,6 +16,7 @@ use super::machine::Tenure;
 use super::named::{self, NamedLock};
 use super::notifier::LeaseNotifier;
 pub use super::notifier::LeaseState;
+use super::row::STOPPING;
 use super::sql::{Lease, Renewal};
 use crate::lease_handle::LeaseHandle;
 use crate::mysql::{self, MySqlError, REQUEST_TIMEOUT, code};
@@ -324,6 +325,12 @@ impl Renewer {
             Some(connection) => connection,
             none => none.insert(self.notifier.during(self.held.reconnect(account)).await?),
         };
+        let board = &self.notifier.board;
+        if self.held.has_standby && board.phase() == Phase::Stopping {
+            self.held.lease.phase = STOPPING;
+        } else if board.started_up() && board.reasons().is_empty() {
+            self.held.lease.phase = 0;
+        }
         self.notifier.during(self.held.renew(connection)).await?;
         self.notifier.renewed(&self.held.tenure);
         let Some(holding) = &mut self.holding else {

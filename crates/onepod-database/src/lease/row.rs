@@ -10,6 +10,13 @@ use super::token::Token;
 /// The counters `generation` and `renewals` wrap around after this number, so that they never overflow.
 pub(super) const MAX_COUNT: u64 = 1 << 53;
 
+/// Added to the column of the renewals until the holder has served. The table cannot get another column, because earlier releases
+/// insert whole rows. They only compare the number, and never set this bit.
+pub(super) const STARTING: u64 = MAX_COUNT << 1;
+/// The same while the holder waits for its last operations.
+pub(super) const STOPPING: u64 = MAX_COUNT << 2;
+pub(super) const PHASES: u64 = STARTING | STOPPING;
+
 /// The content of the lease's row at the time when it was read.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Row {
@@ -17,6 +24,8 @@ pub(super) struct Row {
     pub(super) generation: u64,
     /// How many times the current holder has renewed the lease.
     pub(super) renewals: u64,
+    /// [`STARTING`], [`STOPPING`] or 0, as of the last renewal. A single front-end reports only 0.
+    pub(super) phase: u64,
     pub(super) token: Token,
     /// How much longer the lease is valid, by the server's clock. Zero if the lease has expired.
     pub(super) valid_for: Duration,

@@ -10,7 +10,7 @@ use onepod_settings::MySql;
 
 use super::holder::Holder;
 use super::machine::Timing;
-use super::row::{MAX_COUNT, Row};
+use super::row::{MAX_COUNT, PHASES, Row};
 use super::token::Token;
 use crate::mysql::{MySqlError, code};
 use crate::tables::LEASE;
@@ -31,6 +31,8 @@ pub(super) struct Lease {
     pub(super) token: Token,
     pub(super) timing: Timing,
     pub(super) claimant: Holder,
+    /// What renewals report as [`Row::phase`].
+    pub(super) phase: u64,
 }
 
 pub(super) enum Renewal {
@@ -47,6 +49,7 @@ impl Lease {
             database: server.name().to_owned(),
             token: Token::new(server.is_proxied(), timing.duration),
             claimant,
+            phase: 0,
         }
     }
 
@@ -101,9 +104,10 @@ impl Lease {
             row => row?,
         };
         Ok(row.map(
-            |(generation, renewals, token, pod, place, address, since, microseconds)| Row {
+            |(generation, beat, token, pod, place, address, since, microseconds)| Row {
                 generation,
-                renewals,
+                renewals: beat & !PHASES,
+                phase: beat & PHASES,
                 token: Token(token),
                 valid_for: Duration::from_micros(microseconds.try_into().unwrap_or_default()),
                 holder: Holder {
@@ -156,7 +160,7 @@ impl Lease {
         let claim = format!(
             "UPDATE {} SET generation = generation % {MAX_COUNT} + 1, beat = 0, token = '{}', pod = '{pod}', place = '{place}', \
              address = SUBSTRING_INDEX(USER(), '@', -1), since = '{since}', valid_until = UTC_TIMESTAMP(6) + INTERVAL {} \
-             SECOND WHERE id = 1 AND generation = {} AND beat = {} AND HEX(CONVERT(token USING utf8mb4)) = '{}'",
+             SECOND WHERE id = 1 AND generation = {} AND beat & ~{PHASES} = {} AND HEX(CONVERT(token USING utf8mb4)) = '{}'",
             self.table,
             self.token,
             self.timing.duration.as_secs(),
@@ -170,9 +174,10 @@ impl Lease {
 
     pub(super) async fn renew(&self, connection: &mut Conn) -> Result<Renewal, Error> {
         let renew = format!(
-            "UPDATE {} SET beat = beat % {MAX_COUNT} + 1, valid_until = UTC_TIMESTAMP(6) + INTERVAL {} SECOND WHERE id = 1 AND token = \
-             '{}'",
+            "UPDATE {} SET beat = beat % {MAX_COUNT} + 1 + {}, valid_until = UTC_TIMESTAMP(6) + INTERVAL {} SECOND WHERE id = 1 AND \
+             token = '{}'",
             self.table,
+            self.phase,
             self.timing.duration.as_secs(),
             self.token
         );

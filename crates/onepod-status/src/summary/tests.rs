@@ -251,6 +251,18 @@ fn a_planned_restore_and_a_young_operation_are_no_problems() {
 }
 
 #[test]
+fn a_refused_deployment_has_the_reason_of_oned() {
+    let summary = summary_after(|it| {
+        it.checks.progress.unplaced = vec![7];
+        it.checks.progress.long_pending = vec![7];
+        counts(it).pending_without_reason.insert(7);
+        counts(it).refused.insert(7);
+        counts(it).refusal = Some("no such transfer mode".to_owned());
+    });
+    assert_only_finding(&summary, "(\"no such transfer mode\"): ID 7");
+}
+
+#[test]
 fn the_scheduler_is_blamed_only_if_it_gives_no_reason() {
     for (unexplained, text) in [
         (7, "without an answer of the scheduler: ID 7"),

@@ -13,6 +13,7 @@ use onepod_settings as settings;
 use onepod_supervisor::services::Config;
 
 use super::{CommandResult, usage};
+use crate::pod::restart::Restart;
 use crate::pod::{Pod, StartError, tasks, termination_message, volumes};
 
 /// Prepares and supervises until a signal ends it. If a file of services is given, nothing is prepared.
@@ -25,6 +26,7 @@ pub(crate) async fn run(services: Option<PathBuf>, paths: Paths) -> CommandResul
 async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
     // First of all: the kernel drops signals for PID 1 until it handles them, and the pod would stay for its whole grace period.
     let stop = StopRequests::listen().map_err(StartError::Signals)?;
+    let stop_of_restart = StopRequests::listen().map_err(StartError::Signals)?;
     let file = services.clone().unwrap_or_else(|| paths.services());
     // Programs are always looked up below /, also if tests use another root.
     let config = Config::load(&file, Path::new("/"), &tasks::builtin_names()).map_err(usage)?;
@@ -35,7 +37,7 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
     let pod = Pod::start(&settings, paths, stop)?;
     let config = config.with_settings(&settings);
     if services.is_some() {
-        return Ok(pod.run(config, async { Ok(None) }).await);
+        return Ok(pod.run(config, None, async { Ok(None) }).await);
     }
     let board = pod.context.board.clone();
     let paths = pod.context.paths.clone();
@@ -46,5 +48,7 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
         let prepared = Box::pin(prepare::prepare(&settings, &paths, &board, &tools)).await;
         prepared.map(Some)
     };
-    Ok(pod.run(config, stages).await)
+    Ok(pod
+        .run(config, Restart::new(&settings, stop_of_restart), stages)
+        .await)
 }

@@ -62,6 +62,9 @@ impl Pod {
         }
         let reaper = Reaper::start().map_err(StartError::Reaper)?;
         let board = StatusBoard::new();
+        if settings.has_standby() && settings.pod_revision().is_some() {
+            board.begin_rollout();
+        }
         board.stage("settings").done();
         let listen = settings.listen();
         let bind = |listen| health::bind(listen).map_err(|source| StartError::Listen { listen, source });

@@ -59,6 +59,7 @@ mod recover;
 mod repository;
 mod restore;
 mod rollback;
+mod rollout;
 mod services;
 mod setback;
 mod stalls;

@@ -103,12 +103,28 @@ fn progress(report: &StatusReport) -> [Option<Finding>; 5] {
 }
 
 /// A working scheduler gives each machine a host or a reason.
-fn pending(progress: &ProgressView, inventory: &Inventory) -> [Option<Finding>; 2] {
+fn pending(progress: &ProgressView, inventory: &Inventory) -> [Option<Finding>; 3] {
+    let refused: Vec<i32> = inventory.refused.iter().copied().collect();
+    let reason = inventory
+        .refusal
+        .as_ref()
+        .map(|reason| format!(" ({reason:?})"))
+        .unwrap_or_default();
+    let unplaced = progress
+        .unplaced
+        .iter()
+        .filter(|id| !inventory.refused.contains(id));
     let is_ignored = |id: &i32| inventory.hosts.on > 0 && inventory.pending_without_reason.contains(id);
-    let (ignored, unfit): (Vec<i32>, Vec<i32>) = progress.unplaced.iter().partition(|id| is_ignored(id));
+    let (ignored, unfit): (Vec<i32>, Vec<i32>) = unplaced.partition(|id| is_ignored(id));
     let mut long = progress.long_pending.clone();
-    long.retain(|id| ignored.binary_search(id).is_err());
+    long.retain(|id| ignored.binary_search(id).is_err() && !inventory.refused.contains(id));
     [
+        Warning.listed(
+            &refused,
+            "VM",
+            &format!("pending because oned refuses the scheduler's choice{reason}"),
+            "See docs/runbooks/OpenNebulaVmsPending.md",
+        ),
         Critical.listed(
             &ignored,
             "VM",

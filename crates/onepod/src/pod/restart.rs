@@ -1,0 +1,72 @@
+//! Repeats a failed start in the same container.
+//!
+//! Helm 4 gives up when it finds a pod of a `StatefulSet` in `CrashLoopBackOff`. That would fail the rollback of a broken upgrade, which
+//! replaces one pod after the other. So only the pod that is replaced first leaves its restarts to the kubelet.
+
+use std::os::unix::process::CommandExt as _;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+use std::{env, fs, io};
+
+use onepod_os::paths::Paths;
+use onepod_os::process::signals::StopRequests;
+use onepod_settings::Settings;
+use rustix::process::{Pid, Signal, getpid, kill_process_group};
+use tokio::time;
+
+/// The kubelet's backoff, which begins again after twice the longest delay.
+const MIN_DELAY: Duration = Duration::from_secs(10);
+const MAX_DELAY: Duration = Duration::from_mins(5);
+
+pub(crate) struct Restart {
+    /// Also has the requests that the supervisor has seen.
+    stop: StopRequests,
+}
+
+impl Restart {
+    /// `None` if this pod exits instead. Only process 1 can end everything that a start has left.
+    pub(crate) fn new(settings: &Settings, stop: StopRequests) -> Option<Self> {
+        let is_first = settings.pod_updated_first()? == onepod_os::host::name();
+        (settings.has_standby() && !is_first && getpid().is_init()).then_some(Self { stop })
+    }
+
+    /// Replaces this process. Returns only if the pod is stopped meanwhile, or with an error.
+    pub(crate) async fn run(mut self, paths: &Paths) -> io::Result<()> {
+        // This is kill(-1), which fails if the container has no other process.
+        let _ = kill_process_group(Pid::INIT, Signal::KILL);
+        if time::timeout(next_delay(&paths.restart_delay())?, self.stop.next())
+            .await
+            .is_ok()
+        {
+            return Ok(());
+        }
+        Err(Command::new(env::current_exe()?)
+            .args(env::args_os().skip(1))
+            .exec())
+    }
+}
+
+/// Doubles the delay, which `file` keeps for the next process.
+fn next_delay(file: &Path) -> io::Result<Duration> {
+    let last = || {
+        let age = fs::metadata(file).ok()?.modified().ok()?.elapsed().ok()?;
+        let seconds = fs::read_to_string(file).ok()?.parse().ok()?;
+        (age < MAX_DELAY * 2).then(|| Duration::from_secs(seconds))
+    };
+    let delay = last()
+        .unwrap_or_default()
+        .saturating_mul(2)
+        .clamp(MIN_DELAY, MAX_DELAY);
+    fs::write(file, delay.as_secs().to_string())?;
+    Ok(delay)
+}
+
+#[test]
+fn the_delay_doubles_up_to_a_limit_and_is_forgotten() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let next = || next_delay(file.path()).unwrap().as_secs();
+    assert_eq!([(); 7].map(|()| next()), [10, 20, 40, 80, 160, 300, 300]);
+    file.as_file().set_modified(std::time::UNIX_EPOCH).unwrap();
+    assert_eq!(next(), 10);
+}
