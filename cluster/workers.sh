@@ -38,6 +38,8 @@ worker_up() {
 
 connect_worker() {
   local keep_addresses=(POSTROUTING -s "$all_pods" -d "$all_pods" -j RETURN)
+  # The test hosts have no route to pods.
+  local to_test_hosts=(POSTROUTING -s "$pods" -d 10.215.0.0/16 -j MASQUERADE)
   on_router ip link delete "$node_name" 2>/dev/null || true
   ip link add name "$node_name" netns "$(cut -d' ' -f1 "$control/pid")" type veth peer name eth0 netns "$(cut -d' ' -f1 "$state/pid")"
   on_router ip address add "$link.1/30" dev "$node_name"
@@ -47,6 +49,7 @@ connect_worker() {
   on_router ip route replace blackhole "$all_pods"
   on_router ip route replace blackhole 10.245.0.0/16
   on_router iptables -t nat -C "${keep_addresses[@]}" 2>/dev/null || on_router iptables -t nat -I "${keep_addresses[@]}"
+  on_router iptables -t nat -C "${to_test_hosts[@]}" 2>/dev/null || on_router iptables -t nat -A "${to_test_hosts[@]}"
 }
 
 # Drops the packets of the worker without an answer, in both directions.

@@ -7,6 +7,7 @@ apiProxy:
 persistence:
   shared:
     enabled: true
+    # With csi-driver-nfs and root_squash, see "NFS" in docs/datastores.md.
     storageClass: nfs
 mariadb:
   enabled: false
@@ -18,7 +19,9 @@ externalDatabase:
 backup:
   repository: s3:https://s3.example.org/opennebula
   existingSecret: backup
-  # A restore then loses at most five minutes.
+  existingSecretKeys: {accessKeyId: access-key-id, secretAccessKey: secret-access-key}
+  # A restore then loses at most five minutes of the database. It brings back no deleted image and no disk of a guest: take snapshots
+  # of the shared volume for the images, and see docs/guest-backups.md.
   schedule: "*/5 * * * *"
 ingress:
   enabled: true

@@ -150,7 +150,7 @@ def writes(one, args):
             except CALL_ERRORS as error:
                 failed.append(f"{time.strftime('%X')} {name}: {error!r}")
             seconds.append(time.monotonic() - start)
-            time.sleep(0.2)
+            time.sleep(args.pause)
 
     with marker.open("ab", buffering=0) as progress, ThreadPoolExecutor(WRITERS) as pool:
         list(pool.map(write, range(WRITERS)))
@@ -189,6 +189,7 @@ def main():
             sub.add_argument("--attribute", required=True)
         if verb is writes:
             sub.add_argument("--while-exists", required=True)
+            sub.add_argument("--pause", type=float, required=True)
     args = parser.parse_args()
     try:
         answer = args.verb(connect(args), args)

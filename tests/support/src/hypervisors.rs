@@ -64,6 +64,11 @@ impl Hosts {
         Self::start_many("TEST_HYPERVISORS", node, network, 2)
     }
 
+    /// The same with a third host.
+    pub fn start_three(node: u32, network: u8) -> Result<Self> {
+        Self::start_many("TEST_HYPERVISORS", node, network, 3)
+    }
+
     /// Three machines that can also install the older packages at `ONE_REPOSITORY-old`.
     pub fn start_old(node: u32, network: u8) -> Result<Self> {
         Self::start_many("TEST_OLD_HYPERVISORS", node, network, 3)

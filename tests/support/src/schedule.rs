@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
-/// A daily schedule whose moment is half a day away, and the same throughout a test. With the default schedules, a test
-/// would depend on the time of day: a scheduled backup becomes the latest, and a scheduled purge comes before the requested one.
+/// A daily schedule whose moment is half a day away, and the same throughout a test. With the default schedules, a purge
+/// could come before the requested one, and a backup could disturb a measurement.
 #[must_use]
 pub fn distant() -> &'static str {
     static SCHEDULE: LazyLock<String> = LazyLock::new(|| {

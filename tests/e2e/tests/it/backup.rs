@@ -45,15 +45,18 @@ fn clone_and_reinstallation() -> Result<()> {
 }
 
 /// What a test knows of the server for backups.
-struct Storage {
-    server: Cluster,
+pub(crate) struct Storage {
+    pub(crate) server: Cluster,
     /// The user's Secret.
-    keys: Value,
-    values: Value,
+    pub(crate) keys: Value,
+    pub(crate) values: Value,
     authorized: String,
 }
 
-fn with_server(release: &mut Release, test: impl FnOnce(&mut Release, &Storage) -> Result<()>) -> Result<()> {
+pub(crate) fn with_server(
+    release: &mut Release,
+    test: impl FnOnce(&mut Release, &Storage) -> Result<()>,
+) -> Result<()> {
     let server = release
         .cluster
         .with_namespace(&format!("{}-storage", release.cluster.namespace));
@@ -63,7 +66,6 @@ fn with_server(release: &mut Release, test: impl FnOnce(&mut Release, &Storage) 
         keys: json!({"metadata": {"name": KEYS}, "stringData": {"password": REPOSITORY_PASSWORD, "ssh-key": private}}),
         values: json!({"backup": {
             "repository": repository,
-            "schedule": support::schedule::distant(),
             "existingSecret": KEYS,
             "existingSecretKeys": {"sshPrivateKey": "ssh-key"},
         }}),
@@ -144,7 +146,10 @@ fn clone_and_reinstall(release: &mut Release, storage: &Storage) -> Result<()> {
         })
     })?;
     release.step("the restore after it", |release| {
-        shell.play(PAGE, "## Restore over a running installation")?;
+        shell.play(
+            &PAGE.replace("2026-12-24 18:00", "latest"),
+            "## Restore over a running installation",
+        )?;
         release.wait_ready()?;
         ensure!(secrets(release)? == before, "other passwords or keys");
         release.exec(&["test", "-e", IMAGE])?;
@@ -253,7 +258,7 @@ fn key() -> Result<(String, String)> {
     Ok((fs::read_to_string(path)?, public))
 }
 
-fn start_server(storage: &Storage, image: &str) -> Result<()> {
+pub(crate) fn start_server(storage: &Storage, image: &str) -> Result<()> {
     let cluster = &storage.server;
     cluster.create_namespace()?;
     cluster.create::<Secret>(json!({

@@ -16,7 +16,7 @@ use crate::valid_upgrades::limits::require_minimums;
 /// The port of the API's Service on every node.
 const API: u16 = 30748;
 /// The name of the server's Service, and of its Secret.
-const SERVER: &str = "outside-mariadb";
+pub(crate) const SERVER: &str = "outside-mariadb";
 /// Makes the database `former`, whose last front-end has stopped an hour ago.
 const STALE_COPY: &str = r#"export MYSQL_PWD=$(cat "$MARIADB_ROOT_PASSWORD_FILE")
 mariadb -u root -e "CREATE DATABASE former; GRANT ALL ON former.* TO $MARIADB_USER"
@@ -45,7 +45,7 @@ fn external_database() -> Result<()> {
     scenario(external_database, |release| {
         release.step("install", |release| {
             require_minimums(&release.cluster)?;
-            start_server(release)?;
+            start_server(release, "")?;
             let values = json!({"mariadb": {"enabled": false}, "externalDatabase": {"host": SERVER, "existingSecret": SERVER}});
             data::install(release, API, &values)
         })?;
@@ -77,14 +77,15 @@ fn external_database() -> Result<()> {
     })
 }
 
-fn start_server(release: &Release) -> Result<()> {
+/// `options` are those of Helm, for the chart of MariaDB.
+pub(crate) fn start_server(release: &Release, options: &str) -> Result<()> {
     let passwords = json!({"password": word(24), "root-password": word(24)});
     release
         .cluster
         .create::<Secret>(json!({"metadata": {"name": SERVER}, "stringData": passwords}))?;
     Shell::new(release)?.run(&format!(
         "helm template outside \"$CHART/charts/mariadb\" --namespace it --set auth.existingSecret={SERVER},networkPolicy.enabled=false \
-         | kubectl --namespace it apply -f -"
+         {options} | kubectl --namespace it apply -f -"
     ))?;
     release.cluster.wait_ready()
 }

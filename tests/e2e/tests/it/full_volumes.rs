@@ -48,7 +48,7 @@ fn install(release: &mut Release) -> Result<()> {
         "persistence": {"size": "1Gi"},
         "mariadb": {"persistence": {"size": "1Gi"}},
         "uploads": {"volume": volume("uploads")?},
-        "backup": {"repository": "/backup", "schedule": support::schedule::distant(), "volume": volume("repository")?},
+        "backup": {"repository": "/backup", "volume": volume("repository")?},
     });
     data::install(release, API, &values)?;
     release.exec(&["test", "-d", "/var/lib/one/lost+found"]).map(drop)

@@ -1,6 +1,8 @@
 //! Scenarios with hypervisors: two hosts with systemd, sshd and libvirt, which `scripts/hypervisors` runs beside the cluster's node.
 
+mod ceph;
 mod console;
+mod disks;
 mod distributions;
 mod drivers;
 mod firewall;
@@ -8,11 +10,13 @@ mod guest;
 mod inspect;
 mod joining;
 mod moves;
+mod production;
 mod restart;
 mod restores;
+mod shared_folder;
 mod tutorial;
 
-use std::fs;
+use std::{env, fs};
 
 use anyhow::{Context as _, Result};
 use support::hypervisors::{Host, Hosts, address};
@@ -21,6 +25,10 @@ use crate::release::Release;
 
 fn start_hosts(release: &Release, network: u8) -> Result<Hosts> {
     Hosts::start(node(release)?, network)
+}
+
+fn seed() -> Result<u64> {
+    Ok(env::var("SERIES_SEED").map_or(Ok(1), |seed| seed.parse())?)
 }
 
 /// A process of the node.

@@ -34,6 +34,7 @@
 mod apply;
 mod backup;
 mod bad_upgrades;
+mod calls;
 mod cases;
 mod cluster;
 mod connections;

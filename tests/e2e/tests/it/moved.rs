@@ -65,8 +65,7 @@ fn copied_namespace() -> Result<()> {
                 .cluster
                 .create::<PersistentVolumeClaim>(data::claim("repository"))?;
             let volume = json!({"persistentVolumeClaim": {"claimName": "repository"}});
-            let schedule = support::schedule::distant();
-            let backup = json!({"repository": "/backup", "schedule": schedule, "volume": volume});
+            let backup = json!({"repository": "/backup", "volume": volume});
             release.install(&json!({"backup": backup}))?;
             release.exec(&["onepod", "backup", "now"]).map(drop)
         })?;

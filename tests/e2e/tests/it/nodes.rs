@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -18,7 +19,7 @@ use crate::shell::Shell;
 use crate::writer::Writer;
 
 mod api_proxy;
-mod failure;
+pub(crate) mod failure;
 
 use failure::{Failure, Nodes};
 
@@ -96,7 +97,7 @@ fn install(release: &mut Release) -> Result<Nodes> {
             .map(drop)
     })?;
     release.step("from one front-end to several", |release| {
-        create_shared_volume(release, &nodes)?;
+        create_volume(release, &nodes, "nfs")?;
         let on_workers =
             "# two.yaml\nnodeSelector: {worker: 'yes'}\ntolerations: [{key: worker, operator: Exists}]\n";
         let shell = Shell::new(release)?;
@@ -115,17 +116,21 @@ fn install(release: &mut Release) -> Result<Nodes> {
     Ok(nodes)
 }
 
-/// A folder of the machine stands in for the page's class `nfs`. The cluster's provisioner removes it with its claim.
-fn create_shared_volume(release: &Release, nodes: &Nodes) -> Result<()> {
-    let name = &release.cluster.namespace;
-    let folder = nodes.state.join("volumes").join(name);
+/// A folder of the machine stands in for a volume of this class, which every node can mount. The cluster's provisioner removes it with its claim.
+pub(crate) fn create_volume(release: &Release, nodes: &Nodes, class: &str) -> Result<PathBuf> {
+    let name = format!(
+        "{}-{}",
+        release.cluster.namespace,
+        support::random::hexadecimal(6)
+    );
+    let folder = nodes.state.join("volumes").join(&name);
     fs::create_dir_all(&folder)?;
     fs::set_permissions(&folder, fs::Permissions::from_mode(0o777))?;
     let any_node = json!({"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]});
     let volume = serde_json::from_value(json!({
         "metadata": {"name": name, "annotations": {"pv.kubernetes.io/provisioned-by": "cluster.local/hostpath"}},
         "spec": {
-            "storageClassName": "nfs", "accessModes": ["ReadWriteMany"], "capacity": {"storage": "1Ti"},
+            "storageClassName": class, "accessModes": ["ReadWriteOnce", "ReadWriteMany"], "capacity": {"storage": "1Ti"},
             "persistentVolumeReclaimPolicy": "Delete", "local": {"path": folder},
             "nodeAffinity": {"required": {"nodeSelectorTerms": [any_node]}},
         },
@@ -133,8 +138,8 @@ fn create_shared_volume(release: &Release, nodes: &Nodes) -> Result<()> {
     let volumes: Api<PersistentVolume> = Api::all(release.cluster.client());
     release
         .cluster
-        .wait(volumes.create(&PostParams::default(), &volume))
-        .map(drop)
+        .wait(volumes.create(&PostParams::default(), &volume))?;
+    Ok(folder)
 }
 
 /// In seconds.
@@ -197,7 +202,7 @@ fn measure(release: &Release, nodes: &Nodes, failure: Failure) -> Result<Outage>
 }
 
 /// Waits for a ready front-end on each worker. If both are on one, the status must say so, and the page's command moves the standby.
-fn spread(release: &Release) -> Result<()> {
+pub(crate) fn spread(release: &Release) -> Result<()> {
     // A node keeps the taint of a lost one for some seconds after its return, and can still lose its pod by that.
     until(
         "nodes without taints of Kubernetes",

@@ -318,7 +318,17 @@ impl Release {
         password: &str,
         verb: &[&str],
     ) -> Result<T> {
-        pyone::call(&self.python, api, &format!("oneadmin:{password}"), verb)
+        self.pyone_as(api, &format!("oneadmin:{password}"), verb)
+    }
+
+    /// The same as any user. `session` is `user:password`.
+    pub(crate) fn pyone_as<T: DeserializeOwned>(
+        &self,
+        api: SocketAddr,
+        session: &str,
+        verb: &[&str],
+    ) -> Result<T> {
+        pyone::call(&self.python, api, session, verb)
     }
 
     /// Runs statements as root of the chart's MariaDB.

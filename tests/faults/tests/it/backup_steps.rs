@@ -16,8 +16,6 @@ pub(crate) const STUCK_MYSQL: &str = "#!/bin/bash\ntouch /tmp/half-way\nsleep 10
 pub(crate) fn configure(bed: &mut TestBed) -> Result<()> {
     bed.pod.add_volume("/backup")?;
     bed.pod.set("ONEPOD_BACKUP_REPOSITORY", "/backup");
-    bed.pod
-        .set("ONEPOD_BACKUP_SCHEDULE", support::schedule::distant());
     bed.pod.set("ONEPOD_BACKUP_INCLUDE", "datastores");
     set_secret(bed, "ONEPOD_BACKUP_PASSWORD", PASSWORD)
 }

@@ -292,8 +292,7 @@ fn a_frequent_backup_has_no_monitoring_history(bed: &mut TestBed) -> Result<()> 
     until("a scheduled backup", Duration::from_mins(2), || {
         expect(&front_end.output(), &["is complete after"])
     })?;
-    bed.pod
-        .set("ONEPOD_BACKUP_SCHEDULE", support::schedule::distant());
+    bed.pod.environment.remove("ONEPOD_BACKUP_SCHEDULE");
     for (backup, rows) in [("latest", "0"), (&manual, "1")] {
         front_end = restore_after_loss(bed, front_end, backup)?;
         ensure!(

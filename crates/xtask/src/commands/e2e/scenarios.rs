@@ -188,7 +188,7 @@ fn needs<'a>(
             variable: "TEST_HYPERVISORS",
             value: target.hypervisors.as_deref().map(AsRef::as_ref),
             what: "test hosts, which only the offline cluster has",
-            tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::restores::/)",
+            tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::(production|restores)::/)",
         },
         Need {
             variable: "TEST_OLD_HYPERVISORS",
@@ -206,7 +206,7 @@ fn needs<'a>(
             variable: "TEST_REAL_PACKAGES",
             value: target.has_guest.then_some(OsStr::new("1")),
             what: "real packages on test hosts: set ONE_REPOSITORY",
-            tests: "test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::restores::/) | test(/^(federation|nodes::api_proxy)::/)",
+            tests: "test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::(production|restores)::/) | test(/^(federation|nodes::api_proxy)::/)",
         },
         Need {
             variable: "TEST_OLDER_TAG",

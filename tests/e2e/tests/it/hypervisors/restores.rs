@@ -2,7 +2,6 @@
 //! marker is on its own disk and on no other, and no address is used twice. `SERIES_SEED` selects another series.
 
 use std::collections::BTreeSet;
-use std::env;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
@@ -11,19 +10,16 @@ use serde_json::{Value, json};
 use support::random::word;
 
 use self::cloud::{Cloud, State, Storage, TENANTS, TIMEOUT};
-use super::start_hosts;
+use super::{disks, seed, shared_folder, start_hosts};
 use crate::cluster::until;
 use crate::expect::{expect_failure, expect_words};
 use crate::release::{FRONT_END, Release, scenario};
 use crate::shell::{Shell, blocks};
 
 mod cloud;
-mod disks;
-mod guides;
 mod ordinary_work;
 mod series;
 mod setup;
-mod shared_folder;
 mod tenants;
 mod upgrades;
 
@@ -76,10 +72,6 @@ fn guests_outlive_restores() -> Result<()> {
             },
         )
     })
-}
-
-fn seed() -> Result<u64> {
-    Ok(env::var("SERIES_SEED").map_or(Ok(1), |seed| seed.parse())?)
 }
 
 /// New images, and a guest of each tenant on the second host and in the first network.

@@ -1,16 +1,15 @@
 //! docs/api-proxy.md: planned restarts beside pyone, which repeats no call. The simulator does not show what oned's stop does to calls.
 
-use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
-use serde::Deserialize;
 use serde_json::{Value, json};
 use support::http;
 
 use super::failure::{Failure, Nodes};
-use super::{create_shared_volume, spread};
+use super::{create_volume, spread};
+use crate::calls::Clients;
 use crate::cluster::until;
 use crate::expect::expect_words;
 use crate::release::{FRONT_END, PASSWORD, Release, scenario};
@@ -22,24 +21,11 @@ const DRAINS_API: u16 = 30782;
 const UPGRADES: u32 = 10;
 const DRAINS: u32 = 5;
 
-/// So many writes come before each change, and after it.
-const WRITES: u64 = 20;
-
 /// It is longer than `apiProxy.waitSeconds`.
 const TIMEOUT: Duration = Duration::from_mins(3);
 
 const ONEFLOW_HOST: &str = "oneflow.api-proxy.test";
 const ONEGATE_HOST: &str = "onegate.api-proxy.test";
-
-/// The answer of the script's verb `writes`.
-#[derive(Debug, Deserialize)]
-struct Writes {
-    accepted: u64,
-    failed: Vec<String>,
-    lost: Vec<String>,
-    twice: Vec<String>,
-    slowest_seconds: f64,
-}
 
 #[test]
 #[cfg_attr(
@@ -98,7 +84,7 @@ fn series_of_proxied_drains() -> Result<()> {
         release.values = values(DRAINS_API);
         release.step("two workers", |_| nodes.start())?;
         release.step("install two front-ends and the proxy on them", |release| {
-            create_shared_volume(release, &nodes)?;
+            create_volume(release, &nodes, "nfs")?;
             release.install(&json!({
                 "replicas": 2,
                 "apiProxy": {"enabled": true},
@@ -165,34 +151,12 @@ fn wait_replaced(release: &Release) -> Result<()> {
 
 /// Makes a change while pyone writes. Each call must succeed, and be executed once.
 fn beside_writes(release: &Release, node_port: u16, change: impl FnOnce() -> Result<()>) -> Result<()> {
-    let api = release.cluster.node(node_port)?;
-    let password = release.cluster.secret(PASSWORD.0, PASSWORD.1)?;
-    until("the API's Service", TIMEOUT, || http::get(api, "/RPC2"))?;
-    let marker = tempfile::NamedTempFile::new()?;
-    let path = marker
-        .path()
-        .to_str()
-        .context("the path is not UTF-8")?
-        .to_owned();
-    let wait_for_writes = || {
-        let wanted = std::fs::metadata(&path)?.len() + WRITES;
-        until("accepted writes", TIMEOUT, || {
-            ensure!(std::fs::metadata(&path)?.len() >= wanted, "too few");
-            Ok(())
-        })
+    let clients = Clients {
+        node_port,
+        session: &format!("oneadmin:{}", release.cluster.secret(PASSWORD.0, PASSWORD.1)?),
+        pause: Duration::from_millis(200),
     };
-    let writes: Writes = thread::scope(|scope| {
-        let writer = scope.spawn(|| release.pyone_at(api, &password, &["writes", "--while-exists", &path]));
-        let changed = wait_for_writes()
-            .and_then(|()| change())
-            .and_then(|()| wait_for_writes());
-        drop(marker);
-        changed.and(writer.join().map_err(|_| anyhow!("the writer panicked"))?)
-    })?;
-    println!(
-        "  {} writes, the slowest in {} s",
-        writes.accepted, writes.slowest_seconds
-    );
+    let writes = clients.write_during(release, change)?;
     ensure!(
         writes.failed.is_empty() && writes.lost.is_empty() && writes.twice.is_empty(),
         "{writes:?}"

@@ -25,23 +25,23 @@ const BLOCK: &str = "add table inet block; add chain inet block new { type filte
 const KILL_SESSIONS: &str = "export MYSQL_PWD=\"$1\"; mariadb -u root -N -e \"SELECT CONCAT('KILL ', id, ';') FROM \
                              information_schema.processlist WHERE db = 'opennebula'\" | mariadb -u root --force";
 
-pub(super) struct Nodes {
+pub(crate) struct Nodes {
     /// The cluster's state folder.
-    pub(super) state: PathBuf,
+    pub(crate) state: PathBuf,
 }
 
 impl Nodes {
-    pub(super) fn new() -> Result<Self> {
+    pub(crate) fn new() -> Result<Self> {
         let state = std::env::var_os("TEST_WORKERS")
             .context("TEST_WORKERS is not set")?
             .into();
         Ok(Self { state })
     }
 
-    pub(super) fn start(&self) -> Result<()> {
+    pub(crate) fn start(&self) -> Result<()> {
         let start = |number| {
             self.run(&["worker", number, "up"])?;
-            self.run(&["worker", number, "copy", r"/opennebula:\|/haproxy:"])
+            self.run(&["worker", number, "copy", r"/opennebula:\|/haproxy:\|/mariadb:"])
         };
         thread::scope(|scope| {
             let first = scope.spawn(|| start("1"));
@@ -60,7 +60,7 @@ impl Nodes {
     }
 
     /// Runs a command on the worker of this pod.
-    fn on(&self, pod: &Pod, arguments: &[&str]) -> Result<()> {
+    pub(crate) fn on(&self, pod: &Pod, arguments: &[&str]) -> Result<()> {
         let number = node(pod)?
             .strip_prefix("worker-")
             .context("the pod is on no worker")?;
@@ -76,7 +76,7 @@ fn node(pod: &Pod) -> Result<&str> {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Failure {
+pub(crate) enum Failure {
     Drain,
     NodeKilled,
     Partition,
@@ -88,7 +88,7 @@ pub(super) enum Failure {
 }
 
 impl Failure {
-    pub(super) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 7] = [
         Self::Drain,
         Self::NodeKilled,
         Self::Partition,
@@ -98,7 +98,7 @@ impl Failure {
         Self::ApiServerStopped,
     ];
 
-    pub(super) fn title(self) -> &'static str {
+    pub(crate) fn title(self) -> &'static str {
         match self {
             Self::Drain => "the node is drained",
             Self::NodeKilled => "the node loses its power",
@@ -111,7 +111,7 @@ impl Failure {
     }
 
     /// `pod` is the active one.
-    pub(super) fn begin(self, release: &Release, nodes: &Nodes, pod: &Pod) -> Result<()> {
+    pub(crate) fn begin(self, release: &Release, nodes: &Nodes, pod: &Pod) -> Result<()> {
         match self {
             Self::Drain => drain_command(release, pod, 0),
             Self::NodeKilled => nodes.on(pod, &["kill"]),
@@ -146,7 +146,7 @@ impl Failure {
         }
     }
 
-    pub(super) fn end(self, release: &Release, nodes: &Nodes, pod: &Pod) -> Result<()> {
+    pub(crate) fn end(self, release: &Release, nodes: &Nodes, pod: &Pod) -> Result<()> {
         match self {
             Self::Drain => drain_command(release, pod, 1),
             Self::NodeKilled => nodes.on(pod, &["up"]),

@@ -63,7 +63,6 @@ impl Zone {
         pod.set("DB_NAME", &format!("of_{name}"));
         pod.add_volume("/backup")?;
         pod.set("ONEPOD_BACKUP_REPOSITORY", "/backup");
-        pod.set("ONEPOD_BACKUP_SCHEDULE", support::schedule::distant());
         pod.set("ONEPOD_BACKUP_PASSWORD", "of a test's federation");
         let route = ["-n", name, "route", "add", "default", "via", &router];
         support::process::run(std::process::Command::new("ip").args(route))?;

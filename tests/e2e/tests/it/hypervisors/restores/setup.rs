@@ -9,20 +9,12 @@ use support::opennebula::new_user;
 use super::cloud::{TENANTS, TIMEOUT, as_admin};
 use crate::cluster::until;
 use crate::expect::expect_words;
-use crate::hypervisors::Hosts;
+use crate::hypervisors::{Hosts, ceph};
 use crate::release::Release;
 
 /// Ceph runs on the second host, and has no datastore yet.
 pub(super) fn install_with_hosts(release: &mut Release, hosts: &Hosts) -> Result<()> {
-    let storage = &hosts.second.address;
-    let script = include_str!("../../../../scripts/ceph");
-    hosts
-        .second
-        .run(&format!("set -- {storage}\n{{\n{script}\n}} </dev/null"))?;
-    let configuration = hosts.second.run("cat /etc/ceph/ceph.conf")?;
-    hosts
-        .first
-        .run(&format!("echo '{configuration}' >/etc/ceph/ceph.conf"))?;
+    ceph::start(hosts)?;
     release.cluster.create::<PersistentVolumeClaim>(json!({
         "metadata": {"name": "backups"},
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
@@ -35,7 +27,6 @@ pub(super) fn install_with_hosts(release: &mut Release, hosts: &Hosts) -> Result
         "hypervisors": {"nodePorts": {"ssh": port, "monitord": port + 1, "onegate": port + 2}},
         "backup": {
             "repository": "/backup",
-            "schedule": support::schedule::distant(),
             "volume": {"persistentVolumeClaim": {"claimName": "backups"}},
         },
         "resources": resources,

@@ -106,7 +106,7 @@ pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
             "monitord": {"PROBES_PERIOD": {"STATE_VM": 90, "SYNC_STATE_VM": 15}},
         },
     });
-    shared_folder::mount(hosts)?;
+    shared_folder::mount(hosts, "102", "103")?;
     setup::install_with_hosts(release, hosts)?;
     setup::add_ceph_and_tenants(release, hosts)?;
     release.exec(&[

@@ -35,13 +35,17 @@ done
 
 const READ_CEPH: &str = r#"for volume in $(rbd ls one | grep 'one-.*-.*-0'); do show "$(echo "$volume" | cut -d- -f3)" "rbd:one/$volume"; done"#;
 
-/// Writes the guest's image on the front-end, and returns its path.
-pub(super) fn write_image(release: &Release) -> Result<&'static str> {
-    const PATH: &str = "/var/tmp/guest.raw";
+pub(super) fn boot_sector() -> Vec<u8> {
     let mut sector = PROGRAM.concat();
     sector.resize(510, 0);
     sector.extend([0x55, 0xaa]);
-    let octal: String = sector.iter().map(|byte| format!("\\{byte:03o}")).collect();
+    sector
+}
+
+/// Writes the guest's image on the front-end, and returns its path.
+pub(super) fn write_image(release: &Release) -> Result<&'static str> {
+    const PATH: &str = "/var/tmp/guest.raw";
+    let octal: String = boot_sector().iter().map(|byte| format!("\\{byte:03o}")).collect();
     release.exec(&[
         "sh",
         "-c",

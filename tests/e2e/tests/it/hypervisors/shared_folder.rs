@@ -1,4 +1,4 @@
-//! A folder that the pod and both hosts mount, which stands in for NFS. It has the datastores 102 and 103.
+//! A folder that the pod and all hosts mount, which stands in for NFS.
 
 use anyhow::Result;
 use serde_json::{Value, json};
@@ -11,8 +11,8 @@ const MOUNT: &str = "set -e
 # libvirt does not know that the folder is shared.
 echo MIGRATE_OPTIONS=--unsafe >>/etc/environment
 install -d -o 9869 -g 9869 /srv/shared/images /srv/shared/guests /var/lib/one /var/lib/one/datastores
-mount --mkdir --bind /srv/shared/images /var/lib/one/datastores/102
-mount --mkdir --bind /srv/shared/guests /var/lib/one/datastores/103";
+mount --mkdir --bind /srv/shared/images /var/lib/one/datastores/$1
+mount --mkdir --bind /srv/shared/guests /var/lib/one/datastores/$2";
 
 /// The claim `datastores` and its volume, for `extraObjects`.
 pub(super) fn objects(release: &Release, hosts: &Hosts) -> Value {
@@ -28,6 +28,7 @@ pub(super) fn objects(release: &Release, hosts: &Hosts) -> Value {
     json!([volume, claim])
 }
 
-pub(super) fn mount(hosts: &Hosts) -> Result<()> {
-    hosts.run(MOUNT)
+/// `images` and `guests` are the ids of the datastores.
+pub(super) fn mount(hosts: &Hosts, images: &str, guests: &str) -> Result<()> {
+    hosts.run(&format!("set -- {images} {guests}\n{MOUNT}"))
 }
