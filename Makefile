@@ -11,7 +11,7 @@ help:
 	@echo "make test            unit, integration and chart tests, then the lints except Clippy; installs its tools, and needs no root and no cluster"
 	@echo "make test-system     stress tests, faults, image contract, Docker and the scenarios on a cluster; needs root"
 	@echo "make test-all        both, and Clippy, public Rust items, all release lines, reproducibility, a rehearsed release and series of failovers"
-	@echo "make test-real       the faults and scenarios that need real OpenNebula, from ONE_REPOSITORY or the vendor; needs root"
+	@echo "make test-real       the faults and scenarios that need real OpenNebula, from ONE_REPOSITORY or the vendor, or with PART=NAME some of them; needs root"
 	@echo "make bench           measures onepod, and with ONE_REPOSITORY compares it with plain oned; needs an idle machine"
 
 BINDIR = $(HOME)/.local/bin
@@ -28,7 +28,7 @@ install-plugin:
 XTASK = $@
 test: XTASK = test --scope quick
 test-system: XTASK = test --scope system
-test-real: XTASK = test --scope real
+test-real: XTASK = test --scope real $(addprefix --part=,$(PART))
 test-all: XTASK = test --scope all
 
 # A machine that cannot run a target is refused before minutes of compiling. macOS has no `timeout`.

@@ -15,7 +15,7 @@ concurrency:
 
 jobs:
   test:
-    name: make test-${{ matrix.scope }}
+    name: make test-${{ matrix.scope }} ${{ matrix.part }}
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     permissions:
@@ -23,7 +23,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        scope: [all, real]
+        scope: [real]
+        part: [faults, hosts, federation, zones, guests, restores, series, moves, production]
+        include:
+          - scope: all
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -36,6 +39,7 @@ jobs:
       - name: Run the checks
         env:
           SCOPE: ${{ matrix.scope }}
+          PART: ${{ matrix.part }}
         run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" make "test-$SCOPE"
       - uses: ./.github/actions/save-cache
         if: ${{ !cancelled() && steps.cache.outputs.hit != 'true' }}
@@ -45,7 +49,7 @@ jobs:
         if: failure() || cancelled()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
-          name: logs-${{ matrix.scope }}
+          name: logs-${{ matrix.part || matrix.scope }}
           path: |
             .state/log
             .state/failover

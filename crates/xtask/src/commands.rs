@@ -51,6 +51,9 @@ pub(crate) enum Command {
         /// Which checks
         #[arg(long, value_enum, default_value = "all")]
         scope: test::Scope,
+        /// Which parts of the scope `real` [default: all]
+        #[arg(long = "part", value_enum, value_delimiter = ',')]
+        parts: Vec<crate::nextest::real::Part>,
         #[command(flatten)]
         packages: Packages,
     },
@@ -137,7 +140,11 @@ impl Command {
             Self::Docs(docs) => docs.run(&repo).map(|()| ExitCode::SUCCESS),
             Self::Down => down::run(&repo),
             Self::Push(push) => push.run(&repo),
-            Self::Test { scope, packages } => test::run(&packages.of(&repo)?, scope),
+            Self::Test {
+                scope,
+                parts,
+                packages,
+            } => test::run(&packages.of(&repo)?, scope, &parts),
             Self::Check { parts } => check::run(&repo, &parts),
             Self::Bench { packages, args } => bench::run(&repo, &packages.of(&repo)?, &args),
             Self::Image { what } => image::run(

@@ -198,7 +198,7 @@ impl Suite<'_> {
             );
         }
         if counts.failed == 0 && !counts.without_real_packages.is_empty() {
-            real::require_listed(&counts.without_real_packages, &list(real::TESTS, ignored)?)?;
+            real::require_listed(&counts.without_real_packages, &list(&real::all_tests(), ignored)?)?;
         }
         Ok(counts)
     }

@@ -62,6 +62,7 @@ fn xtask_accepts_the_command_lines_of_the_test_workflows() {
     let expand = |value: &str| match value.trim_start_matches("${{ ").trim_end_matches(" }}") {
         "vars.PUBLISHED_CHART" => "oci://registry.example.org/opennebula".to_owned(),
         "matrix.scope" => "real".to_owned(),
+        "matrix.part" => "production".to_owned(),
         other => match other.strip_prefix("matrix.") {
             Some(key) => jobs["include"][0][key].as_str().unwrap().to_owned(),
             None => value.to_owned(),

@@ -10,7 +10,7 @@ use anyhow::Result;
 use crate::commands::suite;
 use crate::images;
 use crate::lock::Lock;
-use crate::nextest::{Missing, Suite, real};
+use crate::nextest::{Missing, Suite};
 use crate::progress::Counts;
 use crate::repo::{Profile, Repo};
 use crate::tools::MYSQL;
@@ -40,8 +40,8 @@ pub(crate) enum Part {
     /// They compute most of the time, and take about as long as the start of the cluster.
     Backups,
     Others,
-    /// Those that need real OpenNebula, however long they take.
-    Real,
+    /// Those of this filterset, which need real OpenNebula, however long they take.
+    Real(&'static str),
 }
 
 pub(crate) fn run(repo: &Repo, args: &[OsString]) -> Result<ExitCode> {
@@ -75,7 +75,7 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         what: "gRPC: OpenNebula 7.2 or later, built with it".to_owned(),
         tests: "test(/^federation::grpc::/)",
     });
-    let churn = (!matches!(part, Part::Real) && lacks_time_for("churn")).then(|| Missing {
+    let churn = (!matches!(part, Part::Real(_)) && lacks_time_for("churn")).then(|| Missing {
         what: NEEDS_TIME.to_owned(),
         tests: "test(/^disks::churn::/)",
     });
@@ -95,7 +95,7 @@ pub(crate) fn test(repo: &Repo, rootfs: &Path, part: Part, args: &[OsString]) ->
         Part::All => ("faults", None),
         Part::Backups => ("faults-of-backups", Some("test(/^backup::/)")),
         Part::Others => ("faults", Some("not test(/^backup::/)")),
-        Part::Real => ("faults", Some(real::TESTS)),
+        Part::Real(tests) => ("faults", Some(tests)),
     };
     let suite = Suite {
         profile: "faults",

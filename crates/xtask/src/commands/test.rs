@@ -1,9 +1,11 @@
 //! `test`: the checks of the repository, from the formatting to the scenarios on a cluster. After a failed check it continues with
 //! those that do not need it.
 
+use std::fs;
 use std::process::ExitCode;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
+use clap::ValueEnum as _;
 
 use crate::commands::docker::{Engine, Prepared};
 use crate::commands::e2e::{OfflineCluster, Selection};
@@ -28,7 +30,11 @@ pub(crate) enum Scope {
     Real,
 }
 
-pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
+pub(crate) fn run(repo: &Repo, scope: Scope, parts: &[real::Part]) -> Result<ExitCode> {
+    ensure!(
+        parts.is_empty() || scope == Scope::Real,
+        "--part needs --scope real"
+    );
     let mut progress = Progress::start();
     if scope != Scope::Quick {
         requirements::check(repo)?;
@@ -39,7 +45,10 @@ pub(crate) fn run(repo: &Repo, scope: Scope) -> Result<ExitCode> {
     match scope {
         Scope::Quick => {}
         Scope::System => system(repo, &mut progress)?,
-        Scope::Real => with_real_packages(repo, &mut progress)?,
+        Scope::Real if parts.is_empty() => {
+            with_real_packages(repo, real::Part::value_variants(), &mut progress)?
+        }
+        Scope::Real => with_real_packages(repo, parts, &mut progress)?,
         Scope::All => {
             check::clippy(repo, &mut progress);
             check::semver::check(repo, &mut progress);
@@ -98,13 +107,27 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     Ok(())
 }
 
-fn with_real_packages(repo: &Repo, progress: &mut Progress) -> Result<()> {
+fn with_real_packages(repo: &Repo, parts: &[real::Part], progress: &mut Progress) -> Result<()> {
     let repo = &images::with_real_packages(repo)?;
     progress.step("packages of the system", || apt::install_for_system_tests(repo))?;
-    let unpacked = offline::build_beside(repo, progress, |progress| images::unpacked(repo, progress))?;
-    progress.test("faults", || faults::test(repo, &unpacked.rootfs, Part::Real, &[]));
-    let images = images::build(repo, progress)?;
-    OfflineCluster::start(repo, &images, progress).test(&Selection::only(real::TESTS), progress);
+    for part in parts {
+        let log = match part.tests() {
+            real::Tests::Faults(tests) => {
+                let unpacked = images::unpacked(repo, progress)?;
+                progress.test("faults", || {
+                    faults::test(repo, &unpacked.rootfs, Part::Real(tests), &[])
+                });
+                "faults"
+            }
+            real::Tests::Scenarios(tests) => {
+                let images = offline::build_beside(repo, progress, |progress| images::build(repo, progress))?;
+                OfflineCluster::start(repo, &images, progress).test(&Selection::only(tests), progress);
+                "scenarios"
+            }
+        };
+        // The next part would overwrite the log. There is none if the tests could not begin.
+        let _ = fs::rename(repo.log(log), repo.log(&format!("real-{part:?}").to_lowercase()));
+    }
     let skipping = progress.total().without_real_packages;
     progress.check("no test lacked real packages", || {
         real::require_none_skipped(&skipping)

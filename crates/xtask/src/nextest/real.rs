@@ -1,14 +1,75 @@
 //! The tests that need real OpenNebula. Two rules keep each of them running somewhere: a test that skips anything for want of real
-//! packages must be in [`TESTS`], and `make test-real` runs those and allows no such skip.
+//! packages must be in a [`Part`], and `make test-real` runs those and allows no such skip.
 
 use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
+use clap::ValueEnum;
 
-/// A filterset of nextest.
-pub(crate) const TESTS: &str = "\
-    (package(e2e) & test(/^(hypervisors|federation|nodes::api_proxy)::/)) | (package(faults) & (test(/^(federation|disks::churn|status_summary::faults|tenants)::/) \
-    | test(/^hosts::(dead|following)::/) \
+/// The parts of `make test-real`. Each must take at most 40 minutes on two cores.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Part {
+    /// The faults of which the simulator skips something, and those of the status
+    Faults,
+    /// The faults of tenants' input and of hosts
+    Hosts,
+    /// The faults of a federation
+    Federation,
+    /// The scenarios of several zones and of the API proxy
+    Zones,
+    /// The scenarios of joining hosts, the tutorial, and upgrades beside guests
+    Guests,
+    /// The scenarios of restores beside guests
+    Restores,
+    /// The seeded series of tenants' work and restores
+    Series,
+    /// The scenarios of an old cloud that moves in
+    Moves,
+    /// The scenario in examples/production.yaml
+    Production,
+}
+
+/// The suite of a part, with a filterset of nextest.
+pub(crate) enum Tests {
+    Faults(&'static str),
+    Scenarios(&'static str),
+}
+
+impl Part {
+    pub(crate) fn tests(self) -> Tests {
+        match self {
+            Self::Faults => Tests::Faults(FAULTS),
+            Self::Hosts => Tests::Faults("test(/^(tenants|hosts::dead|hosts::following)::/)"),
+            Self::Federation => Tests::Faults("test(/^federation::/)"),
+            Self::Zones => Tests::Scenarios("test(/^(federation|nodes::api_proxy)::/)"),
+            Self::Guests => Tests::Scenarios(
+                "(test(/^hypervisors::/) - test(/::(moves|production|restores)::/)) | test(/^hypervisors::restores::upgrades::/)",
+            ),
+            Self::Restores => Tests::Scenarios(
+                "test(/^hypervisors::restores::/) - test(/::(ordinary_work|series|upgrades)::/)",
+            ),
+            Self::Series => Tests::Scenarios("test(/^hypervisors::restores::(ordinary_work|series)::/)"),
+            Self::Moves => Tests::Scenarios("test(/^hypervisors::moves::/)"),
+            Self::Production => Tests::Scenarios("test(/^hypervisors::production::/)"),
+        }
+    }
+}
+
+/// The filterset of all parts.
+pub(super) fn all_tests() -> String {
+    let filterset = |part: &Part| match part.tests() {
+        Tests::Faults(tests) => format!("(package(faults) & ({tests}))"),
+        Tests::Scenarios(tests) => format!("(package(e2e) & ({tests}))"),
+    };
+    Part::value_variants()
+        .iter()
+        .map(filterset)
+        .collect::<Vec<_>>()
+        .join(" | ")
+}
+
+const FAULTS: &str = "\
+    test(/^(disks::churn|status_summary::faults)::/) \
     | test(=archive::a_clone_leaves_its_original_alone) \
     | test(=cache::a_machine_is_read_once_and_never_stale) \
     | test(=cache::changes_of_a_login_count_at_the_next_call) \
@@ -39,20 +100,19 @@ pub(crate) const TESTS: &str = "\
     | test(=sunstone::only_a_long_list_gets_a_process) \
     | test(=unfinished::a_resumed_service_gets_its_owner_back) \
     | test(=uploads::failed_uploads_give_their_space_back) \
-    | test(=writes::a_mistake_in_oneadmins_sql_is_only_an_error) \
-    ))";
+    | test(=writes::a_mistake_in_oneadmins_sql_is_only_an_error)";
 
 /// Whether this reason for a skip is the want of real packages.
 pub(super) fn is_reason(reason: &str) -> bool {
     reason.contains("real packages")
 }
 
-/// The first rule. `listed` are the tests that match [`TESTS`].
+/// The first rule. `listed` are the tests that match [`all_tests`].
 pub(super) fn require_listed(skipping: &BTreeSet<String>, listed: &BTreeSet<String>) -> Result<()> {
     let unlisted: Vec<_> = skipping.difference(listed).collect();
     ensure!(
         unlisted.is_empty(),
-        "these tests need real packages, but `make test-real` does not run them: add {unlisted:?} to TESTS in {}",
+        "these tests need real packages, but `make test-real` does not run them: add {unlisted:?} to a part in {}",
         file!()
     );
     Ok(())
@@ -71,6 +131,20 @@ pub(crate) fn require_none_skipped(skipping: &BTreeSet<String>) -> Result<()> {
 mod tests {
     use super::*;
     use crate::nextest::report;
+
+    #[test]
+    fn nightly_runs_every_part() {
+        let workflow: serde_json::Value =
+            serde_saphyr::from_str(include_str!("../../../../.github/workflows/nightly.yml")).unwrap();
+        let names = workflow["jobs"]["test"]["strategy"]["matrix"]["part"]
+            .as_array()
+            .unwrap();
+        let parts: Vec<_> = names
+            .iter()
+            .map(|name| Part::from_str(name.as_str().unwrap(), false).unwrap())
+            .collect();
+        assert_eq!(parts, Part::value_variants());
+    }
 
     #[test]
     fn a_skip_for_real_packages_must_be_listed_and_fails_the_real_run() {
