@@ -95,9 +95,7 @@ pub struct Settings {
     lease_duration: Option<Duration>,
     has_standby: bool,
     has_own_volume: bool,
-    pod_uid: Option<String>,
-    pod_revision: Option<String>,
-    pod_updated_first: Option<String>,
+    replica: Replica,
     service_address: Option<String>,
     converts_charset: bool,
     /// Boxed, because settings are part of large futures.
@@ -126,6 +124,14 @@ pub struct Settings {
     rows: Vec<Row>,
     secret_files: Vec<(&'static str, PathBuf)>,
     source: Arc<source::Source>,
+}
+
+/// The pod's place in its `StatefulSet`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Replica {
+    uid: Option<String>,
+    revision: Option<String>,
+    updated_first: Option<String>,
 }
 
 #[derive(Debug, Clone)]
@@ -296,16 +302,16 @@ impl Settings {
     }
 
     pub fn pod_uid(&self) -> Option<&str> {
-        self.pod_uid.as_deref()
+        self.replica.uid.as_deref()
     }
 
     pub fn pod_revision(&self) -> Option<&str> {
-        self.pod_revision.as_deref()
+        self.replica.revision.as_deref()
     }
 
     /// The name of the pod that a rolling update replaces first.
     pub fn pod_updated_first(&self) -> Option<&str> {
-        self.pod_updated_first.as_deref()
+        self.replica.updated_first.as_deref()
     }
 
     /// `None`: there are no metrics of OpenNebula's own objects.

@@ -27,7 +27,7 @@ use super::ssh_key::{SshKey, SshKeyError};
 use super::table::{self, Form, Setting, TABLE};
 use super::tls::{self, Pem, Tls, Verification};
 use super::values::{self, Backend, InvalidValue};
-use super::{Database, MySql, Row, Settings, pem, text};
+use super::{Database, MySql, Replica, Row, Settings, pem, text};
 
 mod zone;
 
@@ -124,9 +124,7 @@ impl Resolver<'_> {
         let has_standby = self.has_standby(database.as_ref());
         let has_own_volume = self.value_or_default("ONEPOD_OWN_VOLUME", values::yes_or_no);
         let service_url = self.value("OPENNEBULA_SERVICE_URL", values::service_url);
-        let pod_uid = self.value("ONEPOD_POD_UID", values::pod_uid);
-        let pod_revision = self.value("STATEFULSET_REVISION", |text| Ok(text.to_owned()));
-        let pod_updated_first = self.value("STATEFULSET_UPDATED_FIRST", |text| Ok(text.to_owned()));
+        let replica = self.replica();
         let converts_charset = self.value_or_default("ONEPOD_CONVERT_CHARSET", values::yes_or_no);
         let metrics_interval = self.value("ONEPOD_METRICS_INTERVAL", values::metrics_interval);
         let metrics_port = self.value("ONEPOD_METRICS_PORT", values::port);
@@ -178,9 +176,7 @@ impl Resolver<'_> {
             lease_duration,
             has_standby: has_standby?,
             has_own_volume: has_own_volume?,
-            pod_uid,
-            pod_revision,
-            pod_updated_first,
+            replica,
             service_address: service_url.map(|url| url.authority()),
             converts_charset: converts_charset?,
             backup: backup.map(Box::new),
@@ -209,6 +205,14 @@ impl Resolver<'_> {
             secret_files: self.raw.files(),
             source: Arc::clone(source),
         })
+    }
+
+    fn replica(&mut self) -> Replica {
+        Replica {
+            uid: self.value("ONEPOD_POD_UID", values::pod_uid),
+            revision: self.value("STATEFULSET_REVISION", |text| Ok(text.to_owned())),
+            updated_first: self.value("STATEFULSET_UPDATED_FIRST", |text| Ok(text.to_owned())),
+        }
     }
 
     fn refuse(&mut self, name: &str, problem: impl Into<String>, advice: impl Into<String>) {

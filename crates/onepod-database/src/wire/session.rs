@@ -25,7 +25,7 @@ const FOREIGN_MODES: [&str; 9] = [
     "POSTGRESQL",
 ];
 
-/// Lifts the limits with which oned's lists would fail or lack rows. Only MariaDB reads the first comment, and only MySQL the second.
+/// Lifts the limits with which oned's lists would fail or lack rows. Only MariaDB reads the first comment, and only `MySQL` the second.
 const LIFT_LIMITS: &str = "SET SESSION sql_select_limit = 18446744073709551615, sql_big_selects = 1, sql_safe_updates = 0 \
                            /*M! , max_statement_time = 0 */ /*!50708 , max_execution_time = 0 */";
 

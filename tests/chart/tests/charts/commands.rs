@@ -19,7 +19,7 @@ const CLUSTER_RESOURCES: &str = "node nodes namespace volumeattachment volumeatt
 /// Words of the shell before a program.
 const KEYWORDS: &str = "until while do done";
 /// Programs that these tests do not check further.
-const OTHERS: &str = "sleep cargo cat chmod cosign cut dpkg cluster/cluster CLUSTER_BIN cp crane curl docker echo export gh git go gpg \
+const OTHERS: &str = "sleep cargo cat chmod chown cosign cut dpkg cluster/cluster CLUSTER_BIN cp crane curl docker echo export gh git go gpg \
     grep head jq make mkdir onedb onepod openssl promtool psql sed ssh ssh-keygen ssh-keyscan sha256sum systemctl tail tar tee test trivy true xargs";
 
 fn is_in(list: &str, word: &str) -> bool {
@@ -46,6 +46,7 @@ fn commands() -> Vec<(String, String)> {
     for page in pages {
         let mut in_shell = false;
         let mut in_block = false;
+        let mut in_values = false;
         let mut line = String::new();
         for part in text(&page)
             .lines()
@@ -54,7 +55,10 @@ fn commands() -> Vec<(String, String)> {
             if let Some(language) = part.strip_prefix("```") {
                 in_block = !in_block;
                 in_shell = in_block && ["", "sh", "bash", "console"].contains(&language);
+            } else if in_values {
+                in_values = part != "END";
             } else if in_shell {
+                in_values = part.ends_with(".yaml <<END");
                 line.push_str(part);
                 if line.ends_with('\\') {
                     line.pop();

@@ -106,11 +106,8 @@ fn two_front_ends(release: &mut Release) -> Result<()> {
     release.step("a handover while a client writes and a host reports", hand_over)?;
     release.step("an upgrade while a client writes", |release| {
         let writer = Writer::start(release, API)?;
-        release.values["log"] = json!({"format": "json"});
-        release
-            .helm
-            .upgrade_with(&release.values, &["--wait", "--timeout=9m"])?;
-        release.health("/startupz")?;
+        release.upgrade(&json!({"log": {"format": "json"}}))?;
+        release.wait_ready()?;
         println!("{}", writer.finish()?);
         release.check_vm()
     })?;
