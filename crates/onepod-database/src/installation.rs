@@ -1,4 +1,4 @@
-//! The rows that say which installation a database on a server belongs to, and how its backups stand, for front-ends that do not share a volume.
+//! The rows that say which installation a database on a server belongs to, and how its backups and timers stand, for front-ends that do not share a volume.
 
 use onepod_settings::MySql;
 
@@ -11,6 +11,7 @@ use crate::tables::INSTALLATION;
 pub enum Detail {
     BackupReport = 2,
     RepositoryWriter = 3,
+    TimerRuns = 4,
 }
 
 pub async fn read(server: &MySql) -> Result<Option<String>, MySqlError> {

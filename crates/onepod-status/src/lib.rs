@@ -56,6 +56,7 @@ pub struct StatusBoard {
     shared: Arc<Mutex<Shared>>,
     readiness_lost: Arc<Notify>,
     inventory_requested: Arc<Notify>,
+    timer_started: Arc<Notify>,
 }
 
 #[derive(Debug)]
@@ -303,6 +304,9 @@ impl StatusBoard {
                 .timers
                 .iter()
                 .find(|before| before.name == timer.name);
+            if before.is_none_or(|before| before.last != timer.last) {
+                self.timer_started.notify_one();
+            }
             // A view has its result only as text. A new result without a new failure is a success.
             if timer.failures > before.map_or(0, |before| before.failures) {
                 shared.failed_timers.insert(timer.name.clone());
@@ -311,6 +315,11 @@ impl StatusBoard {
             }
         }
         shared.status.timers = timers;
+    }
+
+    /// Waits until the timers are first known, or one has started a run. Only one task may wait.
+    pub async fn timer_started(&self) {
+        self.timer_started.notified().await;
     }
 
     /// All services, tasks and timers of services.toml.

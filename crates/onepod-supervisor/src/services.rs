@@ -145,6 +145,15 @@ impl Config {
         self.units.iter().map(|unit| &*unit.name).collect()
     }
 
+    /// The names of the timers whose last runs are kept.
+    pub fn cron_timers(&self) -> Vec<String> {
+        let timers = self
+            .units
+            .iter()
+            .filter(|unit| matches!(unit.schedule, Some(Schedule::Cron(_))));
+        timers.map(|unit| unit.name.to_string()).collect()
+    }
+
     /// The files with the login of serveradmin, by the service that reads each when it starts.
     pub fn auth_files(&self) -> BTreeMap<String, String> {
         let enabled = self

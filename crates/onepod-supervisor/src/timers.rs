@@ -1,18 +1,20 @@
 //! The timers of services.toml: when they are due, what `/status` shows of them, and runs that the pod missed.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
-use onepod_os::files;
-use onepod_os::files::regular;
 use onepod_status::{StatusBoard, TimerView};
 use tokio::time::Instant;
 
 use super::machine::{Index, Machine, Outcome};
 use super::{Runner, SupervisorContext};
 use crate::services::schedule::{Schedule, Timetable};
+
+pub mod last_runs;
+
+use last_runs::LastRun;
 
 /// Returns the local time.
 pub(crate) type Clock = Arc<dyn Fn() -> ZonedDateTime + Send + Sync>;
@@ -68,7 +70,7 @@ impl Timers {
             };
             if since.is_none_or(|since| since > now.timestamp()) {
                 // Runs are missed from now on, not before.
-                timer.save_last_run(now.timestamp(), NO_RUN);
+                timer.save(LastRun::without_run(now.timestamp()));
             }
             Some(timer)
         };
@@ -115,7 +117,10 @@ impl Timers {
         if let Some(timer) = self.find(unit) {
             timer.view.last = Some(now);
             timer.view.runs = timer.view.runs.saturating_add(1);
-            timer.save_last_run(now, RUN);
+            timer.save(LastRun {
+                time: now,
+                has_run: true,
+            });
         }
     }
 
@@ -123,7 +128,7 @@ impl Timers {
     pub(super) fn skipped(&mut self, unit: Index) {
         let now = (self.clock)().timestamp();
         if let Some(timer) = self.find(unit) {
-            timer.save_last_run(now, NO_RUN);
+            timer.save(LastRun::without_run(now));
         }
     }
 
@@ -154,62 +159,13 @@ impl Timers {
 
 impl Timer {
     /// Keeps the time of a run on the volume, for the next pod.
-    fn save_last_run(&self, time: Timestamp, what: &str) {
+    fn save(&self, run: LastRun) {
         let Some(path) = &self.last_run_file else { return };
-        let saved = files::directory(path.parent().unwrap_or(path), 0o750)
-            .and_then(|()| files::write(path, format!("{time} {what}\n").as_bytes(), 0o640));
-        if let Err(error) = saved {
+        if let Err(error) = run.write(path) {
             tracing::warn!(
                 "{}: a run that the pod misses while it is down will not be made up for: {error}",
                 self.view.name
             );
-        }
-    }
-}
-
-/// In bytes. Services can write to the volume.
-const MAX_LAST_RUN_LENGTH: u64 = 256;
-
-const RUN: &str = "run";
-
-/// The timer had not run by then, or there was nothing to do.
-const NO_RUN: &str = "none";
-
-/// The content of the file of a timer: `2026-11-23T00:00:00Z run`.
-struct LastRun {
-    time: Timestamp,
-    has_run: bool,
-}
-
-impl LastRun {
-    fn read(path: &Path) -> Option<Self> {
-        let text = regular::read_text(path, MAX_LAST_RUN_LENGTH).ok()?;
-        let mut words = text.split_whitespace();
-        Some(Self {
-            time: words.next()?.parse().ok()?,
-            has_run: words.next() == Some(RUN),
-        })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn reads_the_files_of_earlier_releases() {
-        let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../onepod/tests/data/stored");
-        for (release, day) in [
-            ("73ec1da", "2026-12-25"),
-            ("53ab896", "2026-12-25"),
-            ("99c1c87", "2026-12-29"),
-            ("6114b33", "2026-12-30"),
-            ("eb2bac68", "2026-12-31"),
-            ("2931480f", "2027-01-02"),
-        ] {
-            let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
-            assert!(last.has_run, "{release}");
-            assert!(last.time.to_string().starts_with(day), "{release}");
         }
     }
 }

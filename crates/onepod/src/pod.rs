@@ -16,6 +16,7 @@ use onepod_supervisor::{ShutdownReason, SupervisorContext, supervise};
 use tokio::time;
 
 mod context;
+mod last_runs;
 mod lease;
 pub(crate) mod restart;
 mod resume;
@@ -25,6 +26,7 @@ pub(crate) mod termination_message;
 pub(crate) mod volumes;
 
 use context::Context;
+use last_runs::SharedRuns;
 use restart::Restart;
 pub(crate) use start::StartError;
 
@@ -96,11 +98,20 @@ impl Pod {
         let mut supervisor = self.context;
         supervisor.log.hide(redaction::of_volume(&supervisor.paths));
         supervisor.bootstrapping = prepared.as_ref().is_some_and(|prepared| prepared.bootstrapping);
+        let shared_runs = prepared
+            .as_ref()
+            .and_then(|prepared| SharedRuns::new(&prepared.settings, &config, &supervisor.paths));
+        if let Some(runs) = &shared_runs {
+            Box::pin(runs.take_over()).await;
+        }
         let context = prepared
             .as_ref()
             .and_then(|prepared| Context::new(prepared, &config, &supervisor, &self.handle, self.cloud))
             .map(Arc::new);
-        let (builtins, _tasks) = tasks::start(&supervisor.paths, context.clone());
+        let (builtins, mut running) = tasks::start(&supervisor.paths, context.clone());
+        if let Some(runs) = shared_runs {
+            running.spawn(runs.publish(supervisor.board.clone()));
+        }
         supervisor.builtins = builtins;
         let readiness = supervisor.readiness.subscribe();
         let lease = async {

@@ -24,6 +24,8 @@ const STUCK_DUMP: &str = "#!/bin/sh\nhead -c 2M /dev/zero\ntouch /tmp/half-way\n
 const OTHER_BACKUP: &str = r#"exec </dev/null >/dev/null 2>&1
 sleep 1000 | "$0" --no-cache --repo /backup --password-file "$ONEPOD_BACKUP_PASSWORD_FILE" backup --stdin &"#;
 
+const OLD_CHECK: &str = "cd /var/lib/one && mkdir -p .onepod/timers && echo 2020-01-01T00:00:00Z run >.onepod/timers/backup-check";
+
 fn locks(repository: &Path) -> Result<BTreeSet<String>> {
     let files = fs::read_dir(repository.join("locks"))?.flatten();
     let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
@@ -72,6 +74,13 @@ fn report(front_end: &Container) -> Result<Value> {
     Ok(front_end.status()?["backup"].take())
 }
 
+fn last_check(front_end: &Container) -> Result<Value> {
+    let status = front_end.status()?;
+    let mut timers = status["timers"].as_array().into_iter().flatten();
+    let check = timers.find(|timer| timer["name"] == "backup-check");
+    Ok(check.context("no such timer")?["last"].clone())
+}
+
 #[fault]
 fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second_with_backups(bed)?;
@@ -79,10 +88,13 @@ fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Res
     bed.image.replace_program(RESTIC, SLOW_RESTIC)?;
     let mut first = bed.start_with_data()?;
     let mut standby = start_standby(bed, &mut second)?;
+    // By its own volume, the standby has missed a check.
+    standby.run(&["sh", "-c", OLD_CHECK])?;
     back_up(&first)?;
     first.run_timer("backup-check")?.success()?;
     let before = report(&first)?;
     start_slow_check(bed, &first, &repository)?;
+    let check = last_check(&first)?;
     first.kill()?;
 
     standby.wait_ready()?;
@@ -91,6 +103,7 @@ fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Res
         ensure!(after == before, "{after} instead of {before}");
         Ok(())
     })?;
+    ensure!(last_check(&standby)? == check, "the standby has its own schedule");
     standby.run(&["onepod", "logs", "restic"])?;
     // The standby has made no backup itself, and must still notice a deleted repository.
     let [config, aside] = ["config", "aside"].map(|name| repository.join(name));
@@ -100,6 +113,25 @@ fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Res
     back_up(&standby)?;
     wait_for_locks(&repository, 0)?;
     standby.stop()
+}
+
+/// A standby could take over, and would remove the lock of a restic that still deletes data.
+#[fault]
+fn a_check_ends_when_the_lease_is_not_renewed(bed: &mut TestBed) -> Result<()> {
+    add_second_with_backups(bed)?;
+    let repository = bed.pod.path("-backup");
+    bed.image.replace_program(RESTIC, SLOW_RESTIC)?;
+    let mut front_end = bed.start_services()?;
+    back_up(&front_end)?;
+    start_slow_check(bed, &front_end, &repository)?;
+    bed.database.freeze()?;
+    let ended = front_end.wait_output("the lease of the database was not renewed in time");
+    let unlocked = wait_for_locks(&repository, 0);
+    bed.database.thaw()?;
+    ended.and(unlocked)?;
+    front_end.wait_ready()?;
+    back_up(&front_end)?;
+    front_end.stop()
 }
 
 #[fault]
