@@ -98,7 +98,7 @@ impl E2e {
                 if self.packages == Which::Vendor && images.origin == Origin::Simulated {
                     bail!("--packages vendor: cannot reach {VENDOR}");
                 }
-                OfflineCluster::start(repo, &images, &mut progress).test(&self.selection, &mut progress);
+                OfflineCluster::start(repo, &images, &self.selection, &mut progress).test(&mut progress);
             }
             On::Kind => self.on_kind(repo, &mut progress)?,
         }

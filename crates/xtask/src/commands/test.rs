@@ -93,17 +93,18 @@ fn system(repo: &Repo, progress: &mut Progress) -> Result<()> {
     // It needs the lock of the images, which `images` keeps.
     let docker = Prepared::new(repo, Engine::Classic);
     let images = images::build(repo, progress)?;
+    let selection = Selection::default();
     // Docker's tests run one at a time, and the start of the cluster mostly waits. The faults and the scenarios each keep two cores busy.
     let (_, cluster) = progress.both(
         |progress| progress.test(Engine::Classic.step(), || docker?.test(&unpacked.rootfs, &[])),
         |progress| {
-            let cluster = OfflineCluster::start(repo, &images, progress);
+            let cluster = OfflineCluster::start(repo, &images, &selection, progress);
             progress.test("faults of backups", || faults(Part::Backups));
             progress.test(&image::contract_step(repo), || image::check(repo, &unpacked));
             cluster
         },
     );
-    cluster.test(&Selection::default(), progress);
+    cluster.test(progress);
     Ok(())
 }
 
@@ -121,7 +122,7 @@ fn with_real_packages(repo: &Repo, parts: &[real::Part], progress: &mut Progress
             }
             real::Tests::Scenarios(tests) => {
                 let images = offline::build_beside(repo, progress, |progress| images::build(repo, progress))?;
-                OfflineCluster::start(repo, &images, progress).test(&Selection::only(tests), progress);
+                OfflineCluster::start(repo, &images, &Selection::only(tests), progress).test(progress);
                 "scenarios"
             }
         };

@@ -1,5 +1,5 @@
 //! The tests that need real OpenNebula. Two rules keep each of them running somewhere: a test that skips anything for want of real
-//! packages must be in a [`Part`], and `make test-real` runs those and allows no such skip.
+//! packages must be in a [`Part`] or in [`LONG_SERIES`], and `make test-real` runs the parts and allows no such skip.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ pub(crate) enum Part {
     Hosts,
     /// The faults of a federation
     Federation,
-    /// The scenarios of several zones and of the API proxy
+    /// The scenarios of several zones
     Zones,
     /// The scenarios of joining hosts, the tutorial, and upgrades beside guests
     Guests,
@@ -41,21 +41,25 @@ impl Part {
             Self::Faults => Tests::Faults(FAULTS),
             Self::Hosts => Tests::Faults("test(/^(tenants|hosts::dead|hosts::following)::/)"),
             Self::Federation => Tests::Faults("test(/^federation::/)"),
-            Self::Zones => Tests::Scenarios("test(/^(federation|nodes::api_proxy)::/)"),
+            Self::Zones => Tests::Scenarios("test(/^federation::/)"),
             Self::Guests => Tests::Scenarios(
                 "(test(/^hypervisors::/) - test(/::(moves|production|restores)::/)) | test(/^hypervisors::restores::upgrades::/)",
             ),
             Self::Restores => Tests::Scenarios(
                 "test(/^hypervisors::restores::/) - test(/::(ordinary_work|series|upgrades)::/)",
             ),
-            Self::Series => Tests::Scenarios("test(/^hypervisors::restores::(ordinary_work|series)::/)"),
+            Self::Series => Tests::Scenarios("test(/^hypervisors::restores::series::/)"),
             Self::Moves => Tests::Scenarios("test(/^hypervisors::moves::/)"),
             Self::Production => Tests::Scenarios("test(/^hypervisors::production::/)"),
         }
     }
 }
 
-/// The filterset of all parts.
+/// They take up to an hour each, so only `make test-all` runs them.
+const LONG_SERIES: &str =
+    "(package(e2e) & test(/^(hypervisors::restores::ordinary_work|nodes::api_proxy)::/))";
+
+/// The filterset of all tests that some command runs with real packages.
 pub(super) fn all_tests() -> String {
     let filterset = |part: &Part| match part.tests() {
         Tests::Faults(tests) => format!("(package(faults) & ({tests}))"),
@@ -64,6 +68,7 @@ pub(super) fn all_tests() -> String {
     Part::value_variants()
         .iter()
         .map(filterset)
+        .chain([LONG_SERIES.to_owned()])
         .collect::<Vec<_>>()
         .join(" | ")
 }

@@ -15,6 +15,7 @@ use crate::repo::Repo;
 #[must_use = "only `test` removes the cluster"]
 pub(crate) struct OfflineCluster<'a> {
     repo: &'a Repo,
+    selection: &'a Selection,
     cluster: Cluster,
     /// `None` if it did not start.
     target: Option<Target>,
@@ -24,7 +25,12 @@ pub(crate) struct OfflineCluster<'a> {
 
 impl<'a> OfflineCluster<'a> {
     /// Starts it, loads the images, and checks its features.
-    pub(crate) fn start(repo: &'a Repo, images: &Images, progress: &mut Progress) -> Self {
+    pub(crate) fn start(
+        repo: &'a Repo,
+        images: &Images,
+        selection: &'a Selection,
+        progress: &mut Progress,
+    ) -> Self {
         let cluster = Cluster::of_scenarios(repo);
         let (mut hypervisors, mut old_hypervisors) = (None, None);
         progress.check("test hosts", || {
@@ -41,7 +47,10 @@ impl<'a> OfflineCluster<'a> {
             before = Some(Traces::read(&cluster));
             cluster.up()?;
             cluster.load(images)?;
-            if let Some(older) = images.older()? {
+            // Only long scenarios use it, and with real packages it takes over a minute to load.
+            if selection.includes_long(repo)
+                && let Some(older) = images.older()?
+            {
                 cluster.load_image(images, &older)?;
                 has_older_image = true;
             }
@@ -62,6 +71,7 @@ impl<'a> OfflineCluster<'a> {
         });
         Self {
             repo,
+            selection,
             cluster,
             target,
             before,
@@ -70,9 +80,9 @@ impl<'a> OfflineCluster<'a> {
     }
 
     /// Runs the scenarios, and removes the cluster.
-    pub(crate) fn test(self, selection: &Selection, progress: &mut Progress) {
+    pub(crate) fn test(self, progress: &mut Progress) {
         match &self.target {
-            Some(target) => scenarios::run(self.repo, target, selection, progress),
+            Some(target) => scenarios::run(self.repo, target, self.selection, progress),
             None => progress.not_tried("scenarios", "the cluster did not start"),
         }
         progress.check("nothing left of the cluster", || {

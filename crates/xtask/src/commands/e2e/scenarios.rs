@@ -62,6 +62,10 @@ impl Selection {
             ..Self::default()
         }
     }
+
+    pub(super) fn includes_long(&self, repo: &Repo) -> bool {
+        repo.profile == Profile::Published || !self.args.is_empty()
+    }
 }
 
 pub(super) fn run(repo: &Repo, target: &Target, selection: &Selection, progress: &mut Progress) {
@@ -216,8 +220,7 @@ fn needs<'a>(
         },
         Need {
             variable: "TEST_LONG",
-            value: (repo.profile == Profile::Published || !selection.args.is_empty())
-                .then_some(OsStr::new("1")),
+            value: selection.includes_long(repo).then_some(OsStr::new("1")),
             what: "time: `make test-all` runs it, and so does its name",
             tests: LONG,
         },
