@@ -1,4 +1,4 @@
-//! What can be learned from an archive without importing it. Only a temporary directory is written.
+//! What can be learned from an archive without importing it. No data is changed.
 
 use std::path::Path;
 
@@ -8,12 +8,13 @@ use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::Settings;
+use onepod_status::StatusBoard;
 
 use super::findings::{Phase, Survey};
 use super::source::Source;
 use super::tables::Tables;
 use super::{Request, admission, comparison, configuration, temporary_directory};
-use crate::database;
+use crate::{database, render};
 
 #[derive(Debug)]
 #[non_exhaustive]
@@ -69,8 +70,23 @@ pub async fn dry_run(
     })
 }
 
-/// The guests and images of this front-end that are no longer as in the source, a line for each.
+/// The guests and images of this front-end that are no longer as in the source, a line for each. Waits for the lease, because
+/// another replica can still finish operations while this pod is in maintenance mode.
 pub async fn compare(
+    from: &Path,
+    settings: &Settings,
+    paths: &Paths,
+    tools: &Tools,
+) -> Result<Vec<String>, BoxError> {
+    let database = Box::pin(crate::open(settings, paths, &StatusBoard::new(), tools)).await?;
+    // Opening resets /etc/one, which the vendor's tools need for maintenance.
+    render::render(&database.settings, paths)?;
+    let differences = Box::pin(differences(from, &database.settings, paths, tools)).await;
+    database.guard.release().await;
+    differences
+}
+
+async fn differences(
     from: &Path,
     settings: &Settings,
     paths: &Paths,

@@ -86,7 +86,11 @@ impl Site {
             // This kubectl finds the pod in maintenance mode, and then exits with 0 without a copy.
             let broken = r"mkdir broken; printf '#!/bin/sh\necho sh; echo unused' | install /dev/stdin broken/kubectl
                            PATH=$PWD/broken:$PATH sh copy.sh $OLD $DATASTORES";
-            expect_failure(site.shell.run(broken), &["Not copied: rsync has not finished"])
+            expect_failure(site.shell.run(broken), &["rsync has not finished"])
+        })?;
+        release.step("a datastore without a folder is copied", |_| {
+            let copy = "sh copy.sh $OLD /var/lib/one/datastores/99";
+            expect_words(&site.shell.run(copy)?, &["Copied"])
         })?;
         release.step("the old cloud still works", |_| site.old_tenant("work"))?;
         Ok(site)
@@ -239,6 +243,8 @@ impl Site {
             &self.shell.play(PAGE, GOING_BACK)?,
             &["No guest and no image has changed"],
         )?;
+        // The second attempt must not need it.
+        self.shell.run("rm imported.tar.gz")?;
         until(
             "monitoring data at the old front-end",
             Duration::from_mins(3),
@@ -273,11 +279,11 @@ impl Site {
             };
             let images = list()?;
             let repeat = || self.shell.play(PAGE, "## 5.");
-            expect_failure(repeat(), &["Not copied: the new front-end runs"])?;
+            expect_failure(repeat(), &["Refused: the new front-end runs"])?;
             expect_failure(self.shell.play(PAGE, GOING_BACK), &["do not start it"])?;
-            expect_failure(repeat(), &["Not copied: the cluster may have newer disks"])?;
+            expect_failure(repeat(), &["Refused: the cluster may have newer disks"])?;
             self.shell.run("rm imported.tar.gz")?;
-            expect_failure(repeat(), &["Not copied: the cluster may have newer disks"])?;
+            expect_failure(repeat(), &["Refused: the cluster may have newer disks"])?;
             ensure!(list()? == images, "the old disks have replaced the newer ones");
             self.on_old("! pgrep -x oned").map(drop)
         })

@@ -13,10 +13,24 @@ fn a_running_front_end_is_tried_but_not_imported(bed: &mut TestBed) -> Result<()
     front_end.run(&["sh", "-ec", SCRIPT])?;
     let archive = bed.pod.path(ARCHIVE);
     fs::copy(bed.pod.path("tmp").join(ARCHIVE), &archive)?;
-    let later = bed.call("one.vm.allocate", &[Text("CPU=1 MEMORY=1"), Bool(true)])?;
     front_end.stop()?;
+
+    // Another replica is still active when this pod is in maintenance mode.
+    let mut second = bed.pod.sibling("second")?;
+    let mut other = bed.start_other(&mut second)?;
+    other.wait_started()?;
     let mut machine = start_with_archive(bed, &archive)?;
-    import(&machine, ARCHIVE, &["--compare"])?.expect_exit(1, &[&format!("VM {later} is new")])?;
+    let command = format!("onepod import --compare /tmp/{ARCHIVE} </dev/null >/tmp/compared 2>&1 &");
+    machine.run(&["sh", "-c", &command])?;
+    let wait_for = |text: &str| {
+        until("the comparison", Duration::from_mins(1), || {
+            expect(&fs::read_to_string(bed.pod.path("tmp/compared"))?, &[text])
+        })
+    };
+    wait_for(&second.hostname)?;
+    let later = bed.call("one.vm.allocate", &[Text("CPU=1 MEMORY=1"), Bool(true)])?;
+    other.stop()?;
+    wait_for(&format!("VM {later} is new"))?;
     machine.stop()?;
 
     lose_everything(bed)?;
