@@ -50,6 +50,8 @@ impl Images {
         let folder = repo.state.join("images");
         fs::create_dir_all(&folder).context(".state/images")?;
         let tar = folder.join(format!("{}.tar", image.number));
+        // buildah refuses to overwrite the archive of an interrupted run.
+        let _ = fs::remove_file(&tar);
         image.write(&self.store, &tar)?;
         Ok(tar)
     }
