@@ -46,7 +46,7 @@ pub(crate) fn run(repo: &Repo, scope: Scope, parts: &[real::Part]) -> Result<Exi
         Scope::Quick => {}
         Scope::System => system(repo, &mut progress)?,
         Scope::Real if parts.is_empty() => {
-            with_real_packages(repo, real::Part::value_variants(), &mut progress)?
+            with_real_packages(repo, real::Part::value_variants(), &mut progress)?;
         }
         Scope::Real => with_real_packages(repo, parts, &mut progress)?,
         Scope::All => {
