@@ -23,8 +23,10 @@ pub(crate) enum Part {
     Restores,
     /// The seeded series of tenants' work and restores
     Series,
-    /// The scenarios of an old cloud that moves in
-    Moves,
+    /// The scenario of an old cloud that moves in
+    Move,
+    /// The same with going back and a second attempt
+    Undo,
     /// The scenario in examples/production.yaml
     Production,
 }
@@ -49,7 +51,8 @@ impl Part {
                 "test(/^hypervisors::restores::/) - test(/::(ordinary_work|series|upgrades)::/)",
             ),
             Self::Series => Tests::Scenarios("test(/^hypervisors::restores::series::/)"),
-            Self::Moves => Tests::Scenarios("test(/^hypervisors::moves::/)"),
+            Self::Move => Tests::Scenarios("test(/^hypervisors::moves::/) - test(is_undone)"),
+            Self::Undo => Tests::Scenarios("test(/^hypervisors::moves::/) & test(is_undone)"),
             Self::Production => Tests::Scenarios("test(/^hypervisors::production::/)"),
         }
     }
