@@ -74,7 +74,8 @@ fn only_the_pod_that_is_updated_first_exits_after_a_failed_start(bed: &mut TestB
         fs::write(pod.path("tmp/fail"), "")?;
     }
     let mut updated_first = bed.start_other(&mut second)?;
-    bed.expect_exit(&mut updated_first, 1, &["oned"])?;
+    ensure!(updated_first.wait()? == 1, "{}", updated_first.output());
+    second.expect_message(&["oned"])?;
 
     let mut front_end = bed.start()?;
     front_end.wait_output(REPEATED)?;
