@@ -126,7 +126,7 @@ fn with_real_packages(repo: &Repo, parts: &[real::Part], progress: &mut Progress
                 "scenarios"
             }
         };
-        // The next part would overwrite the log. There is none if the tests could not begin.
+        // The next part would overwrite the log. The log is missing if the tests could not begin.
         let _ = fs::rename(repo.log(log), repo.log(&format!("real-{part:?}").to_lowercase()));
     }
     let skipping = progress.total().without_real_packages;
