@@ -63,7 +63,6 @@ impl Fencer<'_> {
     ) -> Result<String, BoxError> {
         let members = pool::members(client).await?;
         let member = members.get(&attempt.host).ok_or("it was deleted")?;
-        self.expect_permission(member, client).await?;
         let mut bmc = Bmc::of(member, &members, self.paths, self.tools)?;
         let (started, mut operations) = attempt
             .interrupted
@@ -73,10 +72,15 @@ impl Fencer<'_> {
         operations.retain(|operation| !resumed.contains(&(started, operation.id)));
         let guests = Guests::read(member, &operations, client, self.paths).await?;
         let targets = self.targets(member, &members);
-        match bmc.power().await? {
+        let power = bmc.power().await;
+        // With nothing left to do, the host is fenced even while no action is permitted, as after a restore.
+        if matches!(power, Ok(Power::Off)) && !guests.need_action() {
+            return Ok(guests.summary(&targets));
+        }
+        self.expect_permission(member, client).await?;
+        match power? {
             Power::On if attempt.was_off => return fail(Doubt::PoweredOn),
             Power::On => guests.expect_movable(&targets)?,
-            Power::Off if !guests.need_action() => return Ok(guests.summary(&targets)),
             Power::Off => {}
         }
 
