@@ -26,19 +26,28 @@ pub(super) fn expect_same_guests(site: &Site<'_>, before: &BTreeMap<String, Gues
 
 /// The status agrees with the hosts and the repository, and names no problem that does not exist.
 pub(super) fn expect_true_status(release: &Release, site: &Site<'_>, past: &[Event]) -> Result<()> {
+    let mut since_fencing = past.iter().skip_while(|event| **event != Event::DeadHost);
+    let problems = [
+        ("Host 0 is fenced", site.is_fenced()),
+        (
+            "1 host not examined since the restore",
+            since_fencing.any(|event| *event == Event::Restore),
+        ),
+    ];
     poll("a true status", || {
         let status = site.shell.run("kubectl opennebula status")?;
         expect_words(
             &status,
             &["4 running", &format!("{} on", site.live_hosts().count())],
         )?;
-        ensure!(
-            status.contains("Host 0 is fenced") == site.is_fenced(),
-            "{status}"
-        );
+        for (problem, exists) in problems {
+            ensure!(status.contains(problem) == exists, "{status}");
+        }
         let mut findings = status.lines().skip(1).take_while(|line| !line.contains("Hosts:"));
-        let is_true =
-            |finding: &str| finding.contains("No problems found") || finding.contains("Host 0 is fenced");
+        let is_true = |finding: &str| {
+            finding.contains("No problems found")
+                || problems.iter().any(|(problem, _)| finding.contains(problem))
+        };
         ensure!(findings.all(is_true), "{status}");
 
         let report = &release.status()?["backup"];

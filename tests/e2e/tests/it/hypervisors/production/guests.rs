@@ -19,10 +19,11 @@ pub(super) const UNDEPLOYED: [&str; 2] = ["9", "0"];
 
 /// Prints the id, the process, the first disk and its marker for each guest of a host.
 const LIST: &str = r#"set -e
+sector=$(mktemp)
 for name in $(virsh list --name); do
   disk=$(virsh domblklist $name | awk '$1 == "vda" { print ($2 ~ "^/" ? "" : "rbd:") $2 }')
-  qemu-img dd -U bs=512 count=1 if=$disk of=/tmp/sector
-  echo ${name#one-} $(cat /run/libvirt/qemu/$name.pid) $disk $(od -An -j64 -N4 -tx4 /tmp/sector)
+  qemu-img dd -U bs=512 count=1 if=$disk of=$sector
+  echo ${name#one-} $(cat /run/libvirt/qemu/$name.pid) $disk $(od -An -j64 -N4 -tx4 $sector)
 done"#;
 
 #[derive(Debug, Clone, PartialEq, Eq)]

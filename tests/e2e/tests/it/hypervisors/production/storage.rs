@@ -1,6 +1,8 @@
 //! docs/shared-storage.md in a cloud that has templates already.
 
-use anyhow::{Context as _, Result, ensure};
+use std::thread;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
 
 use super::guests::{RUNNING, UNDEPLOYED, booted, id_of, play_lines, poll};
 use super::site::{Site, TENANT_PASSWORD};
@@ -20,9 +22,9 @@ pub(super) fn steps(release: &mut Release, site: &Site<'_>) -> Result<()> {
     release.step("the tenants' old templates boot", |release| {
         start_local_guests(release, site)
     })?;
-    for storage in ["ceph", "shared"] {
-        release.step(storage, |release| work(release, site, storage))?;
-    }
+    release.step("guests on Ceph and on the shared file system", |release| {
+        work_on_both(release, site)
+    })?;
     release.step("a local template after a flag", |release| {
         site.shell.run(
             "for name in FIRST SECOND; do echo $name=local >more.tmpl; kubectl opennebula onevm update ceph-guest --append ./more.tmpl; done",
@@ -99,9 +101,18 @@ fn start_local_guests(release: &Release, site: &Site<'_>) -> Result<()> {
     release.exec(&["onehost", "enable", first]).map(drop)
 }
 
+fn work_on_both(release: &Release, site: &Site<'_>) -> Result<()> {
+    for storage in ["ceph", "shared"] {
+        site.play(PAGE, "## Start a guest there", &format!("STORAGE={storage}"))?;
+    }
+    thread::scope(|scope| {
+        let ceph = scope.spawn(|| work(release, site, "ceph"));
+        work(release, site, "shared").and(ceph.join().map_err(|_| anyhow!("a thread panicked"))?)
+    })
+}
+
 fn work(release: &Release, site: &Site<'_>, storage: &str) -> Result<()> {
     let name = format!("{storage}-guest");
-    site.play(PAGE, "## Start a guest there", &format!("STORAGE={storage}"))?;
     let before = booted(release, site, &name)?;
     let other = site
         .hosts
