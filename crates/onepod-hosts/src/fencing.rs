@@ -73,11 +73,15 @@ impl Fencer<'_> {
         let guests = Guests::read(member, &operations, client, self.paths).await?;
         let targets = self.targets(member, &members);
         let power = bmc.power().await;
-        // With nothing left to do, the host is fenced even while no action is permitted, as after a restore.
-        if matches!(power, Ok(Power::Off)) && !guests.need_action() {
+        let is_off = matches!(power, Ok(Power::Off));
+        if is_off && !guests.need_action() {
             return Ok(guests.summary(&targets));
         }
-        self.expect_permission(member, client).await?;
+        // A host without power is fenced even while no action is permitted, as after a restore.
+        match self.expect_permission(member, client).await {
+            Err(reason) if is_off => return Ok(not_moved(&reason)),
+            permission => permission?,
+        }
         match power? {
             Power::On if attempt.was_off => return fail(Doubt::PoweredOn),
             Power::On => guests.expect_movable(&targets)?,
@@ -109,7 +113,7 @@ impl Fencer<'_> {
         }
         Ok(match moved {
             Ok(()) => guests.summary(&targets),
-            Err(error) => format!("its guests cannot be moved yet: {error}"),
+            Err(error) => not_moved(&error),
         })
     }
 
@@ -138,4 +142,8 @@ impl Fencer<'_> {
         };
         members.values().filter(is_usable).collect()
     }
+}
+
+fn not_moved(reason: &BoxError) -> String {
+    format!("its guests cannot be moved yet: {reason}")
 }

@@ -200,6 +200,11 @@ fn the_power_goes_only_if_a_guest_can_start_elsewhere(bed: &mut TestBed) -> Resu
     )?;
     bed.call("one.zone.enable", &[Int(0), Bool(false)])?;
     wait_for_fencing(&front_end, &["not-fenced", "quiesced"])?;
+    // The status follows the power also while VM 1 must not be rescheduled.
+    fs::write(site.bmc("off"), "")?;
+    wait_for_fencing(&front_end, &["\"fenced", "cannot be moved yet", "quiesced"])?;
+    fs::remove_file(site.bmc("off"))?;
+    wait_for_fencing(&front_end, &["not-fenced", "quiesced"])?;
     bed.call("one.zone.enable", &[Int(0), Bool(true)])?;
 
     // Of the loop and a hook that its administrator has changed, only one acts.
