@@ -21,6 +21,36 @@ worker_node() {
   wait
 }
 
+# share_images: gives a new worker the first node's images, as copies of containerd's databases and links to the unpacked layers.
+# Unpacking the front-end's image again takes more than a minute.
+share_images() {
+  local from=$control/containerd to=$state/containerd.new
+  local metadata=io.containerd.metadata.v1.bolt layers=io.containerd.snapshotter.v1.overlayfs
+  rm -rf "$to" && mkdir -p "$to/$layers/snapshots"
+  # The databases must match the files, so containerd rests meanwhile. Another worker must not wake it.
+  (
+    flock 9
+    trap 'state=$control signal CONT containerd' EXIT
+    state=$control signal STOP containerd
+    cp -a "$from/$metadata" "$to"
+    cp -a "$from/$layers/metadata.db" "$to/$layers"
+    cp -al "$from/io.containerd.content.v1.content" "$to"
+    ln -s "$from/$layers"/snapshots/* "$to/$layers/snapshots"
+  ) 9>"$control/workers/lock"
+  unshare --fork --pid --mount-proc --net "$self" worker "$number" forget
+  mv "$to" "$state/containerd"
+}
+
+# Removes the first node's containers from the copied databases. The worker's kubelet would delete their logs.
+forget_containers() {
+  mount -t tmpfs tmpfs /run
+  printf 'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n' >/run/containerd.toml
+  containerd --config /run/containerd.toml --root "$state/containerd.new" 2>>"$state/log/containerd.log" &
+  until_true 60 ctr version || die "containerd did not start: see $state/log/containerd.log"
+  ctr --namespace k8s.io containers list --quiet | xargs -r ctr --namespace k8s.io containers delete
+  kill $! && wait
+}
+
 worker_up() {
   state=$control running || die "the cluster does not run: run \"$0 up\""
   if ! running; then
@@ -29,6 +59,7 @@ worker_up() {
     (cd "$control/pki" && node_ip=$(<"$control/link").2 client "kubelet-$node_name" "system:node:$node_name" system:nodes)
     mv "$state/kubelet-$node_name.kubeconfig" "$state/kubelet.kubeconfig"
     cp -p "$control/images/pause.tar" "$state/images"
+    [[ -d $state/containerd ]] || share_images
     launch worker "$number" node
     connect_worker
   fi
@@ -95,6 +126,7 @@ worker() {
   case $command in
   up) worker_up ;;
   node) worker_node ;;
+  forget) forget_containers ;;
   kill) kill_worker ;;
   cut) cut_worker ;;
   heal) heal_worker ;;

@@ -2,10 +2,9 @@
 //! refuse must pass without them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, ensure};
 use chart_tests::flows::{self, Flow, Place, Protocol, Verdict};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
@@ -13,6 +12,7 @@ use serde_json::{Value, json};
 use crate::cluster::{Cluster, until};
 use crate::pod::expect_ready;
 use crate::release::{CONTAINER, FRONT_END, Release};
+use crate::threads::each_at_once;
 
 /// The ports on which the release's pods listen. A refusal of others would not prove a policy.
 const LISTENING: [(Place, &[u16]); 2] = [
@@ -204,20 +204,11 @@ fn connect(ends: &BTreeMap<Place, End>, flows: &[Flow]) -> Result<Vec<bool>> {
         .iter()
         .map(|(place, end)| Ok((*place, end.address()?)))
         .collect::<Result<_>>()?;
-    thread::scope(|scope| {
-        let connect = |flow: &Flow| {
-            let from = &ends[&flow.from];
-            let script = format!("</dev/tcp/{}/{}", addresses[&flow.to], flow.port);
-            scope.spawn(move || {
-                let command = ["timeout", CONNECT_TIMEOUT, "bash", "-c", &script];
-                anyhow::Ok(from.cluster.exec(from.pod, from.container, &command)?.code == 0)
-            })
-        };
-        let running: Vec<_> = flows.iter().map(connect).collect();
-        running
-            .into_iter()
-            .map(|thread| thread.join().map_err(|_| anyhow!("a thread panicked"))?)
-            .collect()
+    each_at_once(flows, |flow| {
+        let from = &ends[&flow.from];
+        let script = format!("</dev/tcp/{}/{}", addresses[&flow.to], flow.port);
+        let command = ["timeout", CONNECT_TIMEOUT, "bash", "-c", &script];
+        Ok(from.cluster.exec(from.pod, from.container, &command)?.code == 0)
     })
 }
 

@@ -69,6 +69,7 @@ mod rollback;
 mod rotation;
 mod shell;
 mod standby;
+mod threads;
 mod upgrade;
 mod uploads;
 mod valid_upgrades;

@@ -2,10 +2,9 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Context as _, Result};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use support::process;
@@ -14,6 +13,7 @@ use support::wait::pause;
 use super::PAGE;
 use crate::release::Release;
 use crate::shell::{Shell, blocks};
+use crate::threads::each_at_once;
 
 /// It is longer than Kubernetes waits for a kubelet.
 const API_OUTAGE: Duration = Duration::from_mins(1);
@@ -39,14 +39,7 @@ impl Nodes {
     }
 
     pub(crate) fn start(&self) -> Result<()> {
-        let start = |number| {
-            self.run(&["worker", number, "up"])?;
-            self.run(&["worker", number, "copy", r"/opennebula:\|/haproxy:\|/mariadb:"])
-        };
-        thread::scope(|scope| {
-            let first = scope.spawn(|| start("1"));
-            start("2").and(first.join().map_err(|_| anyhow!("a thread panicked"))?)
-        })
+        each_at_once(["1", "2"], |number| self.run(&["worker", number, "up"])).map(drop)
     }
 
     fn run(&self, arguments: &[&str]) -> Result<()> {

@@ -1,8 +1,6 @@
 //! docs/shared-storage.md in a cloud that has templates already.
 
-use std::thread;
-
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, ensure};
 
 use super::guests::{RUNNING, UNDEPLOYED, booted, id_of, play_lines, poll};
 use super::site::{Site, TENANT_PASSWORD};
@@ -11,6 +9,7 @@ use crate::hypervisors::guest::show;
 use crate::hypervisors::shared_folder;
 use crate::release::Release;
 use crate::shell::blocks;
+use crate::threads::each_at_once;
 
 const PAGE: &str = include_str!("../../../../../../docs/shared-storage.md");
 
@@ -105,10 +104,7 @@ fn work_on_both(release: &Release, site: &Site<'_>) -> Result<()> {
     for storage in ["ceph", "shared"] {
         site.play(PAGE, "## Start a guest there", &format!("STORAGE={storage}"))?;
     }
-    thread::scope(|scope| {
-        let ceph = scope.spawn(|| work(release, site, "ceph"));
-        work(release, site, "shared").and(ceph.join().map_err(|_| anyhow!("a thread panicked"))?)
-    })
+    each_at_once(["ceph", "shared"], |storage| work(release, site, storage)).map(drop)
 }
 
 fn work(release: &Release, site: &Site<'_>, storage: &str) -> Result<()> {
