@@ -1,5 +1,5 @@
-//! A cloud that lives in examples/production.yaml. Its operator follows the guides for shared storage and dead hosts, then come the
-//! events of a year in seeded order, and at last the guide for backups of guests. `SERIES_SEED` selects the order.
+//! A cloud that lives in examples/production.yaml. Its operator follows the guides for shared storage, backups of guests and dead
+//! hosts, and then come the events of a year in seeded order. `SERIES_SEED` selects the order.
 
 use anyhow::Result;
 use rand::prelude::*;
@@ -31,6 +31,9 @@ fn production_guides() -> Result<()> {
         with_server(release, |release, backups| {
             let site = Site::install(release, backups)?;
             storage::steps(release, &site)?;
+            release.step("backups of guests", |release| {
+                guest_backups::back_up_and_restore(release, &site)
+            })?;
             release.step("set up fencing", |release| dead_hosts::set_up(release, &site))?;
             let before = guests::running(&site)?;
             let mut past = Vec::new();
@@ -44,9 +47,6 @@ fn production_guides() -> Result<()> {
             }
             release.step("the kubelet has not walked the shared volume", |_| {
                 site.expect_untouched_volume()
-            })?;
-            release.step("backups of guests", |release| {
-                guest_backups::back_up_and_restore(release, &site)
             })?;
             release.step("a failed backup of a guest", |release| {
                 guest_backups::fail(release, &site)

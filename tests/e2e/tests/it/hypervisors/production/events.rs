@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Secret;
-use kube::ResourceExt as _;
 use serde_json::{Value, json};
 use support::random::word;
 
+use super::dead_hosts;
 use super::guests::poll;
 use super::site::{API, Site, TENANT_PASSWORD};
-use super::{dead_hosts, guest_backups};
 use crate::calls::Clients;
 use crate::expect::{expect_failure, expect_words};
 use crate::nodes::failure::Failure;
@@ -65,8 +64,18 @@ impl Event {
 
     fn happen(self, release: &Release, site: &Site<'_>) -> Result<()> {
         match self {
-            Self::GoodUpgrade => good_upgrade(release, site),
-            Self::BadUpgrade => bad_upgrade(release, site),
+            Self::GoodUpgrade => {
+                upgrade(site, &json!({"MONITORING_INTERVAL_MARKET": 601}))?;
+                ensure!(release.config("MONITORING_INTERVAL_MARKET")? == "601");
+                Ok(())
+            }
+            Self::BadUpgrade => {
+                let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
+                let upgraded = upgrade(site, &json!({"VM_MAD[NAME=site]": driver}));
+                expect_failure(upgraded, &["has been rolled back", "StatefulSet"])?;
+                ensure!(release.helm.status()? == "deployed");
+                release.login()
+            }
             Self::Drain => {
                 let active = release.front_end()?;
                 let drained = Failure::Drain.begin(release, &site.nodes, &active);
@@ -100,33 +109,14 @@ fn write_values(site: &Site<'_>, changes: &Value) -> Result<()> {
     site.shell.write("values.yaml", &values.to_string())
 }
 
-/// When Helm returns, a front-end of the new revision answers.
-fn good_upgrade(release: &Release, site: &Site<'_>) -> Result<()> {
-    let revision = || {
-        anyhow::Ok(
-            release
-                .front_end()?
-                .labels()
-                .get("controller-revision-hash")
-                .cloned(),
-        )
-    };
-    let before = revision()?;
-    guest_backups::declare_datastore(site)?;
-    release.login()?;
-    ensure!(revision()? != before, "the front-end is of the old revision");
-    Ok(())
-}
-
-fn bad_upgrade(release: &Release, site: &Site<'_>) -> Result<()> {
-    let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
-    write_values(site, &json!({"config": {"oned": {"VM_MAD[NAME=site]": driver}}}))?;
+fn upgrade(site: &Site<'_>, oned: &Value) -> Result<String> {
+    write_values(site, &json!({"config": {"oned": oned}}))?;
     // A bad upgrade uses up the whole timeout.
-    let page = UPGRADING.replace("--timeout 15m", "--timeout 3m");
-    let upgraded = site.play(&page, "## Upgrade a release", "");
-    expect_failure(upgraded, &["has been rolled back", "StatefulSet"])?;
-    ensure!(release.helm.status()? == "deployed");
-    release.login()
+    site.play(
+        &UPGRADING.replace("--timeout 15m", "--timeout 3m"),
+        "## Upgrade a release",
+        "",
+    )
 }
 
 fn kill_during_backup(release: &Release, site: &Site<'_>) -> Result<()> {

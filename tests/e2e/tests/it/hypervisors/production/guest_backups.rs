@@ -14,14 +14,12 @@ const PAGE: &str = include_str!("../../../../../../docs/guest-backups.md");
 const PASSWORD: &str = "0123456789abcdef";
 const GUEST: &str = "shared-guest";
 
-/// This upgrade replaces both front-ends, to mount the datastore's Secret.
-pub(super) fn declare_datastore(site: &Site<'_>) -> Result<()> {
-    let variables = format!("PASSWORD={PASSWORD}");
-    site.play(PAGE, "## Declare a backup datastore", &variables)
-        .map(drop)
-}
-
 pub(super) fn back_up_and_restore(release: &Release, site: &Site<'_>) -> Result<()> {
+    site.play(
+        PAGE,
+        "## Declare a backup datastore",
+        &format!("PASSWORD={PASSWORD}"),
+    )?;
     wait_for_size(release, "backups")?;
     site.play(PAGE, "## Back up a guest", &format!("VM={GUEST}"))?;
     let before = booted(release, site, GUEST)?;
