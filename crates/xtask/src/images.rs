@@ -45,14 +45,18 @@ impl Images {
         self.store.older(&self.front_end)
     }
 
-    /// Writes one of the images to an archive in the checkout's state, and returns the file.
+    /// Writes one of the images to an archive in the checkout's state unless that exists, and returns the file.
     pub(crate) fn export(&self, repo: &Repo, image: &Image) -> Result<PathBuf> {
         let folder = repo.state.join("images");
         fs::create_dir_all(&folder).context(".state/images")?;
         let tar = folder.join(format!("{}.tar", image.number));
-        // buildah refuses to overwrite the archive of an interrupted run.
-        let _ = fs::remove_file(&tar);
-        image.write(&self.store, &tar)?;
+        if !tar.exists() {
+            let partial = tar.with_extension("partial");
+            // buildah refuses to overwrite the archive of an interrupted run.
+            let _ = fs::remove_file(&partial);
+            image.write(&self.store, &partial)?;
+            fs::rename(&partial, &tar).with_context(|| tar.display().to_string())?;
+        }
         Ok(tar)
     }
 

@@ -82,6 +82,16 @@ impl Cluster {
         self.script(["up"]).run(&self.log("up"))
     }
 
+    /// Starts a new cluster with the images. The start mostly waits, so the largest archive is written meanwhile.
+    pub(crate) fn up_with(&self, images: &Images) -> Result<()> {
+        thread::scope(|scope| {
+            let export = scope.spawn(|| images.export(&self.repo, &images.front_end));
+            self.up()?;
+            (export.join()).map_err(|_| anyhow!("the thread that writes the archive panicked"))?
+        })?;
+        self.load(images)
+    }
+
     pub(crate) fn purge(&self) -> Result<()> {
         self.script(["down", "--purge"]).run(&self.log("down"))
     }

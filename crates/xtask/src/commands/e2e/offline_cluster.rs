@@ -45,8 +45,7 @@ impl<'a> OfflineCluster<'a> {
             lock = Some(Lock::take(repo, "scenarios")?);
             cluster.purge()?; // left by an interrupted run
             before = Some(Traces::read(&cluster));
-            cluster.up()?;
-            cluster.load(images)?;
+            cluster.up_with(images)?;
             // Only long scenarios use it, and with real packages it takes over a minute to load.
             if selection.includes_long(repo)
                 && let Some(older) = images.older()?
