@@ -6,11 +6,11 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use k8s_openapi::api::core::v1::Service;
 use serde_json::{Value, json};
-use support::opennebula::{Value as Argument, call_at};
+use support::opennebula::Value as Argument;
 
 use crate::cluster::until;
 use crate::expect::expect_failure;
-use crate::release::{FRONT_END, PASSWORD, Release, scenario, vm_values};
+use crate::release::{Release, scenario, vm_values};
 use crate::shell::{Shell, blocks};
 
 const PAGE: &str = include_str!("../../../../docs/rollback.md");
@@ -198,21 +198,17 @@ fn expect_working(release: &Release, expected: &str) -> Result<()> {
 }
 
 fn version(release: &Release) -> Result<String> {
-    call(release, "one.system.version", &[])
+    release.call("one.system.version", &[])
 }
 
 /// Creates a VM on hold, and returns its number.
 fn write(release: &Release) -> Result<i64> {
     let template = Argument::Text("NAME = written\nCPU = 0.1\nMEMORY = 64");
-    Ok(call(release, "one.vm.allocate", &[template, Argument::Bool(true)])?.parse()?)
+    Ok(release
+        .call("one.vm.allocate", &[template, Argument::Bool(true)])?
+        .parse()?)
 }
 
 fn read(release: &Release, vm: i64) -> Result<()> {
-    call(release, "one.vm.info", &[Argument::Int(vm)]).map(drop)
-}
-
-fn call(release: &Release, method: &str, arguments: &[Argument<'_>]) -> Result<String> {
-    let session = format!("oneadmin:{}", release.cluster.secret(PASSWORD.0, PASSWORD.1)?);
-    let forward = release.cluster.forward(FRONT_END, 2633)?;
-    call_at(forward.address, &session, method, arguments)
+    release.call("one.vm.info", &[Argument::Int(vm)]).map(drop)
 }

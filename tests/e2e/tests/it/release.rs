@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use support::container::Service;
 use support::leaks::Secrets;
+use support::opennebula::{Value as Argument, call_at};
 use support::python;
 
 use crate::cluster::{Cluster, READY_TIMEOUT, until};
@@ -298,6 +299,18 @@ impl Release {
     pub(crate) fn exec(&self, command: &[&str]) -> Result<String> {
         let output = self.cluster.exec(&self.active()?, CONTAINER, command)?;
         output.success().with_context(|| command.join(" "))
+    }
+
+    /// Calls a method of the API as oneadmin.
+    pub(crate) fn call(&self, method: &str, arguments: &[Argument<'_>]) -> Result<String> {
+        let password = self.cluster.secret(PASSWORD.0, PASSWORD.1)?;
+        self.call_as(&format!("oneadmin:{password}"), method, arguments)
+    }
+
+    /// The same as any user. `session` is `user:password`.
+    pub(crate) fn call_as(&self, session: &str, method: &str, arguments: &[Argument<'_>]) -> Result<String> {
+        let forward = self.cluster.forward(&self.active()?, API_PORT)?;
+        call_at(forward.address, session, method, arguments)
     }
 
     /// Calls a verb of the pyone script as oneadmin.

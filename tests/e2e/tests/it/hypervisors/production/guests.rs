@@ -4,13 +4,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use roxmltree::{Document, Node};
 use serde_json::Value;
+use support::opennebula::Value::Int;
 use support::wait::{GiveUp, until_every};
 
 use super::site::Site;
 use crate::hypervisors::disks::NO_MARKER;
-use crate::hypervisors::guest::show;
 use crate::release::Release;
+
+const TIMEOUT: Duration = Duration::from_mins(5);
 
 /// `STATE` and `LCM_STATE`.
 pub(super) const RUNNING: [&str; 2] = ["3", "3"];
@@ -36,7 +39,7 @@ pub(super) struct Guest {
 
 /// Waits with few attempts, because each starts one of OpenNebula's commands.
 pub(super) fn poll<T>(what: &str, attempt: impl FnMut() -> Result<T>) -> Result<T> {
-    until_every(Duration::from_secs(3), what, Duration::from_mins(5), attempt)
+    until_every(Duration::from_secs(3), what, TIMEOUT, attempt)
 }
 
 /// The guests on all hosts, by their ids. None may run twice.
@@ -65,7 +68,7 @@ pub(super) fn running(site: &Site<'_>) -> Result<BTreeMap<String, Guest>> {
 
 /// Waits until a guest runs and has a marker.
 pub(super) fn booted(release: &Release, site: &Site<'_>, name: &str) -> Result<Guest> {
-    let id = id_of(&wait_for(release, name, RUNNING)?)?;
+    let id = wait_for(release, name, RUNNING)?;
     poll("the guest's marker", || {
         running(site)?
             .remove(&id)
@@ -78,19 +81,38 @@ pub(super) fn id_of(object: &Value) -> Result<String> {
     Ok(object["ID"].as_str().context("no id")?.to_owned())
 }
 
-pub(super) fn wait_for(release: &Release, guest: &str, [state, lcm_state]: [&str; 2]) -> Result<Value> {
-    poll(guest, || {
-        let vm = show(release, "vm", guest)?;
-        let attributes = &vm["USER_TEMPLATE"];
-        ensure!(attributes["ERROR"].is_null(), GiveUp(attributes.to_string()));
+/// Returns the guest's id. It asks the API, because `onevm` would take a fifth of a processor from the operation that is waited for.
+pub(super) fn wait_for(release: &Release, guest: &str, state: [&str; 2]) -> Result<String> {
+    until_every(Duration::from_millis(500), guest, TIMEOUT, || {
+        let pool = release.call("one.vmpool.infoextended", &[-2, -1, -1, -1].map(Int))?;
+        let pool = Document::parse(&pool)?;
+        let mut vms = pool.root_element().children();
+        let vm = vms.find(|vm| text(*vm, "NAME") == guest).context("no such VM")?;
+        let error = text(vm, "USER_TEMPLATE/ERROR");
+        ensure!(error.is_empty(), GiveUp(error.to_owned()));
+        let found = ["STATE", "LCM_STATE"].map(|name| text(vm, name));
         ensure!(
-            vm["STATE"] == state && vm["LCM_STATE"] == lcm_state,
-            "{} {} {attributes}",
-            vm["STATE"],
-            vm["LCM_STATE"]
+            found == state,
+            "{found:?} {}",
+            text(vm, "USER_TEMPLATE/SCHED_MESSAGE")
         );
-        Ok(vm)
+        // oned accepts a live migration before it changes the state.
+        ensure!(
+            text(vm, "HISTORY_RECORDS/HISTORY/STIME") != "0",
+            "a migration has yet to begin"
+        );
+        Ok(text(vm, "ID").to_owned())
     })
+}
+
+/// The text at a path below an element. It is empty if the path is missing.
+fn text<'a>(element: Node<'a, '_>, path: &str) -> &'a str {
+    path.split('/')
+        .try_fold(element, |parent, name| {
+            parent.children().find(|child| child.has_tag_name(name))
+        })
+        .and_then(|element| element.text())
+        .unwrap_or_default()
 }
 
 /// Runs a page's commands one at a time, and waits for a state of the guest after each.

@@ -9,6 +9,7 @@ use k8s_openapi::api::core::v1::{Pod, Secret, Service};
 use serde_json::{Value, json};
 use support::certificates::Authority;
 
+use super::guests::poll;
 use crate::backup::{self, Storage};
 use crate::cluster::{READY_TIMEOUT, until};
 use crate::external_database::{self, SERVER};
@@ -59,9 +60,10 @@ impl<'a> Site<'a> {
             site.hosts
                 .run(&release.exec(&["onepod", "host", "join-script"])?)?;
             site.hosts.run(PREPARE_HOST)?;
-            site.shell
-                .run("until kubectl opennebula host check; do sleep 10; done")
-                .map(drop)
+            poll("healthy hosts", || {
+                site.shell.run("kubectl opennebula host check")
+            })
+            .map(drop)
         })?;
         Ok(site)
     }

@@ -6,7 +6,6 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use rand::rngs::StdRng;
 use support::opennebula::Value::{self, Bool, Int, Text};
-use support::opennebula::call_at;
 pub(super) use support::opennebula::text;
 use support::random::word;
 use support::wait::GiveUp;
@@ -14,7 +13,7 @@ use support::wait::GiveUp;
 use super::disks::{self, NO_MARKER};
 use crate::cluster::until;
 use crate::hypervisors::Hosts;
-use crate::release::{FRONT_END, PASSWORD, Release};
+use crate::release::Release;
 
 pub(super) const TENANTS: [&str; 2] = ["anna", "ben"];
 pub(super) const TIMEOUT: Duration = Duration::from_mins(4);
@@ -132,7 +131,7 @@ impl<'a> Cloud<'a> {
         println!("{tenant} creates VM {id} on host {host}, {storage:?} and net-{network}");
         ensure!(id > self.last_id, "VM {id} follows VM {}", self.last_id);
         self.last_id = id;
-        let mac = text(&as_admin(release, "one.vm.info", &[Int(id)])?, "MAC").to_owned();
+        let mac = text(&release.call("one.vm.info", &[Int(id)])?, "MAC").to_owned();
         self.guests.insert(
             id,
             Guest {
@@ -159,8 +158,7 @@ impl<'a> Cloud<'a> {
         println!("VM {id} migrates");
         let guest = self.guest(id)?;
         guest.host = 1 - guest.host;
-        as_admin(
-            release,
+        release.call(
             "one.vm.migrate",
             &[
                 Int(id),
@@ -257,18 +255,18 @@ impl<'a> Cloud<'a> {
 
     fn deploy(&self, release: &Release, id: i64) -> Result<()> {
         let Guest { host, storage, .. } = self.guests[&id];
-        as_admin(
-            release,
-            "one.vm.deploy",
-            &[
-                Int(id),
-                Int(host.try_into()?),
-                Bool(false),
-                Int(storage.datastores().1),
-                Text(""),
-            ],
-        )
-        .map(drop)
+        release
+            .call(
+                "one.vm.deploy",
+                &[
+                    Int(id),
+                    Int(host.try_into()?),
+                    Bool(false),
+                    Int(storage.datastores().1),
+                    Text(""),
+                ],
+            )
+            .map(drop)
     }
 
     fn guest(&mut self, id: i64) -> Result<&mut Guest> {
@@ -289,9 +287,11 @@ pub(super) fn add_security_group(release: &Release) -> Result<i64> {
 
 /// Creates an object that all tenants may use, and waits until it is ready.
 pub(super) fn publish(release: &Release, kind: &str, arguments: &[Value<'_>]) -> Result<i64> {
-    let id = as_admin(release, &format!("one.{kind}.allocate"), arguments)?.parse()?;
+    let id = release
+        .call(&format!("one.{kind}.allocate"), arguments)?
+        .parse()?;
     until(&format!("the {kind} {id}"), TIMEOUT, || {
-        let object = as_admin(release, &format!("one.{kind}.info"), &[Int(id)])?;
+        let object = release.call(&format!("one.{kind}.info"), &[Int(id)])?;
         ensure!(
             text(&object, "ERROR").is_empty(),
             GiveUp(text(&object, "ERROR").to_owned())
@@ -299,21 +299,11 @@ pub(super) fn publish(release: &Release, kind: &str, arguments: &[Value<'_>]) ->
         ensure!(["", "1"].contains(&text(&object, "STATE")), "{object}");
         Ok(())
     })?;
-    as_admin(
-        release,
+    release.call(
         &format!("one.{kind}.chmod"),
         &[id, 1, 1, 0, 1, 0, 0, 1, 0, 0].map(Int),
     )?;
     Ok(id)
-}
-
-pub(super) fn as_admin(release: &Release, method: &str, arguments: &[Value<'_>]) -> Result<String> {
-    call(
-        release,
-        &format!("oneadmin:{}", release.cluster.secret(PASSWORD.0, PASSWORD.1)?),
-        method,
-        arguments,
-    )
 }
 
 pub(super) fn as_tenant(
@@ -322,10 +312,5 @@ pub(super) fn as_tenant(
     method: &str,
     arguments: &[Value<'_>],
 ) -> Result<String> {
-    call(release, &format!("{tenant}:{tenant}"), method, arguments)
-}
-
-fn call(release: &Release, session: &str, method: &str, arguments: &[Value<'_>]) -> Result<String> {
-    let forward = release.cluster.forward(FRONT_END, 2633)?;
-    call_at(forward.address, session, method, arguments)
+    release.call_as(&format!("{tenant}:{tenant}"), method, arguments)
 }

@@ -6,7 +6,7 @@ use serde_json::json;
 use support::opennebula::Value::{Int, Text};
 use support::opennebula::new_user;
 
-use super::cloud::{TENANTS, TIMEOUT, as_admin};
+use super::cloud::{TENANTS, TIMEOUT};
 use crate::cluster::until;
 use crate::expect::expect_words;
 use crate::hypervisors::{Hosts, ceph};
@@ -55,10 +55,10 @@ pub(super) fn add_ceph_and_tenants(release: &Release, hosts: &Hosts) -> Result<(
         let template = format!(
             "{kind}\nTM_MAD=ceph\nDISK_TYPE=RBD\nPOOL_NAME=one\nCEPH_HOST={storage}\nBRIDGE_LIST={storage}"
         );
-        as_admin(release, "one.datastore.allocate", &[Text(&template), Int(-1)])?;
+        release.call("one.datastore.allocate", &[Text(&template), Int(-1)])?;
     }
     for tenant in TENANTS {
-        as_admin(release, "one.user.allocate", &new_user(tenant, tenant))?;
+        release.call("one.user.allocate", &new_user(tenant, tenant))?;
     }
     until("Ceph's space", TIMEOUT, || {
         expect_words(&hosts.first.run("ceph df")?, &["one"])

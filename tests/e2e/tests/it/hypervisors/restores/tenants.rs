@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 use support::opennebula::Value::{self, Bool, Int, Text};
 use support::random::word;
 
-use super::cloud::{TENANTS, TIMEOUT, as_admin, as_tenant, text};
+use super::cloud::{TENANTS, TIMEOUT, as_tenant, text};
 use super::disks::{self, NO_MARKER};
 use super::setup;
 use crate::cluster::until;
@@ -84,8 +84,7 @@ fn import_all(release: &Release, hosts: &Hosts) -> Result<()> {
     );
     release.exec(&["sh", "-ec", &script])?;
     let import = |datastore, template: &str| {
-        as_admin(
-            release,
+        release.call(
             "one.datastore.update",
             &[Int(datastore), Text("DATASTORE_CAPACITY_CHECK=NO"), Int(1)],
         )?;
@@ -113,8 +112,7 @@ fn import_all(release: &Release, hosts: &Hosts) -> Result<()> {
 /// Returns the marker of the guest when it has booted.
 fn boot(release: &Release, hosts: &Hosts, id: i64, images: i64) -> Result<String> {
     let system = if images == CEPH { CEPH + 1 } else { 0 };
-    as_admin(
-        release,
+    release.call(
         "one.vm.deploy",
         &[Int(id), Int(0), Bool(false), Int(system), Text("")],
     )?;
@@ -136,7 +134,9 @@ fn back_up_and_restore(release: &Release, hosts: &Hosts, driver: &str, images: i
         "NAME={}\nTYPE=BACKUP_DS\nTM_MAD=-\nDATASTORE_CAPACITY_CHECK=NO\n{driver}",
         word(8)
     );
-    let datastore = as_admin(release, "one.datastore.allocate", &[Text(&datastore), Int(-1)])?.parse()?;
+    let datastore = release
+        .call("one.datastore.allocate", &[Text(&datastore), Int(-1)])?
+        .parse()?;
     let create = |attributes: String| {
         let template = format!("A={CANARY}\nCPU=0.1\nMEMORY=32\nGRAPHICS=[TYPE=VNC]\n{attributes}");
         anyhow::Ok(call(release, "one.vm.allocate", &[Text(&template), Bool(true)])?.parse::<i64>()?)
@@ -148,7 +148,7 @@ fn back_up_and_restore(release: &Release, hosts: &Hosts, driver: &str, images: i
     let original = boot(release, hosts, id, images)?;
     let mut vm = String::new();
     for _ in 0..2 {
-        as_admin(release, "one.vm.backup", &[Int(id), Int(datastore), Bool(false)])?;
+        release.call("one.vm.backup", &[Int(id), Int(datastore), Bool(false)])?;
         vm = wait_for(release, "vm", id, RUNNING)?;
     }
     let backup = text(text(&vm, "BACKUP_IDS"), "ID").parse()?;
@@ -189,7 +189,7 @@ fn back_up_and_restore(release: &Release, hosts: &Hosts, driver: &str, images: i
     call(release, "one.vm.action", &[Text("poweroff-hard"), Int(id)])?;
     wait_for(release, "vm", id, POWERED_OFF)?;
     let restore_in_place = || {
-        as_admin(release, "one.vm.restore", &[id, backup, -1, -1].map(Int))?;
+        release.call("one.vm.restore", &[id, backup, -1, -1].map(Int))?;
         wait_for(release, "vm", id, POWERED_OFF)
     };
     let disk = if images == CEPH {

@@ -5,7 +5,7 @@ use serde_json::json;
 use support::hypervisors::TUNE_DRIVERS;
 use support::opennebula::Value::{Bool, Int, Text};
 
-use crate::hypervisors::restores::cloud::{as_admin, publish};
+use crate::hypervisors::restores::cloud::publish;
 use crate::hypervisors::restores::{disks, setup, shared_folder};
 use crate::hypervisors::{Host, Hosts};
 use crate::release::Release;
@@ -124,7 +124,7 @@ pub(super) fn install(release: &mut Release, hosts: &Hosts) -> Result<()> {
         ),
         "NAME=second-system\nTYPE=SYSTEM_DS\nTM_MAD=local",
     ] {
-        as_admin(release, "one.datastore.allocate", &[Text(template), Int(-1)])?;
+        release.call("one.datastore.allocate", &[Text(template), Int(-1)])?;
     }
     let network = "NAME=net\nVN_MAD=bridge\nBRIDGE=br0\nAR=[TYPE=IP4, IP=192.0.2.1, SIZE=64]";
     publish(release, "vn", &[Text(network), Int(-1)])?;

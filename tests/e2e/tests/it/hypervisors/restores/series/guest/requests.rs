@@ -10,7 +10,7 @@ use super::super::calls::{BackupKind, Call, DiskKind, Migration, Verb};
 use super::super::site::{BACKUP_DATASTORE, NIC, SECOND_LOCAL_DATASTORE, Site};
 use super::super::vm::newest;
 use super::{Guest, ROOT_DISK, unix_time_in};
-use crate::hypervisors::restores::cloud::{as_admin, text};
+use crate::hypervisors::restores::cloud::text;
 
 /// The scheduler places a guest only where that is the drawn call. Elsewhere it would race with the next call.
 pub(super) const NO_HOST: &str = "SCHED_REQUIREMENTS=\"ID=999\"";
@@ -57,7 +57,7 @@ impl Guest {
         let (vm, root) = (&self.vm, Int(ROOT_DISK));
         let send = |method, arguments: &[Value<'_>]| self.send(site, method, arguments);
         let act = |verb| self.as_owner(site, "one.vm.action", &[Text(verb), Int(self.id)]);
-        let act_as_admin = |verb| as_admin(site.release, "one.vm.action", &[Text(verb), Int(self.id)]);
+        let act_as_admin = |verb| site.release.call("one.vm.action", &[Text(verb), Int(self.id)]);
         let disk_snapshot = || newest(&vm.disk_snapshots()).map(Int);
         let system_snapshot = || newest(&vm.system_snapshots()).map(Int);
         let schedule = || newest(&vm.schedules()).map(Int);
@@ -119,7 +119,7 @@ impl Guest {
     pub(super) fn send(&self, site: Site<'_>, method: &str, arguments: &[Value<'_>]) -> Result<String> {
         let (name, arguments) = (format!("one.vm.{method}"), [&[Int(self.id)], arguments].concat());
         if ADMIN_METHODS.contains(&method) {
-            as_admin(site.release, &name, &arguments)
+            site.release.call(&name, &arguments)
         } else {
             self.as_owner(site, &name, &arguments)
         }
