@@ -1,13 +1,12 @@
 //! Everything is lost but the backups, or a backup or restore breaks half-way.
 
 use std::fs::Permissions;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::mpsc::Receiver;
 
 use support::leaks::files_below;
-use support::process::Running;
-use support::{http, python, relay};
+use support::{http, relay};
 
 use crate::backup_steps::{
     PASSWORD, STUCK_MYSQL, back_up, configure, configure_sftp, create_backed_up, drill, list,
@@ -17,10 +16,7 @@ use crate::import::start_maintenance;
 use crate::migration::OLDER;
 use crate::prelude::*;
 use crate::repository::{RESTIC, STOPPING_RESTIC, kill_half_way};
-
-/// An S3 server for tests.
-const S3_REQUIREMENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/s3-requirements.txt");
-const SECRET_ACCESS_KEY: &str = "TheSecretOfTheAccessKey5";
+use crate::s3::{self, SECRET_ACCESS_KEY};
 
 /// Replaces `onedb`: a migrator does not expect what is in a row.
 const BROKEN_ONEDB: &str = "#!/bin/bash\nif [ \"$1\" = upgrade ]; then\n  echo \"undefined method 'text' for nil\" >&2\n  exit 255\nfi\n\
@@ -269,26 +265,11 @@ fn backs_up_by_sftp(bed: &mut TestBed) -> Result<()> {
 /// The repository is in S3 behind a slow connection, and is all that remains. The first backup creates the bucket.
 #[fault]
 fn restored_from_s3() -> Result<()> {
-    let programs = python::environment(
-        &python::cache(env!("CARGO_TARGET_TMPDIR")).join("s3"),
-        Path::new(S3_REQUIREMENTS),
-    )?;
+    let program = s3::install()?;
     fault(restored_from_s3, |bed| {
-        let mut server = Command::new(programs.join("moto_server"));
-        server.args(["-H", "127.0.0.1", "-p", "9000"]);
-        let _server = Running::start_logged(&mut server, &bed.pod.path("s3.log"))?;
-        until("the S3 server", Duration::from_mins(1), || {
-            Ok(TcpStream::connect(("127.0.0.1", 9000)).map(drop)?)
-        })?;
-        configure(bed)?;
         // At most 6 MB/s, and 10 ms more for each answer.
-        let slow = relay::delayed(([127, 0, 0, 1], 9000).into(), Duration::from_millis(10))?;
-        bed.pod.set(
-            "ONEPOD_BACKUP_REPOSITORY",
-            &format!("s3:http://{slow}/opennebula"),
-        );
-        bed.pod.set("ONEPOD_BACKUP_ACCESS_KEY_ID", "AKIDOFTHETEST");
-        set_secret(bed, "ONEPOD_BACKUP_SECRET_ACCESS_KEY", SECRET_ACCESS_KEY)?;
+        let slow = relay::delayed(s3::SERVER, Duration::from_millis(10))?;
+        let _server = s3::start(bed, &program, slow)?;
         create_backed_up(bed)?;
         lose_everything(bed)?;
         bed.pod.set("ONEPOD_RESTORE_SNAPSHOT", "latest");

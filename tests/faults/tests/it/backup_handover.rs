@@ -9,6 +9,7 @@ use crate::lease::start_standby;
 use crate::pods::add_second_with_backups;
 use crate::prelude::*;
 use crate::repository::RESTIC;
+use crate::s3;
 
 /// With the file `/tmp/slow`, a check holds its exclusive lock for minutes.
 const SLOW_RESTIC: &str = r#"#!/bin/bash
@@ -26,15 +27,25 @@ sleep 1000 | "$0" --no-cache --repo /backup --password-file "$ONEPOD_BACKUP_PASS
 
 const OLD_CHECK: &str = "cd /var/lib/one && mkdir -p .onepod/timers && echo 2020-01-01T00:00:00Z run >.onepod/timers/backup-check";
 
-fn locks(repository: &Path) -> Result<BTreeSet<String>> {
-    let files = fs::read_dir(repository.join("locks"))?.flatten();
-    let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
-    Ok(names.filter(|name| !name.contains('-')).collect())
+enum Repository {
+    Folder(PathBuf),
+    S3,
 }
 
-fn wait_for_locks(repository: &Path, count: usize) -> Result<BTreeSet<String>> {
+impl Repository {
+    fn locks(&self) -> Result<BTreeSet<String>> {
+        let Self::Folder(folder) = self else {
+            return s3::locks();
+        };
+        let files = fs::read_dir(folder.join("locks"))?.flatten();
+        let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
+        Ok(names.filter(|name| !name.contains('-')).collect())
+    }
+}
+
+fn wait_for_locks(repository: &Repository, count: usize) -> Result<BTreeSet<String>> {
     until("the locks", Duration::from_mins(2), || {
-        let locks = locks(repository)?;
+        let locks = repository.locks()?;
         ensure!(locks.len() == count, "{locks:?}");
         Ok(locks)
     })
@@ -52,21 +63,21 @@ fn start_timer(front_end: &Container, name: &str) -> Result<()> {
         .map(drop)
 }
 
-fn start_slow_check(bed: &TestBed, front_end: &Container, repository: &Path) -> Result<()> {
+fn start_slow_check(bed: &TestBed, front_end: &Container, repository: &Repository) -> Result<()> {
     fs::write(bed.pod.path("tmp/slow"), "")?;
     start_timer(front_end, "backup-check")?;
     wait_half_way(bed)?;
     wait_for_locks(repository, 1).map(drop)
 }
 
-fn stop_during_a_backup(bed: &TestBed, front_end: &mut Container, repository: &Path) -> Result<()> {
-    let others = locks(repository)?;
+fn stop_during_a_backup(bed: &TestBed, front_end: &mut Container, repository: &Repository) -> Result<()> {
+    let others = repository.locks()?;
     bed.image.replace_program("usr/bin/mysqldump", STUCK_DUMP)?;
     start_timer(front_end, "backup")?;
     wait_half_way(bed)?;
     wait_for_locks(repository, others.len() + 1)?;
     front_end.stop()?;
-    ensure!(locks(repository)? == others, "{}", front_end.output());
+    ensure!(repository.locks()? == others, "{}", front_end.output());
     Ok(())
 }
 
@@ -84,7 +95,7 @@ fn last_check(front_end: &Container) -> Result<Value> {
 #[fault]
 fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Result<()> {
     let mut second = add_second_with_backups(bed)?;
-    let repository = bed.pod.path("-backup");
+    let repository = Repository::Folder(bed.pod.path("-backup"));
     bed.image.replace_program(RESTIC, SLOW_RESTIC)?;
     let mut first = bed.start_with_data()?;
     let mut standby = start_standby(bed, &mut second)?;
@@ -106,7 +117,7 @@ fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Res
     ensure!(last_check(&standby)? == check, "the standby has its own schedule");
     standby.run(&["onepod", "logs", "restic"])?;
     // The standby has made no backup itself, and must still notice a deleted repository.
-    let [config, aside] = ["config", "aside"].map(|name| repository.join(name));
+    let [config, aside] = ["config", "aside"].map(|name| bed.pod.path("-backup").join(name));
     fs::rename(&config, &aside)?;
     try_backup(&standby)?.expect_exit(1, &["backup init"])?;
     fs::rename(aside, config)?;
@@ -119,7 +130,7 @@ fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Res
 #[fault]
 fn a_check_ends_when_the_lease_is_not_renewed(bed: &mut TestBed) -> Result<()> {
     add_second_with_backups(bed)?;
-    let repository = bed.pod.path("-backup");
+    let repository = Repository::Folder(bed.pod.path("-backup"));
     bed.image.replace_program(RESTIC, SLOW_RESTIC)?;
     let mut front_end = bed.start_services()?;
     back_up(&front_end)?;
@@ -143,23 +154,37 @@ fn neither_a_kill_nor_a_stop_leaves_a_lock_on_a_server(bed: &mut TestBed) -> Res
         "#!/bin/sh\nexec /usr/lib/openssh/sftp-server\n",
         0o755,
     )?;
-    let repository = bed.pod.path("-backup/by-sftp");
+    let repository = Repository::Folder(bed.pod.path("-backup/by-sftp"));
+    kill_and_stop(bed, &repository)
+}
+
+#[fault]
+fn neither_a_kill_nor_a_stop_leaves_a_lock_in_s3() -> Result<()> {
+    let program = s3::install()?;
+    fault(neither_a_kill_nor_a_stop_leaves_a_lock_in_s3, |bed| {
+        let _server = s3::start(bed, &program, s3::SERVER)?;
+        kill_and_stop(bed, &Repository::S3)
+    })
+}
+
+/// A front-end is killed during a check, and the next one stops during a backup.
+fn kill_and_stop(bed: &mut TestBed, repository: &Repository) -> Result<()> {
     bed.image.replace_program(RESTIC, SLOW_RESTIC)?;
     let mut front_end = bed.start_services()?;
     back_up(&front_end)?;
-    start_slow_check(bed, &front_end, &repository)?;
+    start_slow_check(bed, &front_end, repository)?;
     front_end.kill()?;
     bed.pod.replace_empty_dirs()?;
     let mut front_end = bed.start_services()?;
     back_up(&front_end)?;
-    wait_for_locks(&repository, 0)?;
-    stop_during_a_backup(bed, &mut front_end, &repository)
+    wait_for_locks(repository, 0)?;
+    stop_during_a_backup(bed, &mut front_end, repository)
 }
 
 #[fault]
 fn a_stop_leaves_only_the_locks_of_others(bed: &mut TestBed) -> Result<()> {
     configure(bed)?;
-    let repository = bed.pod.path("-backup");
+    let repository = Repository::Folder(bed.pod.path("-backup"));
     let mut front_end = bed.start_services()?;
     back_up(&front_end)?;
     front_end.run(&["sh", "-c", OTHER_BACKUP, &format!("/{RESTIC}")])?;

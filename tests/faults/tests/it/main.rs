@@ -60,6 +60,7 @@ mod repository;
 mod restore;
 mod rollback;
 mod rollout;
+mod s3;
 mod services;
 mod setback;
 mod stalls;
