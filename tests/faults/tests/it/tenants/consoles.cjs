@@ -3,7 +3,8 @@
 const { once } = require("node:events");
 const { createRequire } = require("node:module");
 const { connect, createServer } = require("node:net");
-const { setTimeout } = require("node:timers/promises");
+// With `node -e`, a constant named setTimeout would hide the global one from all libraries.
+const timers = require("node:timers/promises");
 
 const library = createRequire("/usr/lib/one/fireedge/dist/").resolve("opennebula-guacamole");
 const WebSocket = createRequire(library)("ws");
@@ -18,7 +19,7 @@ async function receive(socket, pattern) {
 // FireEdge does not wait for the end of ssh's login.
 async function tunnel(port) {
   const socket = connect(port, "127.0.0.1");
-  return once(socket, "connect").then(() => socket, () => setTimeout(50, port).then(tunnel));
+  return once(socket, "connect").then(() => socket, () => timers.setTimeout(50, port).then(tunnel));
 }
 
 async function guacd(client) {
