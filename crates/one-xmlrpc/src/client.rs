@@ -57,6 +57,7 @@ pub struct Client {
     endpoint: Endpoint,
     credentials: Credentials,
     timeout: Duration,
+    connect_timeout: Duration,
     connect_retry: Duration,
     response_limit: usize,
     page: i32,
@@ -70,6 +71,7 @@ impl Client {
             endpoint,
             credentials,
             timeout: DEFAULT_TIMEOUT,
+            connect_timeout: Duration::MAX,
             connect_retry: Duration::ZERO,
             response_limit: DEFAULT_RESPONSE_LIMIT,
             page: PAGE,
@@ -89,6 +91,13 @@ impl Client {
     #[must_use]
     pub fn with_timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
+        self
+    }
+
+    /// Limits resolving the name and connecting, so that an endpoint that is cut off fails sooner than a slow one.
+    #[must_use]
+    pub fn with_connect_timeout(mut self, timeout: Duration) -> Self {
+        self.connect_timeout = timeout;
         self
     }
 
@@ -363,7 +372,12 @@ impl Client {
         let mut all = vec![Argument::Text(&session)];
         all.extend_from_slice(arguments);
         let request = wire::request(method, &all);
-        let answer = transport::post(&self.endpoint, request, self.timeout, self.connect_retry, read).await;
+        let limits = transport::Limits {
+            call: self.timeout,
+            connect: self.connect_timeout.min(self.timeout),
+            retry_period: self.connect_retry,
+        };
+        let answer = transport::post(&self.endpoint, request, limits, read).await;
         let scheme = if self.endpoint.has_tls() { "https://" } else { "" };
         answer.map_err(|source| Error::Transport {
             method,

@@ -64,28 +64,36 @@ fn root_cause(error: &hyper::Error) -> String {
     }
 }
 
-/// Posts `body` to `endpoint`, and reads the answer's body with `read`. `timeout` covers everything from the resolver to the last byte.
-/// An attempt without a connection has sent nothing, so it is repeated during `retry_period`.
+#[derive(Clone, Copy)]
+pub(crate) struct Limits {
+    /// From the resolver to the last byte.
+    pub(crate) call: Duration,
+    /// From the resolver to the connection.
+    pub(crate) connect: Duration,
+    /// An attempt without a connection has sent nothing, so it is repeated for this long.
+    pub(crate) retry_period: Duration,
+}
+
+/// Posts `body` to `endpoint`, and reads the answer's body with `read`.
 pub(crate) async fn post<T>(
     endpoint: &Endpoint,
     body: String,
-    timeout: Duration,
-    retry_period: Duration,
+    limits: Limits,
     read: impl AsyncFnOnce(Incoming) -> Result<T, TransportError>,
 ) -> Result<T, TransportError> {
     let first_attempt = Instant::now();
     let (stream, remaining) = loop {
         let attempt = Instant::now();
-        let connection = time::timeout(timeout, connect(endpoint)).await;
-        match connection.unwrap_or(Err(TransportError::Timeout(timeout))) {
-            Ok(stream) => break (stream, timeout.saturating_sub(attempt.elapsed())),
-            Err(error) if first_attempt.elapsed() >= retry_period => return Err(error),
+        let connection = time::timeout(limits.connect, connect(endpoint)).await;
+        match connection.unwrap_or(Err(TransportError::Timeout(limits.connect))) {
+            Ok(stream) => break (stream, limits.call.saturating_sub(attempt.elapsed())),
+            Err(error) if first_attempt.elapsed() >= limits.retry_period => return Err(error),
             Err(_) => time::sleep(CONNECT_RETRY_INTERVAL).await,
         }
     };
     time::timeout(remaining, exchange(stream, endpoint, body, read))
         .await
-        .unwrap_or(Err(TransportError::Timeout(timeout)))
+        .unwrap_or(Err(TransportError::Timeout(limits.call)))
 }
 
 /// A whole body of at most `limit` bytes.

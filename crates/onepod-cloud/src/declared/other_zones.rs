@@ -11,7 +11,9 @@ use tokio::time::{Instant, sleep};
 use super::DeclaredError;
 
 /// Short, because each plan waits this long for a zone that is cut off.
-const CALL_TIMEOUT: Duration = Duration::from_secs(3);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// A zone that is busy, or has many users, needs longer for an answer.
+const CALL_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A slave reads the ACLs again after each `MANAGER_TIMER`, which is 15 s by default.
 const REPLICATION_TIMEOUT: Duration = Duration::from_mins(1);
@@ -30,7 +32,10 @@ async fn members(client: &Client) -> Result<Vec<Member>, Error> {
         Some(Member {
             id: zone.text_at("ID").parse().ok()?,
             name: zone.text_at("NAME").to_owned(),
-            client: client.at(endpoint).with_timeout(CALL_TIMEOUT),
+            client: client
+                .at(endpoint)
+                .with_connect_timeout(CONNECT_TIMEOUT)
+                .with_timeout(CALL_TIMEOUT),
         })
     };
     let mut all = Vec::new();

@@ -95,6 +95,12 @@ fn same_cloud_twice(bed: &mut TestBed) -> Result<()> {
     })?;
     expect_refusal(&create_vm(&edge, BOB, "reports"), "quota")?;
 
+    // A master that answers late is not cut off.
+    let stall = "pkill -STOP -x oned; (sleep 10; pkill -CONT -x oned) </dev/null >/dev/null 2>&1 &";
+    main.container()?.run(&["sh", "-c", stall])?;
+    let plan = edge.onepod(&["cloud", "plan"])?.success()?;
+    ensure!(!plan.contains("cannot compare"), "{plan}");
+
     edge.set_connected(false)?;
     let output = apply(&edge, "{groups: {analysts: {VM_QUOTA: {VMS: 3}}}}")?.success()?;
     expect(
