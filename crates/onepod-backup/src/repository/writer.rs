@@ -4,6 +4,7 @@
 //! The front-ends of other installations have the same host names, so each run is recorded for the next front-end.
 
 use onepod_database::installation::{self as row, Detail};
+use onepod_database::mysql::retry_delay;
 use onepod_os::error::BoxError;
 use onepod_os::files::{
     self,
@@ -15,6 +16,8 @@ use onepod_os::process::tool::{self, Ended, Tool, ToolError, Tools};
 use onepod_settings::{Database, MySql, Settings};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Mutex, oneshot};
+use tokio::task::{JoinError, JoinHandle};
+use tokio::time::timeout;
 
 use crate::BackupError;
 
@@ -72,11 +75,10 @@ impl Writer<'_> {
             };
             tool::run_until(&tools, tool, stop).await
         });
-        if let Ok(pid) = pid.await {
-            let hostname = onepod_os::host::name();
-            self.record(Some(Process { hostname, pid })).await;
-        }
-        let ended = task.await?;
+        let ended = match pid.await {
+            Ok(pid) => self.record_until(task, pid).await?,
+            Err(_) => task.await?,
+        };
         if ended.as_ref().is_ok_and(|ended| ended.exit == Exit::Code(0)) {
             self.record(None).await;
         }
@@ -96,12 +98,27 @@ impl Writer<'_> {
             .process
     }
 
-    /// Without the record, a lock only stays for longer.
-    async fn record(&self, process: Option<Process>) {
-        let name = self.settings.installation_name().map(str::to_owned);
-        if let Err(error) = self.save(&Record { name, process }).await {
-            tracing::warn!("backup: cannot write {}: {error}", Record::NAME);
+    /// Waits for the run. A check can take hours, so one bad moment of the database must not leave it unrecorded.
+    async fn record_until<T>(&self, mut run: JoinHandle<T>, pid: i32) -> Result<T, JoinError> {
+        let hostname = onepod_os::host::name();
+        let process = Process { hostname, pid };
+        let mut failures = 0;
+        while !self.record(Some(process.clone())).await {
+            if let Ok(ended) = timeout(retry_delay(failures), &mut run).await {
+                return ended;
+            }
+            failures += 1;
         }
+        run.await
+    }
+
+    /// Returns whether the record is written. Without it, a lock only stays for longer.
+    async fn record(&self, process: Option<Process>) -> bool {
+        let name = self.settings.installation_name().map(str::to_owned);
+        let saved = self.save(&Record { name, process }).await;
+        saved
+            .inspect_err(|error| tracing::warn!("backup: cannot write {}: {error}", Record::NAME))
+            .is_ok()
     }
 
     async fn load(&self) -> Result<Option<Record>, BoxError> {

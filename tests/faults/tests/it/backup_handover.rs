@@ -70,6 +70,27 @@ fn start_slow_check(bed: &TestBed, front_end: &Container, repository: &Repositor
     wait_for_locks(repository, 1).map(drop)
 }
 
+/// The database refuses the record of this run at first.
+fn start_slow_check_unrecorded(
+    bed: &TestBed,
+    front_end: &mut Container,
+    repository: &Repository,
+) -> Result<()> {
+    const TABLE: &str = "opennebula.onepod_installation";
+    bed.query(&format!(
+        "DELETE FROM {TABLE} WHERE id = 3; ALTER TABLE {TABLE} ADD CONSTRAINT refusal CHECK (id <> 3)"
+    ))?;
+    start_slow_check(bed, front_end, repository)?;
+    front_end.wait_output("cannot write the record of the repository's writer")?;
+    bed.query(&format!("ALTER TABLE {TABLE} DROP CONSTRAINT refusal"))?;
+    until("the record of the check", Duration::from_mins(1), || {
+        expect(
+            &bed.query(&format!("SELECT state FROM {TABLE} WHERE id = 3"))?,
+            &["pid"],
+        )
+    })
+}
+
 fn stop_during_a_backup(bed: &TestBed, front_end: &mut Container, repository: &Repository) -> Result<()> {
     let others = repository.locks()?;
     bed.image.replace_program("usr/bin/mysqldump", STUCK_DUMP)?;
@@ -104,7 +125,7 @@ fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Res
     back_up(&first)?;
     first.run_timer("backup-check")?.success()?;
     let before = report(&first)?;
-    start_slow_check(bed, &first, &repository)?;
+    start_slow_check_unrecorded(bed, &mut first, &repository)?;
     let check = last_check(&first)?;
     first.kill()?;
 
