@@ -65,13 +65,15 @@ impl Event {
     fn happen(self, release: &Release, site: &Site<'_>) -> Result<()> {
         match self {
             Self::GoodUpgrade => {
-                upgrade(site, &json!({"MONITORING_INTERVAL_MARKET": 601}))?;
+                upgrade(site, UPGRADING, &json!({"MONITORING_INTERVAL_MARKET": 601}))?;
                 ensure!(release.config("MONITORING_INTERVAL_MARKET")? == "601");
                 Ok(())
             }
             Self::BadUpgrade => {
                 let driver = json!({"EXECUTABLE": "/var/lib/one/addons/one_vmm_site", "TYPE": "xml"});
-                let upgraded = upgrade(site, &json!({"VM_MAD[NAME=site]": driver}));
+                // A bad upgrade uses up the whole timeout.
+                let page = UPGRADING.replace("--timeout 15m", "--timeout 3m");
+                let upgraded = upgrade(site, &page, &json!({"VM_MAD[NAME=site]": driver}));
                 expect_failure(upgraded, &["has been rolled back", "StatefulSet"])?;
                 ensure!(release.helm.status()? == "deployed");
                 release.login()
@@ -109,14 +111,9 @@ fn write_values(site: &Site<'_>, changes: &Value) -> Result<()> {
     site.shell.write("values.yaml", &values.to_string())
 }
 
-fn upgrade(site: &Site<'_>, oned: &Value) -> Result<String> {
+fn upgrade(site: &Site<'_>, page: &str, oned: &Value) -> Result<String> {
     write_values(site, &json!({"config": {"oned": oned}}))?;
-    // A bad upgrade uses up the whole timeout.
-    site.play(
-        &UPGRADING.replace("--timeout 15m", "--timeout 3m"),
-        "## Upgrade a release",
-        "",
-    )
+    site.play(page, "## Upgrade a release", "")
 }
 
 fn kill_during_backup(release: &Release, site: &Site<'_>) -> Result<()> {
