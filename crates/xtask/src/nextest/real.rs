@@ -15,6 +15,8 @@ pub(crate) enum Part {
     Hosts,
     /// The faults of a federation
     Federation,
+    /// The seeded series of tenants in two zones
+    Isolation,
     /// The scenarios of several zones
     Zones,
     /// The scenarios of joining hosts, the tutorial, and upgrades beside guests
@@ -42,7 +44,8 @@ impl Part {
         match self {
             Self::Faults => Tests::Faults(FAULTS),
             Self::Hosts => Tests::Faults("test(/^(tenants|hosts::dead|hosts::following)::/)"),
-            Self::Federation => Tests::Faults("test(/^federation::/)"),
+            Self::Federation => Tests::Faults("test(/^federation::/) - test(/::series::/)"),
+            Self::Isolation => Tests::Faults("test(/^federation::series::/)"),
             Self::Zones => Tests::Scenarios("test(/^federation::/)"),
             Self::Guests => Tests::Scenarios(
                 "(test(/^hypervisors::/) - test(/::(moves|production|restores)::/)) | test(/^hypervisors::restores::upgrades::/)",
