@@ -73,8 +73,18 @@ fn wait_for(release: &Release, kind: &str, id: i64, states: [&str; 2]) -> Result
         );
         Ok(xml)
     })?;
-    ensure!(text(&xml, "ERROR").is_empty(), "{}", text(&xml, "ERROR"));
+    let error = text(&xml, "ERROR");
+    ensure!(error.is_empty(), "{error}\n{}", end_of_log(release, kind, id));
     Ok(xml)
+}
+
+/// A VM's attribute `ERROR` has only the beginning of a driver's output.
+fn end_of_log(release: &Release, kind: &str, id: i64) -> String {
+    let log = format!("/var/lib/one/vms/{id}/vm.log");
+    (kind == "vm")
+        .then(|| release.exec(&["tail", "-n", "40", &log]).ok())
+        .flatten()
+        .unwrap_or_default()
 }
 
 fn import_all(release: &Release, hosts: &Hosts) -> Result<()> {
