@@ -102,8 +102,11 @@ fn tenants_stay_apart(bed: &mut TestBed) -> Result<()> {
 
 impl Site {
     fn new(mut zone: Zone) -> Result<Self> {
-        // A slave reads changed ACL rules at this interval.
-        zone.configure(&format!("MANAGER_TIMER: 1, {DATASTORE_INTERVAL}"))?;
+        // A slave reads changed ACL rules at the interval of the timer. Each check starts VMs, which oned would collect for 10 s
+        // before it asks the scheduler.
+        zone.configure(&format!(
+            "MANAGER_TIMER: 1, SCHED_MAX_WND_TIME: 1, {DATASTORE_INTERVAL}"
+        ))?;
         let quotas = ["developers", "analysts"]
             .map(|group| (group.to_owned(), *QUOTAS.start()))
             .into();
