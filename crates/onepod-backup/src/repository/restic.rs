@@ -24,7 +24,7 @@ use tokio::time;
 
 use crate::BackupError;
 use crate::repository::directory;
-use crate::repository::writer::Writer;
+use crate::repository::writer::{LockMode, Writer};
 
 mod locks;
 
@@ -407,18 +407,15 @@ impl<'a> Restic<'a> {
     /// Runs restic until it exits, and retries a failed SFTP login. An error gets advice for the administrator.
     /// `reader` is the other end of the tool's output, if that is a pipe.
     async fn execute(&self, tool: Tool, reader: Option<OwnedFd>) -> Result<(), BackupError> {
-        let takes_lock = !tool
-            .arguments
-            .iter()
-            .any(|word| word == NO_LOCK || word == "unlock");
+        let lock = lock_mode(&tool.arguments);
         let mut attempts = 0;
         loop {
-            let ended = match self.writer.filter(|_| takes_lock) {
-                Some(writer) => {
+            let ended = match self.writer.zip(lock) {
+                Some((writer, mode)) => {
                     // To remove its lock, restic reads the access key again, and must not get SIGPIPE.
                     let reader = reader.as_ref().map(OwnedFd::try_clone).transpose()?;
-                    Box::pin(writer.run(self.tools, tool.try_clone()?, (Arc::clone(&self.files), reader)))
-                        .await?
+                    let needed = (Arc::clone(&self.files), reader);
+                    Box::pin(writer.run(self.tools, tool.try_clone()?, mode, needed)).await?
                 }
                 None => tool::run(self.tools, tool.try_clone()?).await,
             };
@@ -429,6 +426,21 @@ impl<'a> Restic<'a> {
                 return Err(explained(with_advice(&error.to_string()), error).into());
             }
         }
+    }
+}
+
+fn lock_mode(arguments: &[OsString]) -> Option<LockMode> {
+    let has = |words: &[&str]| {
+        arguments
+            .iter()
+            .any(|given| words.iter().any(|word| given == word))
+    };
+    if has(&[NO_LOCK, "unlock"]) {
+        None
+    } else if has(&["check", "forget", "prune"]) {
+        Some(LockMode::Exclusive)
+    } else {
+        Some(LockMode::Shared)
     }
 }
 

@@ -3,8 +3,11 @@
 //! A cancelled run is interrupted, and removes its lock. A killed one cannot, and a lock names only a host name and a process id.
 //! The front-ends of other installations have the same host names, so each run is recorded for the next front-end.
 
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Write as _};
+
 use onepod_database::installation::{self as row, Detail};
-use onepod_database::mysql::retry_delay;
 use onepod_os::error::BoxError;
 use onepod_os::files::{
     self,
@@ -16,8 +19,6 @@ use onepod_os::process::tool::{self, Ended, Tool, ToolError, Tools};
 use onepod_settings::{Database, MySql, Settings};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Mutex, oneshot};
-use tokio::task::{JoinError, JoinHandle};
-use tokio::time::timeout;
 
 use crate::BackupError;
 
@@ -49,6 +50,19 @@ impl Versioned for Record {
     const VERSION: u32 = 1;
 }
 
+#[derive(Debug, thiserror::Error)]
+#[error("cannot write {}: {}", Record::NAME, .0)]
+struct Unrecorded(#[source] BoxError);
+
+/// The lock that a command of restic takes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LockMode {
+    /// It stops no later backup, so the run goes on without a record: a database that refuses writes needs its backup most.
+    Shared,
+    /// It would stop all backups for 30 minutes, so the run starts only when it is recorded.
+    Exclusive,
+}
+
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Writer<'a> {
     pub(crate) settings: &'a Settings,
@@ -60,9 +74,13 @@ impl Writer<'_> {
     pub(crate) async fn run(
         &self,
         tools: &Tools,
-        tool: Tool,
+        mut tool: Tool,
+        mode: LockMode,
         needed: impl Send + 'static,
     ) -> Result<Result<Ended, ToolError>, BackupError> {
+        let gate = (mode == LockMode::Exclusive)
+            .then(|| Gate::before(&mut tool))
+            .transpose()?;
         let (announce, pid) = oneshot::channel();
         let (_cancel_on_drop, cancelled) = oneshot::channel::<()>();
         let (tools, turn) = (tools.clone(), RUN.lock().await);
@@ -75,12 +93,20 @@ impl Writer<'_> {
             };
             tool::run_until(&tools, tool, stop).await
         });
-        let ended = match pid.await {
-            Ok(pid) => self.record_until(task, pid).await?,
-            Err(_) => task.await?,
-        };
-        if ended.as_ref().is_ok_and(|ended| ended.exit == Exit::Code(0)) {
-            self.record(None).await;
+        if let Ok(pid) = pid.await {
+            let hostname = onepod_os::host::name();
+            match (self.record(Some(Process { hostname, pid })).await, gate) {
+                (Ok(()), Some(gate)) => gate.open()?,
+                (Ok(()), None) => {}
+                (Err(error), Some(_)) => return Err(BoxError::from(error).into()),
+                (Err(error), None) => tracing::warn!("backup: {error}"),
+            }
+        }
+        let ended = task.await?;
+        if ended.as_ref().is_ok_and(|ended| ended.exit == Exit::Code(0))
+            && let Err(error) = self.record(None).await
+        {
+            tracing::warn!("backup: {error}");
         }
         Ok(ended)
     }
@@ -98,27 +124,9 @@ impl Writer<'_> {
             .process
     }
 
-    /// Waits for the run. A check can take hours, so one bad moment of the database must not leave it unrecorded.
-    async fn record_until<T>(&self, mut run: JoinHandle<T>, pid: i32) -> Result<T, JoinError> {
-        let hostname = onepod_os::host::name();
-        let process = Process { hostname, pid };
-        let mut failures = 0;
-        while !self.record(Some(process.clone())).await {
-            if let Ok(ended) = timeout(retry_delay(failures), &mut run).await {
-                return ended;
-            }
-            failures += 1;
-        }
-        run.await
-    }
-
-    /// Returns whether the record is written. Without it, a lock only stays for longer.
-    async fn record(&self, process: Option<Process>) -> bool {
+    async fn record(&self, process: Option<Process>) -> Result<(), Unrecorded> {
         let name = self.settings.installation_name().map(str::to_owned);
-        let saved = self.save(&Record { name, process }).await;
-        saved
-            .inspect_err(|error| tracing::warn!("backup: cannot write {}: {error}", Record::NAME))
-            .is_ok()
+        self.save(&Record { name, process }).await.map_err(Unrecorded)
     }
 
     async fn load(&self) -> Result<Option<Record>, BoxError> {
@@ -150,5 +158,28 @@ impl Writer<'_> {
             Database::MySql(server) if self.settings.has_standby() => Some(server),
             _ => None,
         }
+    }
+}
+
+/// Holds a program back that has its process id already. If the gate is dropped or this process is killed, the program never runs.
+struct Gate(File);
+
+impl Gate {
+    /// The gate takes the standard input of `tool`.
+    fn before(tool: &mut Tool) -> io::Result<Self> {
+        let (input, opener) = tool::pipe()?;
+        let program = std::mem::replace(&mut tool.program, "/bin/sh".into());
+        let shell: [OsString; 3] = [
+            "-c".into(),
+            r#"read -r _ && exec "$0" "$@""#.into(),
+            program.into(),
+        ];
+        tool.arguments.splice(..0, shell);
+        tool.stdin = Some(input);
+        Ok(Self(opener.into()))
+    }
+
+    fn open(mut self) -> io::Result<()> {
+        self.0.write_all(b"\n")
     }
 }

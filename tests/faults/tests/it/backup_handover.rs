@@ -11,8 +11,9 @@ use crate::prelude::*;
 use crate::repository::RESTIC;
 use crate::s3;
 
-/// With the file `/tmp/slow`, a check holds its exclusive lock for minutes.
+/// With the file `/tmp/slow`, a check holds its exclusive lock for minutes. Each command with such a lock leaves `/tmp/exclusive`.
 const SLOW_RESTIC: &str = r#"#!/bin/bash
+[[ " $* " =~ \ (check|forget|prune)\  ]] && touch /tmp/exclusive
 [[ -e /tmp/slow && " $* " == *" check "* ]] || exec "$0.image" "$@"
 touch /tmp/half-way
 exec "$0.image" "$@" --read-data-subset=100% --limit-download 1
@@ -70,25 +71,22 @@ fn start_slow_check(bed: &TestBed, front_end: &Container, repository: &Repositor
     wait_for_locks(repository, 1).map(drop)
 }
 
-/// The database refuses the record of this run at first.
-fn start_slow_check_unrecorded(
-    bed: &TestBed,
-    front_end: &mut Container,
-    repository: &Repository,
-) -> Result<()> {
+/// While the database refuses the record of a run, a kill must find no exclusive lock, and backups must go on.
+fn refuse_the_record(bed: &TestBed, front_end: &Container, repository: &Repository) -> Result<()> {
     const TABLE: &str = "opennebula.onepod_installation";
     bed.query(&format!(
         "DELETE FROM {TABLE} WHERE id = 3; ALTER TABLE {TABLE} ADD CONSTRAINT refusal CHECK (id <> 3)"
     ))?;
-    start_slow_check(bed, front_end, repository)?;
-    front_end.wait_output("cannot write the record of the repository's writer")?;
-    bed.query(&format!("ALTER TABLE {TABLE} DROP CONSTRAINT refusal"))?;
-    until("the record of the check", Duration::from_mins(1), || {
-        expect(
-            &bed.query(&format!("SELECT state FROM {TABLE} WHERE id = 3"))?,
-            &["pid"],
-        )
-    })
+    let started = bed.pod.path("tmp/exclusive");
+    fs::remove_file(&started)?;
+    front_end
+        .run_timer("backup-check")?
+        .expect_exit(1, &["cannot write the record of the repository's writer"])?;
+    back_up(front_end)?;
+    ensure!(!started.exists(), "restic has run without its record");
+    wait_for_locks(repository, 0)?;
+    bed.query(&format!("ALTER TABLE {TABLE} DROP CONSTRAINT refusal"))
+        .map(drop)
 }
 
 fn stop_during_a_backup(bed: &TestBed, front_end: &mut Container, repository: &Repository) -> Result<()> {
@@ -124,8 +122,9 @@ fn a_standby_continues_the_report_and_removes_the_lock(bed: &mut TestBed) -> Res
     standby.run(&["sh", "-c", OLD_CHECK])?;
     back_up(&first)?;
     first.run_timer("backup-check")?.success()?;
+    refuse_the_record(bed, &first, &repository)?;
     let before = report(&first)?;
-    start_slow_check_unrecorded(bed, &mut first, &repository)?;
+    start_slow_check(bed, &first, &repository)?;
     let check = last_check(&first)?;
     first.kill()?;
 
