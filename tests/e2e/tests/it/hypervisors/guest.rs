@@ -45,6 +45,11 @@ pub(super) fn show(release: &Release, kind: &str, name: &str) -> Result<Value> {
     Ok(object[kind.to_uppercase()].take())
 }
 
+/// The last lines of a VM's log. Its attribute `ERROR` has only the beginning of a driver's output.
+pub(super) fn end_of_log(release: &Release, id: i64) -> Result<String> {
+    release.exec(&["tail", "-n", "30", &format!("/var/lib/one/vms/{id}/vm.log")])
+}
+
 /// Where the first guest serves its context files and its boot ID.
 pub(super) fn first_guest_url() -> String {
     format!("http://{}", address(NETWORK, FIRST_GUEST))

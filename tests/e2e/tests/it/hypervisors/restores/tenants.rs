@@ -9,6 +9,7 @@ use super::disks::{self, NO_MARKER};
 use super::setup;
 use crate::cluster::until;
 use crate::expect::{expect_failure, expect_words};
+use crate::hypervisors::guest::end_of_log;
 use crate::hypervisors::{Hosts, start_hosts};
 use crate::release::{Release, scenario};
 use crate::shell::Shell;
@@ -74,17 +75,9 @@ fn wait_for(release: &Release, kind: &str, id: i64, states: [&str; 2]) -> Result
         Ok(xml)
     })?;
     let error = text(&xml, "ERROR");
-    ensure!(error.is_empty(), "{error}\n{}", end_of_log(release, kind, id));
+    let log = || (kind == "vm").then(|| end_of_log(release, id).ok()).flatten();
+    ensure!(error.is_empty(), "{error}\n{}", log().unwrap_or_default());
     Ok(xml)
-}
-
-/// A VM's attribute `ERROR` has only the beginning of a driver's output.
-fn end_of_log(release: &Release, kind: &str, id: i64) -> String {
-    let log = format!("/var/lib/one/vms/{id}/vm.log");
-    (kind == "vm")
-        .then(|| release.exec(&["tail", "-n", "40", &log]).ok())
-        .flatten()
-        .unwrap_or_default()
 }
 
 fn import_all(release: &Release, hosts: &Hosts) -> Result<()> {

@@ -14,6 +14,7 @@ use super::markers::{self, Marker};
 use super::plan::Plan;
 use super::site::Site;
 use super::vm::{State, Vm};
+use crate::hypervisors::guest::end_of_log;
 use crate::hypervisors::restores::cloud::{TENANTS, TIMEOUT, as_tenant};
 
 mod phases;
@@ -93,7 +94,7 @@ impl Guest {
         let files = format!("hostname; find /var/lib/one/datastores/*/{id} -printf '%p %s %l\\n' 2>&1");
         let parts = [
             self.info(site).map(|vm| vm.xml),
-            self.log(site),
+            end_of_log(site.release, id),
             site.hosts.first.run(&format!("{files}; true")),
             site.hosts
                 .second
@@ -102,15 +103,6 @@ impl Guest {
         parts
             .map(|part| part.unwrap_or_else(|error| format!("{error:#}")))
             .join("\n")
-    }
-
-    fn log(&self, site: Site<'_>) -> Result<String> {
-        site.release.exec(&[
-            "tail",
-            "-n",
-            "30",
-            &format!("/var/lib/one/vms/{}/vm.log", self.id),
-        ])
     }
 
     fn as_owner(&self, site: Site<'_>, method: &str, arguments: &[Value<'_>]) -> Result<String> {

@@ -12,6 +12,7 @@ use super::super::vm::State::{
 use super::super::vm::{Vm, newest};
 use super::requests::NO_HOST;
 use super::{Disk, Guest, POLL_INTERVAL, ROOT_DISK};
+use crate::hypervisors::guest::end_of_log;
 use crate::hypervisors::restores::cloud::TIMEOUT;
 
 impl Guest {
@@ -109,7 +110,7 @@ impl Guest {
             verb.replace("reboot-hard", "reset")
         );
         until_every(POLL_INTERVAL, &message, TIMEOUT, || {
-            ensure!(self.log(site)?.contains(&message));
+            ensure!(end_of_log(site.release, self.id)?.contains(&message));
             Ok(())
         })
     }
