@@ -83,7 +83,7 @@ pub(super) async fn save(
     // Report restic's error first: if restic fails, mysqldump fails too, only because its output is unread.
     let summary = saved?;
     if let Err(error) = dumped {
-        restic.forget(&[summary.snapshot_id]).await?;
+        restic.discard(&summary.snapshot_id).await?;
         return Err(BoxError::from(error).into());
     }
     Ok(summary)

@@ -24,7 +24,7 @@ use tokio::time;
 
 use crate::BackupError;
 use crate::repository::directory;
-use crate::repository::writer::{LockMode, Writer};
+use crate::repository::writer::{Recording, Writer};
 
 mod locks;
 
@@ -234,7 +234,7 @@ impl<'a> Restic<'a> {
         let (result, summary) = tokio::join!(self.execute(tool, Some(output)), follow(lines, progress));
         let summary = summary?;
         if let (Err(_), Some(incomplete)) = (&result, &summary) {
-            self.forget(std::slice::from_ref(&incomplete.snapshot_id)).await?;
+            self.discard(&incomplete.snapshot_id).await?;
         }
         result?;
         summary.ok_or_else(|| BackupError::new("restic backup has printed no summary"))
@@ -389,6 +389,16 @@ impl<'a> Restic<'a> {
         self.run(tool).await.map(drop)
     }
 
+    /// Removes an incomplete snapshot. It could pass for a backup, so this does not depend on the record of the run.
+    pub(crate) async fn discard(&self, id: &str) -> Result<(), BackupError> {
+        self.execute_with(
+            Some(Recording::BestEffort),
+            self.tool(&["forget", "--quiet", id]),
+            None,
+        )
+        .await
+    }
+
     /// Reads all data in the repository, and fails if any data does not match its checksum.
     pub async fn verify(&self) -> Result<(), BackupError> {
         self.run(self.reader(&["check", "--read-data"])).await.map(drop)
@@ -407,15 +417,24 @@ impl<'a> Restic<'a> {
     /// Runs restic until it exits, and retries a failed SFTP login. An error gets advice for the administrator.
     /// `reader` is the other end of the tool's output, if that is a pipe.
     async fn execute(&self, tool: Tool, reader: Option<OwnedFd>) -> Result<(), BackupError> {
-        let lock = lock_mode(&tool.arguments);
+        let recording = recording(&tool.arguments);
+        self.execute_with(recording, tool, reader).await
+    }
+
+    async fn execute_with(
+        &self,
+        recording: Option<Recording>,
+        tool: Tool,
+        reader: Option<OwnedFd>,
+    ) -> Result<(), BackupError> {
         let mut attempts = 0;
         loop {
-            let ended = match self.writer.zip(lock) {
-                Some((writer, mode)) => {
+            let ended = match self.writer.zip(recording) {
+                Some((writer, recording)) => {
                     // To remove its lock, restic reads the access key again, and must not get SIGPIPE.
                     let reader = reader.as_ref().map(OwnedFd::try_clone).transpose()?;
                     let needed = (Arc::clone(&self.files), reader);
-                    Box::pin(writer.run(self.tools, tool.try_clone()?, mode, needed)).await?
+                    Box::pin(writer.run(self.tools, tool.try_clone()?, recording, needed)).await?
                 }
                 None => tool::run(self.tools, tool.try_clone()?).await,
             };
@@ -429,7 +448,9 @@ impl<'a> Restic<'a> {
     }
 }
 
-fn lock_mode(arguments: &[OsString]) -> Option<LockMode> {
+/// `None` for a command that takes no lock. An exclusive lock that the next front-end does not recognize would stop all backups for
+/// 30 minutes, and a shared one stops none.
+fn recording(arguments: &[OsString]) -> Option<Recording> {
     let has = |words: &[&str]| {
         arguments
             .iter()
@@ -438,9 +459,9 @@ fn lock_mode(arguments: &[OsString]) -> Option<LockMode> {
     if has(&[NO_LOCK, "unlock"]) {
         None
     } else if has(&["check", "forget", "prune"]) {
-        Some(LockMode::Exclusive)
+        Some(Recording::Required)
     } else {
-        Some(LockMode::Shared)
+        Some(Recording::BestEffort)
     }
 }
 

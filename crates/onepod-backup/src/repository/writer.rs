@@ -54,13 +54,13 @@ impl Versioned for Record {
 #[error("cannot write {}: {}", Record::NAME, .0)]
 struct Unrecorded(#[source] BoxError);
 
-/// The lock that a command of restic takes.
+/// Whether a run depends on its record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LockMode {
-    /// It stops no later backup, so the run goes on without a record: a database that refuses writes needs its backup most.
-    Shared,
-    /// It would stop all backups for 30 minutes, so the run starts only when it is recorded.
-    Exclusive,
+pub(crate) enum Recording {
+    /// The run goes on without it: a database that refuses writes needs its backup most.
+    BestEffort,
+    /// The run starts only when it is recorded.
+    Required,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -75,10 +75,10 @@ impl Writer<'_> {
         &self,
         tools: &Tools,
         mut tool: Tool,
-        mode: LockMode,
+        recording: Recording,
         needed: impl Send + 'static,
     ) -> Result<Result<Ended, ToolError>, BackupError> {
-        let gate = (mode == LockMode::Exclusive)
+        let gate = (recording == Recording::Required)
             .then(|| Gate::before(&mut tool))
             .transpose()?;
         let (announce, pid) = oneshot::channel();

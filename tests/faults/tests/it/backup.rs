@@ -9,8 +9,8 @@ use support::leaks::files_below;
 use support::{http, relay};
 
 use crate::backup_steps::{
-    PASSWORD, STUCK_MYSQL, back_up, configure, configure_sftp, create_backed_up, drill, list,
-    lose_everything, notes, restore_after_loss, set_secret, try_backup,
+    PASSWORD, STUCK_MYSQL, back_up, configure, configure_sftp, create_backed_up, drill,
+    fail_on_an_unreadable_file, list, lose_everything, notes, restore_after_loss, set_secret, try_backup,
 };
 use crate::import::start_maintenance;
 use crate::migration::OLDER;
@@ -151,11 +151,7 @@ fn failed_backup_leaves_nothing(bed: &mut TestBed) -> Result<()> {
     )?;
     try_backup(&front_end)?.expect_error(1, &["Lost connection"])?;
     bed.image.restore_program("usr/bin/mysqldump")?;
-    let unreadable = bed.pod.volume().join("remotes/unreadable");
-    fs::write(&unreadable, "")?;
-    fs::set_permissions(&unreadable, Permissions::from_mode(0o600))?;
-    try_backup(&front_end)?.expect_error(1, &["could not be read"])?;
-    fs::remove_file(unreadable)?;
+    fail_on_an_unreadable_file(bed, &front_end)?;
     expect(&list(&front_end)?, &["no backups yet"])?;
     back_up(&front_end)?;
     let snapshots = fs::read_dir(bed.pod.path("-backup/snapshots"))?.count();

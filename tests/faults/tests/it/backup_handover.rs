@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::backup_steps::{back_up, configure, configure_sftp, try_backup};
+use crate::backup_steps::{back_up, configure, configure_sftp, fail_on_an_unreadable_file, list, try_backup};
 use crate::lease::start_standby;
 use crate::pods::add_second_with_backups;
 use crate::prelude::*;
@@ -84,6 +84,13 @@ fn refuse_the_record(bed: &TestBed, front_end: &Container, repository: &Reposito
         .expect_exit(1, &["cannot write the record of the repository's writer"])?;
     back_up(front_end)?;
     ensure!(!started.exists(), "restic has run without its record");
+    let before = list(front_end)?;
+    fail_on_an_unreadable_file(bed, front_end)?;
+    let after = list(front_end)?;
+    ensure!(
+        after.lines().count() == before.lines().count(),
+        "an incomplete backup counts: {after}"
+    );
     wait_for_locks(repository, 0)?;
     bed.query(&format!("ALTER TABLE {TABLE} DROP CONSTRAINT refusal"))
         .map(drop)

@@ -1,5 +1,8 @@
 //! The steps that tests with backups share: making a backup, losing the data, and starting again.
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
+
 use support::process::Output;
 
 use crate::keys::generate;
@@ -44,6 +47,15 @@ pub(crate) fn set_secret(bed: &mut TestBed, setting: &str, value: &str) -> Resul
 
 pub(crate) fn try_backup(front_end: &Container) -> Result<Output> {
     front_end.exec(&[], &["onepod", "backup", "now"])
+}
+
+/// restic then saves the other files, which is no backup.
+pub(crate) fn fail_on_an_unreadable_file(bed: &TestBed, front_end: &Container) -> Result<()> {
+    let unreadable = bed.pod.volume().join("remotes/unreadable");
+    fs::write(&unreadable, "")?;
+    fs::set_permissions(&unreadable, Permissions::from_mode(0o600))?;
+    try_backup(front_end)?.expect_error(1, &["could not be read"])?;
+    Ok(fs::remove_file(unreadable)?)
 }
 
 pub(crate) fn list(front_end: &Container) -> Result<String> {
