@@ -72,7 +72,7 @@ pub enum HttpError {
     Url(String),
     #[error("cannot connect to {peer}: {source}")]
     Connect { peer: String, source: io::Error },
-    #[error("{peer} does not speak HTTP: {source}")]
+    #[error("the HTTP exchange with {peer} failed: {source}")]
     Protocol { peer: String, source: hyper::Error },
     #[error("cannot read the response of {peer}: {reason}")]
     Body { peer: String, reason: String },
