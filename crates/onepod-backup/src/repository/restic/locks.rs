@@ -61,9 +61,11 @@ impl Restic<'_> {
             if let Some(directory) = &self.directory {
                 for lock in &abandoned {
                     files::remove(&directory.join("locks").join(&lock.id))?;
+                    tracing::info!("backup: removed the abandoned lock {}", lock.id);
                 }
             } else if let Some(arguments) = removal(&abandoned, now).filter(|_| live.is_empty()) {
                 self.run(self.tool(arguments)).await?;
+                tracing::info!("backup: removed the abandoned locks");
             }
             let Some(Lock { process, time, .. }) = live.iter().find(|lock| lock.exclusive) else {
                 return Ok(());
