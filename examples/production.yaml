@@ -20,8 +20,8 @@ backup:
   repository: s3:https://s3.example.org/opennebula
   existingSecret: backup
   existingSecretKeys: {accessKeyId: access-key-id, secretAccessKey: secret-access-key}
-  # A restore then loses at most five minutes of the database. It brings back no deleted image and no disk of a guest: take snapshots
-  # of the shared volume for the images, and see docs/guest-backups.md.
+  # While the backups succeed, a restore loses at most five minutes of the database. It brings back no deleted image and no disk of a
+  # guest: take snapshots of the shared volume for the images, and see docs/guest-backups.md.
   schedule: "*/5 * * * *"
 ingress:
   enabled: true
