@@ -3,6 +3,7 @@
 require 'fileutils'
 require 'open3'
 require 'tmpdir'
+require_relative 'check_sources'
 
 # Fails the image's build unless the installed drivers and FireEdge refuse a malformed value for each guard. They run
 # without oned, in a temporary ONE_LOCATION.
@@ -77,8 +78,7 @@ module OnepodCheckGuards
 
     def check_libraries
       expect('api.rb', File.realpath('/usr/share/one/gems'), 'ruby', '-e', GEMS)
-      judge('record_grants.rb', 'class HookManagerDriver < OpenNebulaDriver', File.read(program('one_hm')))
-      judge('whole_output.rb', 'def capture3_timeout(*cmd)', File.binread('/usr/lib/one/ruby/CommandManager.rb'))
+      OnepodCheckSources.run
     end
 
     def check_machines

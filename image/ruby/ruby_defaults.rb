@@ -17,6 +17,9 @@ when %r{/mads/one_hm\.rb\0}
   require '/usr/share/onepod/record_grants'
 when %r{/tm/[^/\0]+/restore\0}
   require '/usr/share/onepod/guard_restore'
+when %r{/oneflow/oneflow-server\.rb\0}
+  require '/usr/share/onepod/when_defined'
+  require '/usr/share/onepod/service_lock'
 end
 
 # Ruby obeys HTTP_PROXY, but warns of it at each request. The lower-case name would also redirect curl's downloads.

@@ -2,9 +2,12 @@
 //!
 //! A step waits as a failed one, which `oneflow recover` continues. A policy waits with empty triggers. OneFlow keeps unknown keys.
 
+use std::fs::File;
 use std::time::Duration;
 
 use onepod_os::error::BoxError;
+use onepod_os::files;
+use onepod_os::paths::Paths;
 use onepod_os::process::tool::{self, Tool};
 use roxmltree::Node;
 use serde_json::{Map, Value};
@@ -21,6 +24,8 @@ const SERVICES: &str = "type = 100";
 const WAITING: &str = "onepod_waiting";
 const TRIGGERS: [&str; 3] = ["expression", "recurrence", "start_time"];
 const RECOVER_TIMEOUT: Duration = Duration::from_mins(5);
+/// A longer wait for OneFlow is announced.
+const QUIET_WAIT: Duration = Duration::from_secs(2);
 
 /// `Service::STATE`, `Role::STATE` and `Role::SCALE_WAYS`.
 const RUNNING: i64 = 2;
@@ -91,7 +96,7 @@ pub(super) async fn decide_step(
     front_end: FrontEnd<'_>,
 ) -> Result<(), BoxError> {
     if decision == Decision::Discard {
-        return rewrite(&among([&id]), discard_step, front_end).await;
+        return rewrite_beside_oneflow(id, discard_step, front_end).await;
     }
     let recover = Tool {
         arguments: vec!["recover".into(), id.to_string().into()],
@@ -102,7 +107,7 @@ pub(super) async fn decide_step(
         )
     };
     tool::run(front_end.tools, recover).await?.success()?;
-    rewrite(&among([&id]), |service| _ = service.remove(WAITING), front_end).await
+    rewrite_beside_oneflow(id, |service| _ = service.remove(WAITING), front_end).await
 }
 
 /// The service runs on with the virtual machines that it has.
@@ -126,7 +131,7 @@ pub(super) async fn decide_policies(
         Decision::Release => release_policies,
         Decision::Discard => discard_policies,
     };
-    rewrite(&among([&id]), decide, front_end).await
+    rewrite_beside_oneflow(id, decide, front_end).await
 }
 
 fn release_policies(service: &mut Object) {
@@ -144,6 +149,27 @@ fn discard_policies(service: &mut Object) {
     for list in policy_lists(service) {
         list.retain(|policy| !policy.as_object().is_some_and(is_waiting));
     }
+}
+
+/// OneFlow writes back what it has read earlier, which would undo a change in between.
+async fn rewrite_beside_oneflow(
+    id: i32,
+    change: impl Fn(&mut Object),
+    front_end: FrontEnd<'_>,
+) -> Result<(), BoxError> {
+    let _lock = lock_services(front_end.paths).await?;
+    rewrite(&among([&id]), change, front_end).await
+}
+
+/// Waits for the lock that OneFlow shares from each read of a service to its write (`image/oneflow/service_lock.rb`).
+async fn lock_services(paths: &Paths) -> Result<File, BoxError> {
+    let file = paths.run_onepod().join("oneflow.lock");
+    let mut locking = tokio::task::spawn_blocking(move || files::wait_for_lock(&file));
+    if let Ok(locked) = tokio::time::timeout(QUIET_WAIT, &mut locking).await {
+        return Ok(locked??);
+    }
+    tracing::info!("recover: waiting for OneFlow to write the services that it has read");
+    Ok(locking.await??)
 }
 
 async fn rewrite(

@@ -150,6 +150,12 @@ fn a_guard_that_cannot_attach_fails_the_build(bed: &mut TestBed) -> Result<()> {
             "guard_transfers.rb",
         ),
         (
+            "usr/lib/one/oneflow/lib/ServiceAutoScaler.rb",
+            "sleep(",
+            "pause(",
+            "service_lock.rb",
+        ),
+        (
             "usr/lib/one/fireedge/dist/index.js",
             "/vmimport/",
             "/import/",

@@ -56,6 +56,11 @@ pub(super) const DEPENDENTS: &[Dependent] = &[
         check: "whether provisions work without ssh to the front-end, and which requests create machines",
     },
     Dependent {
+        vendor_path: "oneflow",
+        file: "image/oneflow/service_lock.rb",
+        check: "whether OneFlow writes a service anywhere but in the pool's `get`, and when its autoscaler reads",
+    },
+    Dependent {
         vendor_path: "one_sched",
         file: "image/scheduler/scheduler_input.rb",
         check: "the name of the driver, the form of its requests, and whether oned can still deadlock with it",

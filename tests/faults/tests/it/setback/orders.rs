@@ -214,6 +214,36 @@ fn read_service(bed: &TestBed, id: i64) -> Result<Value> {
     Ok(serde_json::from_str(json.context("no BODY")?.0)?)
 }
 
+/// Runs `onepod recover` when the autoscaler has read the services, and has not yet written their policies back. In between, it reads
+/// the monitoring data, whose table this locks.
+fn during_a_pass_of_the_autoscaler(bed: &TestBed, front_end: &Container, words: &str) -> Result<()> {
+    let mut client = bed.database.client("root");
+    let _lock =
+        process::Running::start(client.arg("--execute=LOCK TABLES vm_monitoring WRITE; DO SLEEP(600)"))?;
+    until("the autoscaler's read", EXAMINATION_TIMEOUT, || {
+        let waiting = "SELECT info FROM information_schema.processlist WHERE state LIKE '%metadata lock'";
+        expect(&bed.query(waiting)?, &["MAX(last_poll)"])
+    })?;
+    thread::scope(|scope| {
+        let command = scope.spawn(|| recover(front_end, &format!("{words} 2>/tmp/progress")));
+        let waited = until("the command's end or its wait", EXAMINATION_TIMEOUT, || {
+            if command.is_finished() {
+                return Ok(());
+            }
+            expect(
+                &front_end.run(&["cat", "/tmp/progress"])?,
+                &["waiting for OneFlow"],
+            )
+        });
+        let id = bed.query("SELECT id FROM information_schema.processlist WHERE state = 'User sleep'")?;
+        bed.query(&format!("KILL {id}"))?;
+        command
+            .join()
+            .map_err(|_| anyhow!("the command's thread panicked"))??;
+        waited
+    })
+}
+
 #[fault]
 fn oneflow_terminates_nothing(bed: &mut TestBed) -> Result<()> {
     if !bed.has_real_packages_for("services of OneFlow") {
@@ -250,7 +280,8 @@ fn oneflow_terminates_nothing(bed: &mut TestBed) -> Result<()> {
     front_end.run(&["oneflow", "show", "5"])?;
 
     recover(&front_end, "discard service-3")?;
-    recover(&front_end, "release --all")?;
+    recover(&front_end, "release service-1")?;
+    during_a_pass_of_the_autoscaler(bed, &front_end, "release --all")?;
     [0, 1, 4]
         .into_iter()
         .try_for_each(|vm| wait_for_state(bed, vm, TERMINATED))?;
