@@ -21,7 +21,7 @@ pub(crate) enum Part {
     Zones,
     /// The scenarios of joining hosts, the tutorial, and upgrades beside guests
     Guests,
-    /// The scenarios of restores beside guests
+    /// The scenarios of restores beside guests, and of tenants who restore their guests
     Restores,
     /// The seeded series of tenants' work and restores
     Series,
@@ -48,11 +48,11 @@ impl Part {
             Self::Isolation => Tests::Faults("test(/^federation::series::/)"),
             Self::Zones => Tests::Scenarios("test(/^federation::/)"),
             Self::Guests => Tests::Scenarios(
-                "(test(/^hypervisors::/) - test(/::(moves|production|restores)::/)) | test(/^hypervisors::restores::upgrades::/)",
+                "test(/^hypervisors::/) - test(/::(moves|ordinary_work|production|restores|tenants)::/)",
             ),
-            Self::Restores => Tests::Scenarios(
-                "test(/^hypervisors::restores::/) - test(/::(ordinary_work|series|upgrades)::/)",
-            ),
+            Self::Restores => {
+                Tests::Scenarios("test(/^hypervisors::(restores|tenants)::/) - test(/::series::/)")
+            }
             Self::Series => Tests::Scenarios("test(/^hypervisors::restores::series::/)"),
             Self::Move => Tests::Scenarios("test(/^hypervisors::moves::/) - test(is_undone)"),
             Self::Undo => Tests::Scenarios("test(/^hypervisors::moves::/) & test(is_undone)"),
@@ -62,8 +62,7 @@ impl Part {
 }
 
 /// They take up to an hour each, so only `make test-all` runs them.
-const LONG_SERIES: &str =
-    "(package(e2e) & test(/^(hypervisors::restores::ordinary_work|nodes::api_proxy)::/))";
+const LONG_SERIES: &str = "(package(e2e) & test(/^(hypervisors::ordinary_work|nodes::api_proxy)::/))";
 
 /// The filterset of all tests that some command runs with real packages.
 pub(super) fn all_tests() -> String {

@@ -1,6 +1,7 @@
 //! Scenarios with hypervisors: two hosts with systemd, sshd and libvirt, which `scripts/hypervisors` runs beside the cluster's node.
 
 mod ceph;
+mod cloud;
 mod console;
 mod disks;
 mod distributions;
@@ -10,11 +11,15 @@ mod guest;
 mod inspect;
 mod joining;
 mod moves;
+mod ordinary_work;
 mod production;
 mod restart;
 mod restores;
+mod setup;
 mod shared_folder;
+mod tenants;
 mod tutorial;
+mod upgrades;
 
 use std::{env, fs};
 

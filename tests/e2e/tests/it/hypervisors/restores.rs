@@ -9,25 +9,20 @@ use rand::prelude::*;
 use serde_json::{Value, json};
 use support::random::word;
 
-use self::cloud::{Cloud, State, Storage, TENANTS, TIMEOUT};
-use super::{disks, seed, shared_folder, start_hosts};
+use super::cloud::{self, Cloud, State, Storage, TENANTS, TIMEOUT};
+use super::{seed, setup, start_hosts};
 use crate::cluster::until;
 use crate::expect::{expect_failure, expect_words};
 use crate::release::{FRONT_END, Release, scenario};
 use crate::shell::{Shell, blocks};
 
-mod cloud;
-mod ordinary_work;
 mod series;
-mod setup;
-mod tenants;
-mod upgrades;
 
 const PAGE: &str = include_str!("../../../../../docs/restored-guests.md");
 const NETWORK: u8 = 3;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Incident {
+pub(super) enum Incident {
     DatabaseLost,
     DatabaseLostAndHostCutOff,
     Mistake,
@@ -47,7 +42,7 @@ fn guests_outlive_restores() -> Result<()> {
         release.step("install", |release| setup::install(release, &hosts))?;
         release.step("the first guests", |release| {
             cloud.add_network(release, "")?;
-            add_guests(release, &mut cloud)
+            cloud.add_guests(release)
         })?;
         for incident in [
             Incident::DatabaseLostAndHostCutOff,
@@ -74,17 +69,6 @@ fn guests_outlive_restores() -> Result<()> {
     })
 }
 
-/// New images, and a guest of each tenant on the second host and in the first network.
-fn add_guests(release: &Release, cloud: &mut Cloud<'_>) -> Result<()> {
-    let mut tenants = TENANTS;
-    tenants.shuffle(&mut cloud.random);
-    for (tenant, storage) in tenants.into_iter().zip([Storage::Ceph, Storage::Local]) {
-        cloud.add_image(release, storage)?;
-        cloud.create(release, tenant, storage, 1, 0)?;
-    }
-    Ok(())
-}
-
 fn round(release: &mut Release, cloud: &mut Cloud<'_>, incident: Incident) -> Result<()> {
     release.exec(&["onepod", "backup", "now"])?;
     let before = cloud.guests.clone();
@@ -105,7 +89,7 @@ fn round(release: &mut Release, cloud: &mut Cloud<'_>, incident: Incident) -> Re
         restore(release, incident)
     })?;
     release.step("new guests harm no others", |release| {
-        add_guests(release, cloud)?;
+        cloud.add_guests(release)?;
         expect_failure(cloud.act(release, moved, "resume"), &["Not authorized"])
     })?;
     if incident == Incident::DatabaseLostAndHostCutOff {
@@ -155,7 +139,7 @@ fn work(release: &Release, cloud: &mut Cloud<'_>, moved: i64, incident: Incident
 }
 
 /// The values name no Secret with the repository's password.
-fn restore(release: &mut Release, incident: Incident) -> Result<()> {
+pub(super) fn restore(release: &mut Release, incident: Incident) -> Result<()> {
     let volumes = [
         ("opennebula-mariadb-data", "opennebula-mariadb-0"),
         ("opennebula-data", FRONT_END),

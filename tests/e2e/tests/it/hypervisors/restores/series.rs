@@ -18,9 +18,9 @@ use self::fleet::Fleet;
 use self::guest::Guest;
 use self::plan::Role;
 use self::site::Site;
-use super::{Incident, database_errors, expect_consistent_database, restore, seed};
+use super::{Incident, database_errors, expect_consistent_database, restore};
 use crate::expect::expect_words;
-use crate::hypervisors::{Hosts, start_hosts};
+use crate::hypervisors::{Hosts, seed, start_hosts};
 use crate::release::{Release, scenario};
 
 mod calls;

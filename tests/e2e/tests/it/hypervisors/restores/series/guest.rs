@@ -14,8 +14,8 @@ use super::markers::{self, Marker};
 use super::plan::Plan;
 use super::site::Site;
 use super::vm::{State, Vm};
+use crate::hypervisors::cloud::{TENANTS, TIMEOUT, as_tenant};
 use crate::hypervisors::guest::end_of_log;
-use crate::hypervisors::restores::cloud::{TENANTS, TIMEOUT, as_tenant};
 
 mod phases;
 mod requests;

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::cluster::until;
 use crate::expect::expect_words;
-use crate::hypervisors::restores::cloud::TIMEOUT;
+use crate::hypervisors::cloud::TIMEOUT;
 use crate::hypervisors::restores::{PAGE, ids};
 use crate::release::Release;
 use crate::shell::{Shell, blocks};

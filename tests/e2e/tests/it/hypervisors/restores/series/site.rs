@@ -5,9 +5,8 @@ use serde_json::json;
 use support::hypervisors::TUNE_DRIVERS;
 use support::opennebula::Value::{Bool, Int, Text};
 
-use crate::hypervisors::restores::cloud::publish;
-use crate::hypervisors::restores::{disks, setup, shared_folder};
-use crate::hypervisors::{Host, Hosts};
+use crate::hypervisors::cloud::publish;
+use crate::hypervisors::{Host, Hosts, disks, setup, shared_folder};
 use crate::release::Release;
 
 pub(super) const BACKUP_DATASTORE: i64 = 104;

@@ -16,7 +16,7 @@ use super::super::vm::{Vm, newest};
 use super::requests::termination;
 use super::{Guest, unix_time_in};
 use crate::cluster::until;
-use crate::hypervisors::restores::cloud::{TIMEOUT, text};
+use crate::hypervisors::cloud::{TIMEOUT, text};
 
 /// It leaves time for the backup and the cancellation.
 const TERMINATION_DELAY: Duration = Duration::from_mins(2);

@@ -10,7 +10,7 @@ use super::super::calls::{BackupKind, Call, DiskKind, Migration, Verb};
 use super::super::site::{BACKUP_DATASTORE, NIC, SECOND_LOCAL_DATASTORE, Site};
 use super::super::vm::newest;
 use super::{Guest, ROOT_DISK, unix_time_in};
-use crate::hypervisors::restores::cloud::text;
+use crate::hypervisors::cloud::text;
 
 /// The scheduler places a guest only where that is the drawn call. Elsewhere it would race with the next call.
 pub(super) const NO_HOST: &str = "SCHED_REQUIREMENTS=\"ID=999\"";

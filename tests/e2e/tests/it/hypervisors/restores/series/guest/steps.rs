@@ -12,8 +12,8 @@ use super::super::vm::State::{
 use super::super::vm::{Vm, newest};
 use super::requests::NO_HOST;
 use super::{Disk, Guest, POLL_INTERVAL, ROOT_DISK};
+use crate::hypervisors::cloud::TIMEOUT;
 use crate::hypervisors::guest::end_of_log;
-use crate::hypervisors::restores::cloud::TIMEOUT;
 
 impl Guest {
     /// Makes the call in the guest's present state.

@@ -9,10 +9,10 @@ use rand::prelude::*;
 use support::wait::pause;
 
 use super::cloud::{Cloud, State, Storage, TENANTS, TIMEOUT};
-use super::{Incident, add_guests, restore, setup};
+use super::restores::{Incident, restore};
+use super::{setup, start_hosts};
 use crate::cluster::{Cluster, until};
 use crate::expect::expect_words;
-use crate::hypervisors::start_hosts;
 use crate::release::{FRONT_END, Release, scenario};
 
 const NETWORK: u8 = 7;
@@ -33,7 +33,7 @@ fn series_of_ordinary_work() -> Result<()> {
         release.step("install, back up and restore", |release| {
             setup::install(release, &hosts)?;
             cloud.add_network(release, "")?;
-            add_guests(release, &mut cloud)?;
+            cloud.add_guests(release)?;
             release.exec(&["onepod", "backup", "now"])?;
             restore(release, Incident::Mistake)?;
             until("all services", TIMEOUT, || {

@@ -6,11 +6,10 @@ use support::random::word;
 
 use super::cloud::{TENANTS, TIMEOUT, as_tenant, text};
 use super::disks::{self, NO_MARKER};
-use super::setup;
+use super::guest::end_of_log;
+use super::{Hosts, setup, start_hosts};
 use crate::cluster::until;
 use crate::expect::{expect_failure, expect_words};
-use crate::hypervisors::guest::end_of_log;
-use crate::hypervisors::{Hosts, start_hosts};
 use crate::release::{Release, scenario};
 use crate::shell::Shell;
 

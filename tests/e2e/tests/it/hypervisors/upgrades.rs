@@ -6,12 +6,11 @@ use rand::prelude::*;
 use serde_json::{Value, json};
 
 use super::cloud::{Cloud, State, Storage, TENANTS, TIMEOUT};
-use super::setup;
+use super::{setup, start_hosts};
 use crate::cases::Cases;
 use crate::cluster::until;
 use crate::data;
 use crate::expect::expect_words;
-use crate::hypervisors::start_hosts;
 use crate::release::{Release, scenario};
 
 const NETWORK: u8 = 6;

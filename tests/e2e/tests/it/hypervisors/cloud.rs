@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use rand::rngs::StdRng;
+use rand::prelude::*;
 use support::opennebula::Value::{self, Bool, Int, Text};
 pub(super) use support::opennebula::text;
 use support::random::word;
 use support::wait::GiveUp;
 
+use super::Hosts;
 use super::disks::{self, NO_MARKER};
 use crate::cluster::until;
-use crate::hypervisors::Hosts;
 use crate::release::Release;
 
 pub(super) const TENANTS: [&str; 2] = ["anna", "ben"];
@@ -112,6 +112,17 @@ impl<'a> Cloud<'a> {
             "the image {id} has an id that was used"
         );
         self.newest_images.insert(storage, id);
+        Ok(())
+    }
+
+    /// New images, and a guest of each tenant on the second host and in the first network.
+    pub(super) fn add_guests(&mut self, release: &Release) -> Result<()> {
+        let mut tenants = TENANTS;
+        tenants.shuffle(&mut self.random);
+        for (tenant, storage) in tenants.into_iter().zip([Storage::Ceph, Storage::Local]) {
+            self.add_image(release, storage)?;
+            self.create(release, tenant, storage, 1, 0)?;
+        }
         Ok(())
     }
 

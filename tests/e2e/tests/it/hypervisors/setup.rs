@@ -7,9 +7,9 @@ use support::opennebula::Value::{Int, Text};
 use support::opennebula::new_user;
 
 use super::cloud::{TENANTS, TIMEOUT};
+use super::{Hosts, ceph};
 use crate::cluster::until;
 use crate::expect::expect_words;
-use crate::hypervisors::{Hosts, ceph};
 use crate::release::Release;
 
 /// Ceph runs on the second host, and has no datastore yet.
