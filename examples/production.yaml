@@ -23,6 +23,7 @@ backup:
   # While the backups succeed, a restore loses at most five minutes of the database. It brings back no deleted image and no disk of a
   # guest: take snapshots of the shared volume for the images, and see docs/guest-backups.md.
   schedule: "*/5 * * * *"
+# Traefik ends uploads after 60 s, unless you raise its readTimeout: see docs/uploads.md.
 ingress:
   enabled: true
   hostname: cloud.example.org

@@ -768,7 +768,7 @@ networkPolicy:
   # Clients of the web interface, the API, OneFlow and OneGate. Empty: everyone.
   # @schema networkPeers
   clients: []
-  #  - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}
+  #  - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: traefik}}
   # Networks of the hypervisors, for ssh, consoles, monitoring and image transfers.
   # @schema cidrs
   hypervisors: [0.0.0.0/0, "::/0"]
