@@ -266,7 +266,37 @@ fn the_documentation_names_every_series_with_its_labels_and_no_other() {
     assert_eq!(told, documented);
 }
 
-/// The same for `/metrics/opennebula`: the snapshots have the metrics of the pools, and the others are only looked for by their names.
+#[test]
+fn the_documentation_names_every_value_of_a_label_with_fixed_values() {
+    macro_rules! names {
+        ($type:ty) => {
+            <$type>::ALL
+                .iter()
+                .map(|value| value.name())
+                .collect::<Vec<_>>()
+        };
+    }
+    let page = include_str!("../../../../docs/metrics.md");
+    for (metric, values) in [
+        ("onepod_declared_state", names!(DeclaredState)),
+        ("onepod_host_fencing", names!(FencingState)),
+        ("onepod_interrupted_operations", names!(ObjectKind)),
+        ("onepod_phase", names!(Phase)),
+        ("onepod_role", names!(Role)),
+        ("onepod_service_state", names!(ServiceState)),
+        ("onepod_takeover_timestamp_seconds", names!(TakeoverReason)),
+        ("onepod_volume_state", names!(VolumeState)),
+        ("onepod_zone_state", names!(ZoneState)),
+    ] {
+        let start = format!("| `{metric}{{");
+        let row = page.lines().find(|line| line.starts_with(&start)).unwrap();
+        for value in values {
+            assert!(row.contains(&format!("`{value}`")), "{metric} lacks {value}");
+        }
+    }
+}
+
+/// Names and labels of `/metrics/opennebula`: the snapshots have the metrics of the pools, and the others are only looked for by their names.
 #[test]
 fn the_documentation_names_the_metrics_of_the_cloud() {
     let snapshots = concat!(

@@ -225,6 +225,21 @@ fn expressions_use_metrics_and_labels_that_exist() {
 }
 
 #[test]
+fn the_page_of_metrics_names_every_stage_and_unit() {
+    let page = text("docs/metrics.md");
+    for (label, start, end) in [
+        ("stage", "| `onepod_stage_seconds{", "\n"),
+        ("service", "## Services and tasks", "\n|"),
+        ("timer", "## Timers", "\n|"),
+    ] {
+        let (list, _) = page.split_once(start).unwrap().1.split_once(end).unwrap();
+        for value in values_of("", label).unwrap() {
+            assert!(list.contains(&format!("`{value}`")), "no {label} {value}");
+        }
+    }
+}
+
+#[test]
 fn renamed_metrics_and_labels_are_errors() {
     let mut metrics = metrics();
     let selector = |text: &str| promql::read(text).unwrap().selectors.remove(0);
