@@ -249,8 +249,20 @@ pub(super) fn copy_vm(bed: &TestBed, model: u32, ids: &str, owner: &str) -> Resu
 
 /// The chart's size. The tests' database is smaller, and would read each list from its files.
 pub(super) fn enlarge_buffer_pool(bed: &TestBed) -> Result<()> {
-    bed.query("SET GLOBAL innodb_buffer_pool_size = 128 * 1024 * 1024")
-        .map(drop)
+    set_buffer_pool(bed, 128)
+}
+
+pub(super) fn set_buffer_pool(bed: &TestBed, mebibytes: u32) -> Result<()> {
+    bed.query(&format!(
+        "SET GLOBAL innodb_buffer_pool_size = {mebibytes} * 1024 * 1024"
+    ))?;
+    // Above innodb_buffer_pool_size_max, MariaDB only warns.
+    let size = bed.query("SELECT @@innodb_buffer_pool_size DIV (1024 * 1024)")?;
+    ensure!(
+        size.trim() == mebibytes.to_string(),
+        "the buffer pool has {size} MiB, and not {mebibytes}"
+    );
+    Ok(())
 }
 
 pub(super) fn clear_history(bed: &TestBed) -> Result<()> {

@@ -61,7 +61,9 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         },
         Table {
             title: "The memory of a heartbeat".to_owned(),
-            method: "The same run: the proportional set size of an ssh client.".to_owned(),
+            method: format!(
+                "Simulated OpenNebula with {HOSTS} hosts, for which one sshd stands in. The proportional set size of an ssh client."
+            ),
             unit: "MiB",
             goal: None,
             lines: vec![line(("for each host", "memory"))],

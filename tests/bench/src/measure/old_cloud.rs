@@ -5,19 +5,22 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use support::container::Container;
-use support::opennebula::Value::{self, Bool, Int, Text};
+use support::opennebula::Value::{Bool, Int, Text};
 use support::opennebula::{call, new_user};
 use support::process;
 use support::testbed::TestBed;
 use support::wait::pause;
 
+use self::lists::{ALL_VISIBLE, NO_BOUND, TENANTS_VMS, page, read};
 use super::Bench;
 use super::calls::rate;
 use super::cloud::{self, Cloud};
 use super::front_end::{Args, FrontEnd, Setup, figure};
-use super::pair::{Turns, take_turns};
+use super::pair::{Turns, take_turns_in_phases};
 use crate::table::{Line, Table, print};
 use crate::usage::{cpu_seconds, family, peak_kb};
+
+mod lists;
 
 const ROUNDS: usize = 5;
 const TENANT: &str = "tenant:tenant-password";
@@ -33,12 +36,16 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
         print("bench: skips the old cloud, which needs ONE_REPOSITORY");
         return Ok(Vec::new());
     };
-    let figures = take_turns(
+    let figures = take_turns_in_phases(
         "old-cloud",
         rootfs,
         bench,
-        &["list", "search", "accounting", "idle", "writes"],
-        ROUNDS,
+        &[
+            (&["list", "search", "accounting", "idle", "writes"], ROUNDS),
+            // The long lists would raise oned's largest memory.
+            (&["showback"], 1),
+            (&lists::tasks(), ROUNDS),
+        ],
     )?;
     let table = |name, title: &str, unit, goal: Option<&str>, method: &str| Table {
         title: format!("An old cloud: {title}"),
@@ -58,7 +65,7 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
          pool of 128 MiB and their files in memory, and only onepod's has TLS. Median of {ROUNDS} turns. Five pages of 200, as Sunstone asks, for a \
          tenant with 40 machines."
     );
-    Ok(vec![
+    let mut tables = vec![
         table("list", "a tenant's list", "1/s", Some("≥ 5 ×"), &cloud),
         table(
             "search",
@@ -107,7 +114,9 @@ pub(super) fn measure(bench: &Bench) -> Result<Vec<Table>> {
             None,
             "After the same calculation.",
         ),
-    ])
+    ];
+    tables.extend(lists::tables(&figures));
+    Ok(tables)
 }
 
 /// Runs in the namespaces of one setup, and records figures.
@@ -118,7 +127,6 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
     let container = front_end.start_as(args.setup)?;
     let bed = &front_end.bed;
     let record = |name: &str, value| figure(&args.setup.figure_name(name), value);
-    let page = |number: i64, filter| [Int(-2), Int(number * 200), Int(-200), Int(-1), Text(filter)];
     let month_ago = bed
         .query("SELECT UNIX_TIMESTAMP() - 30 * 86400")?
         .trim()
@@ -129,14 +137,29 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
                 task,
                 rate(1, |_| {
                     (0..5).try_for_each(|number| {
-                        read("info", &page(number, ""), if number == 0 { 40 } else { 0 })
+                        read(
+                            TENANT,
+                            "info",
+                            &page(number, ""),
+                            if number == 0 { TENANTS_VMS } else { 0 },
+                        )
                     })
                 })?,
             ),
-            "search" => record(task, rate(1, |_| read("info", &page(0, "VM.NAME=one"), 40))?),
+            "search" => record(
+                task,
+                rate(1, |_| read(TENANT, "info", &page(0, "VM.NAME=one"), TENANTS_VMS))?,
+            ),
             "accounting" => record(
                 task,
-                rate(1, |_| read("accounting", &[-2, month_ago, -1].map(Int), 40))?,
+                rate(1, |_| {
+                    read(
+                        TENANT,
+                        "accounting",
+                        &[ALL_VISIBLE, month_ago, NO_BOUND].map(Int),
+                        TENANTS_VMS,
+                    )
+                })?,
             ),
             "idle" => {
                 let before = cpu_seconds(bed.database.pid()?);
@@ -146,15 +169,17 @@ pub(crate) fn serve(args: &Args) -> Result<()> {
                     (cpu_seconds(bed.database.pid()?) - before) * 1e3 / IDLE_TIME.as_secs_f64(),
                 );
             }
-            _ if args.setup == Setup::Onepod => compare_writes(bed)?,
-            _ => {}
+            "writes" if args.setup == Setup::Onepod => compare_writes(bed)?,
+            "writes" => {}
+            "showback" => {
+                record(task, showback(&container, args.setup)?);
+                let billed = bed.query("SELECT COUNT(DISTINCT vmid) FROM opennebula.vm_showback")?;
+                record("billed", billed.trim().parse()?);
+            }
+            _ => record(task, lists::rate_from_memory(bed, task)?),
         }
         Ok(())
-    })?;
-    record("showback", showback(&container, args.setup)?);
-    let billed = bed.query("SELECT COUNT(DISTINCT vmid) FROM opennebula.vm_showback")?;
-    record("billed", billed.trim().parse()?);
-    Ok(())
+    })
 }
 
 fn populate(bed: &mut TestBed, setup: Setup) -> Result<()> {
@@ -180,14 +205,6 @@ fn populate(bed: &mut TestBed, setup: Setup) -> Result<()> {
         )?;
     }
     bed.database.query(AGE_HISTORY).map(drop)
-}
-
-fn read(list: &str, arguments: &[Value<'_>], at_least: usize) -> Result<()> {
-    let found = call(TENANT, &format!("one.vmpool.{list}"), arguments)?
-        .matches("<VM>")
-        .count();
-    ensure!(found >= at_least, "{list} has only {found} machines");
-    Ok(())
 }
 
 /// Drops the indexes of the machines for one half of the turn.

@@ -2,6 +2,7 @@
 //! speed drifts slows both alike.
 
 use std::io::{BufRead as _, BufReader, Write as _};
+use std::iter::repeat_n;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
 use std::thread;
@@ -23,6 +24,19 @@ pub(super) fn take_turns(
     tasks: &[&str],
     rounds: usize,
 ) -> Result<Figures> {
+    take_turns_in_phases(verb, rootfs, bench, &[(tasks, rounds)])
+}
+
+/// Tasks, and the number of their rounds.
+type Phase<'a> = (&'a [&'a str], usize);
+
+/// The same with several phases. All rounds of a phase come before the next one.
+pub(super) fn take_turns_in_phases(
+    verb: &str,
+    rootfs: &Path,
+    bench: &Bench,
+    phases: &[Phase<'_>],
+) -> Result<Figures> {
     let folder = tempfile::tempdir()?;
     let socket = folder.path().join("turns");
     let listener = UnixListener::bind(&socket)?;
@@ -33,7 +47,7 @@ pub(super) fn take_turns(
             let options = [format!("--setup={setup}"), turns.clone()];
             scope.spawn(move || isolated_with(verb, rootfs, bench, &options))
         });
-        let directed = direct(&listener, tasks, rounds);
+        let directed = direct(&listener, phases);
         let mut figures = Figures::new();
         for side in sides {
             figures.extend(side.join().map_err(|_| anyhow!("a side has panicked"))??);
@@ -43,7 +57,7 @@ pub(super) fn take_turns(
 }
 
 /// The sides end when this closes their connections.
-fn direct(listener: &UnixListener, tasks: &[&str], rounds: usize) -> Result<()> {
+fn direct(listener: &UnixListener, phases: &[Phase<'_>]) -> Result<()> {
     let accept = || {
         until("a side", CONNECT_TIMEOUT, || {
             Ok(BufReader::new(listener.accept()?.0))
@@ -51,7 +65,10 @@ fn direct(listener: &UnixListener, tasks: &[&str], rounds: usize) -> Result<()> 
     };
     let mut sides = [accept()?, accept()?];
     sides.iter_mut().try_for_each(wait_until_idle)?;
-    for _ in 0..rounds {
+    for tasks in phases
+        .iter()
+        .flat_map(|(tasks, rounds)| repeat_n(*tasks, *rounds))
+    {
         for task in tasks {
             for side in &mut sides {
                 writeln!(side.get_ref(), "{task}")?;
