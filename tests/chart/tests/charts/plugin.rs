@@ -88,6 +88,26 @@ fn short_reads_upload_the_whole_disk() {
 }
 
 #[test]
+fn a_command_reads_local_files_and_pipes() {
+    let cluster = Cluster::new(&[Object::default()]);
+    cluster.write("run-commands", "");
+    // The pod's onevm prints the file that it is given, if that is a regular one.
+    cluster.write("onevm", "#!/bin/sh\ntest -f \"$2\" && cat \"$2\"\n");
+    let prepare = r"chmod +x onevm; printf 'a\0\r\n\n' >template; mkfifo fifo";
+    cluster.shell(prepare).success().unwrap();
+    for command in [
+        r#""$PLUGIN" onevm create template"#,
+        r#""$PLUGIN" onevm create <(cat template)"#,
+        r#"cat template | "$PLUGIN" onevm create /dev/stdin"#,
+        r#""$PLUGIN" onevm create /dev/stdin <template"#,
+        r#"cat template >fifo & "$PLUGIN" onevm create "$PWD/fifo""#,
+    ] {
+        let output = cluster.shell(&format!("PATH=$PWD:$PATH; {command}"));
+        assert_eq!(output.success().unwrap(), "a\0\r\n\n", "{command}");
+    }
+}
+
+#[test]
 fn the_report_shows_only_allowed_values() {
     let cluster = Cluster::new(&[Object::default()]);
     cluster.write(

@@ -3,8 +3,8 @@
 
 a command of onepod:
   arguments: host check
-  prints: <--namespace><default><exec><--stdin><one-0><--container><opennebula><--><onepod><host><check>
-a command copied from a message: {arguments: onepod logs -n 5, prints: <--><onepod><logs><-n><5>}
+  prints: <--namespace><default><exec><--stdin><one-0><--container><opennebula><--><env><KUBECTL_OPENNEBULA=kubectl opennebula><onepod><host><check>
+a command copied from a message: {arguments: onepod logs -n 5, prints: opennebula><onepod><logs><-n><5>}
 blanks, quotes and empty arguments:
   arguments: onevm 'a  b' "it's" '"c"' '' '*' '$HOME'
   prints: <--><onevm><a  b><it's><"c"><><*><$HOME>
@@ -21,7 +21,7 @@ a value after -n=: {arguments: status -n=prod, prints: <--namespace><prod><exec>
 a namespace after OpenNebula's command: {arguments: onevm list --namespace=prod, prints: <--namespace><prod><exec>}
 lines and a namespace:
   arguments: logs -n 50 -n prod oned
-  prints: <prod><exec><--stdin><one-0><--container><opennebula><--><onepod><logs><-n><50><oned>
+  prints: <prod><exec><--stdin><one-0><--container><opennebula><--><env><KUBECTL_OPENNEBULA=kubectl opennebula --namespace=prod><onepod><logs><-n><50><oned>
 OpenNebula's -n: {arguments: onevm list -n --csv, prints: <onevm><list><-n><--csv>}
 OpenNebula's --context: {arguments: onevm create --context A=b, prints: <create><--context><A=b>}
 OneKS's --kubeconfig: {arguments: oneks show cluster 1 --kubeconfig, prints: <1><--kubeconfig>}
@@ -41,6 +41,14 @@ advice for the same cloud, without a token:
   prints: <KUBECTL_OPENNEBULA=kubectl opennebula --token=HIDDEN --namespace=prod>
 a local disk: {arguments: upload --name a front-ends, prints: <onepod><upload><--size>}
 a disk in the pod: {arguments: upload /var/tmp/absent --name front-ends, prints: <onepod><upload></var/tmp/absent>}
+a disk from a pipe: {arguments: upload /dev/stdin < <(yes), code: 64, prints: "/dev/stdin is no regular file, so add --size"}
+a disk from a dash: {arguments: upload - < <(yes), code: 64, prints: add --size}
+a disk from a process: {arguments: upload <(yes), code: 64, prints: add --size}
+a device: {arguments: upload /dev/zero, code: 64, prints: add --size}
+a pipe with its size: {arguments: upload --size 9 <(seq 100) --name large, prints: "292"}
+the input with its size: {arguments: upload --size 9 large < <(seq 100), prints: "292"}
+a folder as a disk: {arguments: upload ., code: 64, prints: is a folder}
+advice of an upload: {arguments: -n prod upload front-ends, prints: <KUBECTL_OPENNEBULA=kubectl opennebula --namespace=prod>}
 a local archive: {arguments: import front-ends, prints: "write: - < front-ends"}
 an import whose exit code is lost: {arguments: import --compare - <front-ends, code: 1, prints: has not reported a success}
 a declaration whose exit code is lost: {arguments: cloud apply --file=- <front-ends, code: 1, prints: has not reported a success}
@@ -54,6 +62,15 @@ a template after a rare flag: {arguments: onevm create --vnc ./front-ends, code:
 a short option's value that is also a path: {arguments: onevm create -m ./front-ends, prints: <--><onevm><create><-m><./front-ends>}
 a value that is also a path: {arguments: onevm create --init ./front-ends, prints: <--><onevm><create><--init><./front-ends>}
 a password that is also a path: {arguments: oneuser create a ./front-ends, prints: <--><oneuser><create><a><./front-ends>}
+a password in a file: {arguments: oneuser passwd tom front-ends --read-file, code: 1, prints: did not arrive whole}
+a password in a file for another driver: {arguments: oneuser chauth tom core front-ends -r, code: 1, prints: did not arrive whole}
+a proxy certificate: {arguments: oneuser login tom --proxy front-ends, code: 1, prints: did not arrive whole}
+an endless template: {arguments: onevm create <(yes), prints: "is not sent, because it is larger than 8 MiB"}
+a file that a failed command has not got:
+  arguments: onedb restore front-ends --fail
+  code: 3
+  prints: exec -- sh -c 'cat >/tmp/input' <front-ends
+a pipe that a failed command has not got: {arguments: onedb restore <(echo) --fail, code: 3, prints: and was not sent}
 no command: {arguments: -n prod, code: 64, prints: Usage}
 the plugin's help: {arguments: --help, prints: Usage}
 a command's help: {arguments: status --help, prints: <status><--help>}
