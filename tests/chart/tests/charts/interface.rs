@@ -58,3 +58,24 @@ fn the_interfaces_of_the_releases_are_whole() {
     };
     assert_eq!(list.lines().filter(is_gone).collect::<Vec<_>>(), [""; 0]);
 }
+
+#[test]
+fn the_page_on_compatibility_names_every_own_file_table_and_index() {
+    let page = text("docs/compatibility.md");
+    for (source, before, prefix) in [
+        ("onepod-os/src/paths.rs", "\"var/lib/one/.onepod/", ""),
+        ("onepod-database/src/tables.rs", "= \"onepod_", "onepod_"),
+        ("onepod-database/src/indexes.rs", "(\"onepod_", "onepod_"),
+        ("onepod-database/src/zone.rs", "= \"ONEPOD_", "ONEPOD_"),
+    ] {
+        let code = text(format!("crates/{source}"));
+        assert!(code.contains(before), "{source} has no {before}");
+        for rest in code.split(before).skip(1) {
+            let name = format!("`{prefix}{}", rest.split('"').next().unwrap());
+            let is_named = ['`', '/']
+                .iter()
+                .any(|end| page.contains(&format!("{name}{end}")));
+            assert!(is_named, "docs/compatibility.md lacks {name}` of {source}");
+        }
+    }
+}
