@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use onepod_os::paths::Paths;
 use onepod_settings::{Database, Settings};
 
-use crate::objects::element;
+use crate::document::element;
 use crate::query::{self, QueryError};
 
 /// By id, the `LCM_STATE` of each virtual machine that is active but not running, and 0 for a pending one.

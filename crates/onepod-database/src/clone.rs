@@ -5,7 +5,7 @@
 use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 
-use super::{federation, objects, query};
+use super::{datastores, federation, query};
 
 /// Begins the name of a driver that does not exist. oned monitors a datastore in every state, and `dummy` would report success.
 const NO_DRIVER: &str = "clone-of-";
@@ -25,8 +25,8 @@ pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String
         .fold("body".to_owned(), |body, driver| {
             format!("REPLACE({body}, '<{driver}><![CDATA[', '<{driver}><![CDATA[{NO_DRIVER}')")
         });
-    for (datastore, id) in objects::datastores(settings, paths).await? {
-        if !objects::is_local(&datastore) && !datastore.contains(NO_DRIVER) {
+    for (datastore, id) in datastores::list(settings, paths).await? {
+        if !datastores::is_local(&datastore) && !datastore.contains(NO_DRIVER) {
             statements.push(format!(
                 "UPDATE datastore_pool SET body = {body} WHERE oid = {id}"
             ));

@@ -4,8 +4,6 @@
 //! collides with an object, and fails with an empty message. The proxy prevents the reset, but not for sqlite, and not in a database that oned
 //! has used without the proxy.
 
-use std::collections::BTreeMap;
-
 use onepod_os::paths::Paths;
 use onepod_os::wakeups::{self, BEAT};
 use onepod_settings::Settings;
@@ -15,34 +13,9 @@ use tokio::time::sleep_until;
 use super::ids::high_water;
 use super::query::{self, QueryError};
 
-/// The last id that each pool has given out, by the name of the pool's table.
-pub type Counters = BTreeMap<String, i32>;
+pub(crate) mod table;
 
-/// A pool that has never had an object has no counter.
-pub async fn read(settings: &Settings, paths: &Paths) -> Result<Counters, QueryError> {
-    let query = "SELECT tablename, CAST(last_oid AS CHAR) FROM pool_control";
-    Ok(query::numbers(query, settings, paths)
-        .await?
-        .into_iter()
-        .collect())
-}
-
-/// Sets the counter of a pool. oned must not run.
-pub async fn set(
-    pool: &'static str,
-    last: i32,
-    settings: &Settings,
-    paths: &Paths,
-) -> Result<(), QueryError> {
-    let replace = format!("REPLACE INTO pool_control (tablename, last_oid) VALUES ('{pool}', {last})");
-    query::execute(&[&replace], settings, paths).await
-}
-
-/// Raises a pool's entry of `counters` to `id`, unless the entry is higher already.
-pub fn include(counters: &mut Counters, pool: &str, id: i32) {
-    let last = counters.entry(pool.to_owned()).or_insert(id);
-    *last = id.max(*last);
-}
+pub use table::{Counters, include, read, set};
 
 /// Repairs the counters every minute and copies them to the volume, until it is dropped.
 pub async fn watch(settings: &Settings, paths: &Paths, board: &StatusBoard) {

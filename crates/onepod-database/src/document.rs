@@ -6,6 +6,13 @@ pub fn attribute<'a>(document: &'a str, name: &str) -> &'a str {
     value
 }
 
+/// The text of the first element with this name. oned writes its own elements before those of the template.
+pub(crate) fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
+    let (_, rest) = xml.split_once(&format!("<{name}>"))?;
+    let (text, _) = rest.split_once(&format!("</{name}>"))?;
+    Some(text.trim_start_matches("<![CDATA[").trim_end_matches("]]>"))
+}
+
 /// The document without an attribute, and the attribute's value.
 pub(crate) fn take<'a>(body: &'a str, attribute: &str) -> (String, &'a str) {
     let found = body.split_once(&format!("<{attribute}>"));

@@ -8,7 +8,7 @@ use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
 use onepod_settings::{Settings, federation};
 
-use crate::counters::{self, Counters};
+use crate::counters::table::{self as counters, Counters};
 use crate::federation::SHARED_TABLES;
 use crate::query;
 

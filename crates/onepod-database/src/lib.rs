@@ -22,6 +22,7 @@ mod compat;
 pub mod contents;
 pub mod context_grants;
 pub mod counters;
+mod datastores;
 mod document;
 pub mod dump;
 pub mod encoded_twice;

@@ -11,7 +11,8 @@ use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 use onepod_status::ObjectKind;
 
-use crate::objects::{datastores, element, is_local};
+use crate::datastores::{self, is_local};
+use crate::document::element;
 use crate::query::{self, QueryError};
 
 /// The key of oned.conf, and its default.
@@ -103,7 +104,7 @@ pub fn location_in(oned_conf: &[u8]) -> Result<PathBuf, BoxError> {
 }
 
 pub(crate) async fn images(settings: &Settings, paths: &Paths) -> Result<Vec<LocalFile>, QueryError> {
-    let all = datastores(settings, paths).await?.into_iter();
+    let all = datastores::list(settings, paths).await?.into_iter();
     let local = all
         .filter_map(|(body, id)| is_local(&body).then_some(id))
         .collect();

@@ -7,7 +7,7 @@ use onepod_os::paths::Paths;
 use onepod_settings::Settings;
 use serde::{Deserialize, Serialize};
 
-use crate::counters::{self, Counters};
+use crate::counters::table::{self as counters, Counters};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
