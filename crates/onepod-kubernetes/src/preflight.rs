@@ -31,6 +31,7 @@ mod admission;
 mod cluster;
 mod data;
 mod database;
+mod datastores;
 #[cfg(test)]
 mod fixture;
 mod installed_files;

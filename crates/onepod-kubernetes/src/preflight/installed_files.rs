@@ -1,14 +1,12 @@
 //! Asks the installed release's database which images and disks are on the front-end.
 
-use std::path::{Path, PathBuf};
-
-use onepod_database::local_files::{self, DEFAULT_LOCATION, LOCATION_KEY, LocalFile};
+use onepod_database::local_files::{self, LocalFile};
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
-use onepod_settings::overrides::Overrides;
 use onepod_settings::{Database, Settings};
 
 use super::database::{Login, is_in_pod};
+use super::datastores::datastore_location;
 use super::upgrade::Upgrade;
 use super::workload::{Component, Side, Workload};
 
@@ -57,20 +55,4 @@ fn settings_of(upgrade: &Upgrade<'_>, front_end: &Workload) -> Result<Settings, 
         ))
     };
     Ok(onepod_settings::load(LOGIN.into_iter().filter_map(variable))?)
-}
-
-/// Where oned of this front-end has its datastores: by a mounted oned.conf, by the overrides, or by default.
-pub(super) fn datastore_location(upgrade: &Upgrade<'_>, front_end: &Workload) -> PathBuf {
-    let content = |path: &str| upgrade.file(front_end, Path::new(path))?.value;
-    let mounted =
-        content("/etc/one/oned.conf").and_then(|text| local_files::location_in(text.as_bytes()).ok());
-    let overridden = || {
-        let overrides = Overrides::parse(&content(&upgrade.value(front_end, "ONEPOD_CONFIG")?)?).ok()?;
-        overrides.text("oned", LOCATION_KEY).map(PathBuf::from)
-    };
-    mounted
-        .or_else(overridden)
-        .unwrap_or_else(|| DEFAULT_LOCATION.into())
-        .components()
-        .collect()
 }

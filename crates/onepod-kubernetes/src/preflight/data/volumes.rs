@@ -7,7 +7,7 @@ use onepod_database::local_files::LocalFile;
 use onepod_status::ObjectKind;
 
 use super::{Content, Data, Evidence, Move};
-use crate::preflight::installed_files::datastore_location;
+use crate::preflight::datastores::datastore_location;
 use crate::preflight::objects::{Id, Object};
 use crate::preflight::upgrade::Upgrade;
 use crate::preflight::workload::{
