@@ -10,41 +10,17 @@ use super::{Driver, Host, HostName, HostState, monitor_log};
 mod front_end;
 mod key_exchange;
 mod manifest;
+pub(crate) mod names;
 pub(crate) mod probe;
 pub(crate) mod verdict;
 pub mod visit;
 
 pub use front_end::FrontEnd;
 pub(crate) use front_end::hosts_without_data;
+pub use names::Check;
 
 /// Each host is tried with this many others: all pairs would be too many connections in a large cluster.
 const MAX_PEERS: usize = 3;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
-#[serde(rename_all = "kebab-case")]
-pub enum Check {
-    Ssh,
-    Uid,
-    Version,
-    Libvirt,
-    Virtualization,
-    SshToFrontEnd,
-    SshToHosts,
-    MonitoringTcp,
-    MonitoringUdp,
-    Onegate,
-    State,
-    Console,
-    Remotes,
-    Migration,
-}
-
-impl Check {
-    pub fn name(self) -> String {
-        let value = clap::ValueEnum::to_possible_value(&self);
-        value.map(|value| value.get_name().to_owned()).unwrap_or_default()
-    }
-}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]

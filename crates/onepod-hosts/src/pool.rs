@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use one_xmlrpc::{Client, Object, Pool, fields};
 
-use crate::check::Check;
+use crate::check::names::Check;
 use crate::{Host, HostState};
 
 /// The driver of hosts that do not exist.

@@ -25,16 +25,17 @@ use crate::check::{self, FrontEnd};
 use crate::fencing::policy::{Policy, Silence};
 use crate::fencing::witnesses::Contact;
 use crate::pool::{self, Member, Members};
-use crate::sync::Pod;
 use crate::{API_TIMEOUT, HostState, onegate, repair};
 
 mod decide;
 mod heartbeat;
 mod observe;
+pub(crate) mod pod;
 mod report;
 pub(crate) mod requests;
 mod worker;
 
+use pod::Pod;
 use report::Report;
 use requests::Requests;
 

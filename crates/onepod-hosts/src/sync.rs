@@ -11,29 +11,10 @@ use onepod_settings::Settings;
 use onepod_status::StatusBoard;
 
 use crate::directories::Directories;
+pub use crate::reconcile::pod::Pod;
 pub use crate::reconcile::requests::look_again;
 use crate::reconcile::{self, Shared};
 use crate::{HostName, repair};
-
-/// What changes while the pod runs.
-pub trait Pod: Sync {
-    /// With the database's current password.
-    fn settings(&self) -> Settings;
-
-    /// Whether this front-end is ready, and no rollback of an upgrade is expected.
-    fn is_in_charge(&self) -> bool;
-}
-
-/// A front-end without a supervisor.
-impl Pod for Settings {
-    fn settings(&self) -> Settings {
-        self.clone()
-    }
-
-    fn is_in_charge(&self) -> bool {
-        true
-    }
-}
 
 pub struct HostSync {
     settings: Settings,

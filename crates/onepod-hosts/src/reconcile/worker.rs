@@ -11,14 +11,15 @@ use tokio::time::{Instant, sleep};
 use super::decide::{Action, Memory, Observation, Repair, Situation, decide};
 use super::heartbeat::Heartbeat;
 use super::observe::Look;
+use super::pod::Pod;
 use super::report::Report;
+use super::requests::look_again;
 use super::{Cloud, Shared};
 use crate::check::{Check, FrontEnd};
 use crate::fencing::policy::Silence;
 use crate::fencing::witnesses::{Contact, Doubt};
 use crate::fencing::{Attempt, Fencer, Resumed};
 use crate::pool::Member;
-use crate::sync::{Pod, look_again};
 use crate::{HostState, repair};
 
 /// Switching this timer off also stops the repairs.
