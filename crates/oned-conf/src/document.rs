@@ -3,9 +3,10 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use crate::contents::Contents;
 use crate::error::{ParseError, ParseErrorKind};
 use crate::parse;
-use crate::syntax::{Attribute, Scalar, Value, Vector};
+use crate::syntax::{Attribute, Scalar, Value};
 use crate::value::decode;
 
 /// A file of OpenNebula's configuration grammar, byte for byte.
@@ -16,6 +17,8 @@ use crate::value::decode;
 pub struct Document {
     pub(crate) text: String,
     pub(crate) attributes: Vec<Attribute>,
+    /// The values of `attributes`, under the same numbers.
+    pub(crate) contents: Contents,
 }
 
 /// What an attribute holds.
@@ -40,7 +43,25 @@ impl Document {
 
     pub(crate) fn from_text(text: String) -> Result<Self, ParseError> {
         let attributes = parse::attributes(&text)?;
-        Ok(Self { text, attributes })
+        let mut document = Self {
+            text,
+            attributes,
+            contents: Contents::default(),
+        };
+        let mut contents = Contents::default();
+        for (name, content) in document.attributes() {
+            match content {
+                Content::Single(value) => contents.push_single(name, &value),
+                Content::Vector(keys) => {
+                    let entries = keys
+                        .into_iter()
+                        .map(|(key, value)| (key.to_owned(), value.into_owned()));
+                    contents.push_vector(name, entries);
+                }
+            }
+        }
+        document.contents = contents;
+        Ok(document)
     }
 
     /// The text: what was read, with the edits made since.
@@ -58,28 +79,21 @@ impl Document {
     /// The value of a single attribute; `None` when the name is absent or its first attribute is a vector.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<Cow<'_, str>> {
-        match &self.first(name)?.1.value {
-            Value::Single(scalar) => Some(self.read(scalar)),
-            Value::Vector(_) => None,
-        }
+        self.contents
+            .single(self.contents.first(name)?)
+            .map(Cow::Borrowed)
     }
 
     /// All values of a single attribute that is meant to be repeated (`VM_RESTRICTED_ATTR`), in order.
     pub fn get_all(&self, name: &str) -> impl Iterator<Item = Cow<'_, str>> {
-        self.named(name)
-            .filter_map(|(_, attribute)| match &attribute.value {
-                Value::Single(scalar) => Some(self.read(scalar)),
-                Value::Vector(_) => None,
-            })
+        let numbers = self.contents.singles(name);
+        numbers.filter_map(|number| self.contents.single(number).map(Cow::Borrowed))
     }
 
     /// A key of a vector; `None` when the first attribute of that name is not a vector or has no such key.
     #[must_use]
     pub fn get_in(&self, vector: &str, key: &str) -> Option<Cow<'_, str>> {
-        match &self.first(vector)?.1.value {
-            Value::Vector(vector) => self.read_key(vector, key),
-            Value::Single(_) => None,
-        }
+        self.read_key(self.contents.first(vector)?, key)
     }
 
     /// A key of the first of the repeated vectors whose `selector_key` has the value `selector_value`.
@@ -91,8 +105,7 @@ impl Document {
         selector_value: &str,
         key: &str,
     ) -> Option<Cow<'_, str>> {
-        let (_, vector) = self.selected(vector, selector_key, selector_value)?;
-        self.read_key(vector, key)
+        self.read_key(self.contents.selected(vector, selector_key, selector_value)?, key)
     }
 
     /// Everything in the file, in its order and with names as written, including repetitions that have no effect.
@@ -115,7 +128,7 @@ impl Document {
     /// Whether the file has an attribute of that name, single or vector.
     #[must_use]
     pub fn contains(&self, name: &str) -> bool {
-        self.first(name).is_some()
+        self.contents.first(name).is_some()
     }
 
     pub(crate) fn name(&self, attribute: &Attribute) -> &str {
@@ -126,41 +139,8 @@ impl Document {
         decode(&self.text[scalar.content()])
     }
 
-    /// The index of the first entry of that key, which wins.
-    pub(crate) fn key_index(&self, vector: &Vector, key: &str) -> Option<usize> {
-        vector
-            .entries
-            .iter()
-            .position(|entry| self.text[entry.key.clone()].eq_ignore_ascii_case(key))
-    }
-
-    pub(crate) fn read_key(&self, vector: &Vector, key: &str) -> Option<Cow<'_, str>> {
-        let index = self.key_index(vector, key)?;
-        Some(self.read(&vector.entries.get(index)?.value))
-    }
-
-    pub(crate) fn named(&self, name: &str) -> impl Iterator<Item = (usize, &Attribute)> {
-        self.attributes
-            .iter()
-            .enumerate()
-            .filter(move |(_, attribute)| self.name(attribute).eq_ignore_ascii_case(name))
-    }
-
-    pub(crate) fn first(&self, name: &str) -> Option<(usize, &Attribute)> {
-        self.named(name).next()
-    }
-
-    pub(crate) fn vectors(&self, name: &str) -> impl Iterator<Item = (usize, &Vector)> {
-        self.named(name)
-            .filter_map(|(index, attribute)| match &attribute.value {
-                Value::Vector(vector) => Some((index, vector)),
-                Value::Single(_) => None,
-            })
-    }
-
-    pub(crate) fn selected(&self, name: &str, key: &str, value: &str) -> Option<(usize, &Vector)> {
-        self.vectors(name)
-            .find(|(_, vector)| self.read_key(vector, key).is_some_and(|found| found == value))
+    fn read_key(&self, number: usize, key: &str) -> Option<Cow<'_, str>> {
+        self.contents.keys(number)?.get(key).map(Cow::Borrowed)
     }
 }
 

@@ -1,6 +1,7 @@
 //! The grammar of `oned.conf` and `monitord.conf`: a lossless parser and typed edits.
 //!
 //! [`Document::parse`] keeps every byte; an edit changes, adds or removes one value and keeps comments and layout.
+//! An [`Editor`] makes many edits in one pass over the text.
 //! Reading follows OpenNebula's own scanner (`src/parsers/template_parser.l` and `template_syntax.y`): names are
 //! upper-cased, the first value of a name wins, the only escape is `\"`. Text that OpenNebula would silently drop or
 //! misread is refused with its line and the reason, both when reading and when writing.
@@ -22,9 +23,12 @@
 //!
 //! Out of scope: I/O, the names of attributes, and which values are valid. `one_drs.conf`, in the same folder, is YAML.
 
+mod contents;
 mod document;
 mod edit;
+mod editor;
 mod error;
+mod layout;
 mod parse;
 mod placement;
 mod removal;
@@ -33,5 +37,6 @@ mod syntax;
 mod value;
 
 pub use document::{Content, Document};
+pub use editor::Editor;
 pub use error::{EditError, Inexpressible, ParseError, ParseErrorKind};
 pub use value::check_value;

@@ -10,8 +10,7 @@ use crate::syntax::Value;
 impl Document {
     /// Removes every attribute of a name, so that OpenNebula's default applies.
     pub fn remove(&mut self, name: &str) -> Result<bool, EditError> {
-        let indices: Vec<usize> = self.named(name).map(|(index, _)| index).collect();
-        self.remove_attributes(&indices, name)
+        self.edit(|editor| Ok(editor.remove(name)))
     }
 
     /// Removes all of the repeated vectors whose `selector_key` has the value `selector_value`.
@@ -21,16 +20,12 @@ impl Document {
         selector_key: &str,
         selector_value: &str,
     ) -> Result<bool, EditError> {
-        let selected = self
-            .vectors(vector)
-            .filter(|(_, found)| self.read_key(found, selector_key).as_deref() == Some(selector_value));
-        let indices: Vec<usize> = selected.map(|(index, _)| index).collect();
-        self.remove_attributes(&indices, vector)
+        self.edit(|editor| Ok(editor.remove_where(vector, selector_key, selector_value)))
     }
 
     /// Removes a key from the vector that takes effect.
     pub fn remove_in(&mut self, vector: &str, key: &str) -> Result<bool, EditError> {
-        let index = self.first(vector).map(|(index, _)| index);
+        let index = self.contents.first(vector);
         index.map_or(Ok(false), |index| self.remove_key(index, key))
     }
 
@@ -42,25 +37,8 @@ impl Document {
         selector_value: &str,
         key: &str,
     ) -> Result<bool, EditError> {
-        let index = self
-            .selected(vector, selector_key, selector_value)
-            .map(|(index, _)| index);
+        let index = self.contents.selected(vector, selector_key, selector_value);
         index.map_or(Ok(false), |index| self.remove_key(index, key))
-    }
-
-    fn remove_attributes(&mut self, indices: &[usize], name: &str) -> Result<bool, EditError> {
-        if indices.is_empty() {
-            return Ok(false);
-        }
-        let mut splices = Vec::new();
-        let mut expected = self.readings();
-        for index in indices.iter().rev() {
-            let attribute = &self.attributes[*index];
-            splices.push(self.removal(attribute.name.start..attribute.end()));
-            expected.remove(*index);
-        }
-        *self = self.checked(splices, &expected, &name.to_ascii_uppercase())?;
-        Ok(true)
     }
 
     /// A repetition of the key would take effect in its place, so all are removed.
@@ -72,7 +50,7 @@ impl Document {
         else {
             return Err(EditError::IsSingle(name));
         };
-        let Some(position) = self.key_index(vector, key) else {
+        let Some(position) = self.contents.keys(index).and_then(|keys| keys.position(key)) else {
             return Ok(false);
         };
         keys.remove(position);

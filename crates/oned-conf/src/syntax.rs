@@ -1,6 +1,6 @@
 //! The parts of a parsed file, as byte ranges of the text.
 //!
-//! Nothing here owns or decodes text; `document.rs` reads through these ranges, `edit.rs` splices at them.
+//! Nothing here owns or decodes text; `document.rs` reads through these ranges, `layout.rs` splices at them.
 
 use std::ops::Range;
 

@@ -2,26 +2,21 @@
 
 use std::borrow::Cow;
 
-use oned_conf::{Content, Document, EditError};
+use oned_conf::{Document, EditError, Editor};
 use onepod_settings::overrides::{Operation, Override, Place};
 use onepod_settings::vendor::{Grammar, is_repeated};
 
-use super::{Edit, Edited, Problem, conflicts};
+use super::{Edit, Edited, Problem, conflicts, with_first_failure};
+
+/// A warning lists at most this many vectors. Each key can have such a warning.
+const MAX_LISTED_VECTORS: usize = 40;
 
 pub(super) fn edit(text: &str, edits: &[Edit]) -> Result<Edited, Problem> {
-    let mut document = Document::parse(text)?;
-    let other = edits.iter().filter(|edit| !has_value(&document, &edit.value));
+    let original = Document::parse(text)?;
+    let other = edits.iter().filter(|edit| !has_value(&original, &edit.value));
     let keys = other.map(|edit| edit.value.place.to_string()).collect();
-    let mut doubts = Vec::new();
-    // The keys of a new vector are written together.
-    for group in edits.chunk_by(|a, b| a.value.creates_vector && is_same_vector(&a.value, &b.value)) {
-        let [first, ..] = group else { continue };
-        doubts.extend(ambiguous(&document, first));
-        write(&mut document, group).map_err(|reason| failed(first, reason))?;
-    }
-    // As OpenNebula will read it.
+    let (document, mut doubts) = with_first_failure(edits, |edits| write_all(&original, edits))?;
     let text = document.to_string();
-    let document = Document::parse(&text)?;
     if let Some(lost) = edits.iter().find(|edit| !has_value(&document, &edit.value)) {
         return Err(Problem::NotApplied {
             setting: lost.setting.clone(),
@@ -34,16 +29,35 @@ pub(super) fn edit(text: &str, edits: &[Edit]) -> Result<Edited, Problem> {
     }
 }
 
-fn write(document: &mut Document, group: &[Edit]) -> Result<(), EditError> {
+/// The document as OpenNebula will read it, and the doubts about the edits.
+fn write_all(original: &Document, edits: &[Edit]) -> Result<(Document, Vec<Problem>), Problem> {
+    let Some(last) = edits.last() else {
+        return Ok((original.clone(), Vec::new()));
+    };
+    let mut editor = Editor::new(original);
+    let mut doubts = Vec::new();
+    // The keys of a new vector are written together.
+    for group in edits.chunk_by(|a, b| a.value.creates_vector && is_same_vector(&a.value, &b.value)) {
+        let [first, ..] = group else { continue };
+        doubts.extend(ambiguous(&editor, first));
+        write(&mut editor, group).map_err(|reason| failed(first, reason))?;
+    }
+    Ok((editor.finish().map_err(|reason| failed(last, reason))?, doubts))
+}
+
+fn write(editor: &mut Editor<'_>, group: &[Edit]) -> Result<(), EditError> {
     let [Edit { value: one, .. }, ..] = group else {
         return Ok(());
     };
     let texts = one.texts(Grammar::Attributes);
     let text = texts.join(",");
     match (one.place.path.as_slice(), &one.place.selection) {
-        ([vector], _) if one.operation == Operation::Remove => texts
-            .iter()
-            .try_for_each(|name| document.remove_where(vector, "NAME", name).map(drop)),
+        ([vector], _) if one.operation == Operation::Remove => {
+            for name in &texts {
+                editor.remove_where(vector, "NAME", name);
+            }
+            Ok(())
+        }
         ([vector, _], Some(selection)) if one.creates_vector => {
             let keys: Vec<(&str, String)> = group
                 .iter()
@@ -53,18 +67,18 @@ fn write(document: &mut Document, group: &[Edit]) -> Result<(), EditError> {
                 })
                 .collect();
             let keys: Vec<(&str, &str)> = keys.iter().map(|(key, text)| (*key, text.as_str())).collect();
-            document.put_vector(vector, &selection.key, &selection.value, &keys)
+            editor.put_vector(vector, &selection.key, &selection.value, &keys)
         }
         ([vector, key], Some(selection)) => {
-            document.set_in_where(vector, &selection.key, &selection.value, key, &text)
+            editor.set_in_where(vector, &selection.key, &selection.value, key, &text)
         }
-        ([vector, key], None) if document.contains(vector) => document.set_in(vector, key, &text),
-        ([vector, key], None) => document.add_vector(vector, &[(key, &text)]),
+        ([vector, key], None) if editor.contains(vector) => editor.set_in(vector, key, &text),
+        ([vector, key], None) => editor.add_vector(vector, &[(key, &text)]),
         ([name, ..], _) if is_repeated(name) => {
             let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-            document.set_all(name, &texts)
+            editor.set_all(name, &texts)
         }
-        ([name, ..], _) => document.set(name, &text),
+        ([name, ..], _) => editor.set(name, &text),
         ([], _) => Ok(()),
     }
 }
@@ -103,27 +117,18 @@ fn is_same_vector(a: &Override, b: &Override) -> bool {
 }
 
 /// The problem of a key that several vectors have, without a selection of one of them.
-fn ambiguous(document: &Document, edit: &Edit) -> Option<Problem> {
+fn ambiguous(editor: &Editor<'_>, edit: &Edit) -> Option<Problem> {
     let Place { path, selection } = &edit.value.place;
     let [vector, key] = path.as_slice() else {
         return None;
     };
-    let value_of = |keys: &[(&str, Cow<'_, str>)], wanted: &str| {
-        let found = keys.iter().find(|(key, _)| key.eq_ignore_ascii_case(wanted));
-        found.map(|(_, value)| value.clone().into_owned())
-    };
-    let vectors = document.attributes().filter_map(|(name, content)| match content {
-        Content::Vector(keys) if name.eq_ignore_ascii_case(vector) => Some(keys),
-        _ => None,
-    });
-    let selected = vectors.filter(|keys| {
-        selection
-            .as_ref()
-            .is_none_or(|wanted| value_of(keys, &wanted.key).as_ref() == Some(&wanted.value))
-    });
-    let names: Vec<String> = selected
-        .map(|keys| value_of(&keys, "NAME").unwrap_or_else(|| "(without a NAME)".to_owned()))
-        .collect();
+    let selection = selection
+        .as_ref()
+        .map(|wanted| (wanted.key.as_str(), wanted.value.as_str()));
+    let mut selected = editor.vector_names(vector, selection);
+    let listed = selected.by_ref().take(MAX_LISTED_VECTORS);
+    let mut names: Vec<&str> = listed.map(|name| name.unwrap_or("(without a NAME)")).collect();
+    names.extend(selected.next().map(|_| "and more"));
     (names.len() > 1).then(|| Problem::Ambiguous {
         setting: edit.setting.clone(),
         vector: vector.clone(),

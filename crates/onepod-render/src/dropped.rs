@@ -1,7 +1,7 @@
 //! Warnings about lists of the vendor's that a value replaces: which of their entries are removed.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use oned_conf::Document;
 use onepod_settings::overrides::{Operation, Override};
@@ -26,9 +26,10 @@ pub(super) fn warnings(file: &File, values: &[Override], text: &str) -> Vec<Stri
         values.filter_map(|one| in_yaml(&content, one)).collect()
     };
     let sentence = |(place, [old, new]): (String, [Vec<String>; 2])| {
+        let new: HashSet<String> = new.into_iter().collect();
         let removed: Vec<&str> = old
             .iter()
-            .filter(|entry| !new.contains(entry))
+            .filter(|entry| !new.contains(*entry))
             .map(String::as_str)
             .collect();
         let verb = if removed.len() == 1 { "is" } else { "are" };

@@ -220,6 +220,25 @@ pub fn plan(settings: &Settings, release: &str, from: &Path, to: &Path) -> Resul
     }
 }
 
+/// Makes all edits in one attempt. The result of an attempt is checked only as a whole, and an error blames the last edit, so after a
+/// failure a binary search finds the shortest series that fails.
+fn with_first_failure<T>(
+    edits: &[Edit],
+    attempt: impl Fn(&[Edit]) -> Result<T, Problem>,
+) -> Result<T, Problem> {
+    attempt(edits).map_err(|mut problem| {
+        let (mut working, mut failing) = (0, edits.len());
+        while working + 1 < failing {
+            let middle = working.midpoint(failing);
+            match attempt(&edits[..middle]) {
+                Ok(_) => working = middle,
+                Err(earlier) => (failing, problem) = (middle, earlier),
+            }
+        }
+        problem
+    })
+}
+
 /// The values of a section as the file writes them, and an error for each that has a wrong type.
 fn typed(keys: &KnownKeys, file: &File, given: Vec<Override>) -> (Vec<Override>, Vec<String>) {
     let mut values = Vec::new();

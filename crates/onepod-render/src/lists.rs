@@ -1,6 +1,7 @@
 //! Adds entries to the vendor's lists and removes some: `NAME+` and `NAME-` become the whole list that the file gets.
 
 use std::borrow::Cow;
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use oned_conf::{Content, Document};
 use onepod_os::error::{BoxError, fail};
@@ -26,9 +27,12 @@ pub(super) fn resolve(file: &File, values: &[Override], text: &str) -> Resolved 
     let document = (!is_yaml).then(|| Document::parse(text).ok()).flatten();
     let content = is_yaml.then(|| yaml::read(text).ok()).flatten();
     let mut resolved = Resolved::default();
+    // A result is taken out again when a second change of its place goes on with it.
+    let mut results: Vec<Option<Override>> = Vec::new();
+    let mut positions: HashMap<_, usize> = HashMap::new();
     for one in values {
         if one.operation == Operation::Set {
-            resolved.values.push(one.clone());
+            results.push(Some(one.clone()));
             continue;
         }
         let mut change = Change {
@@ -37,15 +41,20 @@ pub(super) fn resolve(file: &File, values: &[Override], text: &str) -> Resolved 
             absent: Vec::new(),
         };
         // Of an addition and a removal, the second goes on with the result of the first.
-        let earlier = resolved.values.iter().position(|other| other.place == one.place);
-        let earlier = earlier.map(|index| resolved.values.remove(index).value);
+        let earlier = positions
+            .remove(&one.place)
+            .and_then(|position| results[position].take());
+        let earlier = earlier.map(|earlier| earlier.value);
         let result = match (&document, &content) {
             (Some(document), _) => change.in_attributes(document, earlier),
             (_, Some(content)) => change.in_yaml(earlier.as_ref().or(yaml::find(content, &one.place.path))),
             _ => continue,
         };
         match result {
-            Ok(one) => resolved.values.push(one),
+            Ok(result) => {
+                positions.insert(&one.place, results.len());
+                results.push(Some(result));
+            }
             Err(problem) => resolved.errors.push(format!("{}: {one} {problem}", file.section)),
         }
         if !change.absent.is_empty() {
@@ -58,6 +67,7 @@ pub(super) fn resolve(file: &File, values: &[Override], text: &str) -> Resolved 
             ));
         }
     }
+    resolved.values = results.into_iter().flatten().collect();
     resolved
 }
 
@@ -109,29 +119,39 @@ impl Change<'_> {
     /// Changes the lists behind the options of a driver, as in `-t 15 -d a,b`.
     fn in_arguments(&mut self, old: &str, given: &str) -> Result<String, BoxError> {
         let mut words: Vec<String> = old.split_ascii_whitespace().map(str::to_owned).collect();
+        let mut positions = HashMap::new();
+        for (position, word) in old.split_ascii_whitespace().enumerate() {
+            positions.entry(word).or_insert(position);
+        }
+        // By the position of their option, so that a list is changed once, however often its option is given.
+        let mut changes: BTreeMap<usize, Vec<String>> = BTreeMap::new();
         let given: Vec<&str> = given.split_ascii_whitespace().collect();
         for pair in given.chunks(2) {
             let (option, entries) = match pair {
                 [option, list] if is_option(option) && !is_option(list) => (*option, items(list)),
                 _ => return fail("must name the option of each list, as in \"-d a,b -s a\""),
             };
-            let Some(index) = words.iter().position(|word| word == option) else {
+            let Some(&position) = positions.get(option) else {
                 let new = self.apply(Vec::new(), &entries);
                 words.extend((!new.is_empty()).then(|| format!("{option} {}", new.join(","))));
                 continue;
             };
-            let is_list = |word: &&mut String| !is_option(word) && word.parse::<f64>().is_err();
-            let Some(list) = words.get_mut(index + 1).filter(is_list) else {
+            let is_list = |word: &String| !is_option(word) && word.parse::<f64>().is_err();
+            if !changes.contains_key(&position) && !words.get(position + 1).is_some_and(is_list) {
                 return fail(format!(
                     "has {option}, which takes no list: write all arguments in {}",
                     self.one.place
                 ));
-            };
-            *list = self.apply(items(list), &entries).join(",");
-            if list.is_empty() {
-                words.drain(index..=index + 1);
+            }
+            changes.entry(position).or_default().extend(entries);
+        }
+        for (position, entries) in changes {
+            words[position + 1] = self.apply(items(&words[position + 1]), &entries).join(",");
+            if words[position + 1].is_empty() {
+                words[position].clear();
             }
         }
+        words.retain(|word| !word.is_empty());
         Ok(words.join(" "))
     }
 
@@ -147,13 +167,18 @@ impl Change<'_> {
     }
 
     fn apply(&mut self, mut list: Vec<String>, entries: &[String]) -> Vec<String> {
-        for entry in entries {
-            match (self.one.operation, list.contains(entry)) {
-                (Operation::Remove, true) => list.retain(|other| other != entry),
-                (Operation::Remove, false) => self.absent.push(entry.clone()),
-                (_, true) => {}
-                (_, false) => list.push(entry.clone()),
-            }
+        let mut present: HashSet<String> = list.iter().cloned().collect();
+        if self.one.operation == Operation::Remove {
+            self.absent
+                .extend(entries.iter().filter(|entry| !present.remove(*entry)).cloned());
+            list.retain(|entry| present.contains(entry));
+        } else {
+            list.extend(
+                entries
+                    .iter()
+                    .filter(|entry| present.insert((*entry).clone()))
+                    .cloned(),
+            );
         }
         list
     }

@@ -8,6 +8,8 @@ use tempfile::TempDir;
 
 use super::*;
 
+mod many_values;
+
 const ONED: &str = include_str!("fixtures/oned.conf");
 const MONITORD: &str = include_str!("fixtures/monitord.conf");
 const ONEFLOW: &str = include_str!("fixtures/oneflow-server.conf");

@@ -4,16 +4,18 @@
 //! which must be the old content with the wanted values and nothing else. General editors of YAML quote new keys that begin with a
 //! colon, which Ruby then reads as text instead of symbols, and do not put new keys beside their commented-out samples.
 
+use std::collections::BTreeMap;
+
 use onepod_settings::vendor::Grammar;
 use serde_json::{Map, Value};
 use serde_saphyr::options::DuplicateKeyPolicy;
 
-use super::{Edit, Edited, Problem};
+use super::{Edit, Edited, Problem, with_first_failure};
 
 mod lines;
 mod scalar;
 
-use lines::{Entry, Lines, Shape};
+use lines::{Entry, Lines, Shape, Splice};
 
 /// A YAML file cannot be edited as wanted.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -33,34 +35,31 @@ pub enum YamlError {
 }
 
 pub(super) fn edit(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Problem> {
-    // Reading the result of each edit takes long, and is only needed to find the one that failed.
-    set_all(text, grammar, edits).or_else(|_| {
-        let mut edited = set_all(text, grammar, &[])?;
-        for edit in edits {
-            let next = set_all(&edited.text, grammar, std::slice::from_ref(edit))?;
-            edited.text = next.text;
-            edited.keys.extend(next.keys);
-        }
-        Ok(edited)
-    })
+    with_first_failure(edits, |edits| set_all(text, grammar, edits))
 }
 
-/// The text with these values: texts, numbers, switches, and lists of them.
+/// The text with these values: texts, numbers, switches, and lists of them. All places are looked up in the old text, which is
+/// rewritten once.
 fn set_all(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Problem> {
-    let mut text = text.to_owned();
-    let mut keys = Vec::new();
+    let edited = |text, keys| Edited {
+        text,
+        keys,
+        doubts: Vec::new(),
+    };
     let Some(last) = edits.last() else {
-        return Ok(Edited {
-            text,
-            keys,
-            doubts: Vec::new(),
-        });
+        return Ok(edited(text.to_owned(), Vec::new()));
     };
     let failed = |edit: &Edit, reason| Problem::Yaml {
         setting: edit.setting.clone(),
         reason,
     };
-    let mut content = read(&text).map_err(|reason| failed(last, reason))?;
+    let old = read(text).map_err(|reason| failed(last, reason))?;
+    let lines = Lines::of(text);
+    let mut content = old.clone();
+    let mut keys = Vec::new();
+    // By the line of their key.
+    let mut replacements = BTreeMap::new();
+    let mut additions = Vec::new();
     let interferes = |edit: &Edit, content: &Value| {
         failed(
             edit,
@@ -73,20 +72,37 @@ fn set_all(text: &str, grammar: Grammar, edits: &[Edit]) -> Result<Edited, Probl
         if get(&content, &path) == Some(value) {
             continue;
         }
-        text = write(&text, &content, &path, value).map_err(|reason| failed(edit, reason))?;
+        match target(&lines, &old, &path).map_err(|reason| failed(edit, reason))? {
+            Target::Existing(entry) => {
+                let splices = replace(&lines, &entry, get(&old, &path), value);
+                replacements.insert(entry.line, splices.map_err(|reason| failed(edit, reason))?);
+            }
+            // The value would replace keys that an earlier edit has added.
+            Target::New(_) if get(&content, &path).is_some_and(Value::is_object) => {
+                return Err(interferes(edit, &content));
+            }
+            Target::New(addition) if get(&content, &addition.path).is_none() => additions.push(addition),
+            Target::New(_) => {}
+        }
         if !put(&mut content, &path, value) {
             return Err(interferes(edit, &content));
         }
         keys.push(edit.value.place.to_string());
     }
-    if !keys.is_empty() && read(&text).ok().as_ref() != Some(&content) {
-        return Err(interferes(last, &content));
-    }
-    Ok(Edited {
-        text,
-        keys,
-        doubts: Vec::new(),
-    })
+    // What just goes to the end must not part another key from its sample.
+    additions.sort_by_cached_key(|addition| addition.sample(&lines).is_none());
+    let written = |position: &dyn Fn(&Addition) -> usize| {
+        let added = additions
+            .iter()
+            .map(|addition| addition.splice(&lines, position(addition), &content));
+        let text = lines.spliced(replacements.values().flatten().cloned().chain(added).collect());
+        (read(&text).ok().as_ref() == Some(&content)).then_some(text)
+    };
+    // A key at its sample can come between another new key and that key's parent.
+    let text = written(&|addition| addition.sample(&lines).unwrap_or_else(|| addition.end(&lines)))
+        .or_else(|| written(&|addition| addition.end(&lines)))
+        .ok_or_else(|| interferes(last, &content))?;
+    Ok(edited(text, keys))
 }
 
 /// The content: a map, which is empty if the file has only comments.
@@ -151,38 +167,59 @@ fn put(content: &mut Value, path: &[String], value: &Value) -> bool {
     }
 }
 
-fn write(text: &str, content: &Value, path: &[String], value: &Value) -> Result<String, YamlError> {
-    let lines = Lines::of(text);
+/// Where the value of a path goes.
+enum Target {
+    Existing(Entry),
+    New(Addition),
+}
+
+/// A key that the file does not have. It is written with all new keys below it.
+struct Addition {
+    /// `None` at the top.
+    parent: Option<Entry>,
+    path: Vec<String>,
+    indent: usize,
+}
+
+fn target(lines: &Lines<'_>, content: &Value, path: &[String]) -> Result<Target, YamlError> {
     let (found, depth) = lines.find(path);
     match found {
-        Some(entry) if depth == path.len() => replace(&lines, &entry, get(content, path), value),
+        Some(entry) if depth == path.len() => Ok(Target::Existing(entry)),
         // The parser found more keys of the path than their lines show.
         parent if get(content, &path[..=depth]).is_some() => match parent {
             Some(entry) => Err(entry.form_error()),
             None => Err(YamlError::NotFound(path[..=depth].join("/"))),
         },
         Some(entry) if entry.shape != Shape::Block && entry.shape != Shape::Empty => Err(entry.form_error()),
-        parent => Ok(add(&lines, parent.as_ref(), &path[depth..], value)),
+        parent => Ok(Target::New(Addition {
+            indent: parent
+                .as_ref()
+                .map_or_else(|| lines.top_indent(), |entry| entry.child_indent),
+            parent,
+            path: path[..=depth].to_vec(),
+        })),
     }
 }
 
 /// Replaces the value of an existing key.
-fn replace(lines: &Lines<'_>, entry: &Entry, old: Option<&Value>, new: &Value) -> Result<String, YamlError> {
-    match (entry.shape, new) {
-        (Shape::Inline { from, to, quote }, value) => {
-            Ok(lines.spliced(from..to, &scalar::inline(value, quote)))
-        }
-        (Shape::Empty, Value::Array(items)) if !items.is_empty() => {
-            let items = item_lines(items, entry.child_indent);
-            Ok(lines.inserted(entry.line + 1, &items))
-        }
-        (Shape::Empty, value) => {
-            let written = scalar::inline(value, scalar::Quote::Plain);
-            Ok(lines.spliced(entry.behind_colon..entry.behind_colon, &format!(" {written}")))
-        }
-        (Shape::Block, Value::Array(items)) => replace_items(lines, entry, old, items),
-        (Shape::Block | Shape::Other, _) => Err(entry.form_error()),
-    }
+fn replace(
+    lines: &Lines<'_>,
+    entry: &Entry,
+    old: Option<&Value>,
+    new: &Value,
+) -> Result<Vec<Splice>, YamlError> {
+    let splice = match (entry.shape, new) {
+        (Shape::Inline { from, to, quote }, value) => Splice::in_line(from..to, scalar::inline(value, quote)),
+        (Shape::Empty, Value::Array(items)) if !items.is_empty() => lines.insertion(
+            entry.line + 1,
+            entry.child_indent,
+            item_lines(items, entry.child_indent),
+        ),
+        (Shape::Empty, value) => entry.first_value(&scalar::inline(value, scalar::Quote::Plain)),
+        (Shape::Block, Value::Array(items)) => return replace_items(lines, entry, old, items),
+        (Shape::Block | Shape::Other, _) => return Err(entry.form_error()),
+    };
+    Ok(vec![splice])
 }
 
 /// Replaces the items of a block list. Items that stay keep their lines and comments.
@@ -191,7 +228,7 @@ fn replace_items(
     entry: &Entry,
     old: Option<&Value>,
     wanted: &[Value],
-) -> Result<String, YamlError> {
+) -> Result<Vec<Splice>, YamlError> {
     let there = lines.items(entry);
     let Some(Value::Array(old)) = old else {
         return Err(entry.form_error());
@@ -202,66 +239,56 @@ fn replace_items(
     let indent = there
         .first()
         .map_or(entry.child_indent, |line| lines.indent(*line));
+    let insertion = |line, items: &[Value]| {
+        (!items.is_empty()).then(|| lines.insertion(line, indent, item_lines(items, indent)))
+    };
+    let mut splices = Vec::from_iter(wanted.is_empty().then(|| entry.first_value("[]")));
     // Items stay as long as they are in the wanted order.
-    let mut next = 0;
-    let mut before: Vec<Vec<Value>> = Vec::new();
-    let mut stays = Vec::new();
-    for item in old {
-        let ahead = wanted.iter().skip(next).position(|value| value == item);
-        stays.push(ahead.is_some());
-        before.push(match ahead {
-            Some(ahead) => wanted[next..next + ahead].to_vec(),
-            None => Vec::new(),
-        });
-        next += ahead.map_or(0, |ahead| ahead + 1);
-    }
-    let rest = &wanted[next..];
-    let mut text = String::new();
-    for (number, line) in lines.all().enumerate() {
-        if number == entry.line && wanted.is_empty() {
-            let (head, tail) = line.split_at(entry.behind_colon - lines.start(number));
-            text.extend([head, " []", tail]);
-            continue;
-        }
-        let Some(item) = there.iter().position(|item| *item == number) else {
-            text.push_str(line);
-            continue;
-        };
-        text.push_str(&item_lines(&before[item], indent));
-        if stays[item] {
-            text.push_str(&with_newline(line));
-        }
-        if item + 1 == there.len() {
-            text.push_str(&item_lines(rest, indent));
+    let mut rest = wanted;
+    for (item, line) in old.iter().zip(&there) {
+        match rest.iter().position(|value| value == item) {
+            Some(ahead) => {
+                splices.extend(insertion(*line, &rest[..ahead]));
+                rest = &rest[ahead + 1..];
+            }
+            None => splices.push(lines.removal(*line)),
         }
     }
-    Ok(text)
+    splices.extend(insertion(there.last().unwrap_or(&entry.line) + 1, rest));
+    Ok(splices)
 }
 
-/// Adds the keys of `path` below an entry, or at the top.
-fn add(lines: &Lines<'_>, parent: Option<&Entry>, path: &[String], value: &Value) -> String {
-    let mut indent = parent.map_or_else(|| lines.top_indent(), |entry| entry.child_indent);
-    let first_indent = indent;
-    let mut text = String::new();
-    for (depth, key) in path.iter().enumerate() {
-        let blanks = " ".repeat(indent);
-        if depth + 1 < path.len() {
-            text.extend([&blanks, key, ":\n"]);
-        } else if let Value::Array(items) = value
-            && !items.is_empty()
-        {
-            text.extend([&blanks, key, ":\n", &item_lines(items, indent + 2)]);
-        } else {
-            let value = scalar::inline(value, scalar::Quote::Plain);
-            text.extend([&blanks, key, ": ", &value, "\n"]);
-        }
-        indent += 2;
+impl Addition {
+    fn key(&self) -> &str {
+        self.path.last().map_or("", String::as_str)
     }
-    let key = path.first().map_or("", String::as_str);
-    let at = lines
-        .sample(parent, key, first_indent)
-        .unwrap_or_else(|| lines.end(parent));
-    lines.inserted(at, &text)
+
+    fn sample(&self, lines: &Lines<'_>) -> Option<usize> {
+        lines.sample(self.parent.as_ref(), self.key(), self.indent)
+    }
+
+    fn end(&self, lines: &Lines<'_>) -> usize {
+        lines.end(self.parent.as_ref())
+    }
+
+    /// Inserts the key before a line, with what `content` has there.
+    fn splice(&self, lines: &Lines<'_>, line: usize, content: &Value) -> Splice {
+        let text = get(content, &self.path).map(|value| key_lines(self.key(), value, self.indent));
+        lines.insertion(line, self.indent, text.unwrap_or_default())
+    }
+}
+
+fn key_lines(key: &str, value: &Value, indent: usize) -> String {
+    let blanks = " ".repeat(indent);
+    let below = match value {
+        Value::Object(map) => map
+            .iter()
+            .map(|(key, value)| key_lines(key, value, indent + 2))
+            .collect(),
+        Value::Array(items) if !items.is_empty() => item_lines(items, indent + 2),
+        value => return format!("{blanks}{key}: {}\n", scalar::inline(value, scalar::Quote::Plain)),
+    };
+    format!("{blanks}{key}:\n{below}")
 }
 
 fn item_lines(items: &[Value], indent: usize) -> String {
@@ -271,14 +298,6 @@ fn item_lines(items: &[Value], indent: usize) -> String {
         text.extend([&blanks, "- ", &scalar::inline(item, scalar::Quote::Plain), "\n"]);
     }
     text
-}
-
-fn with_newline(line: &str) -> String {
-    if line.ends_with('\n') {
-        line.to_owned()
-    } else {
-        format!("{line}\n")
-    }
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@
 //! Servers and providers have the keys of the release's `ldap_auth.conf` and `saml_auth.conf`. Here are the rules that hold for every
 //! release, and defaults that are safer than the driver's; `onepod-render/src/external_auth.rs` writes the files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use onepod_os::error::{BoxError, fail};
@@ -304,7 +304,7 @@ fn ldap_config(given: &Map<String, Value>, errors: &mut Errors) -> DriverConfig 
             password_files.insert(name.clone(), path);
         }
     }
-    let names: Vec<&str> = servers.keys().map(String::as_str).collect();
+    let names: BTreeSet<&str> = servers.keys().map(String::as_str).collect();
     let mut common = Map::new();
     match choice(given, &names) {
         Ok((key, value)) => drop(common.insert(key.to_owned(), value)),
@@ -319,7 +319,7 @@ fn ldap_config(given: &Map<String, Value>, errors: &mut Errors) -> DriverConfig 
 }
 
 /// The key that says which servers are asked for a user, and its value.
-fn choice(given: &Map<String, Value>, names: &[&str]) -> Result<(&'static str, Value), &'static str> {
+fn choice(given: &Map<String, Value>, names: &BTreeSet<&str>) -> Result<(&'static str, Value), &'static str> {
     let value = |key: &str| {
         given
             .get(key)

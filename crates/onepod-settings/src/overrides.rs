@@ -24,6 +24,7 @@ use serde_json::{Map, Number, Value};
 pub mod document;
 pub mod mask;
 mod place;
+mod taken;
 
 pub use crate::secret::HIDDEN;
 
@@ -32,6 +33,7 @@ pub(crate) const AUTH_SECTION: &str = "auth";
 
 pub use place::{Operation, Place, is_yaml_keyword};
 
+use self::taken::Taken;
 use super::table::nearest_of;
 use super::vendor::{self, FILES, File, Grammar};
 
@@ -131,7 +133,9 @@ impl Overrides {
             };
             match given.get(file.section) {
                 None | Some(Value::Null) => {}
-                Some(Value::Object(entries)) => section.read(&Place::default(), entries, &mut errors),
+                Some(Value::Object(entries)) => {
+                    section.read(&Place::default(), entries, &mut Taken::default(), &mut errors)
+                }
                 Some(_) => errors.push(format!("{} must be a map, {{NAME: value}}", file.section)),
             }
             warnings.extend(section.tolerate());
@@ -206,16 +210,22 @@ impl Overrides {
 }
 
 impl Section {
-    fn read(&mut self, above: &Place, given: &Map<String, Value>, errors: &mut Vec<String>) {
+    fn read(
+        &mut self,
+        above: &Place,
+        given: &Map<String, Value>,
+        taken: &mut Taken,
+        errors: &mut Vec<String>,
+    ) {
         for (name, value) in given {
             let (stem, operation) = Operation::split(name);
             let read = match (above.below(self.file.grammar, stem), value) {
                 (None, _) => fail(invalid_name(self.file.grammar, name)),
                 (Some(place), Value::Object(keys)) if !keys.is_empty() && operation == Operation::Set => {
-                    self.read(&place, keys, errors);
+                    self.read(&place, keys, taken, errors);
                     continue;
                 }
-                (Some(place), value) => self.check(&place, operation, value).map(|value| Override {
+                (Some(place), value) => self.check(&place, operation, value, taken).map(|value| Override {
                     place,
                     value,
                     operation,
@@ -223,7 +233,10 @@ impl Section {
                 }),
             };
             match read {
-                Ok(one) => self.values.push(one),
+                Ok(one) => {
+                    taken.add(&one.place, one.operation);
+                    self.values.push(one);
+                }
                 Err(problem) => errors.push(format!("{}: {problem}", self.file.section)),
             }
         }
@@ -245,7 +258,13 @@ impl Section {
     }
 
     /// The value in the form in which it is kept.
-    fn check(&self, place: &Place, operation: Operation, given: &Value) -> Result<Value, BoxError> {
+    fn check(
+        &self,
+        place: &Place,
+        operation: Operation,
+        given: &Value,
+        taken: &Taken,
+    ) -> Result<Value, BoxError> {
         if let Some(reason) = self.file.decided(&place.name())
             && self.file.ignored(&place.name()).is_none()
         {
@@ -256,12 +275,8 @@ impl Section {
                 "{place} is a vector: give it a map of its keys, {{KEY: value}}, or write {place}/KEY for one of them"
             ));
         }
-        let values = self
-            .values
-            .iter()
-            .filter(|one| !(one.place == *place && operation.complements(one.operation)));
-        if let Some(other) = values.map(|one| &one.place).find(|other| other.overlaps(place)) {
-            return fail(if other == place {
+        if let Some(other) = taken.overlap(place, operation) {
+            return fail(if other == *place {
                 format!("{place} is given twice")
             } else {
                 format!("{place} and {other} cannot both have a value")

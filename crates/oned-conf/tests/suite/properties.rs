@@ -1,7 +1,7 @@
 //! Properties for arbitrary text, for arbitrary files of the grammar, and for arbitrary values.
 
 use one_template::{Content, Text};
-use oned_conf::{Document, EditError, check_value};
+use oned_conf::{Document, EditError, Editor, check_value};
 use proptest::prelude::*;
 
 use crate::{assert_agrees, reference};
@@ -372,6 +372,44 @@ proptest! {
         };
         prop_assert_eq!(others(document.as_str()), others(&text));
         prop_assert_eq!(document.as_str().matches("# why\n").count(), text.matches("# why\n").count());
+    }
+
+    #[test]
+    fn a_series_says_what_its_single_edits_say(
+        text in file(),
+        edits in prop::collection::vec((0..7, name(), key(), prop_oneof![value(), "[ab]"], "[ab]"), 0..12),
+    ) {
+        let original = Document::parse(&text).unwrap();
+        let mut single = original.clone();
+        let mut series = Editor::new(&original);
+        for (kind, name, key, value, chosen) in &edits {
+            let (expected, found) = match kind {
+                0 => (single.set(name, value), series.set(name, value)),
+                1 => (single.set_all(name, &[value, chosen]), series.set_all(name, &[value, chosen])),
+                2 => (single.set_in(name, key, value), series.set_in(name, key, value)),
+                3 => (single.add_vector(name, &[(key, value)]), series.add_vector(name, &[(key, value)])),
+                4 => (
+                    single.put_vector(name, "NAME", chosen, &[(key, value)]),
+                    series.put_vector(name, "NAME", chosen, &[(key, value)]),
+                ),
+                5 => (
+                    single.set_in_where(name, "NAME", chosen, key, value),
+                    series.set_in_where(name, "NAME", chosen, key, value),
+                ),
+                _ => {
+                    prop_assert_eq!(single.remove_where(name, "NAME", chosen), Ok(series.remove_where(name, "NAME", chosen)));
+                    continue;
+                }
+            };
+            prop_assert_eq!(found, expected);
+        }
+        // Only the order among attributes of one name has a meaning.
+        let by_name = |document: Document| {
+            let mut all = readings(document.as_str());
+            all.sort_by(|(a, _), (b, _)| a.cmp(b));
+            all
+        };
+        prop_assert_eq!(by_name(series.finish().unwrap()), by_name(single));
     }
 
     /// After any edit of any accepted text OpenNebula reads the requested value, or nothing changed.

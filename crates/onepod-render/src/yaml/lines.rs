@@ -2,6 +2,7 @@
 //!
 //! A line belongs to the nearest line above it with less indentation.
 
+use std::cmp::Reverse;
 use std::ops::Range;
 
 use super::YamlError;
@@ -65,7 +66,31 @@ pub(super) enum Shape {
     Other,
 }
 
+/// Text that replaces a range of the file.
+#[derive(Clone)]
+pub(super) struct Splice {
+    range: Range<usize>,
+    text: String,
+    /// The indentation of inserted lines; `None` for any other change.
+    indent: Option<usize>,
+}
+
+impl Splice {
+    pub(super) fn in_line(range: Range<usize>, text: String) -> Self {
+        Self {
+            range,
+            text,
+            indent: None,
+        }
+    }
+}
+
 impl Entry {
+    /// Writes a value on the line of a key that has none there.
+    pub(super) fn first_value(&self, value: &str) -> Splice {
+        Splice::in_line(self.behind_colon..self.behind_colon, format!(" {value}"))
+    }
+
     pub(super) fn form_error(&self) -> YamlError {
         YamlError::Form {
             line: self.line + 1,
@@ -93,11 +118,6 @@ impl<'a> Lines<'a> {
             lines: lines.collect(),
             text,
         }
-    }
-
-    /// All lines, with their newlines.
-    pub(super) fn all(&self) -> impl Iterator<Item = &'a str> {
-        self.lines.iter().map(|line| line.text)
     }
 
     /// The deepest existing key of the path, and how many keys of the path exist.
@@ -192,8 +212,9 @@ impl<'a> Lines<'a> {
         self.lines[line].indent
     }
 
-    pub(super) fn start(&self, line: usize) -> usize {
-        self.lines[line].start
+    /// The offset of a line, or the end of the text.
+    fn start(&self, line: usize) -> usize {
+        self.lines.get(line).map_or(self.text.len(), |line| line.start)
     }
 
     /// Indentation of the keys at the top.
@@ -241,20 +262,34 @@ impl<'a> Lines<'a> {
         parent.map_or(self.lines.len(), |entry| entry.end)
     }
 
-    /// The text with whole lines inserted before a line.
-    pub(super) fn inserted(&self, line: usize, text: &str) -> String {
-        let at = self.lines.get(line).map_or(self.text.len(), |line| line.start);
-        let joint = if at == 0 || self.text[..at].ends_with('\n') {
-            ""
-        } else {
-            "\n"
-        };
-        format!("{}{joint}{text}{}", &self.text[..at], &self.text[at..])
+    /// Inserts whole lines before a line. The first of them has this indentation.
+    pub(super) fn insertion(&self, line: usize, indent: usize, text: String) -> Splice {
+        Splice {
+            range: self.start(line)..self.start(line),
+            text,
+            indent: Some(indent),
+        }
     }
 
-    /// The text with a range of it replaced.
-    pub(super) fn spliced(&self, range: Range<usize>, text: &str) -> String {
-        format!("{}{text}{}", &self.text[..range.start], &self.text[range.end..])
+    pub(super) fn removal(&self, line: usize) -> Splice {
+        Splice::in_line(self.start(line)..self.start(line + 1), String::new())
+    }
+
+    /// The text with all splices.
+    pub(super) fn spliced(&self, mut splices: Vec<Splice>) -> String {
+        // At one offset, a line is completed first, and deeper lines precede the others, below which they would otherwise belong.
+        splices.sort_by_key(|splice| (splice.range.start, Reverse(splice.indent.unwrap_or(usize::MAX))));
+        let mut text = String::new();
+        let mut from = 0;
+        for splice in splices {
+            text.push_str(&self.text[from..splice.range.start.max(from)]);
+            if splice.indent.is_some() && !text.is_empty() && !text.ends_with('\n') {
+                text.push('\n');
+            }
+            text.push_str(&splice.text);
+            from = splice.range.end.max(from);
+        }
+        text + &self.text[from..]
     }
 }
 

@@ -11,11 +11,15 @@ fn path(name: &str) -> Vec<String> {
     name.split('/').map(str::to_owned).collect()
 }
 
+fn edit_of(path: &[String], value: &Value) -> Edit {
+    Edit {
+        setting: path.join("/"),
+        value: Override::new(&Vec::from_iter(path.iter().map(String::as_str)), value.clone()),
+    }
+}
+
 fn set(text: &str, grammar: Grammar, path: &[String], value: &Value) -> Result<String, YamlError> {
-    let path: Vec<&str> = path.iter().map(String::as_str).collect();
-    let setting = String::new();
-    let value = Override::new(&path, value.clone());
-    match edit(text, grammar, &[Edit { setting, value }]) {
+    match edit(text, grammar, &[edit_of(path, value)]) {
         Ok(edited) => Ok(edited.text),
         Err(Problem::Yaml { reason, .. }) => Err(reason),
         Err(other) => panic!("{other}"),
@@ -309,6 +313,27 @@ fn refuses_other_forms_with_their_line() {
 }
 
 /// Every value with the path of its key.
+#[test]
+fn a_key_at_its_sample_does_not_take_the_keys_of_another() {
+    let text = "log:\n  level: 1\n# port: 1\n\n  # system: file\n";
+    let edits = ["log/system", "port"].map(|name| edit_of(&path(name), &json!(2)));
+    let new = edit(text, Grammar::Yaml, &edits).unwrap().text;
+    assert_eq!(
+        read(&new),
+        Ok(json!({"log": {"level": 1, "system": 2}, "port": 2}))
+    );
+}
+
+#[test]
+fn an_error_of_the_result_names_the_edit_that_causes_it() {
+    let edits = ["a", "b", "shared", "c", "d"].map(|name| edit_of(&path(name), &json!([2])));
+    let error = edit("shared:\n  - &first x\nother: *first\n", Grammar::Yaml, &edits).unwrap_err();
+    assert!(
+        matches!(&error, Problem::Yaml { setting, .. } if setting == "shared"),
+        "{error}"
+    );
+}
+
 fn leaves(content: &Value, above: &[String], found: &mut Vec<(Vec<String>, Value)>) {
     for (key, value) in content.as_object().into_iter().flatten() {
         let path = [above, std::slice::from_ref(key)].concat();
@@ -477,6 +502,25 @@ proptest! {
                 prop_assert!(in_the_way || other, "{}:\n{}", error, text);
             }
         }
+    }
+
+    #[test]
+    fn a_series_leads_to_the_content_of_its_single_edits(
+        text in any_file(), has_samples: bool, values in proptest::collection::vec(any_value(), 1..12)
+    ) {
+        let text = if has_samples { text.replace("about e", ":f: 1").replace("# d", "# :e: 1") } else { text };
+        let mut single = text.clone();
+        let mut edits: Vec<Edit> = Vec::new();
+        for (path, value) in values {
+            // The settings refuse a place that overlaps another one.
+            let overlaps = |edit: &Edit| path.starts_with(&edit.value.place.path) || edit.value.place.path.starts_with(&path);
+            if !edits.iter().any(overlaps) && let Ok(next) = set(&single, Grammar::Symbols, &path, &value) {
+                single = next;
+                edits.push(edit_of(&path, &value));
+            }
+        }
+        let series = edit(&text, Grammar::Symbols, &edits).unwrap().text;
+        prop_assert_eq!(read(&series), read(&single));
     }
 
     #[test]

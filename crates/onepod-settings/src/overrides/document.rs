@@ -1,4 +1,4 @@
-//! Reads the YAML of the file that `ONEPOD_CONFIG` names, within limits. Every value costs an edit of one of OpenNebula's files.
+//! Reads the YAML of the file that `ONEPOD_CONFIG` names, within limits.
 
 use onepod_os::error::{BoxError, fail};
 use serde_json::{Map, Value};

@@ -7,7 +7,7 @@ use std::fmt;
 use crate::vendor::Grammar;
 
 /// `NAME`, `VECTOR/KEY` or `VECTOR[KEY=value]/KEY` in OpenNebula's own grammar, the keys from the top in YAML.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Place {
     /// In upper case in OpenNebula's own grammar; without the colons of Ruby's symbols in YAML.
     pub path: Vec<String>,
@@ -15,7 +15,7 @@ pub struct Place {
 }
 
 /// Selects one of several vectors of a name: the one in which this key has this value.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Selection {
     pub key: String,
     pub value: String,
@@ -101,10 +101,12 @@ impl Place {
         self.selection.is_some() && self.path.len() == 1
     }
 
-    /// Whether both cannot have a value: they are the same, or one is inside of the other.
-    pub(super) fn overlaps(&self, other: &Self) -> bool {
-        self.selection == other.selection
-            && (self.path.starts_with(&other.path) || other.path.starts_with(&self.path))
+    /// The places that this one is inside of.
+    pub(super) fn parents(&self) -> impl Iterator<Item = Self> {
+        (1..self.path.len()).map(|length| Self {
+            path: self.path[..length].to_vec(),
+            selection: self.selection.clone(),
+        })
     }
 
     /// The name without the selection: `VECTOR/KEY`.

@@ -5,6 +5,7 @@
 use std::env;
 use std::ffi::OsString;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use onepod_cloud::declared::Source;
 use onepod_os::error::{BoxError, fail};
@@ -14,11 +15,14 @@ use onepod_render as render;
 use onepod_settings::{self as settings, Settings, reference};
 use onepod_supervisor::services::Config;
 
-use super::{CommandResult, print, usage};
+use super::{CommandResult, print, print_verbatim, usage};
 
 mod plan;
 
 use plan::{plan, units};
+
+/// The search for the shortest diff of a file is quadratic in the changed lines. After this time, a longer diff is shown.
+const DIFF_TIME: Duration = Duration::from_secs(2);
 
 /// Arguments of `onepod check`.
 #[derive(Debug, clap::Args)]
@@ -42,7 +46,12 @@ pub(crate) fn run(args: &Args, paths: &Paths) -> CommandResult {
     } else {
         check(env::vars_os(), paths, if args.diff { diff } else { plan })
     };
-    print(&text.map_err(usage)?);
+    let text = text.map_err(usage)?;
+    if args.reference || args.diff {
+        print_verbatim(&text);
+    } else {
+        print(&text);
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -98,7 +107,9 @@ fn diff(settings: &Settings, _: &Config, _: &Declaration, paths: &Paths) -> Resu
         .collect();
     let changes = masked.changes.iter();
     for change in changes.filter(|change| real.changes.iter().any(|real| real.file == change.file)) {
-        let diff = similar::TextDiff::from_lines(&change.old, &change.new);
+        let diff = similar::TextDiff::configure()
+            .timeout(DIFF_TIME)
+            .diff_lines(&change.old, &change.new);
         let from = etc.join(change.file.path);
         let to = paths.etc_one().join(change.file.path);
         let mut unified = diff.unified_diff();
