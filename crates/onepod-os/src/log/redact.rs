@@ -4,7 +4,8 @@
 //! old password stays a secret: nothing is ever removed from the list. Where secrets come from is the job of `redaction`.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::BTreeSet;
+use std::ops::Bound;
 
 mod encodings;
 mod fields;
@@ -55,8 +56,8 @@ pub fn is_distinctive(secret: &str) -> bool {
 
 #[derive(Debug, Default)]
 pub(super) struct Redactor {
-    /// The encoded secrets by their first two bytes, the longest first.
-    needles: HashMap<[u8; 2], Vec<Box<[u8]>>>,
+    /// The encoded secrets.
+    needles: BTreeSet<Box<[u8]>>,
     /// One bit for each pair of bytes with which a needle starts. Most positions of a text need no other check.
     first_pairs: Vec<u64>,
 }
@@ -69,12 +70,7 @@ impl Redactor {
             let Some(pair) = needle.first_chunk::<2>().copied() else {
                 continue;
             };
-            let needles = self.needles.entry(pair).or_default();
-            if needles.iter().any(|known| **known == *needle) {
-                continue;
-            }
-            needles.push(needle.into());
-            needles.sort_by_key(|needle| std::cmp::Reverse(needle.len()));
+            self.needles.insert(needle.into());
             self.first_pairs.resize(1024, 0);
             let number = u16::from_le_bytes(pair);
             if let Some(bits) = self.first_pairs.get_mut(usize::from(number) / 64) {
@@ -120,10 +116,20 @@ impl Redactor {
         if self.first_pairs.get(usize::from(number) / 64)? >> (number % 64) & 1 == 0 {
             return None;
         }
-        let mut needles = self.needles.get(&pair)?.iter();
-        needles
-            .find(|needle| text.starts_with(needle))
-            .map(|needle| needle.len())
+        // Of the needles that begin a text, the longest sorts last. Any of them also begins each needle between itself and the text.
+        let mut start = text;
+        while start.len() >= pair.len() {
+            let mut before = self
+                .needles
+                .range::<[u8], _>((Bound::Unbounded, Bound::Included(start)));
+            let needle = before.next_back()?;
+            let common = needle.iter().zip(start).take_while(|(a, b)| a == b).count();
+            if common == needle.len() {
+                return Some(common);
+            }
+            start = start.get(..common)?;
+        }
+        None
     }
 }
 
@@ -145,6 +151,8 @@ mod tests {
                 "-abcdef12ghi-def12ghi",
                 "-(secret)-(secret)",
             ),
+            // A longer secret sorts between the text and the secret that begins it.
+            (&["hunter2", "hunter2-a"], "hunter2-b", "(secret)-b"),
             (&["hunter2"], "no secret", "no secret"),
             (&["opennebula", "ready"], "opennebula ready", "opennebula ready"),
         ] {
