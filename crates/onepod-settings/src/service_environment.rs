@@ -34,6 +34,15 @@ impl ServiceEnvironment {
             .collect()
     }
 
+    /// The names of the variables that are given for this service itself, and not for all.
+    pub fn own_names(&self, service: &str) -> impl Iterator<Item = &str> {
+        self.0
+            .get(service)
+            .into_iter()
+            .flatten()
+            .map(|(name, _)| name.as_str())
+    }
+
     /// Values that are secrets by their names, and the passwords in URLs.
     pub(crate) fn secrets(&self) -> Vec<String> {
         let values = self.0.values().flatten();

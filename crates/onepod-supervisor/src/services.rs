@@ -145,6 +145,14 @@ impl Config {
         self.units.iter().map(|unit| &*unit.name).collect()
     }
 
+    /// The name of each unit that starts no program of its own, with the name of its function.
+    pub fn builtins(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.units.iter().filter_map(|unit| match &unit.exec {
+            Exec::Builtin(function) => Some((&*unit.name, function.as_str())),
+            Exec::Program { .. } => None,
+        })
+    }
+
     /// The names of the timers whose last runs are kept.
     pub fn cron_timers(&self) -> Vec<String> {
         let timers = self

@@ -35,6 +35,9 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
         render::preview(&settings, &paths).map_err(usage)?;
     }
     let pod = Pod::start(&settings, paths, stop)?;
+    for warning in tasks::ignored_variables(&config, &settings) {
+        tracing::warn!("{warning}");
+    }
     let config = config.with_settings(&settings);
     if services.is_some() {
         return Ok(pod.run(config, None, async { Ok(None) }).await);

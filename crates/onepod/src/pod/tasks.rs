@@ -6,13 +6,14 @@ use std::sync::Arc;
 use onepod_backup::create::Origin;
 use onepod_backup::installation::store;
 use onepod_cloud::exporter::Exporter;
-use onepod_cloud::{datastores, image_files, inventory, leader, purge, raft, recover, uploads};
+use onepod_cloud::{datastores, image_files, inventory, leader, purge, raft, recover, showback, uploads};
 use onepod_database::proxy::Traffic;
 use onepod_database::{counters, growth, monitoring};
 use onepod_os::error::BoxError;
 use onepod_os::log::rotate;
 use onepod_os::paths::Paths;
-use onepod_settings::{Database, federation};
+use onepod_settings::{Database, Settings, federation};
+use onepod_supervisor::services::Config;
 use onepod_supervisor::services::builtin::{
     Builtins, EXPECT_NO_DATABASE_WORK, EXPECT_NO_STATEMENTS, Trigger, WAIT_FOR_OPERATIONS,
 };
@@ -68,7 +69,7 @@ fn register(tasks: &mut Tasks) {
     });
     tasks.builtin("rotate-vm-logs", |cx, _| rotate::shorten_vm_logs(cx.paths.vms()));
     tasks.builtin("showback", async |cx, _| {
-        onepod_cloud::showback::calculate(&cx.credentials.current_settings(), &cx.oned, &cx.paths).await
+        showback::calculate(&cx.credentials.current_settings(), &cx.oned, &cx.paths).await
     });
     tasks.builtin("sync-hosts", sync_hosts);
     tasks.builtin(EXPECT_NO_DATABASE_WORK, async |cx, _| {
@@ -122,6 +123,30 @@ pub(crate) fn builtin_names() -> Vec<&'static str> {
     names.push(ROTATE_LOGS);
     names.sort_unstable();
     names
+}
+
+/// A warning for each variable that is given for a built-in unit whose function does not read it. An earlier release may have
+/// started a program there, so the variable is not refused.
+pub(crate) fn ignored_variables(config: &Config, settings: &Settings) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (unit, function) in config.builtins() {
+        let (read, rest): (&[&str], _) = if (unit, function) == (showback::UNIT, "showback") {
+            (
+                &showback::VARIABLES,
+                format!("reads only {}", showback::VARIABLES.join(" and ")),
+            )
+        } else {
+            (&[], "reads no variables".to_owned())
+        };
+        let ignored = settings
+            .service_environment()
+            .own_names(unit)
+            .filter(|name| !read.contains(name));
+        warnings.extend(ignored.map(|name| {
+            format!("ONEPOD_ENV_{unit}__{name} has no effect, because {unit} runs inside onepod and {rest}: remove it")
+        }));
+    }
+    warnings
 }
 
 /// Returns the functions for the supervisor, and the background tasks, which end when they are dropped.

@@ -95,6 +95,7 @@ const FAULTS: &str = "\
     | test(=hung_start::a_single_front_end_starts_oned_again) \
     | test(=hung_start::a_standby_takes_over) \
     | test(=monitoring::showback_by_months_equals_that_of_the_whole_history) \
+    | test(=monitoring::showback_uses_the_login_and_the_url_of_its_variables) \
     | test(=protected_paths::no_context_has_a_secret) \
     | test(=protected_paths::no_datastore_gives_a_tenant_a_secret) \
     | test(=recover::guests_that_a_hook_has_not_moved_are_named) \

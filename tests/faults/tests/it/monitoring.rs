@@ -88,3 +88,35 @@ fn showback_by_months_equals_that_of_the_whole_history(bed: &mut TestBed) -> Res
     ensure!(stale.trim() == "5", "this oned has another limit: {stale}");
     expect(&failure, &["7 VMs have incomplete costs"])
 }
+
+#[fault]
+fn showback_uses_the_login_and_the_url_of_its_variables(bed: &mut TestBed) -> Result<()> {
+    const LOGIN_FILE: &str = "/var/lib/one/billing_auth";
+    if !bed.has_real_packages_for("the calculation of costs") {
+        return Ok(());
+    }
+    bed.pod.set("ONEPOD_ENV_showback__ONE_AUTH", LOGIN_FILE);
+    bed.pod.set("ONEPOD_ENV_showback__RUBYOPT", "-W0");
+    let mut front_end = bed.start_services()?;
+    expect(
+        &front_end.output(),
+        &["ONEPOD_ENV_showback__RUBYOPT has no effect"],
+    )?;
+    bed.query(
+        "USE opennebula; INSERT INTO history SELECT 3, 0, CONCAT('<HISTORY><OID>3</OID><STIME>', @start := UNIX_TIMESTAMP() - 5,
+         '</STIME></HISTORY>'), @start, 0",
+    )?;
+    let failure_of = |front_end: &Container| front_end.run(&["sh", "-c", "! onepod restart showback 2>&1"]);
+    // Without the file, the timer logs in as oneadmin.
+    front_end.run(&["onepod", "restart", "showback"])?;
+    front_end.run(&["sh", "-c", &format!("echo billing:its-password >{LOGIN_FILE}")])?;
+    expect(&failure_of(&front_end)?, &["authenticated"])?;
+    front_end.run(&["oneuser", "create", "billing", "its-password", "--group", "0"])?;
+    front_end.run(&["onepod", "restart", "showback"])?;
+
+    bed.pod
+        .set("ONEPOD_ENV_showback__ONE_XMLRPC", "http://127.0.0.1:2699/RPC2");
+    front_end.stop()?;
+    let front_end = bed.start_services()?;
+    expect(&failure_of(&front_end)?, &["127.0.0.1:2699"])
+}

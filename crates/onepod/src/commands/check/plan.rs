@@ -44,6 +44,7 @@ pub(super) fn plan(
     );
     let mut warnings = redaction::warnings(settings);
     warnings.extend(settings.warnings().map(str::to_owned));
+    warnings.extend(crate::pod::tasks::ignored_variables(config, settings));
     warnings.extend(rendered.into_iter().flat_map(|plan| plan.warnings));
     warnings.extend(time_zone::warning());
     warnings.extend(cloud.warnings());

@@ -86,6 +86,27 @@ fn the_plan_with_a_server_and_every_secret_shows_none_of_them() {
 }
 
 #[test]
+fn warns_of_variables_that_a_built_in_unit_does_not_read() {
+    let showback = "[timers.showback]\nbuiltin = \"showback\"\nschedule = { every_seconds = 60 }\n";
+    let root = root(&format!("{SERVICES}{showback}"));
+    for (variable, is_ignored) in [
+        ("ONEPOD_ENV_showback__RUBYOPT", true),
+        ("ONEPOD_ENV_rotate-logs__ONE_AUTH", true),
+        ("ONEPOD_ENV_showback__ONE_AUTH", false),
+        ("ONEPOD_ENV_showback__ONE_XMLRPC", false),
+        ("ONEPOD_ENV_oned__RUBYOPT", false),
+        ("ONEPOD_ENV_all__RUBYOPT", false),
+    ] {
+        let text = check_in(&root, &[("OPENNEBULA_HOSTNAME", "a"), (variable, "1")]).unwrap();
+        assert_eq!(
+            text.contains(&format!("{variable} has no effect")),
+            is_ignored,
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn shows_errors_of_settings_and_services_together() {
     let root = root("[services.oned]\ncommand = []\n");
     let text = check_in(&root, &[("DB_BACKEND", "mysql"), ("ONEPOD_LISTEN", "8080")]).unwrap_err();
