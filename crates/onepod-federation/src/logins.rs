@@ -134,7 +134,7 @@ pub struct Master {
 pub async fn connect(link: &Link, one_key: &Secret) -> Result<Master, BoxError> {
     let address = &link.master;
     let client = Client::new(address.clone(), Credentials::new(LINK_USER, link.token.expose())?);
-    let advice = "Run `onepod zone link` on the master again, and apply the Secret that it prints";
+    let advice = "Run `onepod zone link NAME --address ADDRESS` on the master again, and apply the Secret that it prints";
     let user = match read_user(&client, -1).await {
         Err(error @ Error::Authentication { .. }) => {
             let message = format!(
@@ -164,7 +164,7 @@ pub async fn connect(link: &Link, one_key: &Secret) -> Result<Master, BoxError> 
         }
     }
     fail(format!(
-        "the master at {address} accepts none of the passwords that it has published: see `onepod status` there"
+        "the master at {address} accepts none of the passwords that it has published: see `onepod status` on the master"
     ))
 }
 
@@ -214,7 +214,7 @@ pub async fn check_key(settings: &Settings, paths: &Paths) -> Result<(), BoxErro
     }
     fail(
         "ONE_KEY and the link belong to another federation than this zone's database. Nothing was changed. Run \
-         `onepod zone link` on this zone's master again, and apply the Secret that it prints",
+         `onepod zone link NAME --address ADDRESS` on this zone's master again, and apply the Secret that it prints",
     )
 }
 

@@ -173,8 +173,8 @@ pub async fn linked_zone(master: &Client, link: &Link) -> Result<Zone, BoxError>
     let found = zones(master).await?.into_iter().find(|zone| zone.is_of(link));
     found.ok_or_else(|| {
         BoxError::from(format!(
-            "the link is outdated: the master has no zone {} with the address {}. Run `onepod zone link` on the \
-             master again, and apply the Secret that it prints",
+            "the link is outdated: the master has no zone {} with the address {}. Run \
+             `onepod zone link NAME --address ADDRESS` on the master again, and apply the Secret that it prints",
             link.zone_id, link.zone_address
         ))
     })
@@ -238,7 +238,7 @@ pub fn check_unclaimed(zone: &Zone, installation: &str) -> Result<(), BoxError> 
     fail(format!(
         "zone {id} ({name}) is in use: the installation {joined_by} has joined with this link. Link a zone of \
          another name. If that installation is lost, restore its backup; without a backup, run `onezone delete \
-         {id}` and `onepod zone link` on the master"
+         {id}` and `onepod zone link NAME --address ADDRESS` on the master"
     ))
 }
 

@@ -53,7 +53,7 @@ pub async fn leave(
             }
         }
         Err(error) => front_end.warn(&format!(
-            "{error}. If the master returns, run `onezone delete {id}` there"
+            "{error}. If the master returns, run `onezone delete {id}` on the master"
         )),
     }
     Ok(())

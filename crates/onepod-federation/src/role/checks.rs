@@ -21,7 +21,8 @@ pub(super) async fn check_joinable(
     if is_slave && !zones.iter().any(is_linked) {
         return fail(
             "this database is a slave of a federation that does not have the zone of the link. Nothing was changed. \
-             Run `onepod zone link` on this zone's master, with the name and the address that the zone has now",
+             Run `onepod zone link NAME --address ADDRESS` on this zone's master, with the name and the address \
+             that the zone has now",
         );
     }
     let own = local::own_objects(settings, paths).await?;

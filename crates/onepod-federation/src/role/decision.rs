@@ -47,8 +47,8 @@ pub(super) fn decide(
         Wanted::Slave(id) if id != zone_id => fail(format!(
             "the link is that of zone {id}, but this database is zone {zone_id} of a federation. Nothing was \
              changed. Use the role and the Secret of zone {zone_id}. If a restored master has forgotten this zone, \
-             and has linked it as zone {id}, run `onezone delete {id}` there, and repeat `onepod zone link` with \
-             `--id {zone_id}`"
+             and has linked it as zone {id}, run `onezone delete {id}` and \
+             `onepod zone link NAME --address ADDRESS --id {zone_id}` on the master"
         )),
         Wanted::NoRole | Wanted::Master if is_slave => fail(format!(
             "this database is the slave {zone_id} of a federation, which cannot have a second master. Nothing was \

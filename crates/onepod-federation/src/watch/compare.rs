@@ -154,7 +154,8 @@ fn explain_master(error: &BoxError, link: &Link, zones: &[Zone]) -> String {
         return error.to_string();
     }
     format!(
-        "the master has changed its address. Run `onepod zone link` on it again, and apply the Secret: {error}"
+        "the master has changed its address. Run `onepod zone link NAME --address ADDRESS` on the master \
+         again, and apply the Secret: {error}"
     )
 }
 

@@ -157,7 +157,7 @@ impl Definition {
             ..
         } = Vm::parse(&self.text)?;
         self.notes.extend(volatile.iter().map(|id| {
-            format!("disk {id} is volatile, because no image of it is known: `onevm terminate` and `onevm disk-detach` delete its data")
+            format!("disk {id} is volatile, because no image of it is known: a termination or a detachment deletes its data")
         }));
         self.text = xml::edit(&self.text, |vm, edits| {
             let Some(backups) = vm.at("BACKUPS") else { return };

@@ -46,7 +46,7 @@ impl Obstacle {
             Self::FrontEnd => format!(
                 "The old front-end's machine is also a hypervisor: {names}. A new node package would \
                  replace that front-end, and a copy of its datastores would have the disks of running \
-                 guests. Run `onehost flush NAME` and `onehost delete NAME` there."
+                 guests. Run `onehost flush NAME` and `onehost delete NAME` on the old machine."
             ),
             Self::Package(version) => format!(
                 "The node package of {names} is {version}, and the drivers need that of their own release. \

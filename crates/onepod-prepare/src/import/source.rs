@@ -285,7 +285,8 @@ fn find_dump(root: &Path, directories: &[&str], description: &str) -> Result<(Pa
     match dumps.len() {
         0 => sqlite.ok_or_else(|| {
             BoxError::from(format!(
-                "{description} has no dump of the database: make one with `onedb backup`, and put it beside var and etc"
+                "{description} has no dump of the database: make one with `onedb backup` on the old machine, and \
+                 put it beside var and etc"
             ))
         }),
         1 => Ok(dumps.remove(0)),

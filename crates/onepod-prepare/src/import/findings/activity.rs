@@ -30,7 +30,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
     if !busy.is_empty() {
         findings.push(format!(
             "Some guests are pending, in an operation or failed: {}. Before the old cloud stops, let \
-             operations end, and run `onevm hold ID` for a pending guest.",
+             operations end, and run `onevm hold ID` on the old machine for a pending guest.",
             named("VM", busy.keys())
         ));
     }

@@ -90,13 +90,13 @@ fn remedy(kind: &str, attribute: &str, command: &str) -> String {
     match (kind, attribute) {
         ("VM", "CONTEXT/ONEGATE_ENDPOINT") => "After the move, run `onepod host update-onegate`.".to_owned(),
         ("zone", "ENDPOINT") => {
-            "Sunstone connects there: without a federation, set it to http://localhost:2633/RPC2 with \
+            "Sunstone connects there: without a federation, set it after the move to http://localhost:2633/RPC2 with \
              `onezone update ID`."
                 .to_owned()
         }
         ("zone", _) if attribute.starts_with("SERVER/") => {
             "After the move, run `onezone server-del ID SERVER` for each old server.".to_owned()
         }
-        _ => format!("Keep that machine in service, or change the attribute with `{command} ID`."),
+        _ => format!("Keep that machine in service, or change the attribute after the move with `{command} ID`."),
     }
 }

@@ -137,7 +137,7 @@ fn remarks(id: i32, datastore: &Element, folder: Option<&Folder>, way: Option<Wa
     let mut remarks = Vec::new();
     if BRIDGED_DRIVERS.contains(&driver) && !has_bridge(datastore) {
         remarks.push(format!(
-            "The driver {driver} of datastore {id} cannot run in the pod. Set BRIDGE_LIST to hosts that \
+            "The driver {driver} of datastore {id} cannot run in the pod. After the move, set BRIDGE_LIST to hosts that \
              reach the storage, with `onedatastore update {id}`."
         ));
     }

@@ -26,7 +26,7 @@ pub(super) async fn findings(survey: &Survey<'_>) -> Result<Vec<String>, BoxErro
     let wild = tables.wild_guests().await?;
     if !wild.is_empty() {
         findings.push(format!(
-            "OpenNebula 7 drops the guests of `onehost importvm`, which run on without management: {}. To \
+            "OpenNebula 7 drops the guests of `onehost importvm` on the old machine, which run on without management: {}. To \
              keep one in the cloud, make images of its disks with `oneimage create`, and a new guest of \
              those.",
             named("VM", wild)

@@ -156,8 +156,8 @@ fn choose(databases: &BTreeMap<String, Database>) -> Result<String, CopyError> {
             format::list(&tables)
         ),
         _ => format!(
-            "the dump has several databases of OpenNebula: {}. Dump only the one to import, with `onedb backup` or `mysqldump NAME`; \
-             DB_NAME in oned.conf names it",
+            "the dump has several databases of OpenNebula: {}. Dump only the one to import, with `onedb backup` or \
+             `mysqldump NAME` on the old machine; DB_NAME in oned.conf names it",
             format::list(&candidates)
         ),
     }))
@@ -209,7 +209,7 @@ impl Database {
                     .collect();
                 self.problem.get_or_insert(format!(
                     "line {line} of the dump has a statement that mysqldump does not write, beginning with {word:?}: import an \
-                     unchanged dump of `onedb backup` or mysqldump"
+                     unchanged dump, made with `onedb backup` or mysqldump on the old machine"
                 ));
             }
             _ => {}

@@ -42,7 +42,7 @@ datastores:
     INSERT INTO image_pool (oid, body) VALUES
     (0, '<IMAGE><NAME>a</NAME><STATE>1</STATE><DATASTORE_ID>1</DATASTORE_ID><SOURCE><![CDATA[/var/lib/one//datastores/1/a]]></SOURCE></IMAGE>')
   files: {datastores.txt: "1 1099511627776 ext4 /dev/sda\n100 9000 ext4 /dev/sda\n101 9 nfs4 filer:/one\n"}
-  findings: [is its file server, Datastore 100 is shared, "Mount filer:/one at", Set BRIDGE_LIST, persistence.size=, DATASTORES="/var/lib/one/datastores/1 /var/lib/one/datastores/103"]
+  findings: [is its file server, Datastore 100 is shared, "Mount filer:/one at", set BRIDGE_LIST, persistence.size=, DATASTORES="/var/lib/one/datastores/1 /var/lib/one/datastores/103"]
 
 what 7.0 drops, beside a driver of the operator:
   sql: >
