@@ -86,6 +86,7 @@ pub async fn run(
 
     if purge.includes_history {
         let before = growth::history_records(settings, paths).await?;
+        tracing::info!("purge: shortening the history of the remaining virtual machines");
         let own_paths = paths.clone();
         let tools = tools.clone();
         history

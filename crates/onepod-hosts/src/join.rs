@@ -9,6 +9,11 @@ use onepod_settings::Settings;
 
 use super::{NO_ADDRESS, with_variables};
 
+pub use crate::compat::script;
+
+/// What the user runs after the script, as it runs in the container.
+pub const NEXT_COMMAND: &str = "onepod host add NAME";
+
 pub(crate) const VENDOR_KEY: &str = "https://downloads.opennebula.io/repo/repo2.key";
 
 /// An address that may be printed, and stand in the configuration of a package manager.
@@ -63,7 +68,9 @@ pub enum JoinError {
     File(#[from] FileError),
 }
 
-pub fn script(
+/// The script, whose last message names `next_command`: [`NEXT_COMMAND`] as the reader types it.
+pub fn script_before(
+    next_command: &str,
     package: &NodePackage,
     release: &str,
     public_keys: &[String],
@@ -76,6 +83,11 @@ pub fn script(
     let host_key = host_key
         .filter(|_| !public_keys.is_empty())
         .ok_or(JoinError::NoKeys)?;
+    let place = if next_command == NEXT_COMMAND {
+        "the front-end"
+    } else {
+        "your machine"
+    };
     let yes_or_no = |flag| if flag { "yes" } else { "no" };
     Ok(with_variables(
         include_str!("join/join.sh"),
@@ -91,6 +103,7 @@ pub fn script(
             ("port", &advertised.ssh_port.to_string()),
             ("host_key", host_key.trim()),
             ("public_keys", &public_keys.join("\n")),
+            ("next_step", &format!("Next, on {place}: {next_command}")),
         ],
     ))
 }

@@ -18,6 +18,7 @@ use onepod_os::files;
 use onepod_settings as settings;
 
 pub mod check;
+mod compat;
 mod directories;
 pub mod drivers;
 pub mod fencing;

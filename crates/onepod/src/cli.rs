@@ -10,9 +10,10 @@ use onepod_os::wakeups;
 use onepod_settings::schema::schema;
 
 use crate::commands::{
-    CommandResult, EXIT_USAGE, backup, check, cloud, discover, drill, dump, guard_image, host, import,
-    inspect_image, layout, logs, preflight, print, print_error, probe, proxy, quiesce, recover, refresh,
-    render, restart, restore, rotate, route, run, secrets, ssh_key, status, upload, verify, zone,
+    CommandResult, EXIT_USAGE, advice, backup, check, cloud, discover, drill, dump, guard_image, host,
+    import, inspect_image, layout, logs, preflight, print_error, print_verbatim, probe, proxy, quiesce,
+    recover, refresh, render, restart, restore, rotate, route, run, secrets, ssh_key, status, upload, verify,
+    zone,
 };
 
 mod unread_input;
@@ -442,6 +443,18 @@ fn command() -> clap::Command {
     ))
 }
 
+/// The command line whose usage and examples begin with the plugin. The chart's commands run in pods that the plugin does not reach.
+fn through_plugin(plugin: &str) -> clap::Command {
+    let adapt = |command: clap::Command| match command.get_after_help() {
+        Some(help) if command.get_name() == "probe" || !FOR_THE_CHART.contains(&command.get_name()) => {
+            let help = advice::help(plugin, &help.to_string());
+            command.after_help(help)
+        }
+        _ => command,
+    };
+    adapt(command()).mut_subcommands(adapt).bin_name(plugin)
+}
+
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn run() -> ExitCode {
@@ -453,7 +466,8 @@ pub fn run() -> ExitCode {
 }
 
 fn parse_and_dispatch() -> ExitCode {
-    match command()
+    match advice::plugin()
+        .map_or_else(command, |plugin| through_plugin(&plugin))
         .try_get_matches()
         .and_then(|matches| Cli::from_arg_matches(&matches))
     {
@@ -474,6 +488,17 @@ fn parse_and_dispatch() -> ExitCode {
 }
 
 fn dispatch(command: Command, paths: Paths) -> CommandResult {
+    // The messages of these commands are the log of the pod or of a driver, which has no particular reader.
+    if !matches!(
+        command,
+        Command::Run
+            | Command::Supervise { .. }
+            | Command::Layout
+            | Command::GuardImage(_)
+            | Command::InspectImage { .. }
+    ) {
+        advice::enable();
+    }
     match command {
         Command::Run => block_on(run::run(None, paths)),
         Command::Supervise { services } => block_on(run::run(Some(services), paths)),
@@ -484,7 +509,7 @@ fn dispatch(command: Command, paths: Paths) -> CommandResult {
         Command::Render => block_on(render::run(&paths)),
         Command::Proxy => block_on(proxy::run(&paths)),
         Command::Schema => {
-            print(&format!("{:#}\n", schema()));
+            print_verbatim(&format!("{:#}\n", schema()));
             Ok(ExitCode::SUCCESS)
         }
         Command::Probe(args) => block_on(probe::run(args)),

@@ -12,6 +12,7 @@ use onepod_os::log::visible::visible;
 use onepod_settings::helm;
 use onepod_status::view::Status;
 
+pub(crate) mod advice;
 pub(crate) mod backup;
 pub(crate) mod check;
 pub(crate) mod cloud;
@@ -27,6 +28,7 @@ pub(crate) mod layout;
 pub(crate) mod logs;
 pub(crate) mod preflight;
 pub(crate) mod probe;
+mod progress;
 pub(crate) mod proxy;
 pub(crate) mod quiesce;
 pub(crate) mod recover;
@@ -87,12 +89,17 @@ pub(crate) fn print_error(message: &str) {
     let _ = writeln!(
         std::io::stderr().lock(),
         "onepod: {}",
-        visible(&helm::annotate(message))
+        visible(&advice::for_reader(&helm::annotate(message)))
     );
 }
 
-/// Prints to standard output. Ignores a closed standard output.
+/// Prints a message to standard output, with its commands as the reader types them.
 pub(crate) fn print(text: &str) {
+    print_verbatim(&advice::for_reader(text));
+}
+
+/// Prints data, such as JSON, a script or a log, to standard output. Ignores a closed standard output.
+pub(crate) fn print_verbatim(text: &str) {
     let _ = std::io::stdout().lock().write_all(text.as_bytes());
 }
 

@@ -18,6 +18,8 @@ other_modular_daemons='virtinterfaced virtnetworkd virtnodedevd virtnwfilterd vi
 
 warn() { echo "join: $*" >&2; }
 fail() { warn "$@"; exit 1; }
+# The echo of dash would interpret the backslashes that quote the plugin's options.
+finish() { printf 'join: %s. %s\n' "$1" "$next_step"; }
 has() { command -v "$1" >/dev/null; }
 # write FILE LINE...
 write() { file=$1; shift; printf '%s\n' "$@" | cmp -s - "$file" || printf '%s\n' "$@" >"$file"; }
@@ -203,7 +205,7 @@ join_fully() {
   configure_firewalld
   configure_libvirt
   libvirt_answers || fail "libvirt does not answer oneadmin: see \"journalctl --unit $daemon\", and run this script again. virsh says: $answer"
-  echo "join: this host is ready for OpenNebula $release, with $daemon. Next, on the front-end: onepod host add NAME"
+  finish "this host is ready for OpenNebula $release, with $daemon"
 }
 
 # join_ssh_only REASON
@@ -213,7 +215,7 @@ join_ssh_only() {
   configure_ssh
   echo "join: keys and ssh are set up. $package $release, libvirt, SELinux and the firewall are left to you, because $1"
   if libvirt_answers; then
-    echo "join: libvirt answers. Next, on the front-end: onepod host add NAME"
+    finish "libvirt answers"
   else
     warn "this host cannot run guests yet, because libvirt does not answer oneadmin. virsh says: $answer"
   fi

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 use std::env;
-use std::io::{self, IsTerminal as _};
+use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -21,13 +21,11 @@ use onepod_os::paths::Paths;
 use onepod_settings::{Restore, Selection, Settings};
 use onepod_status::BackupView;
 
+use super::progress::{self, POLL_INTERVAL, Progress};
 use super::table::{Table, cell};
 use super::terminal::View;
 use super::tools::CommandTools;
-use super::{CommandResult, Failure, body, pod_status, print, print_error, usage};
-
-/// The time between two looks at the progress.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+use super::{CommandResult, Failure, body, pod_status, print, print_error, print_verbatim, usage};
 
 /// Clears a line of a terminal.
 const START_OF_LINE: &str = "\r\x1b[K";
@@ -106,7 +104,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         Command::Secret { id, name } => {
             let request = Restore::new(&id, None).map_err(usage)?;
             let secrets = KeptSecrets::new(request, tools.settings.clone(), paths, tools.tools.clone());
-            print(&format!("{}\n", secrets.read(name).await?.expose().trim_end()));
+            print_verbatim(&format!("{}\n", secrets.read(name).await?.expose().trim_end()));
         }
         Command::Init if restic.create_if_missing().await? => print("created the repository\n"),
         Command::Init => print("the repository exists\n"),
@@ -150,6 +148,7 @@ async fn adopt(
 async fn now(paths: &Paths) -> CommandResult {
     let socket = paths.control();
     let state = async || pod_status(&socket).await?.backup;
+    let mut progress = Progress::begin("backup", paths).await;
     let mut request = std::pin::pin!(http::through(
         &socket,
         Method::POST,
@@ -158,31 +157,40 @@ async fn now(paths: &Paths) -> CommandResult {
     ));
     let mut shown = None;
     let in_place = io::stdout().is_terminal();
+    let show = |messages: Vec<String>| {
+        if in_place {
+            print_now(START_OF_LINE);
+        }
+        progress::show(&messages);
+    };
     let answer = loop {
         tokio::select! {
             answer = &mut request => break answer,
             () = tokio::time::sleep(POLL_INTERVAL) => {}
         }
-        let Some((step, read)) = state()
-            .await
-            .and_then(|backup| Some((backup.running?, backup.read_bytes)))
-        else {
+        let (messages, backup) = (progress.news().await, state().await);
+        show(messages);
+        let Some((step, read)) = backup.and_then(|backup| Some((backup.running?, backup.read_bytes))) else {
             continue;
         };
         if in_place {
-            print(&format!("{START_OF_LINE}{step}, {}", bytes(read)));
+            print_now(&format!("{step}, {}", bytes(read)));
         } else if shown.as_ref() != Some(&step) {
             print(&format!("{step}\n"));
         }
         shown = Some(step);
     };
-    if in_place && shown.is_some() {
-        print(START_OF_LINE);
-    }
+    show(progress.last_news(&answer).await);
     body(answer)?;
     let backup = state().await.ok_or("the pod no longer answers")?;
     print(&summary(&backup));
     Ok(ExitCode::SUCCESS)
+}
+
+/// Standard output would keep a text without a line feed in its buffer.
+fn print_now(text: &str) {
+    print(text);
+    let _ = io::stdout().flush();
 }
 
 fn summary(backup: &BackupView) -> String {

@@ -14,7 +14,7 @@ use onepod_settings as settings;
 
 use super::quiesce::Api;
 use super::terminal::View;
-use super::{CommandResult, Failure, discover, print, print_error, usage};
+use super::{CommandResult, Failure, discover, print, print_error, print_verbatim, usage};
 
 mod diff;
 pub(super) mod wait;
@@ -75,11 +75,11 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
                 ..BY_HAND
             };
             let plan = target.plan(options, paths).await.map_err(failure)?;
-            print(&if json {
-                diff::json(&plan)?
+            if json {
+                print_verbatim(&diff::json(&plan)?);
             } else {
-                diff::text(&plan, View::of_stdout())
-            });
+                print(&diff::text(&plan, View::of_stdout()));
+            }
             Ok(if plan.changes.is_empty() {
                 ExitCode::SUCCESS
             } else {
@@ -98,7 +98,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         Command::Export(target) => {
             let client = target.api.log_in(paths).await?;
             let export = declared::export(&client, &target.source).await?;
-            print(&export.yaml);
+            print_verbatim(&export.yaml);
             export.warnings.iter().for_each(|warning| print_error(warning));
             Ok(ExitCode::SUCCESS)
         }

@@ -12,7 +12,7 @@ use onepod_settings as settings;
 
 use super::quiesce::Api;
 use super::tools::CommandTools;
-use super::{CommandResult, Failure, cloud, print, ssh_key, usage};
+use super::{CommandResult, Failure, advice, cloud, print_verbatim, ssh_key, usage};
 
 mod add;
 mod check;
@@ -55,9 +55,17 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
             if !keys.is_empty() && UnixStream::connect(paths.control()).is_err() {
                 onepod_prepare::ssh::create_host_key(&settings, paths)?;
             }
-            let script = join::script(&package, &render::release(paths), &keys, &settings, paths)?;
+            let next_command = advice::command(join::NEXT_COMMAND);
+            let script = join::script_before(
+                &next_command,
+                &package,
+                &render::release(paths),
+                &keys,
+                &settings,
+                paths,
+            )?;
             cloud::wait::until_created(&settings.cloud_files().into(), paths).await;
-            print(&if cloud_init {
+            print_verbatim(&if cloud_init {
                 join::cloud_init(&script)
             } else {
                 script

@@ -12,7 +12,7 @@ use onepod_status::StatusBoard;
 
 use super::table::sanitize;
 use super::tools::CommandTools;
-use super::{CommandResult, print};
+use super::{CommandResult, advice, print, print_verbatim};
 
 /// Arguments of `onepod import`.
 #[derive(Debug, clap::Args)]
@@ -36,7 +36,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let Some(source) = &args.source else {
-        print(import::ARCHIVE_SCRIPT);
+        print_verbatim(import::ARCHIVE_SCRIPT);
         return Ok(ExitCode::SUCCESS);
     };
     if !args.dry_run && UnixStream::connect(paths.control()).is_ok() {
@@ -59,7 +59,7 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let import = import::run(&request, &command.settings, paths, &board, &command.tools);
     let imported = Box::pin(import).await?;
     tracing::info!("import: {}", imported.summary);
-    print(&imported.values);
+    print_verbatim(&imported.values);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -67,7 +67,7 @@ async fn dry_run(source: &Path, command: CommandTools, paths: &Paths) -> Command
     let found = Box::pin(import::dry_run(source, &command.settings, paths, &command.tools)).await?;
     // The log must end before the report begins.
     drop(command);
-    print(&found.values);
+    print_verbatim(&found.values);
     let mut report = io::stderr().lock();
     writeln!(report, "Nothing was changed. The source has {}.", found.summary)?;
     writeln!(
@@ -80,7 +80,7 @@ async fn dry_run(source: &Path, command: CommandTools, paths: &Paths) -> Command
         }
     )?;
     for finding in &found.findings {
-        writeln!(report, "- {}", sanitize(finding))?;
+        writeln!(report, "- {}", advice::for_reader(&sanitize(finding)))?;
     }
     Ok(ExitCode::SUCCESS)
 }

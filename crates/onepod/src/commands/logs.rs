@@ -9,7 +9,7 @@ use onepod_os::http;
 use onepod_os::paths::Paths;
 
 use super::restart::escaped;
-use super::{CommandResult, body, print, print_error};
+use super::{CommandResult, body, print_error, print_verbatim};
 
 /// Does not apply to `--follow`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -56,7 +56,7 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
     };
     if let Some(answer) = answer {
         let records = body(answer)?;
-        print(&records);
+        print_verbatim(&records);
         if let Some(name) = args.name.filter(|_| records.is_empty() && args.lines > 0) {
             print_error(&format!(
                 "{name} has no output of its own; `onepod logs onepod` has what onepod reports about it"

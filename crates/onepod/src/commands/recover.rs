@@ -7,7 +7,7 @@ use std::{env, io};
 
 use hyper::Method;
 use jiff::Timestamp;
-use onepod_cloud::recover::advice::{self, Advice};
+use onepod_cloud::recover::advice::{self as choices, Advice};
 use onepod_cloud::{hooks, operations};
 use onepod_guests::report::Standing;
 use onepod_os::error::Explain as _;
@@ -20,15 +20,18 @@ use onepod_status::{InterruptedView, OperationView, Phase};
 use serde::Serialize;
 
 use super::quiesce::Api;
-use super::table::{Table, cell, sanitize};
+use super::table::{Table, cell, sanitize, wrap};
 use super::terminal::View;
 use super::tools::CommandTools;
-use super::{CommandResult, Failure, body, print, print_error};
+use super::{CommandResult, Failure, advice, body, print, print_error, print_verbatim};
 
 mod guests;
 mod orders;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The columns that the table needs beside a command. With the plugin's options, a command can fill a terminal alone.
+const BESIDE_COMMAND: usize = 45;
 
 /// Arguments of `onepod recover`.
 #[derive(Debug, clap::Args)]
@@ -86,7 +89,7 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
                     choices: if standing == Standing::Dismissed {
                         vec![adoption(operation.id)]
                     } else {
-                        advice::of(&operation, &details)
+                        choices::of(&operation, &details)
                     },
                     host: details.host,
                     operation,
@@ -96,7 +99,7 @@ pub(crate) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     }
     let hooks = hooks::cut_off(paths)?;
     if args.json {
-        print(&(serde_json::to_string(&found)? + "\n"));
+        print_verbatim(&(serde_json::to_string(&found)? + "\n"));
     } else if hooks.is_empty() && guests.is_empty() || !found.is_empty() {
         print(&describe(&found, since, Timestamp::now(), View::of_stdout()));
     }
@@ -141,13 +144,21 @@ fn describe(found: &[Interrupted], since: Timestamp, now: Timestamp, view: View)
         );
     }
     let mut table = Table::new(["OBJECT", "STATE", "COMMAND", "WHAT IT DOES"], &[]);
+    let mut list = String::new();
+    let mut is_too_wide = false;
     for interrupted in found {
         let operation = &interrupted.operation;
         for choice in &interrupted.choices {
+            let object = format!("{} {}", operation.object.name(), operation.id);
+            let command = advice::command(&sanitize(&choice.command));
+            let width = view.width.unwrap_or(usize::MAX);
+            is_too_wide |= command.len() + BESIDE_COMMAND > width;
+            let heading = sanitize(&format!("{object}, {}: {}", operation.state, choice.effect));
+            list.extend([&wrap(&heading, width).join("\n"), "\n  ", &command, "\n"]);
             table.push([
-                cell(format!("{} {}", operation.object.name(), operation.id)),
+                cell(object),
                 cell(&operation.state),
-                cell(&choice.command),
+                cell(command),
                 cell(&choice.effect),
             ]);
         }
@@ -155,6 +166,28 @@ fn describe(found: &[Interrupted], since: Timestamp, now: Timestamp, view: View)
     format!(
         "{} interrupted before the last start of OpenNebula, {ago} ago. OpenNebula does not continue them as they were, and this command changes nothing.\n\n{}",
         format::count(found.len(), "operation was", "operations were"),
-        table.render(view)
+        if is_too_wide { list } else { table.render(view) }
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use onepod_status::ObjectKind;
+
+    use super::*;
+
+    #[test]
+    fn a_command_that_leaves_no_room_beside_it_gets_a_line_of_its_own() {
+        let found = [Interrupted {
+            operation: OperationView::new(ObjectKind::Vm, 7, "BOOT"),
+            host: None,
+            choices: vec![adoption(7)],
+        }];
+        let text = |width| {
+            let view = View { width, colour: false };
+            describe(&found, Timestamp::UNIX_EPOCH, Timestamp::UNIX_EPOCH, view)
+        };
+        assert!(text(Some(50)).ends_with("them\n  onepod recover adopt 7\n"));
+        assert!(text(None).contains("BOOT   onepod recover adopt 7  examines"));
+    }
 }

@@ -14,6 +14,7 @@ use onepod_os::paths::Paths;
 use onepod_status::{ServiceState, ServiceView};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
+use super::progress::Progress;
 use super::{CommandResult, Failure, body, pod_status, print};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -54,7 +55,13 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
 pub(super) async fn request(name: &str, limit: Duration, paths: &Paths) -> Result<Restarted, Failure> {
     let path = format!("/restart/{}", escaped(name));
     let socket = paths.control();
-    let answer = http::through(&socket, Method::POST, &path, limit).await;
+    let answer = http::through(&socket, Method::POST, &path, limit);
+    // The purge can take an hour, and has no command of its own.
+    let answer = if name == "purge" {
+        Progress::begin("purge", paths).await.show_during(answer).await
+    } else {
+        answer.await
+    };
     // The reply comes when the work is done, so its absence does not mean that the pod hangs.
     if matches!(answer, Err(HttpError::Timeout { .. })) && pod_status(&socket).await.is_some() {
         return Err(format!(
@@ -124,8 +131,9 @@ fn failure(service: &ServiceView, seconds: f64) -> String {
         .last_lines
         .iter()
         .fold(String::new(), |lines, line| lines + "\n  " + line);
+    let heading = if lines.is_empty() { "" } else { "; its last lines:" };
     format!(
-        "{}: not ready after {seconds:.1} s, state {}: {cause}{lines}",
+        "{}: not ready after {seconds:.1} s, state {}: {cause}{heading}{lines}",
         service.name,
         service.state.name()
     )

@@ -11,7 +11,7 @@ use onepod_os::paths::Paths;
 use onepod_settings::ssh_key::KEY_FILES;
 use onepod_settings::{SshKey, ssh_key};
 
-use super::{CommandResult, print, print_error};
+use super::{CommandResult, print_error, print_verbatim};
 
 /// Arguments of `onepod ssh-key`.
 #[derive(Debug, clap::Args)]
@@ -37,7 +37,7 @@ pub(crate) fn run(args: &Args, paths: &Paths) -> CommandResult {
         print_error(reason);
     }
     for key in &found.public {
-        print(&format!("{key}\n"));
+        print_verbatim(&format!("{key}\n"));
     }
     if found == Found::default() {
         return Err(

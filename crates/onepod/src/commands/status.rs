@@ -15,9 +15,8 @@ use onepod_status::report::StatusReport;
 
 use super::probe::url;
 use super::terminal::{Screen, View};
-use super::{CommandResult, Failure, body, print};
+use super::{CommandResult, Failure, advice, body, print_verbatim};
 
-mod advice;
 mod credentials;
 pub(super) mod tables;
 
@@ -73,7 +72,7 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
     } else {
         fetch(&args, paths).await?
     };
-    print(&text);
+    print_verbatim(&text);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -88,7 +87,7 @@ async fn watch(args: &Args, paths: &Paths, pause: Duration) -> ExitCode {
                 code = ExitCode::SUCCESS;
                 text
             }
-            Err(failure) => failure.error.to_string() + "\n",
+            Err(failure) => advice::for_reader(&failure.error.to_string()) + "\n",
         };
         if screen.show(&text).is_err() {
             break;

@@ -2,6 +2,7 @@
 
 use onepod_os::log::visible::visible;
 
+use super::advice;
 use super::terminal::View;
 
 /// Minor columns are dropped until the last column has this width, in characters.
@@ -67,7 +68,7 @@ pub(super) fn coloured(text: impl AsRef<str>, colour: Colour) -> Cell {
     }
 }
 
-/// A table whose last column is text of any length.
+/// A table whose last column is a message of any length.
 #[derive(Debug)]
 pub(super) struct Table<const N: usize> {
     head: [&'static str; N],
@@ -129,7 +130,7 @@ impl<const N: usize> Table<N> {
                 line += &" ".repeat(width + COLUMN_GAP - length(&cell.text));
             }
             let last = row.last().cloned().unwrap_or_else(|| cell(""));
-            for part in wrap(&last.text, room) {
+            for part in wrap(&advice::for_reader(&last.text), room) {
                 line += &paint(&part, last.colour, view);
                 out += line.trim_end();
                 out.push('\n');
@@ -145,15 +146,16 @@ fn length(text: &str) -> usize {
 }
 
 /// Wraps text at spaces, and inside words that are longer than a line. Returns at least one line.
+///
+/// A command between backticks stays whole, because a line feed would end it when it is pasted. The terminal wraps a longer one.
 pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = String::new();
-    for word in text.split(' ') {
-        let mut word: &str = word;
+    for mut word in words(text) {
         if !line.is_empty() && length(&line) + 1 + length(word) > width {
             lines.push(std::mem::take(&mut line));
         }
-        while length(word) > width {
+        while length(word) > width && !word.contains(' ') {
             let cut = word.char_indices().nth(width).map_or(word.len(), |(at, _)| at);
             let (part, rest) = word.split_at(cut);
             lines.push(part.to_owned());
@@ -166,6 +168,27 @@ pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
     }
     lines.push(line);
     lines
+}
+
+/// Splits at the spaces outside of backticks. A backtick after a space closes nothing: Ruby's backtraces have only opening ones.
+fn words(text: &str) -> Vec<&str> {
+    let mut code_end = 0;
+    let mut words = Vec::new();
+    let mut start = 0;
+    for (index, mark) in text.match_indices([' ', '`']) {
+        if index < code_end {
+            continue;
+        }
+        let (_, after) = text.split_at(index + 1);
+        if mark == " " {
+            words.extend(text.get(start..index));
+            start = index + 1;
+        } else if let Some((code, _)) = after.split_once('`').filter(|(code, _)| !code.ends_with(' ')) {
+            code_end = index + code.len() + 2;
+        }
+    }
+    words.extend(text.get(start..));
+    words
 }
 
 #[cfg(test)]
@@ -214,6 +237,14 @@ mod tests {
                 assert!(length(line) <= width, "{width}: {line}");
             }
         }
+    }
+
+    #[test]
+    fn a_command_is_never_wrapped() {
+        assert_eq!(
+            wrap("in `a' b c, run `onepod host check`. Then wait", 10),
+            ["in `a' b", "c, run", "`onepod host check`.", "Then wait"]
+        );
     }
 
     #[test]

@@ -3,21 +3,23 @@
 use std::collections::BTreeMap;
 use std::env;
 use std::ffi::OsString;
+use std::fs::File;
 use std::io;
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, OwnedFd};
+use std::path::Path;
 use std::time::Duration;
 
-use onepod_os::log::{Log, own};
+use onepod_os::log::{Format, Log, own};
 use onepod_os::paths::Paths;
 use onepod_os::process::identity::Identity;
 use onepod_os::process::reaper::Reaper;
 use onepod_os::process::tool::Tools;
 use onepod_settings::redaction;
 use onepod_settings::trust;
-use onepod_settings::{self as settings, Secret, Settings};
+use onepod_settings::{self as settings, Secret, Settings, helm};
 use onepod_supervisor::services::environment::{self, Inherited};
 
-use super::{Failure, usage};
+use super::{Failure, advice, usage};
 
 /// How long the last log lines may take to be written.
 const LOG_FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -55,13 +57,13 @@ impl CommandTools {
     ) -> Result<Self, Failure> {
         let environment = with_front_ends(environment);
         let settings = settings::load(environment.clone()).map_err(usage)?;
-        let log = Log::start(settings.log_format(), output.as_fd().try_clone_to_owned()?)?;
-        log.hide(
-            redaction::of_settings(&settings)
-                .into_iter()
-                .chain(redaction::of_volume(paths)),
-        );
-        own::install_with(&log, settings.log_level(), onepod_settings::helm::annotate);
+        let log = start_log(&settings, paths, output.as_fd().try_clone_to_owned()?)?;
+        let annotate: fn(&str) -> String = if settings.log_format() == Format::Text {
+            |message| advice::for_reader(&helm::annotate(message))
+        } else {
+            helm::annotate
+        };
+        own::install_with(&log, settings.log_level(), annotate);
         let mut inherited = Inherited::of(environment);
         if let Some(file) = trust::write(&settings, paths)? {
             inherited.trust(&file);
@@ -76,6 +78,28 @@ impl CommandTools {
             },
         })
     }
+
+    /// A copy that appends the output of programs to a file. onepod's own messages stay where they are.
+    pub(super) fn with_output_in(&self, file: &Path, paths: &Paths) -> io::Result<Self> {
+        let file = File::options().create(true).append(true).open(file)?;
+        Ok(Self {
+            settings: self.settings.clone(),
+            tools: Tools {
+                log: start_log(&self.settings, paths, file.into())?,
+                ..self.tools.clone()
+            },
+        })
+    }
+}
+
+fn start_log(settings: &Settings, paths: &Paths, output: OwnedFd) -> io::Result<Log> {
+    let log = Log::start(settings.log_format(), output)?;
+    log.hide(
+        redaction::of_settings(settings)
+            .into_iter()
+            .chain(redaction::of_volume(paths)),
+    );
+    Ok(log)
 }
 
 /// The chart gives its Jobs the front-end's variables with a prefix. Those for the repository count; one such as `DB_HOST` would make a

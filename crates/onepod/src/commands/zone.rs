@@ -12,7 +12,7 @@ use onepod_settings::{self as settings, Database};
 
 use super::front_end::LocalFrontEnd;
 use super::quiesce::Api;
-use super::{CommandResult, print, usage};
+use super::{CommandResult, print, print_verbatim, usage};
 
 const NOT_A_MASTER: &str = "only the master links zones, and this front-end's ONEPOD_ZONE_ROLE (federation.role of the chart) is not master";
 
@@ -68,7 +68,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
             };
             let client = api.log_in(paths).await?;
             let link = commands::link(&client, own, Entry::new(&name, &address), id, front_end).await?;
-            print(&commands::manifest(&secret, &link, settings, paths)?);
+            print_verbatim(&commands::manifest(&secret, &link, settings, paths)?);
         }
         Command::Sync(api) => {
             let link = settings.zone_link().ok_or_else(|| usage(NOT_A_SLAVE))?;

@@ -58,6 +58,35 @@ fn an_error_names_the_helm_value_only_on_kubernetes() {
 }
 
 #[test]
+fn errors_and_the_help_name_commands_as_the_reader_types_them() {
+    let root = TempDir::new().unwrap();
+    let options = ("KUBECTL_OPENNEBULA", "kubectl opennebula --namespace=a");
+    for (environment, program) in [
+        (&[][..], "onepod"),
+        (&[KUBERNETES], "kubectl opennebula"),
+        (&[KUBERNETES, options], options.1),
+    ] {
+        let error = String::from_utf8(onepod("ssh-key", &root, environment).stderr).unwrap();
+        assert_contains(&error, &[&format!("`{program} status` shows")]);
+        let usage = refusal(onepod("dump", &root, environment));
+        assert_contains(&usage, &[&format!("Usage: {program} dump ")]);
+        let help = success(onepod("--help", &root, environment));
+        assert_contains(&help, &[&format!("`{program} help COMMAND`")]);
+    }
+}
+
+#[test]
+fn the_pods_log_keeps_its_commands() {
+    let root = TempDir::new().unwrap();
+    let environment = [KUBERNETES, ("ONEPOD_NOTHING_OF_THE_KIND", "1")];
+    assert_contains(&refusal(onepod("run", &root, &environment)), &["`onepod check`"]);
+    assert_contains(
+        &refusal(onepod("check", &root, &environment)),
+        &["`kubectl opennebula check`"],
+    );
+}
+
+#[test]
 fn a_misspelt_time_zone_is_a_warning() {
     let root = TempDir::new().unwrap();
     for (zone, advice) in [

@@ -14,6 +14,7 @@
 //! kubelet's part (mounts, Secrets that change, containers that are restarted) is played by `support::pod`; there are no seccomp
 //! profiles and no limits of memory.
 
+mod advice;
 mod archive;
 mod backup;
 mod backup_handover;

@@ -64,8 +64,10 @@ pub(crate) fn finished(bed: &TestBed) -> Result<String> {
     Ok(names.replace('\n', " "))
 }
 
+const PURGE: [&str; 5] = ["onepod", "restart", "purge", "--timeout", "3600"];
+
 pub(crate) fn purge(front_end: &Container) -> Result<String> {
-    front_end.run(&["onepod", "restart", "purge", "--timeout", "3600"])
+    front_end.run(&PURGE)
 }
 
 /// Creates the document of a service in this state of OneFlow, whose last change was so many days ago.
@@ -107,8 +109,12 @@ fn only_old_finished_vms_go(bed: &mut TestBed) -> Result<()> {
     front_end.run(&["onepod", "resume"])?;
 
     for deleted in ["deleted 1 virtual machine;", "deleted 0 virtual machines;"] {
-        purge(&front_end)?;
-        front_end.wait_output(deleted)?;
+        let output = front_end.exec(&[], &PURGE)?;
+        let progress = output.stderr.clone();
+        println!("{progress}");
+        ensure!(output.success()?.trim_end() == "timer purge: succeeded");
+        expect(&progress, &["looking at ", deleted, "finished service"])?;
+        ensure!(progress.lines().count() < 8, "{progress}");
         ensure!(finished(bed)? == "recent undated", "{}", finished(bed)?);
     }
     let vms = bed.pod.volume().join("vms");

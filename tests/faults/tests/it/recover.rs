@@ -2,6 +2,7 @@
 
 use support::opennebula::new_host;
 
+use crate::advice::PLUGIN;
 use crate::prelude::*;
 use crate::purge::add_history;
 use crate::quiesce::{PROLOG, RUNNING, set_state};
@@ -35,6 +36,19 @@ fn interrupted_operations_are_named(bed: &mut TestBed) -> Result<()> {
         "no `onevm recover --retry 0`: {output}"
     );
     ensure!(!output.contains("VM 1"), "unexpected `VM 1`: {output}");
+    let through_plugin = |command| front_end.exec(&PLUGIN, command)?.success();
+    expect(
+        &through_plugin(&["onepod", "recover"])?,
+        &["  kubectl opennebula --namespace=a onevm recover --retry 0  "],
+    )?;
+    expect(
+        &through_plugin(&["onepod", "recover", "--json"])?,
+        &[r#""command":"onevm recover --retry 0""#],
+    )?;
+    expect(
+        &through_plugin(&["onepod", "logs", "onepod"])?,
+        &["`onepod recover` shows how"],
+    )?;
     front_end.run(&["onevm", "recover", "--retry", "0"])?;
     until("the end of the operation", Duration::from_secs(10), || {
         expect(&list()?, &["Nothing to recover"])

@@ -3,6 +3,7 @@
 use serde_json::json;
 use support::stand_in_hosts::{self, StandIn};
 
+use crate::advice::PLUGIN;
 use crate::backup_steps::{back_up, configure, lose_everything};
 use crate::prelude::*;
 
@@ -260,7 +261,21 @@ fn a_forgotten_guest_keeps_its_address_vlan_and_image(bed: &mut TestBed) -> Resu
     expect_guests(&front_end, "moved", &json!([waiting]))?;
     // This disk was attached after the boot.
     fs::write(bed.pod.path("-hosts/stand-in-1/0/1/disk.1"), vec![0; 1 << 20])?;
-    let adopted = front_end.run(&["onepod", "recover", "adopt", "0", "1"])?;
+    let listed = front_end.exec(&PLUGIN, &["onepod", "recover"])?.success()?;
+    expect(&listed, &["`kubectl opennebula --namespace=a recover adopt 0`"])?;
+    let adopted = front_end.exec(&PLUGIN, &["onepod", "recover", "adopt", "0", "1"])?;
+    let shown = adopted.text();
+    println!("{shown}");
+    ensure!(
+        !shown.contains("Total errors") && shown.lines().count() < 15,
+        "{shown}"
+    );
+    expect(&shown, &["--namespace=a exec -- cat /var/log/one/adoption.log`"])?;
+    expect(
+        &front_end.run(&["cat", "/var/log/one/adoption.log"])?,
+        &["Total errors found"],
+    )?;
+    let adopted = adopted.success()?;
     expect(
         &adopted,
         &["VM 0 is adopted", "VM 1 is adopted", "disk 1 is volatile"],

@@ -13,7 +13,7 @@ use crate::commands::quiesce::Api;
 use crate::commands::table::{Colour, Table, cell, coloured};
 use crate::commands::terminal::View;
 use crate::commands::tools::CommandTools;
-use crate::commands::{CommandResult, Failure, print, print_error, usage};
+use crate::commands::{CommandResult, Failure, print, print_error, print_verbatim, usage};
 
 /// With more, logins between hosts exceed the 10 at a time that sshd accepts by default.
 const CONCURRENT_HOSTS: usize = 2;
@@ -124,7 +124,7 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     }
     hosts::sync::look_again(&ids, paths);
     if args.json {
-        print(&(serde_json::to_string(&all)? + "\n"));
+        print_verbatim(&(serde_json::to_string(&all)? + "\n"));
     } else if all.is_empty() {
         print("There is no host to check: `onepod host add NAME` adds one\n");
     }

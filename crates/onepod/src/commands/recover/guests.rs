@@ -18,7 +18,7 @@ use crate::commands::front_end::LocalFrontEnd;
 use crate::commands::quiesce::Api;
 use crate::commands::table::sanitize;
 use crate::commands::tools::CommandTools;
-use crate::commands::{CommandResult, print};
+use crate::commands::{CommandResult, advice, print, print_error, print_verbatim};
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
@@ -60,7 +60,7 @@ pub(super) async fn run(command: &Command, api: &Api, paths: &Paths) -> CommandR
     let front_end = FrontEnd::new(&tools.settings, paths, &tools.tools);
     match command {
         Command::Guests { json: true } => {
-            print(&(serde_json::to_string(&report(api, &tools, paths).await?)? + "\n"));
+            print_verbatim(&(serde_json::to_string(&report(api, &tools, paths).await?)? + "\n"));
         }
         Command::Guests { json: false } => print(&text(&report(api, &tools, paths).await?)),
         Command::Adopt { ids } => adopt(ids, api, &tools, paths).await?,
@@ -105,7 +105,7 @@ pub(super) fn text(report: &Report) -> String {
 async fn adopt(
     ids: &[i32],
     api: &Api,
-    CommandTools { settings, tools }: &CommandTools,
+    command @ CommandTools { settings, tools }: &CommandTools,
     paths: &Paths,
 ) -> Result<(), BoxError> {
     const REPEAT: &str = "Repeat the command in the active front-end";
@@ -136,10 +136,7 @@ async fn adopt(
     };
     expect_held().await?;
     adoption.write().await?;
-    print(
-        "Counting the use of hosts, images and quotas again with onedb fsck, which reports each correction as an error\n",
-    );
-    let repaired = onepod_prepare::repair_inconsistencies(settings, paths, tools).await;
+    let repaired = count_again(command, paths).await;
     repaired.explain(|error| format!("{error}. The guests stay locked. {REPEAT}"))?;
     expect_held().await?;
     let differing = adoption.finish().await?;
@@ -168,4 +165,47 @@ async fn adopt(
         format!("the adoption is complete, but oned has not started yet: see `onepod status`. {error}")
     })?;
     Ok(())
+}
+
+/// onedb reports each correction as an error, so its output goes to a file. A failure quotes the last lines.
+async fn count_again(command: &CommandTools, paths: &Paths) -> Result<(), BoxError> {
+    print("Counting the use of hosts, images and quotas again with onedb fsck\n");
+    let file = paths.log().join("adoption.log");
+    // oned is stopped, so a full volume of logs must not end the adoption: the terminal then gets the output.
+    let quiet = command.with_output_in(&file, paths).ok();
+    let CommandTools { settings, tools } = quiet.as_ref().unwrap_or(command);
+    onepod_prepare::repair_inconsistencies(settings, paths, tools).await?;
+    if quiet.is_some() {
+        let show = advice::command(&format!("cat {}", file.display()));
+        match unrepaired(&tools.log.reader(Some("onedb")).read().records) {
+            0 => print(&format!("The use is counted: `{show}` lists the corrections\n")),
+            number => print_error(&format!(
+                "warning: onedb fsck has left {number} errors unrepaired: see `{show}`"
+            )),
+        }
+    }
+    Ok(())
+}
+
+/// The last total in the records of onedb (7.0.2 to 7.4.0, `log_total_errors` in `src/onedb/fsck.rb`).
+fn unrepaired(records: &[String]) -> u32 {
+    let total = |record: &String| {
+        let (_, rest) = record.split_once("Total errors unrepaired: ")?;
+        rest.split(|letter: char| !letter.is_ascii_digit())
+            .next()?
+            .parse()
+            .ok()
+    };
+    records.iter().rev().find_map(total).unwrap_or_default()
+}
+
+#[test]
+fn unrepaired_errors_are_found_in_both_formats_of_the_log() {
+    for (record, expected) in [
+        ("T INFO  onedb  Total errors repaired: 3", 0),
+        ("T INFO  onedb  Total errors unrepaired: 12", 12),
+        (r#"{"message":"Total errors unrepaired: 2"}"#, 2),
+    ] {
+        assert_eq!(unrepaired(&[record.to_owned()]), expected, "{record}");
+    }
 }

@@ -13,7 +13,7 @@ use onepod_status::zones::ZoneState;
 use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
 use onepod_supervisor::services::Kind;
 
-use super::advice;
+use crate::commands::advice;
 use crate::commands::table::{Cell, Colour, Table, cell, coloured, paint, sanitize, wrap};
 use crate::commands::terminal::View;
 
@@ -78,7 +78,7 @@ fn summary(summary: &Summary, view: View) -> String {
             Severity::Good => Colour::Good,
             _ => Colour::Busy,
         };
-        indented(&advice::for_reader(&sanitize(&finding.text)), colour, view).replace(advice::NO_BREAK, " ")
+        indented(&sanitize(&finding.text), colour, view)
     };
     let (above, below) = summary.split(|finding| lines(finding).lines().count());
     let above: String = above.iter().map(lines).collect();
@@ -100,9 +100,11 @@ fn indented(text: &str, colour: Colour, view: View) -> String {
     let width = view
         .width
         .map_or(usize::MAX, |width| width.saturating_sub(2).max(8));
-    wrap(text, width).iter().fold(String::new(), |out, line| {
-        out + "  " + &paint(line, colour, view) + "\n"
-    })
+    wrap(&advice::for_reader(text), width)
+        .iter()
+        .fold(String::new(), |out, line| {
+            out + "  " + &paint(line, colour, view) + "\n"
+        })
 }
 
 fn is_task(status: &Status, name: &str) -> bool {
@@ -397,7 +399,7 @@ fn declared(status: &Status, now: Timestamp, view: View) -> String {
     }
     let unlisted = match declared.differing.saturating_sub(declared.objects.len()) {
         0 => String::new(),
-        count => format!("and {count} more: see `onepod cloud plan`\n"),
+        count => advice::for_reader(&format!("and {count} more: see `onepod cloud plan`\n")),
     };
     let state = paint(declared.state.name(), colour(declared.state), view);
     let age = span(now.duration_since(declared.checked_at));

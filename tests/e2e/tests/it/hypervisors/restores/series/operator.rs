@@ -20,7 +20,12 @@ pub(super) fn follow_advice(release: &Release) -> Result<BTreeSet<i64>> {
     let id = |line: &str| line.strip_prefix("VM ")?.split_once(" \"")?.0.parse().ok();
     let listed = report.lines().filter_map(id).collect();
     let operations = operation_commands(release, &listed)?;
-    for command in guest_commands(&report)?.into_iter().chain(operations) {
+    // The report's commands are for the reader's machine, and those of the JSON for the pod.
+    let shell = Shell::new(release)?;
+    for command in guest_commands(&report)? {
+        println!("$ {command}\n{}", shell.run(&command)?);
+    }
+    for command in operations {
         println!("$ {command}\n{}", release.exec(&["sh", "-c", &command])?);
     }
     wait_for_comparison(release)?;
@@ -94,7 +99,7 @@ fn guest_commands(report: &str) -> Result<Vec<String>> {
     };
     let mut commands = commands_after("  next step:")?;
     if let Some(adopt_all) = commands_after("To adopt all")?.pop() {
-        commands.retain(|command| !command.starts_with("onepod recover adopt"));
+        commands.retain(|command| !command.starts_with("kubectl opennebula recover adopt"));
         commands.push(adopt_all);
     }
     Ok(commands)
