@@ -1,13 +1,13 @@
-//! Tests of the command line, its help, and the commands in the documentation.
+//! Tests of the command line and of its help.
 
-use std::ffi::OsStr;
 use std::fs;
 use std::path::Path;
 
 use clap::Command;
-use clap::error::ErrorKind;
 
 use super::*;
+
+mod pasted;
 
 fn command() -> Command {
     super::command().term_width(100).version("0.0.0")
@@ -129,65 +129,6 @@ fn validates_the_arguments_of_discover() {
         let error = given("opennebula-monitord", output, "2m").unwrap_err();
         assert!(error.contains(reason), "{output}: {error}");
     }
-}
-
-/// Checks commands and options of every `onepod` command in the documentation and the chart's notes, also behind the kubectl plugin.
-#[test]
-fn documented_commands_are_valid() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let files = [
-        "README.md",
-        "charts/opennebula/README.md",
-        "charts/opennebula/templates/NOTES.txt",
-    ];
-    let mut pages: Vec<_> = files.map(|file| root.join(file)).into();
-    for folder in ["docs", "docs/runbooks"] {
-        let entries = fs::read_dir(root.join(folder)).unwrap();
-        pages.extend(entries.map(|entry| entry.unwrap().path()));
-    }
-    let mut found = 0;
-    for page in pages {
-        // Code is between backticks, inline and in blocks; the notes contain only code.
-        let (first, step) = match page.extension().and_then(OsStr::to_str) {
-            // It is the help itself, with prose in its blocks.
-            _ if page.ends_with("docs/cli.md") => continue,
-            Some("md") => (1, 2),
-            Some("txt") => (0, 1),
-            _ => continue,
-        };
-        let text = fs::read_to_string(&page).unwrap();
-        // An expression of the notes' template stands for one word.
-        let text = support::plugin::expand_calls(&text.replace("{{ ", "{{").replace(" }}", "}}"));
-        let code = text.split('`').skip(first).step_by(step);
-        for line in code.flat_map(str::lines) {
-            let Some((before, rest)) = line.split_once("onepod ") else {
-                continue;
-            };
-            let command = rest.split([';', '|', '#', '<', '>', '\'', '"']).next().unwrap();
-            // The variables of the pages.
-            let command = command
-                .replace("${HYPERVISOR:?}", "kvm-1")
-                .replace("$HOST", "kvm-")
-                .replace("$DRIVER", "kvm");
-            let command = command.replace("$ZONE", "edge").replace("$ID", "7");
-            let words: Vec<&str> = command.split_whitespace().collect();
-            let is_command = (before.is_empty() || before.ends_with(' '))
-                && !before.contains('#')
-                && !before.contains("cargo ");
-            let is_subcommand = |word: &&str| **word != *"help" && !word.contains(char::is_uppercase);
-            if !is_command || !words.first().is_some_and(is_subcommand) {
-                continue;
-            }
-            found += 1;
-            if let Err(error) = Cli::try_parse_from([&["onepod"], &words[..]].concat()) {
-                // A subcommand that is only mentioned has no arguments.
-                let is_name = words.len() == 1 || words == ["zone", "link"];
-                let mentioned = is_name && error.kind() == ErrorKind::MissingRequiredArgument;
-                assert!(mentioned, "{}: {line}: {error}", page.display());
-            }
-        }
-    }
-    assert!(found > 30, "{found}");
 }
 
 /// The tests of the chart have the other entries.
