@@ -165,6 +165,7 @@ impl fmt::Debug for Content<'_> {
 }
 
 /// Omits the text: it may hold a database password.
+#[expect(clippy::missing_fields_in_debug, reason = "the contents hold the same values")]
 impl fmt::Debug for Document {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter

@@ -75,7 +75,7 @@ impl<'a> Editor<'a> {
             return Err(EditError::IsVector(self.place.clone()));
         }
         let mut missing: HashSet<&str> = values.iter().copied().collect();
-        for number in Vec::from_iter(self.contents.singles(name)) {
+        for number in self.contents.singles(name).collect::<Vec<_>>() {
             if !self
                 .contents
                 .single(number)
@@ -172,7 +172,7 @@ impl<'a> Editor<'a> {
             .contents
             .singles(name)
             .chain(self.contents.vectors(name, None));
-        self.remove_attributes(name, &Vec::from_iter(numbers))
+        self.remove_attributes(name, &numbers.collect::<Vec<_>>())
     }
 
     /// See [`Document::remove_where`].
@@ -180,7 +180,7 @@ impl<'a> Editor<'a> {
         let numbers = self
             .contents
             .vectors(vector, Some((selector_key, selector_value)));
-        self.remove_attributes(vector, &Vec::from_iter(numbers))
+        self.remove_attributes(vector, &numbers.collect::<Vec<_>>())
     }
 
     fn remove_attributes(&mut self, name: &str, numbers: &[usize]) -> bool {

@@ -47,7 +47,7 @@ pub(crate) fn keys(document: &Document, vector: &Vector, new: &[(&str, String)])
         let entries = new
             .iter()
             .map(|(key, value)| format!("{indent}{key:width$} = {value}"));
-        Vec::from_iter(entries).join(separator)
+        entries.collect::<Vec<_>>().join(separator)
     };
     let Some(last) = vector.entries.last() else {
         return vec![Splice::insert(vector.open + 1, joined(" ", 0, ","))];

@@ -134,7 +134,7 @@ impl Overrides {
             match given.get(file.section) {
                 None | Some(Value::Null) => {}
                 Some(Value::Object(entries)) => {
-                    section.read(&Place::default(), entries, &mut Taken::default(), &mut errors)
+                    section.read(&Place::default(), entries, &mut Taken::default(), &mut errors);
                 }
                 Some(_) => errors.push(format!("{} must be a map, {{NAME: value}}", file.section)),
             }

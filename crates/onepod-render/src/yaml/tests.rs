@@ -14,7 +14,10 @@ fn path(name: &str) -> Vec<String> {
 fn edit_of(path: &[String], value: &Value) -> Edit {
     Edit {
         setting: path.join("/"),
-        value: Override::new(&Vec::from_iter(path.iter().map(String::as_str)), value.clone()),
+        value: Override::new(
+            &path.iter().map(String::as_str).collect::<Vec<_>>(),
+            value.clone(),
+        ),
     }
 }
 
