@@ -15,7 +15,11 @@ use tokio::task::spawn_blocking;
 
 use crate::operations;
 
+mod check;
+mod contents;
+mod datastore;
 pub mod new_image;
+mod packing;
 pub mod receive;
 
 /// An upload that has not become an image stays this long after its last change.

@@ -26,14 +26,20 @@ pub fn refuse(path: &Path) -> Result<(), BoxError> {
     regular::open(path, Links::Follow)
         .and_then(|file| file.take(HEADER_BYTES as u64).read_to_end(&mut header))
         .map_err(failed("read", path))?;
-    // QEMU reads zeros after the end of a file.
-    header.resize(HEADER_BYTES, 0);
-    match reference(&header) {
+    match in_header(&header) {
         Some(reference) => fail(format!(
             "the disk image at PATH has {reference}. Make it self-contained with `qemu-img convert`, and import the result."
         )),
         None => Ok(()),
     }
+}
+
+/// What a disk with these first bytes refers to, as in "a backing file".
+pub(crate) fn in_header(start: &[u8]) -> Option<&'static str> {
+    let mut header = start.to_vec();
+    // QEMU reads zeros after the end of a file.
+    header.resize(HEADER_BYTES, 0);
+    reference(&header)
 }
 
 fn reference(header: &[u8]) -> Option<&'static str> {

@@ -1,5 +1,7 @@
 //! The image that `onepod upload` creates.
 
+use std::io::{Chain, Cursor, Read};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use one_xmlrpc::Argument::{Int, Text};
@@ -8,7 +10,9 @@ use onepod_os::error::{BoxError, Explain as _};
 use onepod_os::files;
 use tempfile::TempPath;
 
-use super::IMAGE_ERROR;
+use super::contents::{Contents, HEAD_BYTES};
+use super::datastore::Datastore;
+use super::{IMAGE_ERROR, check};
 use crate::operations;
 
 /// The filter of a pool for the caller's own objects.
@@ -23,12 +27,13 @@ const ALLOCATE_TIMEOUT: Duration = Duration::from_mins(30);
 pub struct NewImage<'a> {
     client: &'a Client,
     name: &'a str,
-    datastore: i32,
+    datastore: Datastore,
 }
 
 impl<'a> NewImage<'a> {
     /// Finds the usual mistakes before the transfer.
     pub async fn prepare(client: &'a Client, name: &'a str, datastore: &str) -> Result<Self, BoxError> {
+        check::name(name)?;
         let mut is_taken = false;
         client
             .elements("one.imagepool.info", &[MINE, -1, -1].map(Int), |image| {
@@ -38,29 +43,43 @@ impl<'a> NewImage<'a> {
         if is_taken {
             return Err(format!("an image {name:?} exists. Choose another --name").into());
         }
-        let (mut id, mut names) = (None, Vec::new());
-        client
-            .elements("one.datastorepool.info", &[], |found| {
-                // The types for images and for files.
-                if ["0", "2"].contains(&found.text_at("TYPE")) {
-                    names.push(found.text_at("NAME").to_owned());
-                    if [found.text_at("NAME"), found.text_at("ID")].contains(&datastore) {
-                        id = found.text_at("ID").parse().ok();
-                    }
-                }
-            })
-            .await?;
-        let datastore = id.ok_or_else(|| {
-            format!(
-                "--datastore is {datastore:?}, and must be one of: {}",
-                names.join(", ")
-            )
-        })?;
         Ok(Self {
             client,
             name,
-            datastore,
+            datastore: Datastore::find(client, datastore).await?,
         })
+    }
+
+    /// Reads the start of a file of `size` bytes, and fails unless it can become a usable image. Returns the whole file.
+    /// `file` is its name on the user's machine, for the advice.
+    pub async fn inspect<R: Read>(
+        &self,
+        file: &Path,
+        mut input: R,
+        size: u64,
+        attributes: &[(String, String)],
+        warn: impl FnOnce(&str),
+    ) -> Result<Chain<Cursor<Vec<u8>>, R>, BoxError> {
+        let image_type = attributes.iter().find(|(key, _)| key == "TYPE");
+        let upload = check::Upload {
+            file,
+            size,
+            image_type: &image_type.map_or_else(String::new, |(_, value)| value.to_ascii_uppercase()),
+            datastore: &self.datastore,
+        };
+        upload.check_type()?;
+        let mut head = Vec::new();
+        let head_bytes = size.min(HEAD_BYTES);
+        let count = input.by_ref().take(head_bytes).read_to_end(&mut head);
+        let count = count.explain(|error| format!("cannot read {}: {error}", file.display()))?;
+        // `receive::store` reports a file that is empty or has ended early.
+        if size > 0
+            && count as u64 == head_bytes
+            && let Some(warning) = upload.check_contents(&Contents::of(&head).await?)?
+        {
+            warn(&warning);
+        }
+        Ok(Cursor::new(head).chain(input))
     }
 
     /// Returns the id when the image is ready.
@@ -92,7 +111,7 @@ impl<'a> NewImage<'a> {
             .at(self.client.endpoint().clone())
             .with_timeout(ALLOCATE_TIMEOUT);
         let id = client
-            .call_for_id("one.image.allocate", &[Text(&template), Int(self.datastore)])
+            .call_for_id("one.image.allocate", &[Text(&template), Int(self.datastore.id)])
             .await?;
         // The driver needs the file even if this command fails now.
         let file = file.keep()?;

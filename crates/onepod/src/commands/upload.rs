@@ -1,16 +1,15 @@
 //! `onepod upload`: makes an image of a disk that arrives on standard input, or that is a file in the container.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Read, Write as _};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use onepod_cloud::image_files::references;
 use onepod_cloud::uploads::{new_image::NewImage, receive};
-use onepod_os::error::Explain as _;
+use onepod_os::error::{BoxError, Explain as _, fail};
 use onepod_os::paths::Paths;
 
-use super::{CommandResult, print, quiesce, usage};
+use super::{CommandResult, print, print_error, quiesce, usage};
 
 /// Arguments of `onepod upload`.
 #[derive(Debug, clap::Args)]
@@ -26,7 +25,7 @@ Examples:
   kubectl opennebula upload debian.qcow2 --name debian --set DEV_PREFIX=vd
   docker exec -i opennebula onepod upload debian.qcow2 --size $(wc -c < debian.qcow2) < debian.qcow2")]
 pub(crate) struct Args {
-    /// The disk image
+    /// The disk image: raw, qcow2 or ISO, also compressed with gzip, bzip2 or xz
     file: PathBuf,
     /// Name of the image [default: the file's name]
     #[arg(long)]
@@ -58,16 +57,26 @@ fn attribute(text: &str) -> Result<(String, String), &'static str> {
     }
 }
 
+/// The content of the upload, and its size.
+fn open(args: &Args) -> Result<(Box<dyn Read>, u64), BoxError> {
+    if let Some(size) = args.size {
+        return Ok((Box::new(io::stdin()), size));
+    }
+    let name = args.file.display();
+    let cannot_open = |error: &io::Error| format!("cannot open {name}: {error}");
+    if args.file.as_os_str() == "-" || !fs::metadata(&args.file).explain(cannot_open)?.is_file() {
+        // Without a size, a broken connection would look like the end of the disk.
+        return fail(format!(
+            "{name} is no regular file. Name one, or send the disk to standard input and add --size with its number of bytes"
+        ));
+    }
+    let file = File::open(&args.file).explain(cannot_open)?;
+    let size = file.metadata()?.len();
+    Ok((Box::new(file), size))
+}
+
 pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
-    let (input, size): (Box<dyn Read>, _) = if let Some(size) = args.size {
-        (Box::new(io::stdin()), size)
-    } else {
-        let file =
-            File::open(&args.file).explain(|error| format!("cannot open {}: {error}", args.file.display()));
-        let file = file.map_err(usage)?;
-        let size = file.metadata()?.len();
-        (Box::new(file), size)
-    };
+    let (input, size) = open(&args).map_err(usage)?;
     let file_name = args.file.file_name().unwrap_or_default().to_string_lossy();
     let client = args.api.log_in(paths).await?;
     let image = NewImage::prepare(
@@ -77,9 +86,9 @@ pub(crate) async fn run(args: Args, paths: &Paths) -> CommandResult {
     )
     .await?;
     let progress = |line: &str| _ = writeln!(io::stderr(), "{line}");
+    let warn = |warning: &str| print_error(&format!("warning: {warning}"));
+    let input = image.inspect(&args.file, input, size, &args.set, warn).await?;
     let file = receive::store(input, size, paths, progress)?;
-    // A backing file would stay behind on the user's machine.
-    references::refuse(&file)?;
     let id = image.create(file, &args.set, progress).await?;
     print(&format!("ID: {id}\n"));
     Ok(ExitCode::SUCCESS)

@@ -93,6 +93,21 @@ fn streams(shell: &Shell) -> Result<()> {
             0,
             "cloud.groups.local",
         ),
+        (
+            "kubectl opennebula cloud plan --file <(sed s/local/piped/ 'a b') || true",
+            0,
+            "cloud.groups.piped",
+        ),
+        (
+            "timeout 60 kubectl opennebula upload /dev/stdin < <(yes) 2>&1",
+            64,
+            "add --size",
+        ),
+        (
+            r"timeout 60 kubectl opennebula upload <(printf '(µ/ý'; yes) --size 100000000 2>&1",
+            1,
+            "zstd -d FILE",
+        ),
         ("kubectl opennebula exec -- ls /tmp | grep -c kubectl", 1, "0"),
         (
             "truncate --size 100G disk; timeout 60 kubectl opennebula upload disk --datastore absent 2>&1",

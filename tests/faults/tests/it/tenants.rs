@@ -14,6 +14,7 @@ mod logins;
 mod machines;
 mod routes;
 mod saving;
+mod uploads;
 mod views;
 
 const DRIVER_TIMEOUT: Duration = Duration::from_mins(2);

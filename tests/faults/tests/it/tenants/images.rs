@@ -268,19 +268,6 @@ fn malformed_attributes_and_references_are_refused(bed: &mut TestBed) -> Result<
         expect_refusal(cloud.import(way, file, datastore, ""), words)
             .with_context(|| format!("{way:?} of {file} to {datastore}"))?;
     }
-    let upload = |file: &str| {
-        cloud.front_end.run(&[
-            "onepod",
-            "upload",
-            &format!("{FOLDER}/{file}"),
-            "--name=upload",
-            &format!("--datastore={TO_RAW}"),
-        ])
-    };
-    for packed in ["overlay.qcow2.gz", "overlay.qcow2.xz", "overlay.qcow2.bz2"] {
-        expect_refusal(upload(packed), backing).context(packed)?;
-    }
-    upload("disk.qcow2.gz")?;
     // The vendor's estimate of the size fails for this file, so no import reaches the check.
     let qed = ["onepod", "inspect-image", &format!("{FOLDER}/overlay.qed")];
     expect_refusal(cloud.front_end.run(&qed), backing)?;
