@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use support::container::Container;
 use support::opennebula::Value::{Bool, Int, Text};
 use support::opennebula::{call, new_user};
