@@ -184,6 +184,8 @@ fn decode(key: &str, bytes: &[u8]) -> Result<String, &'static str> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     /// The answer to the command, and those to queries, of which the last one repeats.
@@ -222,16 +224,38 @@ mod tests {
     }
 
     #[test]
-    fn a_password_is_one_line_as_any_editor_saves_it() {
-        for file in [
-            &b"a b"[..],
-            b"\na b\n\n",
-            b"a b\r",
-            b"\xef\xbb\xbfa b\r\n",
-            b"\xff\xfea\0 \0b\0\r\0\n\0",
-        ] {
-            assert_eq!(decode("password", file).as_deref(), Ok("a b"));
+    fn a_login_is_read_as_any_editor_saves_it() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = &Paths::new(root.path());
+        let marked = "\u{feff}ä b\r\n";
+        let utf16 = |order: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(order).collect();
+        let ways: [(&str, Vec<u8>); 6] = [
+            ("no line end", "ä b".into()),
+            ("CR", "ä b\r".into()),
+            ("blank lines around", "\nä b\r\n\r\n".into()),
+            ("byte order mark", marked.into()),
+            ("UTF-16 LE", utf16(u16::to_le_bytes)),
+            ("UTF-16 BE", utf16(u16::to_be_bytes)),
+        ];
+        fs::create_dir_all(paths.fencing_logins()).unwrap();
+        for key in ["username", "password", "kvm-1.username", "kvm-1.password"] {
+            for (way, bytes) in &ways {
+                fs::write(paths.fencing_logins().join(key), bytes).unwrap();
+                let value = read_key(key, paths).unwrap();
+                assert_eq!(value.as_deref(), Some("ä b"), "{key}: {way}");
+            }
         }
+        check_logins(paths).unwrap();
+
+        fs::write(paths.fencing_logins().join("kvm-1.username"), b"a\0b\0").unwrap();
+        assert_eq!(
+            check_logins(paths).unwrap_err().to_string(),
+            "the key kvm-1.username of fencing.existingSecret has an unknown encoding: save it as UTF-8"
+        );
+    }
+
+    #[test]
+    fn a_password_that_ipmi_cannot_take_is_refused() {
         for (file, problem) in [
             (&b"a\0b\0"[..], "encoding"),
             (b"a\nb", "one line"),
