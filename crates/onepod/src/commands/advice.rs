@@ -6,7 +6,7 @@
 use std::env;
 use std::sync::OnceLock;
 
-use super::table::sanitize;
+use super::terminal::sanitize;
 
 const PLUGIN: &str = "kubectl opennebula";
 

@@ -10,7 +10,7 @@ use onepod_os::paths::Paths;
 use onepod_prepare::import::{self, Request};
 use onepod_status::StatusBoard;
 
-use super::table::sanitize;
+use super::terminal::sanitize;
 use super::tools::CommandTools;
 use super::{CommandResult, advice, print, print_verbatim};
 

@@ -20,8 +20,8 @@ use onepod_status::{InterruptedView, OperationView, Phase};
 use serde::Serialize;
 
 use super::quiesce::Api;
-use super::table::{Table, cell, sanitize, wrap};
-use super::terminal::View;
+use super::table::{Table, cell, wrap};
+use super::terminal::{View, sanitize};
 use super::tools::CommandTools;
 use super::{CommandResult, Failure, advice, body, print, print_error, print_verbatim};
 

@@ -1,9 +1,7 @@
 //! Tables for a terminal: minor columns are dropped when the width does not suffice, and the last column wraps.
 
-use onepod_os::log::visible::visible;
-
 use super::advice;
-use super::terminal::View;
+use super::terminal::{View, sanitize};
 
 /// Minor columns are dropped until the last column has this width, in characters.
 const MIN_LAST_WIDTH: usize = 24;
@@ -42,11 +40,6 @@ pub(super) fn paint(text: &str, colour: Colour, view: View) -> String {
     } else {
         text.to_owned()
     }
-}
-
-/// Replaces control characters, which could move the cursor or change colours.
-pub(super) fn sanitize(text: &str) -> String {
-    visible(&text.replace(['\t', '\n'], " ")).into_owned()
 }
 
 #[derive(Debug, Clone)]

@@ -5,6 +5,8 @@ use std::io::{self, IsTerminal as _, Write as _};
 
 use rustix::termios::tcgetwinsize;
 
+use onepod_os::log::visible::visible;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct View {
     /// In columns; `None` without a limit.
@@ -102,6 +104,11 @@ fn write(text: &str) -> io::Result<()> {
     let mut output = io::stdout().lock();
     output.write_all(text.as_bytes())?;
     output.flush()
+}
+
+/// Replaces control characters, which could move the cursor or change colours.
+pub(super) fn sanitize(text: &str) -> String {
+    visible(&text.replace(['\t', '\n'], " ")).into_owned()
 }
 
 #[cfg(test)]

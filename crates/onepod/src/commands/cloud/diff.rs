@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 use onepod_planner::{Action, Difference, Hold, Plan};
 use serde_json::json;
 
-use crate::commands::table::{Colour, paint, sanitize};
-use crate::commands::terminal::View;
+use crate::commands::table::{Colour, paint};
+use crate::commands::terminal::{View, sanitize};
 
 pub(super) fn json(plan: &Plan) -> serde_json::Result<String> {
     let changes = serde_json::to_value(&plan.changes)?;

@@ -16,7 +16,7 @@ use onepod_os::paths::Paths;
 use super::orders::{self, Selection};
 use crate::commands::front_end::LocalFrontEnd;
 use crate::commands::quiesce::Api;
-use crate::commands::table::sanitize;
+use crate::commands::terminal::sanitize;
 use crate::commands::tools::CommandTools;
 use crate::commands::{CommandResult, advice, print, print_error, print_verbatim};
 

@@ -14,8 +14,8 @@ use onepod_status::{DatabaseLock, ServiceState, ServiceView, StageState};
 use onepod_supervisor::services::Kind;
 
 use crate::commands::advice;
-use crate::commands::table::{Cell, Colour, Table, cell, coloured, paint, sanitize, wrap};
-use crate::commands::terminal::View;
+use crate::commands::table::{Cell, Colour, Table, cell, coloured, paint, wrap};
+use crate::commands::terminal::{View, sanitize};
 
 /// `--json` has all errors.
 const SHOWN_ERRORS: usize = 5;
