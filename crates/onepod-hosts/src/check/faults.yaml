@@ -23,7 +23,7 @@ other drivers:
 no package:
   fact: {name: version, code: 1, text: ''}
   check: version
-  remedy: 'join-script`'
+  remedy: '`onepod host join-script | ssh root@a sh`'
 
 libvirt is down:
   fact: {name: libvirt, code: 1, text: 'failed to connect'}

@@ -14,10 +14,6 @@ const CONSOLE_TUNNEL_DELAY: f64 = 1.0;
 
 const NEEDS_PACKAGE: &str = "needs the node package of the front-end's release";
 
-const JOIN: &str = "run the script of `onepod host join-script` on the host";
-
-const UPGRADE: &str = "run the script of `onepod host join-script --upgrade` on the host";
-
 /// `facts` has the output of ssh if the login has failed.
 pub(super) fn of_probes(
     facts: Result<&Facts, &str>,
@@ -27,17 +23,20 @@ pub(super) fn of_probes(
     let judge = |check: Check, rule: &dyn Fn(&Facts) -> Verdict| {
         (check, facts.map_or_else(|_| skipped("needs ssh"), rule))
     };
+    let name = &target.name.0;
     vec![
-        (Check::Ssh, login(facts.err(), &target.name.0)),
+        (Check::Ssh, login(facts.err(), name)),
         judge(Check::Console, &console),
         judge(Check::Uid, &|facts| uid(facts, front_end)),
-        judge(Check::Version, &|facts| version(facts, &front_end.release)),
-        judge(Check::Remotes, &|facts| remotes(facts, front_end)),
-        judge(Check::Libvirt, &libvirt),
+        judge(Check::Version, &|facts| version(facts, name, &front_end.release)),
+        judge(Check::Remotes, &|facts| remotes(facts, name, front_end)),
+        judge(Check::Libvirt, &|facts| libvirt(facts, name)),
         judge(Check::Virtualization, &|facts| {
             virtualization(facts, target.driver)
         }),
-        judge(Check::SshToFrontEnd, &|facts| ssh_to_front_end(facts, front_end)),
+        judge(Check::SshToFrontEnd, &|facts| {
+            ssh_to_front_end(facts, name, front_end)
+        }),
         judge(Check::SshToHosts, &|facts| ssh_to_hosts(facts, target)),
         judge(Check::Migration, &|facts| migration(facts, target)),
         judge(Check::MonitoringTcp, &|facts| {
@@ -65,12 +64,17 @@ pub(crate) fn of_member(
         let has_libvirt = host.driver().is_some();
         verdicts.extend(
             (has_libvirt || facts.is_package_too_old())
-                .then(|| (Check::Version, version(facts, &front_end.release))),
+                .then(|| (Check::Version, version(facts, &host.name, &front_end.release))),
         );
         // monitord is about to copy them to a new host.
-        verdicts.extend((host.state != HostState::Init).then(|| (Check::Remotes, remotes(facts, front_end))));
-        verdicts.extend(has_libvirt.then(|| (Check::Libvirt, libvirt(facts))));
-        verdicts.push((Check::SshToFrontEnd, ssh_to_front_end(facts, front_end)));
+        verdicts.extend(
+            (host.state != HostState::Init).then(|| (Check::Remotes, remotes(facts, &host.name, front_end))),
+        );
+        verdicts.extend(has_libvirt.then(|| (Check::Libvirt, libvirt(facts, &host.name))));
+        verdicts.push((
+            Check::SshToFrontEnd,
+            ssh_to_front_end(facts, &host.name, front_end),
+        ));
         verdicts.extend(of_agent(facts, host).map(|verdict| (Check::State, verdict)));
     }
     verdicts.retain(|(check, _)| !member.skipped.contains(check));
@@ -152,7 +156,7 @@ pub(super) fn login(error: Option<&str>, name: &str) -> Verdict {
             );
         }
         SshFailure::HostKey => "add the host's key to ssh.knownHosts".to_owned(),
-        SshFailure::Login => JOIN.to_owned(),
+        SshFailure::Login => join(name),
         SshFailure::Name => {
             "use the host's address, or add its name to your DNS or to hostAliases".to_owned()
         }
@@ -204,11 +208,11 @@ fn uid(facts: &Facts, front_end: &FrontEnd) -> Verdict {
     )
 }
 
-fn version(facts: &Facts, release: &str) -> Verdict {
+fn version(facts: &Facts, name: &str, release: &str) -> Verdict {
     if facts.is_package_too_old() {
         return failed(
             format!("its node package is too old for the drivers of {release}"),
-            UPGRADE,
+            upgrade(name),
         );
     }
     let Some(version) = facts
@@ -216,18 +220,18 @@ fn version(facts: &Facts, release: &str) -> Verdict {
         .ok()
         .and_then(|text| text.strip_prefix("installed "))
     else {
-        return failed("opennebula-node-kvm is not installed", JOIN);
+        return failed("opennebula-node-kvm is not installed", join(name));
     };
     if version.split('-').next() == Some(release) {
         return ok(format!("opennebula-node-kvm {version}"));
     }
     failed(
         format!("opennebula-node-kvm is {version}, and the front-end {release}"),
-        format!("{UPGRADE}; remove a newer package first"),
+        format!("{}; remove a newer package first", upgrade(name)),
     )
 }
 
-fn remotes(facts: &Facts, front_end: &FrontEnd) -> Verdict {
+fn remotes(facts: &Facts, name: &str, front_end: &FrontEnd) -> Verdict {
     let Err(directories) = facts.get("remotes") else {
         let directory = front_end.directories.drivers();
         return match facts.failure("drivers") {
@@ -239,7 +243,9 @@ fn remotes(facts: &Facts, front_end: &FrontEnd) -> Verdict {
             ),
         };
     };
-    if front_end.directories.state().is_some() && version(facts, &front_end.release).result != Outcome::Ok {
+    if front_end.directories.state().is_some()
+        && version(facts, name, &front_end.release).result != Outcome::Ok
+    {
         return skipped(NEEDS_PACKAGE);
     }
     failed(
@@ -248,12 +254,15 @@ fn remotes(facts: &Facts, front_end: &FrontEnd) -> Verdict {
     )
 }
 
-fn libvirt(facts: &Facts) -> Verdict {
+fn libvirt(facts: &Facts, name: &str) -> Verdict {
     match facts.get("libvirt") {
         Ok(_) => ok("qemu:///system"),
         Err(error) => failed(
             error,
-            format!("{JOIN}, and see `systemctl status libvirtd virtqemud` there"),
+            format!(
+                "{}, and see `systemctl status libvirtd virtqemud` on the host",
+                join(name)
+            ),
         ),
     }
 }
@@ -269,7 +278,7 @@ fn virtualization(facts: &Facts, driver: Driver) -> Verdict {
     }
 }
 
-fn ssh_to_front_end(facts: &Facts, front_end: &FrontEnd) -> Verdict {
+fn ssh_to_front_end(facts: &Facts, name: &str, front_end: &FrontEnd) -> Verdict {
     match (facts.get("ssh-to-front-end"), &front_end.ssh) {
         (Ok(_), _) => ok(&front_end.hostname),
         (Err(error), None) => failed(error, NO_ADDRESS),
@@ -283,9 +292,9 @@ fn ssh_to_front_end(facts: &Facts, front_end: &FrontEnd) -> Verdict {
             }
             SshFailure::Login => failed(
                 error,
-                format!("allow agent forwarding in the host's sshd, and {JOIN}"),
+                format!("allow agent forwarding in the host's sshd, and {}", join(name)),
             ),
-            SshFailure::HostKey | SshFailure::Name => failed(error, JOIN),
+            SshFailure::HostKey | SshFailure::Name => failed(error, join(name)),
         },
     }
 }
@@ -303,7 +312,12 @@ fn ssh_to_hosts(facts: &Facts, target: &Target) -> Verdict {
                 SshFailure::HostKey => {
                     format!("if {to} was reinstalled, run `ssh-keygen -R {to}` as oneadmin on {from}")
                 }
-                SshFailure::Login => format!("allow agent forwarding in the sshd of {from}, and {JOIN} {to}"),
+                SshFailure::Login => {
+                    format!(
+                        "allow agent forwarding in the sshd of {from}, and {}",
+                        join(&to.0)
+                    )
+                }
                 SshFailure::Name => format!("add {to} to your DNS, or to /etc/hosts on {from}"),
                 SshFailure::Silence | SshFailure::Connection => {
                     format!("allow TCP port 22 from {from} to {to}")
@@ -379,6 +393,14 @@ fn onegate(facts: &Facts, front_end: &FrontEnd) -> Verdict {
             format!("{}, and see onegate in `onepod status`", allow(&url.to_string())),
         ),
     }
+}
+
+fn join(name: &str) -> String {
+    format!("run `onepod host join-script | ssh root@{name} sh`")
+}
+
+fn upgrade(name: &str) -> String {
+    format!("run `onepod host join-script --upgrade | ssh root@{name} sh`")
 }
 
 fn allow(destination: &str) -> String {

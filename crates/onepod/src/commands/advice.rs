@@ -20,6 +20,9 @@ const ELSEWHERE: [(&str, Option<&str>); 5] = [
     (" in an init container", None),
 ];
 
+/// These words follow a command of the container whose program is neither onepod's nor OpenNebula's.
+const HERE: &str = " in this container";
+
 /// After these words, a message quotes a program to the end of the line, and in the indented lines below.
 const QUOTED_OUTPUT: &str = "its last line";
 
@@ -102,6 +105,11 @@ fn sentences(plugin: &str, mut rest: &str) -> String {
         if let Some((command, after)) = code.filter(|(command, _)| is_command(command)) {
             adapted.extend(["`", &at_its_place(plugin, command, after), "`"]);
             rest = after;
+        } else if let Some((command, after)) =
+            code.and_then(|(command, after)| Some((command, after.strip_prefix(HERE)?)))
+        {
+            adapted.extend(["`", &through(plugin, command), "`"]);
+            rest = after;
         } else {
             let (kept, after) = marked.split_at(quotation_length(marked).unwrap_or(1));
             adapted += kept;
@@ -173,6 +181,10 @@ mod tests {
                 "see `onepod status`. Run `onezone delete 100` and `onepod zone link` on the master",
                 "see `k -n a status`. Run `kubectl opennebula --namespace=MASTER_NAMESPACE onezone delete 100` and \
                  `kubectl opennebula --namespace=MASTER_NAMESPACE zone link` on the master",
+            ),
+            (
+                "run `ssh-keygen -R a` in this container, or wait",
+                "run `k -n a exec -- ssh-keygen -R a`, or wait",
             ),
             (
                 "Run `onepod zone sync` in that zone",
