@@ -87,7 +87,7 @@ impl Upload<'_> {
                 self.advice_to_unpack(packing)
             )),
             (_, Payload::Unmeasurable(complaint)) => {
-                Err(convert(&format!("OpenNebula cannot import this disk, because it cannot find its size in its first bytes ({complaint})")))
+                Err(convert(&format!("OpenNebula cannot import this kind of disk: it reads only the first 64 KiB for the size, which are too few ({complaint})")))
             }
             (_, Payload::Foreign { .. }) if self.datastore.converts() => Ok(None),
             (_, Payload::Foreign { format, is_writable }) => {
@@ -231,13 +231,13 @@ mod tests {
             (LVM, TO_RAW, GZIP, qcow2(1), "unpacks nothing"),
             (ADDON, "", GZIP, Payload::Unmeasurable(String::new()), ACCEPTED),
             (LOCAL, "", GZIP, qcow2(70), ACCEPTED),
-            (LOCAL, "", GZIP, qcow2(71), "has 70 MiB free"),
+            (LOCAL, "", GZIP, qcow2(71), "has 70.0 MiB free"),
             (
                 LOCAL,
                 "<LIMIT_MB>40</LIMIT_MB>",
                 b"",
                 qcow2(11),
-                "has 10 MiB free",
+                "has 10.0 MiB free",
             ),
             (LOCAL, unchecked, b"", qcow2(71), ACCEPTED),
         ] {

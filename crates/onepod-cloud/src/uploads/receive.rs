@@ -44,8 +44,14 @@ pub fn store(
             break;
         }
     }
-    if received != size {
-        return Err(format!("expected {size} bytes, but got {received}: the connection broke, or the file changed. Upload it again").into());
+    if received > size {
+        return Err(format!(
+            "expected {size} bytes, but got more: --size is too small, or the file has grown"
+        )
+        .into());
+    }
+    if received < size {
+        return Err(format!("expected {size} bytes, but got {received}: the connection broke, the file changed, or --size is too large. Upload it again").into());
     }
     // NFS reports a full volume only now.
     file.as_file().sync_all()?;
@@ -94,7 +100,7 @@ mod tests {
 
         for (size, words) in [
             (0, "empty"),
-            (3, "but got 4"),
+            (3, "--size is too small"),
             (5, "but got 4"),
             (6, "uploads.maxSize"),
         ] {
