@@ -104,7 +104,7 @@ fn streams(shell: &Shell) -> Result<()> {
             "add --size",
         ),
         (
-            r"timeout 60 kubectl opennebula upload <(printf '(µ/ý'; yes) --size 100000000 2>&1",
+            r"timeout 60 kubectl opennebula upload <(printf '\50\265\57\375'; yes) --size 100000000 2>&1",
             1,
             "zstd -d FILE",
         ),
