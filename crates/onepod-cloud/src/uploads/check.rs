@@ -62,7 +62,11 @@ impl Upload<'_> {
         let Contents { compression, payload } = contents;
         let is_dependent = matches!((compression, payload), (None, Payload::Dependent(_)));
         if self.wants_any_bytes() && !is_dependent {
-            return self.check_capacity(self.size).map(|()| None);
+            self.check_capacity(self.size)?;
+            let is_packed = compression.is_some() || matches!(payload, Payload::Packed(_));
+            let warning =
+                "the guest gets the packed bytes of this file. If it has a disk, unpack it, and upload that";
+            return Ok((is_packed && self.image_type == "DATABLOCK").then(|| warning.to_owned()));
         }
         let datastore = self.datastore.name();
         let convert = |problem: &str| format!("{problem}. {}", self.advice_to_convert(*compression));
@@ -89,7 +93,7 @@ impl Upload<'_> {
             (_, Payload::Unmeasurable(complaint)) => {
                 Err(convert(&format!("OpenNebula cannot import this kind of disk: it reads only the first 64 KiB for the size, which are too few ({complaint})")))
             }
-            (_, Payload::Foreign { .. }) if self.datastore.converts() => Ok(None),
+            (_, Payload::Foreign { .. }) if self.datastore.converts(self.image_type) => Ok(None),
             (_, Payload::Foreign { format, is_writable }) => {
                 let problem = format!("the datastore {datastore} does not convert the format {format}");
                 if *is_writable && self.datastore.transfers_any_format() {
@@ -105,11 +109,11 @@ impl Upload<'_> {
         }
     }
 
-    /// With `NO_DECOMPRESS`, a data block is the way to hand an archive to a guest.
+    /// Where nothing is unpacked, a data block is the way to hand an archive to a guest.
     fn wants_any_bytes(&self) -> bool {
         self.datastore.is_for_files()
             || self.image_type == "FILESYSTEM"
-            || (self.image_type == "DATABLOCK" && self.datastore.has_no_decompress())
+            || (self.image_type == "DATABLOCK" && !self.datastore.decompresses())
     }
 
     fn check_capacity(&self, size: u64) -> Result<(), String> {
@@ -165,6 +169,9 @@ impl Upload<'_> {
     /// The name that gzip, bzip2 and xz give their output.
     fn unpacked_name(&self) -> String {
         let name = self.file_name();
+        if lacks_suffix(&name) {
+            return format!("{name}.unpacked");
+        }
         let file = Path::new(&name);
         let is_short_for_tar = file
             .extension()
@@ -176,7 +183,23 @@ impl Upload<'_> {
 }
 
 fn command(packing: &Packing, file: &str) -> String {
-    packing.command.replace("FILE", &quoted(file))
+    let argument = if packing.is_compression() && lacks_suffix(file) {
+        format!("<{} >{}", quoted(file), quoted(&format!("{file}.unpacked")))
+    } else {
+        quoted(file)
+    };
+    packing.command.replace("FILE", &argument)
+}
+
+/// A decompressor refuses a name from which it cannot derive that of its output, such as `disk.img`, but reads its input.
+fn lacks_suffix(file: &str) -> bool {
+    const SUFFIXES: [&str; 13] = [
+        "gz", "tgz", "bz2", "tbz", "tbz2", "xz", "txz", "lzma", "zst", "tzst", "lz4", "lzo", "lz",
+    ];
+    file != "FILE"
+        && !file
+            .rsplit_once('.')
+            .is_some_and(|(_, suffix)| SUFFIXES.contains(&suffix))
 }
 
 /// Only a NUL cannot be quoted, and no argument has one.
@@ -196,6 +219,56 @@ mod tests {
     const TO_RAW: &str = "<DRIVER>raw</DRIVER>";
     const GZIP: &[u8] = b"\x1f\x8b\x08";
     const ACCEPTED: &str = "accepted";
+
+    #[test]
+    fn the_type_and_the_name_change_the_answer() {
+        let vmdk = || Payload::Foreign {
+            format: "vmdk".to_owned(),
+            is_writable: true,
+        };
+        let zip = || Payload::Packed(Packing::of(b"PK\x03\x04").unwrap());
+        for (drivers, image_type, compression, payload, expected) in [
+            (
+                LOCAL,
+                "CDROM",
+                &b""[..],
+                vmdk(),
+                "Err(\"the datastore d does not convert",
+            ),
+            (
+                LVM,
+                "DATABLOCK",
+                b"",
+                zip(),
+                "Ok(Some(\"the guest gets the packed bytes",
+            ),
+            (LVM, "OS", b"", zip(), "`unzip a.img`"),
+            (LVM, "OS", GZIP, Payload::Raw, "`gzip -dk <a.img >a.img.unpacked`"),
+            (
+                LOCAL,
+                "OS",
+                GZIP,
+                Payload::Dependent(""),
+                "qcow2 a.img.unpacked a.img-converted.qcow2`",
+            ),
+        ] {
+            let xml = format!(
+                "<DATASTORE><ID>1</ID><NAME>d</NAME>{drivers}<TEMPLATE>{TO_RAW}</TEMPLATE></DATASTORE>"
+            );
+            let upload = Upload {
+                file: Path::new("a.img"),
+                size: 1,
+                image_type,
+                datastore: &Datastore::new(xml.parse().unwrap(), true).unwrap(),
+            };
+            let contents = Contents {
+                compression: Packing::of(compression),
+                payload,
+            };
+            let answer = format!("{:?}", upload.check_contents(&contents));
+            assert!(answer.contains(expected), "{drivers} {image_type}: {answer}");
+        }
+    }
 
     /// The fault `tenants::uploads` has real files, and the driver `fs`.
     #[test]

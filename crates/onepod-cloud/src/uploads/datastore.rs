@@ -63,19 +63,16 @@ impl Datastore {
         ["fs", "ceph", "lvm"].contains(&self.driver())
     }
 
-    pub(super) fn has_no_decompress(&self) -> bool {
-        is_yes(self.attribute("NO_DECOMPRESS"))
-    }
-
     pub(super) fn decompresses(&self) -> bool {
-        !self.has_no_decompress() && self.driver() != "lvm"
+        !is_yes(self.attribute("NO_DECOMPRESS")) && self.driver() != "lvm"
     }
 
-    /// Whether it turns a disk of any format into raw or qcow2.
-    pub(super) fn converts(&self) -> bool {
+    /// Whether it turns a disk of any format into raw or qcow2. `fs` leaves a CD-ROM as it is.
+    pub(super) fn converts(&self, image_type: &str) -> bool {
         let may_convert = self.attribute("CONVERT").is_empty() || is_yes(self.attribute("CONVERT"));
         let has_format = ["raw", "qcow2"].contains(&self.attribute("DRIVER"));
-        self.driver() == "ceph" || (self.driver() == "fs" && may_convert && has_format)
+        self.driver() == "ceph"
+            || (self.driver() == "fs" && may_convert && has_format && image_type != "CDROM")
     }
 
     /// Whether a guest can get a disk that is neither raw nor qcow2. `local`, the default, copies no other format (`tm/local/clone`).

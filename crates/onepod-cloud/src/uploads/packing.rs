@@ -60,6 +60,11 @@ static PACKINGS: [Packing; 14] = [
 ];
 
 impl Packing {
+    /// Whether it has a single file, and is no archive.
+    pub(super) fn is_compression(&self) -> bool {
+        self.description.starts_with("compressed")
+    }
+
     pub(super) fn of(head: &[u8]) -> Option<&'static Self> {
         PACKINGS.iter().find(|packing| {
             head.get(packing.offset..)
