@@ -135,7 +135,7 @@ fn unknown_unit(matches: &ArgMatches) -> Option<String> {
     (!is_known).then(|| format!("there is no service {name}"))
 }
 
-/// The lines of a page's blocks, and its inline code. In a runbook, whoever is on call pastes the inline code too.
+/// The lines of a page's blocks, and its inline code. In a runbook, the operator on call pastes the inline code too.
 fn code_of_page(text: &str, inline: Use) -> Vec<(String, Use)> {
     let (mut code, mut prose, mut is_block) = (Vec::new(), String::new(), false);
     for line in text.replace("\\\n", "").lines() {
