@@ -170,12 +170,6 @@ fn the_commands_and_the_status_of_the_releases_are_whole() {
         Some(("status", path)) => !has_field(&status, &path.split('.').skip(1).collect::<Vec<_>>()),
         _ => false,
     };
-    let list = concat!(
-        include_str!("../../../../tests/chart/interface-53ab896.txt"),
-        include_str!("../../../../tests/chart/interface-99c1c87.txt"),
-        include_str!("../../../../tests/chart/interface-6114b33.txt"),
-        include_str!("../../../../tests/chart/interface-eb2bac68.txt"),
-        include_str!("../../../../tests/chart/interface-2931480f.txt")
-    );
+    let list = include_str!("../../../../tests/chart/interface.txt");
     assert_eq!(list.lines().filter(is_gone).collect::<Vec<_>>(), [""; 0]);
 }

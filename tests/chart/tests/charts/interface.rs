@@ -35,9 +35,7 @@ fn the_interfaces_of_the_releases_are_whole() {
             cells.find(|cell| cell.contains(&format!("`{name}`")) || cell.contains(&format!("`{name}{{")));
         found.map(str::to_owned)
     };
-    let list = ["53ab896", "99c1c87", "6114b33", "eb2bac68", "2931480f"]
-        .map(|release| text(format!("tests/chart/interface-{release}.txt")));
-    let list = list.concat();
+    let list = text("tests/chart/interface.txt");
     let is_gone = |line: &&str| match line.split(' ').collect::<Vec<_>>()[..] {
         ["value", path] => {
             !has_value(0, path)

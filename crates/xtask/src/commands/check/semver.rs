@@ -19,7 +19,7 @@ use crate::sh::cmd;
 use crate::tools::SEMVER_CHECKS;
 
 /// The commit of the last release.
-const BASELINE: &str = "2931480fdafd2f007585b8ac773f17ddadd4363f";
+const BASELINE: &str = "4469da95be492194fcb99f1514da8b5ba6da2c86";
 
 /// The flags with which cargo-semver-checks runs rustdoc.
 const RUSTDOC_FLAGS: &str = "-Zunstable-options --output-format=json --document-private-items --document-hidden-items --cap-lints=allow";
