@@ -98,6 +98,14 @@ mod tests {
         );
     }
 
+    #[test]
+    fn reads_the_backup_of_4469da95() {
+        reads_the_backup(
+            include_bytes!("../../onepod/tests/data/stored/4469da95/backup/manifest.json"),
+            include_str!("../../onepod/tests/data/stored/4469da95/backup/snapshots.json"),
+        );
+    }
+
     fn reads_the_backup(manifest: &[u8], snapshots: &str) {
         let manifest: Manifest = onepod_os::files::versioned::parse(manifest).unwrap();
         let snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();

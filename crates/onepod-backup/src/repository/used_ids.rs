@@ -87,7 +87,19 @@ mod tests {
 
     #[test]
     fn reads_the_tags_of_2931480f() {
-        let snapshots = include_str!("../../../onepod/tests/data/stored/2931480f/recovery/snapshots.json");
+        reads_the_tags(include_str!(
+            "../../../onepod/tests/data/stored/2931480f/recovery/snapshots.json"
+        ));
+    }
+
+    #[test]
+    fn reads_the_tags_of_4469da95() {
+        reads_the_tags(include_str!(
+            "../../../onepod/tests/data/stored/4469da95/recovery/snapshots.json"
+        ));
+    }
+
+    fn reads_the_tags(snapshots: &str) {
         let mut snapshots: Vec<Snapshot> = serde_json::from_str(snapshots).unwrap();
         assert_eq!(highest(&snapshots, "ids-of-zone-0")["vm_pool"], 4);
         snapshots.retain(|snapshot| !snapshot.has_tag(SKIP_TAG));

@@ -127,6 +127,7 @@ mod tests {
             include_str!("../../../onepod/tests/data/stored/6114b33/database.sql"),
             include_str!("../../../onepod/tests/data/stored/eb2bac68/database.sql"),
             include_str!("../../../onepod/tests/data/stored/2931480f/database.sql"),
+            include_str!("../../../onepod/tests/data/stored/4469da95/database.sql"),
         ] {
             let row = &dump[dump.find("INSERT INTO `onepod_settings`").unwrap()..];
             let text = row[row.find('{').unwrap()..=row.find('}').unwrap()].replace('\\', "");

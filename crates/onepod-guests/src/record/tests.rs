@@ -31,6 +31,17 @@ fn the_record_of_2931480f_is_read_and_written_with_all_its_fields() {
 }
 
 #[test]
+fn the_records_of_4469da95_are_read_and_written_with_all_their_fields() {
+    for stored in [
+        include_str!("../../../onepod/tests/data/stored/4469da95/recovery/record.xml"),
+        include_str!("../../../onepod/tests/data/stored/4469da95/orders/record.xml"),
+    ] {
+        let written = json(&Record::decode(stored).unwrap().encode().unwrap());
+        assert!(contains(&written, &json(stored)), "{written}");
+    }
+}
+
+#[test]
 fn a_record_beyond_its_column_is_compressed() {
     const COLUMN_BYTES: usize = 16 << 20;
     let guest = |id| Guest {

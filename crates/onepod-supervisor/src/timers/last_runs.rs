@@ -89,6 +89,7 @@ mod tests {
             ("6114b33", "2026-12-30"),
             ("eb2bac68", "2026-12-31"),
             ("2931480f", "2027-01-02"),
+            ("4469da95", "2027-01-04"),
         ] {
             let last = LastRun::read(&samples.join(release).join("volume/.onepod/timers/showback")).unwrap();
             assert!(last.has_run, "{release}");

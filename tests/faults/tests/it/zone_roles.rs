@@ -211,6 +211,11 @@ fn a_slave_of_2931480f_starts(bed: &mut TestBed) -> Result<()> {
     a_recorded_slave_starts(bed, "2931480f")
 }
 
+#[fault]
+fn a_slave_of_4469da95_starts(bed: &mut TestBed) -> Result<()> {
+    a_recorded_slave_starts(bed, "4469da95")
+}
+
 /// The master is away, and the Secret's password is outdated, so only the records can give the slave its logins.
 fn a_recorded_slave_starts(bed: &mut TestBed, release: &str) -> Result<()> {
     let stored = concat!(

@@ -17,6 +17,11 @@ fn the_records_of_2931480f_still_count(bed: &mut TestBed) -> Result<()> {
     the_records_still_count(bed, "2931480f")
 }
 
+#[fault]
+fn the_records_of_4469da95_still_count(bed: &mut TestBed) -> Result<()> {
+    the_records_still_count(bed, "4469da95")
+}
+
 fn the_records_still_count(bed: &mut TestBed, release: &str) -> Result<()> {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/onepod/tests/data/stored");
     let sample = stored.join(release).join("declared");
