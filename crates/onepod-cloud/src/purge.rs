@@ -163,7 +163,7 @@ async fn onedb(command: &str, end: &str, paths: &Paths, tools: &Tools) -> Result
     };
     let ended = tool::run(tools, tool).await?;
     if let Some(message) = exception(&last_output(&mut output)?) {
-        return Err(format!("onedb {command} failed: {message}").into());
+        return Err(format!("onedb {command} failed with an exception; its last lines:\n  {message}").into());
     }
     Ok(ended.success()?)
 }

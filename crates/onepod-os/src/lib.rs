@@ -15,4 +15,5 @@ pub mod http;
 pub mod log;
 pub mod paths;
 pub mod process;
+pub mod quotations;
 pub mod wakeups;

@@ -15,6 +15,7 @@ use onepod_os::error::{BoxError, fail};
 use onepod_os::files;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
+use onepod_os::quotations::without_input;
 use onepod_settings::auth;
 use onepod_settings::{Restore, Settings};
 use onepod_status::{DrillView, StatusBoard};
@@ -40,16 +41,13 @@ pub async fn run(settings: &Settings, paths: &Paths, tools: &Tools) -> Result<Dr
         Err(error) => Err(error),
     };
     let one_key = own_key(settings, paths)?;
-    let mut result = DrillView {
+    let result = DrillView {
         backup: id,
         time: started,
         seconds: Timestamp::now().duration_since(started).as_secs().unsigned_abs(),
         inconsistencies: outcome.as_ref().ok().copied(),
         problem: problem(outcome).map(|problem| tools.log.without_secrets(&problem)),
     };
-    if let Some(problem) = &mut result.problem {
-        problem.truncate(problem.floor_char_boundary(MAX_PROBLEM_LENGTH));
-    }
     let Some(one_key) = one_key else {
         let problem = result.problem.unwrap_or_default();
         return Err(BackupError::new(format!(
@@ -61,10 +59,22 @@ pub async fn run(settings: &Settings, paths: &Paths, tools: &Tools) -> Result<Dr
         &restic,
         &cloud_id(one_key.expose()),
         settings.installation_name(),
-        &result,
+        &for_the_status(&result),
     )
     .await?;
     Ok(result)
+}
+
+/// The front-end that reads the result may have an earlier release, which shows the problem as it is.
+fn for_the_status(result: &DrillView) -> DrillView {
+    let mut problem = result.problem.as_deref().map(without_input);
+    if let Some(problem) = &mut problem {
+        problem.truncate(problem.floor_char_boundary(MAX_PROBLEM_LENGTH));
+    }
+    DrillView {
+        problem,
+        ..result.clone()
+    }
 }
 
 /// Why a backup cannot be used, or not without repairs.

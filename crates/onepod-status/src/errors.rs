@@ -1,6 +1,7 @@
 //! The last errors, for `/status`.
 
 use jiff::Timestamp;
+use onepod_os::quotations::without_input;
 
 use crate::StatusBoard;
 use crate::view::ErrorView;
@@ -19,7 +20,7 @@ impl StatusBoard {
 
     /// `last_line` is what the unit wrote last. It is kept apart, because not everybody may read it.
     pub fn error_with_line(&self, source: &str, text: &str, last_line: Option<&str>) {
-        let text = truncated(text);
+        let text = truncated(&without_input(text));
         let last_line = last_line.map(truncated);
         let errors = &mut self.lock().status.errors;
         let times = match errors.pop_if(|last| last.source == source && last.text == text) {

@@ -1,6 +1,7 @@
 //! What the pod is doing, in one place: the stages and the supervisor write here, the health endpoint reads.
 //!
 //! It is a display: no decision about data depends on it. The lease reads it only to give way, which is always safe.
+//! The status has no login, so each message that can have a program's output passes [`without_input`] on its way in.
 //! The types of `/status` are in `view.rs`, the reasons of an unready pod in `reasons.rs`.
 
 #![expect(
@@ -13,6 +14,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use onepod_os::quotations::without_input;
 use tokio::sync::Notify;
 
 pub mod checks;
@@ -253,7 +255,7 @@ impl StatusBoard {
     /// Records that the pod stops because of a failure. The first reason stays.
     pub fn fail(&self, reason: &str) {
         let mut shared = self.lock();
-        shared.failure.get_or_insert_with(|| reason.to_owned());
+        shared.failure.get_or_insert_with(|| without_input(reason));
         shared.status.phase = Phase::Stopping;
         shared.follow_readiness();
     }
@@ -264,7 +266,11 @@ impl StatusBoard {
     }
 
     /// Records the state of all services and tasks. Once `started_up` was true, it stays so.
-    pub fn set_services(&self, services: Vec<ServiceView>, started_up: bool) {
+    pub fn set_services(&self, mut services: Vec<ServiceView>, started_up: bool) {
+        for service in &mut services {
+            remove_input(&mut service.cause);
+            remove_input(&mut service.last_exit);
+        }
         let mut shared = self.lock();
         let is_unready = |service: &ServiceView| service.essential && service.state == ServiceState::Unready;
         if services.iter().any(is_unready) && !shared.status.services.iter().any(is_unready) {
@@ -296,7 +302,10 @@ impl StatusBoard {
         self.lock().status.services.clone()
     }
 
-    pub fn set_timers(&self, timers: Vec<TimerView>) {
+    pub fn set_timers(&self, mut timers: Vec<TimerView>) {
+        for timer in &mut timers {
+            remove_input(&mut timer.last_result);
+        }
         let shared = &mut *self.lock();
         for timer in &timers {
             let before = shared
@@ -383,7 +392,10 @@ impl StatusBoard {
         self.lock().status.backup.clone()
     }
 
-    pub fn set_backup(&self, backup: BackupView) {
+    pub fn set_backup(&self, mut backup: BackupView) {
+        if let Some(drill) = &mut backup.last_drill {
+            remove_input(&mut drill.problem);
+        }
         self.lock().status.backup = Some(backup);
     }
 
@@ -435,6 +447,10 @@ impl StatusBoard {
     pub fn set_files(&self, files: Vec<FileView>) {
         self.lock().status.files = files;
     }
+}
+
+fn remove_input(message: &mut Option<String>) {
+    *message = message.as_deref().map(without_input);
 }
 
 #[cfg(test)]

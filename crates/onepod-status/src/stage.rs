@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use onepod_os::quotations::without_input;
+
 use crate::view::{LeaseView, Phase, Role, StageState, StageView, TakeoverReason};
 use crate::{Downtime, StatusBoard};
 
@@ -48,13 +50,14 @@ impl Stage {
 
     /// Records and logs what the stage waits for, once for each cause.
     pub fn waiting(&self, cause: &str) {
+        let shown = Some(without_input(cause));
         self.update(|stage| {
             let stage = &mut stage.view;
-            if stage.cause.as_deref() != Some(cause) || stage.state != StageState::Waiting {
+            if stage.cause != shown || stage.state != StageState::Waiting {
                 tracing::warn!("{}: waiting: {cause}", stage.name);
             }
             stage.state = StageState::Waiting;
-            stage.cause = Some(cause.to_owned());
+            stage.cause = shown;
         });
         let mut shared = self.board.lock();
         if shared.status.role == Some(Role::Standby) {
@@ -117,7 +120,7 @@ impl Stage {
     pub fn note(&self, text: &str) {
         self.update(|stage| {
             tracing::warn!("{}: {text}", stage.view.name);
-            stage.view.notes.push(text.to_owned());
+            stage.view.notes.push(without_input(text));
         });
     }
 
@@ -125,7 +128,7 @@ impl Stage {
     pub fn remark_on_restore(&self, text: &str) {
         self.note(text);
         self.board
-            .update_checks(|checks| _ = checks.restore_remarks.insert(text.to_owned()));
+            .update_checks(|checks| _ = checks.restore_remarks.insert(without_input(text)));
     }
 
     /// Records and logs that the stage has succeeded, with its duration.

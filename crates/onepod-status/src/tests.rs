@@ -29,6 +29,49 @@ fn stage_waits_is_done_or_fails() {
 }
 
 #[test]
+fn no_message_keeps_the_input_of_a_program() {
+    let message = "mysql failed with exit code 1; its last lines:\n  (1,'canary')\n  ERROR 2006 (HY000) at line 9: Server has gone away";
+    let text = || Some(message.to_owned());
+    let board = StatusBoard::new();
+    let stage = board.stage("restore");
+    stage.waiting(message);
+    stage.remark_on_restore(message);
+    board.error("backup", message);
+    let service = ServiceView {
+        cause: text(),
+        last_exit: text(),
+        ..ServiceView::default()
+    };
+    board.set_services(vec![service], true);
+    board.set_timers(vec![TimerView {
+        name: "purge".to_owned(),
+        state: ServiceState::Waiting,
+        schedule: String::new(),
+        next: None,
+        last: None,
+        last_result: text(),
+        runs: 1,
+        failures: 1,
+    }]);
+    board.set_backup(BackupView {
+        last_drill: Some(DrillView {
+            problem: text(),
+            ..DrillView::default()
+        }),
+        ..BackupView::default()
+    });
+    board.fail(message);
+
+    let report = format!("{:?}", board.report(board.status()));
+    assert!(!report.contains("canary"), "{report}");
+    assert_eq!(
+        report.matches("at line 9: Server has gone away").count(),
+        9,
+        "{report}"
+    );
+}
+
+#[test]
 fn timeline_has_the_runs_of_the_start() {
     let board = StatusBoard::new();
     board.stage("settings").done();

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use onepod_os::quotations;
 use onepod_settings::MySql;
 
 use crate::server::MySqlError;
@@ -12,7 +13,7 @@ pub enum QueryError {
     #[error("{message}")]
     Server { message: String, cause: MySqlError },
     /// `cause` is not a `source`, because its own source only repeats the message as an error code.
-    #[error("{}: {cause}", path.display())]
+    #[error("{}: {}", path.display(), without_statement(cause))]
     File { path: PathBuf, cause: rusqlite::Error },
     #[error(transparent)]
     Task(#[from] tokio::task::JoinError),
@@ -24,4 +25,27 @@ impl MySqlError {
         let message = self.describe(server);
         QueryError::Server { message, cause: self }
     }
+}
+
+/// rusqlite repeats a statement that it cannot parse, with its values.
+fn without_statement(error: &rusqlite::Error) -> String {
+    match error {
+        rusqlite::Error::SqlInputError { error, msg, .. } => {
+            format!("{} ({error})", quotations::before_quotation(msg))
+        }
+        other => other.to_string(),
+    }
+}
+
+#[test]
+fn an_error_of_sqlite_has_no_value_of_its_statement() {
+    let database = rusqlite::Connection::open_in_memory().unwrap();
+    let cause = database
+        .execute("SELECT 'canary' 'canary' 'canary'", [])
+        .unwrap_err();
+    assert!(cause.to_string().contains("canary"), "{cause}");
+    let path = PathBuf::from("one.db");
+    let message = QueryError::File { path, cause }.to_string();
+    assert!(message.starts_with("one.db: near (omitted)"), "{message}");
+    assert!(!message.contains("canary"), "{message}");
 }

@@ -3,7 +3,8 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use mysql_async::{Error, IoError};
+use mysql_async::{DriverError, Error, IoError};
+use onepod_os::quotations;
 use onepod_settings::{MySql, Tls};
 
 /// How long the server may take for a login or a short query.
@@ -48,7 +49,7 @@ pub enum MySqlError {
     HostNotAllowed,
     /// There is no encrypted connection, for this reason.
     Tls(String),
-    /// In the words of the server or the system.
+    /// In the words of the server or the system, without the values that the server quotes.
     Other(String),
 }
 
@@ -63,9 +64,13 @@ impl From<Error> for MySqlError {
                     Self::Tls("the server only accepts encrypted connections; set DB_TLS=verify".to_owned())
                 }
                 code::TOO_MANY_CONNECTIONS => Self::Other("the server has too many connections".to_owned()),
-                code => Self::Other(format!("the server says: {} (error {code})", server.message)),
+                code => Self::Other(quotations::server_error(code, &server.message)),
             },
             Error::Io(IoError::Io(error)) => error.into(),
+            // The message of this error has the whole packet, which can be a row.
+            Error::Driver(DriverError::UnexpectedPacket { .. }) => {
+                Self::Other("the server has sent an unexpected packet".to_owned())
+            }
             other => Self::Other(other.to_string()),
         }
     }

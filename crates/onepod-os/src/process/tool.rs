@@ -257,7 +257,7 @@ impl Drop for ProcessGroup<'_> {
     }
 }
 
-/// The last lines of a program, as the end of an error message.
+/// The last lines of a program, as the end of an error message. [`crate::quotations`] finds them by the words before them.
 fn quoted(lines: &[String]) -> String {
     let mut text = String::new();
     for line in lines

@@ -65,6 +65,7 @@ mod s3;
 mod services;
 mod setback;
 mod stalls;
+mod status_quotations;
 mod status_summary;
 mod stops;
 mod stored_recovery;

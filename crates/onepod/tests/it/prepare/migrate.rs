@@ -18,7 +18,8 @@ mod stored_formats;
 /// Blanks, quotes, and characters with a meaning in shells, URLs and option files.
 const PASSWORD: &str = r#"two words 'one' "two" #%+&$\;~x"#;
 
-/// The vendor's tool. The files `fail` and `hang` in the front-end's directory make it fail or hang.
+/// The vendor's tool. The files `fail` and `hang` in the front-end's directory make it fail or hang. Before it fails, it runs the
+/// statements in `fail`.
 const ONEDB: &str = include_str!("migrate/onedb.sh");
 
 /// A front-end with an older database on a server.
@@ -305,6 +306,31 @@ async fn undoes_a_failed_migration_and_gives_up_after_three_failures() {
     fs::remove_file(world.front.paths.data().join(".onepod/migration.json")).unwrap();
     world.start(&[]).ready_and_stop().await;
     assert_eq!(world.schema().await, current());
+}
+
+/// The marker keeps the tool's output for the next start, as the markers of earlier releases do.
+#[tokio::test]
+async fn the_status_names_a_failed_migration_without_its_rows() {
+    let world = World::new().await;
+    let fail = world.front.dir.path().join("fail");
+    let refused =
+        "CREATE TABLE notes (name CHAR(20) PRIMARY KEY);\nINSERT INTO notes VALUES ('canary'), ('canary');";
+    fs::write(&fail, refused).unwrap();
+    let in_termination_message = ["Duplicate entry 'canary'"];
+    world
+        .refuses(world.start(&[]), &["upgrade"], &in_termination_message)
+        .await;
+
+    fs::remove_file(fail).unwrap();
+    let mut pod = world.start(&[]);
+    pod.ready().await;
+    let (_, status) = get(pod.listen, "/status").unwrap();
+    assert!(!status.contains("canary"), "{status}");
+    assert_contains(
+        &status,
+        &["ERROR 1062 (23000) at line 2: Duplicate entry (omitted)"],
+    );
+    pod.stop(Signal::TERM).await;
 }
 
 #[tokio::test]

@@ -24,6 +24,6 @@ version)
 upgrade)
     echo "INSERT INTO db_versioning VALUES (1, '7.0.0', 0); CREATE TABLE half (x INT);" | sql
     if [ -e "$root/hang" ]; then echo hanging; touch "$root/hangs"; sleep 1000; fi
-    if [ -e "$root/fail" ]; then echo "migrator 6.10.0_to_7.0.0 fails"; exit 255; fi
+    if [ -e "$root/fail" ]; then sql < "$root/fail"; echo "migrator 6.10.0_to_7.0.0 fails"; exit 255; fi
     echo "INSERT INTO local_db_versioning VALUES (1, '7.0.0', 0);" | sql ;;
 esac
