@@ -30,6 +30,11 @@ ingress:
   tls:
     enabled: true
     secretName: cloud-tls
+# Tenants reach only Sunstone, through the Ingress, because the API has an open flaw: see SECURITY.md. Name the namespace of your
+# ingress controller, which is kube-system on k3s and RKE2.
+networkPolicy:
+  clients:
+    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: traefik}}
 service:
   hypervisors:
     type: LoadBalancer

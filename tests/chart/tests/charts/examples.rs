@@ -48,3 +48,31 @@ fn example_files_render() {
         );
     }
 }
+
+#[test]
+fn the_readme_has_the_open_flaws_and_the_example_for_production_has_their_remedy() {
+    let security = crate::text("SECURITY.md");
+    let open_flaws: Vec<&str> = security.lines().filter(|row| row.contains("**open**")).collect();
+    let readme = crate::text("README.md");
+    let (_, limits) = readme.split_once("\n## Limits\n").unwrap();
+    let subjects = [
+        "padding oracle",
+        "guessable secrets",
+        "support tickets",
+        "Lodash and Brotli",
+    ];
+    assert_eq!(open_flaws.len(), subjects.len(), "{open_flaws:#?}");
+    for (row, subject) in open_flaws.iter().zip(subjects) {
+        assert!(row.contains(subject), "{row}");
+        assert!(limits.contains(subject), "the README's limits lack {subject}");
+    }
+
+    for page in [security.as_str(), limits] {
+        assert!(page.contains("`networkPolicy.clients`"));
+    }
+    let example = yaml("examples/production.yaml");
+    assert!(example["networkPolicy"]["clients"][0].is_object());
+    for group in ["ingress", "route"] {
+        assert!(example[group]["api"].is_null(), "{group}.api publishes the API");
+    }
+}

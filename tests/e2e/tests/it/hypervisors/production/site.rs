@@ -141,6 +141,8 @@ impl<'a> Site<'a> {
         release.values = release.values_with(&json!({
             "externalDatabase": {"host": SERVER, "existingSecret": SERVER, "tls": {"caSecret": "database-tls"}},
             "service": {"api": {"type": "NodePort", "nodePort": API}},
+            // The test's tenants call the API by that node port, and there is no ingress controller.
+            "networkPolicy": {"clients": []},
             "persistence": {"storageClass": "block"},
             "nodeSelector": {"worker": "yes"},
             "tolerations": [{"key": "worker", "operator": "Exists"}],
