@@ -9,7 +9,7 @@ use roxmltree::Node;
 use crate::FrontEnd;
 use crate::front_end::among;
 use crate::vm::Vm;
-use crate::vm::disk::snapshot_list;
+use crate::vm::disk::{is_persistent, snapshot_list};
 use crate::xml::{self, Edits, Path as _, element};
 
 /// `enum DiskType` of `include/Image.h`.
@@ -96,7 +96,7 @@ fn correct(image: Node<'_, '_>, disk: Node<'_, '_>, vm: Node<'_, '_>, edits: &mu
         edits.set(image, "STATE", &READY);
     }
     // The next guest of a persistent image takes its size and its snapshots from the image.
-    if disk.string("PERSISTENT") == "YES" {
+    if is_persistent(disk) {
         edits.set(image, "PERSISTENT", &1);
         edits.set(image, "SIZE", disk.string("SIZE"));
         if let Some(list) = disk.number("DISK_ID").and_then(|id| snapshot_list(vm, id)) {
@@ -130,7 +130,7 @@ fn document(id: i32, name: &str, disk: Node<'_, '_>) -> String {
                 .position(|kind| *kind == disk.string("DISK_TYPE"))
                 .unwrap_or_default(),
         ),
-        element("PERSISTENT", &u8::from(disk.string("PERSISTENT") == "YES")),
+        element("PERSISTENT", &u8::from(is_persistent(disk))),
         element("REGTIME", &now),
         element("MODTIME", &now),
         element(

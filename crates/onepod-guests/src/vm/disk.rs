@@ -73,9 +73,7 @@ impl Disk {
                 .unwrap_or(RAW)
                 .to_lowercase(),
             is_read_only: disk.string("READONLY") == "YES",
-            persistent_image: disk
-                .number("IMAGE_ID")
-                .filter(|_| disk.string("PERSISTENT") == "YES"),
+            persistent_image: disk.number("IMAGE_ID").filter(|_| is_persistent(disk)),
             mebibytes,
             is_enlarged: disk
                 .number("ORIGINAL_SIZE")
@@ -90,6 +88,12 @@ impl Disk {
                 .unwrap_or_default(),
         })
     }
+}
+
+/// Whether the disk's image is persistent. oned decides `SAVE` for the disk of each image, but keeps a `PERSISTENT` of the machine's
+/// owner (`Image::disk_attribute`).
+pub(crate) fn is_persistent(disk: Node<'_, '_>) -> bool {
+    disk.string("PERSISTENT") == "YES" && disk.string("SAVE") != "NO"
 }
 
 /// The element `SNAPSHOTS` of a disk.
@@ -123,4 +127,15 @@ pub(crate) fn element<'a>(vm: Node<'a, 'a>, id: u32) -> Option<Node<'a, 'a>> {
     vm.all("TEMPLATE/DISK")
         .into_iter()
         .find(|disk| disk.number("DISK_ID") == Some(id))
+}
+
+#[test]
+fn only_oned_makes_the_image_of_a_disk_persistent() {
+    for (save, expected) in [("YES", Some(3)), ("NO", None)] {
+        let xml = format!(
+            "<VM><TEMPLATE><DISK><DISK_ID>0</DISK_ID><IMAGE_ID>3</IMAGE_ID><PERSISTENT>YES</PERSISTENT><SAVE>{save}</SAVE></DISK></TEMPLATE></VM>"
+        );
+        let disks = Disk::all(crate::xml::parse(&xml).unwrap().root_element());
+        assert_eq!(disks[0].persistent_image, expected, "{save}");
+    }
 }
