@@ -67,7 +67,7 @@ RUN --mount=type=bind,source=image/compile_bytecode.rb,target=/mnt/compile_bytec
     LC_ALL=C.UTF-8 HOME=/var/lib/one ruby /mnt/compile_bytecode.rb
 COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
 COPY --chmod=0644 image/services.toml image/check_*.rb image/drivers/* image/fireedge/* image/oneflow/* image/oneform/* \
-    image/scheduler/* /usr/share/onepod/
+    image/onegate/* image/scheduler/* /usr/share/onepod/
 COPY --chmod=0755 image/hooks/* /usr/share/onepod/hooks/
 RUN ln -s /var/lib/one/remotes/hooks/ft/host_error.rb /usr/share/onepod/hooks/ && ln -s fence_host.rb /usr/share/onepod/hooks/fence_host.sh
 # Fails if a program of an installed service is missing, or a key of a configuration file that onepod depends on.

@@ -8,7 +8,20 @@ module OnepodCheckSources
     ['record_grants.rb', 'mads/one_hm.rb', 'class HookManagerDriver < OpenNebulaDriver'],
     ['whole_output.rb', 'ruby/CommandManager.rb', 'def capture3_timeout(*cmd)'],
     ['service_lock.rb', 'oneflow/lib/ServiceAutoScaler.rb', 'class ServiceAutoScaler', 'def start', 'sleep(@interval)'],
-    ['service_lock.rb', 'ruby/opennebula/flow/service_pool.rb', 'class ServicePool', 'def get(service_id,']
+    ['service_lock.rb', 'ruby/opennebula/flow/service_pool.rb', 'class ServicePool', 'def get(service_id,'],
+    ['guard_services.rb', 'ruby/opennebula/flow/service_pool.rb', 'def get(service_id, external_user = nil, &block)',
+     'def client(user_name = nil)'],
+    ['guard_services.rb', 'oneflow/lib/models/service.rb', 'class Service < DocumentJSON', 'def replace_client(',
+     'attr_reader :roles, :client', 'def log_error(', 'def running?'],
+    ['guard_services.rb', 'oneflow/lib/models/role.rb', 'class Role', 'def info_nodes(', "obj['vm_info']",
+     "extra_template['SERVICE_ID'] = @service.id"],
+    ['guard_services.rb', 'oneflow/lib/models/vmrole.rb', '@service.client', "@body['scale_way'] ="],
+    ['guard_services.rb', 'oneflow/lib/LifeCycleManager.rb', 'class ServiceLCM',
+     'def recover_action(external_user, service_id, delete = false)', '@srv_pool.get(service_id, external_user) do'],
+    ['guard_services.rb', 'oneflow/lib/ServiceWatchDog.rb', 'class ServiceWD', 'def start(service_pool)',
+     'def check_role_state(service_id, role_name, node, states = nil)'],
+    ['guard_gate.rb', 'onegate/onegate-server.rb', "require 'sinatra'", 'def get_service(', 'def get_vm(',
+     'get_vm(requested_vm_id, client)', 'get_vm(vm_deploy_id, client)']
   ].freeze
 
   def self.run

@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require_relative 'api'
+require_relative 'backup_job'
 require_relative 'context_files'
 require_relative 'context_sources'
 require_relative 'forms'
@@ -32,6 +33,7 @@ class OnepodTransfer
   # Raises an OnepodRefusal.
   def check
     OnepodForm::NAME.check('TM_MAD_SYSTEM', @action)
+    check_backup_job
     # The scripts of this driver do nothing.
     return if @driver == 'dummy'
 
@@ -47,6 +49,11 @@ class OnepodTransfer
   end
 
   private
+
+  # A backup's first command ends with the ids of its job, its machine and its datastore.
+  def check_backup_job
+    OnepodBackupJob.new(@arguments[-3], @config).check(@id) if @action.match?(/\APREBACKUP/i)
+  end
 
   # One malformed disk must not keep a terminated machine's other disks from being saved or deleted.
   def disks_read(machine)

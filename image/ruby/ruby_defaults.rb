@@ -20,6 +20,11 @@ when %r{/tm/[^/\0]+/restore\0}
 when %r{/oneflow/oneflow-server\.rb\0}
   require '/usr/share/onepod/when_defined'
   require '/usr/share/onepod/service_lock'
+  require '/usr/share/onepod/api'
+  require '/usr/share/onepod/guard_services'
+when %r{/onegate/onegate-server\.rb\0}
+  require '/usr/share/onepod/when_defined'
+  require '/usr/share/onepod/guard_gate'
 end
 
 # Ruby obeys HTTP_PROXY, but warns of it at each request. The lower-case name would also redirect curl's downloads.

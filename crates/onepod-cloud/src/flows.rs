@@ -1,7 +1,7 @@
 //! The services of OneFlow that still have virtual machines to create.
 //!
-//! OneFlow continues a deployment after its own restart, but then creates the remaining machines as `serveradmin`, outside of the owner's
-//! quota and sight (`LifeCycleManager.catch_up`, 7.4.0).
+//! At its start, OneFlow continues a deployment as the service's owner (`image/oneflow/guard_services.rb`), unless the deployment is still
+//! pending. Under an earlier image it has created the remaining machines as `serveradmin`, outside of the owner's quota and sight.
 
 use jiff::{SignedDuration, Timestamp};
 use one_xmlrpc::{Client, Error, Object, Pool, fields};
@@ -15,13 +15,16 @@ const PROGRESS_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
 
 /// The states of `Service::STATE` in which OneFlow creates machines, or will.
 const CREATING_STATES: [(u32, &str); 4] = [
-    (0, "PENDING"),
+    (0, PENDING),
     (1, "DEPLOYING"),
     (8, SCALING),
     (11, "DEPLOYING_NETS"),
 ];
 
-/// OneFlow continues this one as the owner.
+/// OneFlow does not continue this one.
+const PENDING: &str = "PENDING";
+
+/// OneFlow has always continued this one as the owner.
 const SCALING: &str = "SCALING";
 
 fields! {
@@ -34,7 +37,7 @@ fields! {
     }
 }
 
-const SERVICES: Pool = Pool {
+pub(crate) const SERVICES: Pool = Pool {
     method: "one.documentpool.info",
     // The type of document.
     state: Some(100),
@@ -114,7 +117,7 @@ pub(crate) async fn advancing(client: &Client) -> Result<Vec<OperationView>, Err
     creating(client, |body, _| body.advances(Timestamp::now())).await
 }
 
-/// The services that the start of OneFlow does not continue as their owner.
+/// The services that may need an administrator after a start. [`details`] decides.
 pub(crate) async fn deploying(client: &Client) -> Result<Vec<OperationView>, Error> {
     creating(client, |_, state| state != SCALING).await
 }
@@ -134,7 +137,7 @@ async fn creating(
     Ok(found)
 }
 
-/// `None` when the service has all of its machines, and none of them is `serveradmin`'s.
+/// `None` unless the service is pending, or has a machine of `serveradmin`.
 pub(crate) async fn details(client: &Client, id: i32) -> Result<Option<Details>, Error> {
     let mut found = None;
     let visit = |service: &Object| {
@@ -148,7 +151,7 @@ pub(crate) async fn details(client: &Client, id: i32) -> Result<Option<Details>,
     let Some((body, owner)) = found else {
         return Ok(None);
     };
-    let mut is_open = body.creating().is_some();
+    let mut is_open = body.creating() == Some(PENDING);
     for node in body.roles.iter().flat_map(|role| &role.nodes) {
         if !is_open {
             client

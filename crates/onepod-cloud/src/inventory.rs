@@ -22,6 +22,7 @@ use crate::exporter::vms::VirtualMachines;
 use crate::operations::lcm_states;
 
 mod login;
+mod services;
 
 const READING_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -116,6 +117,7 @@ async fn read_pools(client: &Client) -> Result<Inventory, BoxError> {
     client
         .objects(&pool_of::<Backups>(), |image| add_image(&mut found, image, now))
         .await?;
+    found.failed_services = services::failed(client).await?;
     let networks = exporter::read(client, Networks::default()).await?;
     found.nearly_full_networks.extend(networks.nearly_full);
     if let Some(backups) = backups {

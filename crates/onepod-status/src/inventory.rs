@@ -59,6 +59,8 @@ pub struct Inventory {
     /// The ids of machines.
     pub failed_vm_backups: Vec<i32>,
     pub overdue_vm_backups: Vec<i32>,
+    /// The ids of OneFlow's services.
+    pub failed_services: Vec<i32>,
 }
 
 words! {

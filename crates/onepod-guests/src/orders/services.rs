@@ -1,6 +1,7 @@
 //! What OneFlow would terminate: by a step that it continues at its start, or by a policy (7.4.0, `LifeCycleManager.rb` and `vmrole.rb`).
 //!
 //! A step waits as a failed one, which `oneflow recover` continues. A policy waits with empty triggers. OneFlow keeps unknown keys.
+//! It continues a step that has the key [`WAITING`] with the rights of the service's owner (`image/oneflow/guard_services.rb`).
 
 use std::fs::File;
 use std::time::Duration;

@@ -7,6 +7,7 @@ use support::opennebula::{self, FIREEDGE, text};
 use crate::prelude::*;
 use crate::protected_paths::create_datastore;
 
+mod backup_jobs;
 mod images;
 mod libvirt;
 mod log;
@@ -14,6 +15,7 @@ mod logins;
 mod machines;
 mod routes;
 mod saving;
+mod services;
 mod uploads;
 mod views;
 
@@ -155,6 +157,12 @@ fn a_guard_that_cannot_attach_fails_the_build(bed: &mut TestBed) -> Result<()> {
             "sleep(",
             "pause(",
             "service_lock.rb",
+        ),
+        (
+            "usr/lib/one/oneflow/lib/models/service.rb",
+            "replace_client",
+            "change_client",
+            "guard_services.rb",
         ),
         (
             "usr/lib/one/fireedge/dist/index.js",

@@ -70,10 +70,14 @@ fn a_hook_that_outlasts_the_stop_is_named(bed: &mut TestBed) -> Result<()> {
     expect(&front_end.status()?["errors"].to_string(), &["has cut off", HOOK])
 }
 
-/// Writes a service of oneadmin that OneFlow is deploying, and whose role still lacks this many machines.
-fn write_service(bed: &TestBed, missing: u32) -> Result<()> {
+/// States of a service.
+const PENDING: u32 = 0;
+const DEPLOYING: u32 = 1;
+
+/// Writes a service of oneadmin whose role still lacks this many machines.
+fn write_service(bed: &TestBed, state: u32, missing: u32) -> Result<()> {
     let role = json!({"name": "web", "type": "vm", "state": 0, "cardinality": missing, "nodes": []});
-    let body = json!({"name": "shop", "state": 1, "start_time": UNIX_EPOCH.elapsed()?.as_secs() - 9, "roles": [role]});
+    let body = json!({"name": "shop", "state": state, "start_time": UNIX_EPOCH.elapsed()?.as_secs() - 9, "roles": [role]});
     let xml = format!(
         "<DOCUMENT><ID>7</ID><UID>0</UID><GID>0</GID><UNAME>oneadmin</UNAME><GNAME>oneadmin</GNAME><NAME>shop</NAME><TYPE>100</TYPE>\
          <TEMPLATE><BODY><![CDATA[{body}]]></BODY></TEMPLATE></DOCUMENT>"
@@ -85,27 +89,26 @@ fn write_service(bed: &TestBed, missing: u32) -> Result<()> {
     bed.query(&replace).map(drop)
 }
 
-/// The next start names one that was interrupted.
+/// The next start names one that OneFlow does not continue.
 #[fault]
 fn a_stop_waits_for_a_service(bed: &mut TestBed) -> Result<()> {
     bed.pod.set("ONEPOD_STOP_TIMEOUT", "295");
     let mut front_end = bed.start_with_data()?;
-    write_service(bed, 2)?;
+    write_service(bed, DEPLOYING, 2)?;
     front_end.signal(Signal::TERM)?;
     front_end.wait_output("stop: waiting for service 7 (DEPLOYING)")?;
     ensure!(front_end.service("oneflow")?.pid.is_some(), "OneFlow has stopped");
-    write_service(bed, 0)?;
+    write_service(bed, DEPLOYING, 0)?;
     ensure!(front_end.wait()? == 0);
 
-    write_service(bed, 2)?;
-    // It would continue the service, which has no template.
-    bed.pod.set("ONEPOD_DISABLE", "oneflow");
+    write_service(bed, PENDING, 2)?;
     let mut front_end = bed.start()?;
     front_end.wait_ready()?;
-    expect(&recover(&front_end)?, &["oneflow chown 7 0 0"])
+    expect(&recover(&front_end)?, &["oneflow recover 7"])
 }
 
-/// OneFlow itself deploys two roles in turn. The machine of the first has no host, so the stop waits until it is cut short.
+/// OneFlow itself deploys two roles in turn. The machine of the first has no host, so the stop waits until it is cut short. That
+/// machine belongs to serveradmin, as after a restart under an earlier image.
 #[fault]
 fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
     if !bed.has_real_packages_for("a deployment by OneFlow") {
@@ -133,6 +136,7 @@ fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
         })
     };
     wait_for_vm(0)?;
+    bed.call("one.vm.chown", &[Int(0), Int(1), Int(-1)])?;
     front_end.signal(Signal::TERM)?;
     front_end.wait_output(&format!("stop: waiting for service {id} (DEPLOYING)"))?;
     front_end.signal(Signal::TERM)?;
@@ -140,10 +144,7 @@ fn a_resumed_service_gets_its_owner_back(bed: &mut TestBed) -> Result<()> {
 
     set_state(bed, RUNNING)?;
     let front_end = bed.start_services()?;
-    ensure!(
-        wait_for_vm(1)?.contains("<UNAME>serveradmin</UNAME>"),
-        "OneFlow keeps the owner now"
-    );
+    expect(&wait_for_vm(1)?, &["<UNAME>oneadmin</UNAME>"])?;
     expect(&recover(&front_end)?, &[&chown])?;
     until("the owner's machines", Duration::from_secs(10), || {
         front_end.run(&["sh", "-c", &chown])?;

@@ -149,7 +149,7 @@ fn pending(progress: &ProgressView, inventory: &Inventory) -> [Option<Finding>; 
     ]
 }
 
-fn objects(progress: &ProgressView, inventory: &Inventory) -> [Option<Finding>; 6] {
+fn objects(progress: &ProgressView, inventory: &Inventory) -> [Option<Finding>; 7] {
     // The transfer driver fills an image that is saved from a busy machine.
     let is_stalled = progress.is_datastore_driver_idle && inventory.vms.busy == 0;
     [
@@ -166,6 +166,12 @@ fn objects(progress: &ProgressView, inventory: &Inventory) -> [Option<Finding>; 
             "image",
             "failed",
             "`oneimage show ID` has the error",
+        ),
+        Warning.listed(
+            &inventory.failed_services,
+            "OneFlow service",
+            "failed",
+            "`oneflow show ID` has the error",
         ),
         Warning.listed(
             &inventory.failed_vm_backups,

@@ -61,6 +61,16 @@ pub(super) const DEPENDENTS: &[Dependent] = &[
         check: "whether OneFlow writes a service anywhere but in the pool's `get`, and when its autoscaler reads",
     },
     Dependent {
+        vendor_path: "oneflow",
+        file: "image/oneflow/service_rights.rb",
+        check: "which calls create objects, and whether OneFlow makes a call without the service's client",
+    },
+    Dependent {
+        vendor_path: "onegate",
+        file: "image/onegate/guard_gate.rb",
+        check: "whether each route reads the asking guest first, and other machines only with `get_vm`",
+    },
+    Dependent {
         vendor_path: "one_sched",
         file: "image/scheduler/scheduler_input.rb",
         check: "the name of the driver, the form of its requests, and whether oned can still deadlock with it",
