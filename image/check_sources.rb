@@ -7,6 +7,7 @@ module OnepodCheckSources
   EXPECTED = [
     ['record_grants.rb', 'mads/one_hm.rb', 'class HookManagerDriver < OpenNebulaDriver'],
     ['whole_output.rb', 'ruby/CommandManager.rb', 'def capture3_timeout(*cmd)'],
+    ['failed_login.rb', 'ruby/ssh_stream.rb', 'class SshStream', 'def open', ':stdin'],
     ['service_lock.rb', 'oneflow/lib/ServiceAutoScaler.rb', 'class ServiceAutoScaler', 'def start', 'sleep(@interval)'],
     ['service_lock.rb', 'ruby/opennebula/flow/service_pool.rb', 'class ServicePool', 'def get(service_id,'],
     ['guard_services.rb', 'ruby/opennebula/flow/service_pool.rb', 'def get(service_id, external_user = nil, &block)',

@@ -12,6 +12,7 @@ when %r{/mads/one_datastore\.rb\0}
 when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/guard_transfers'
   require '/usr/share/onepod/guard_remote_commands'
+  require '/usr/share/onepod/failed_login'
   require '/usr/share/onepod/redact_errors'
 when %r{/mads/one_hm\.rb\0}
   require '/usr/share/onepod/record_grants'
