@@ -69,7 +69,9 @@ COPY --chmod=0755 --from=onepod /onepod /usr/local/bin/onepod
 COPY --chmod=0644 image/services.toml image/check_*.rb image/drivers/* image/fireedge/* image/oneflow/* image/oneform/* \
     image/onegate/* image/scheduler/* /usr/share/onepod/
 COPY --chmod=0755 image/hooks/* /usr/share/onepod/hooks/
-RUN ln -s /var/lib/one/remotes/hooks/ft/host_error.rb /usr/share/onepod/hooks/ && ln -s fence_host.rb /usr/share/onepod/hooks/fence_host.sh
+# Under the name ssh, onepod keeps commands away from the hosts of other installations.
+RUN ln -s /var/lib/one/remotes/hooks/ft/host_error.rb /usr/share/onepod/hooks/ && ln -s fence_host.rb /usr/share/onepod/hooks/fence_host.sh && \
+    ln -s onepod /usr/local/bin/ssh
 # Fails if a program of an installed service is missing, or a key of a configuration file that onepod depends on.
 RUN ["/usr/local/bin/onepod", "check", "--image"]
 

@@ -150,6 +150,17 @@ groups:
           description: >-
             For the reason and its guests: "kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c opennebula -- onepod status".
 
+      - alert: OpenNebulaOtherFrontEnd
+        expr: |-
+          max by (namespace, pod, role) (onepod_other_front_ends{namespace="NAMESPACE", pod=~"FULLNAME-[0-9]+", role=~"manager|newcomer"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Another installation is the {{ $labels.role }} on hosts of the cloud {{ $labels.namespace }}/{{ $labels.pod }}
+          description: >-
+            For its name and the hosts: "kubectl -n {{ $labels.namespace }} exec {{ $labels.pod }} -c opennebula -- onepod status".
+
       # Half an hour is enough for most downloads. A clone or a quiesced zone is paused, and has no alert.
       - alert: OpenNebulaNotAsDeclared
         expr: |-

@@ -31,7 +31,13 @@
 - name: ONEPOD_BACKUP_{{ .path | upper | replace "-" "_" }}_FILE
   value: /run/secrets/backup/{{ .path }}
 {{- end }}
-{{- /* The kubelet supplies the namespace, because tools such as Velero and Kustomize move objects without rendering them again. */}}
+{{- end -}}
+
+{{/*
+The variables that tell this installation from a copy, in its backups and on its hosts, as YAML list.
+The kubelet supplies the namespace, because tools such as Velero and Kustomize move objects without rendering them again.
+*/}}
+{{- define "opennebula.installation.env" -}}
 - name: INSTALLATION_NAMESPACE
   valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
 - name: OPENNEBULA_INSTALLATION_NAME

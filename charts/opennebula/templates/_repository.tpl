@@ -31,7 +31,7 @@ the objects of the release exist, so Secrets and ConfigMaps of the user are opti
 
 {{/* As YAML: env and envFrom. The user's variables get the prefix FRONT_END_, and onepod takes only those for the repository from them. */}}
 {{- define "opennebula.repository.variables" -}}
-{{- $env := concat (include "opennebula.backup.env" . | fromYamlArray) (include "opennebula.site.env" . | fromYamlArray) -}}
+{{- $env := concat (include "opennebula.backup.env" . | fromYamlArray) (include "opennebula.installation.env" . | fromYamlArray) (include "opennebula.site.env" . | fromYamlArray) -}}
 {{- range include "opennebula.tpl" (dict "root" $ "value" $.Values.extraEnv) | fromYamlArray -}}
 {{- if and (kindIs "map" .) (not (hasKey (.valueFrom | default dict) "resourceFieldRef")) -}}
 {{- range pick (.valueFrom | default dict) "secretKeyRef" "configMapKeyRef" }}{{ $_ := set . "optional" true }}{{ end -}}

@@ -160,6 +160,9 @@ spec:
             - {name: NSS_WRAPPER_GROUP, value: /run/onepod/group}
             {{- end }}
             {{- include "opennebula.database.env" . | trim | nindent 12 }}
+            {{- if not (include "opennebula.hasVariable" (dict "root" . "value" .Values.extraEnv "pattern" "^OPENNEBULA_INSTALLATION_NAME$")) }}
+            {{- include "opennebula.installation.env" . | nindent 12 }}
+            {{- end }}
             {{- if include "opennebula.backup.enabled" . }}
             {{- include "opennebula.backup.env" . | trim | nindent 12 }}
             {{- with include "opennebula.restore.env" . }}

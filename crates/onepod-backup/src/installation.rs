@@ -51,7 +51,13 @@ pub struct Installation {
     pub(crate) replaced_counters: Counters,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) setback: Option<Setback>,
+    /// The ids of its latest starts and takeovers, the newest last. A host that names one of them is this installation's.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) runs: Vec<String>,
 }
+
+/// A host that has missed more runs than these is examined like that of another installation.
+const MAX_RUNS: usize = 128;
 
 /// The database may be older than its guests, and no start has dealt with that yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +78,7 @@ pub fn new_id() -> String {
 
 impl Installation {
     /// The identity, with the new `id`, of a database that replaces this database without inheriting its
-    /// backups. The name and the handled restore requests carry over.
+    /// backups. The name, the handled restore requests and the runs carry over.
     pub(crate) fn afresh(&self, id: String) -> Self {
         Self {
             id,
@@ -80,6 +86,7 @@ impl Installation {
             requests: self.requests.clone(),
             attempts: self.attempts.clone(),
             replaced_counters: self.replaced_counters.clone(),
+            runs: self.runs.clone(),
             ..Self::default()
         }
     }
@@ -116,7 +123,8 @@ impl Installation {
         if self.name.as_deref().is_some_and(|own| own != name) {
             self.id = id;
             self.adopted.clear();
-            self.setback.get_or_insert_default();
+            self.runs.clear();
+            self.note_setback();
         }
         self.name = Some(name.to_owned());
         self
@@ -143,6 +151,21 @@ impl Installation {
 
     pub fn setback(&self) -> Option<&Setback> {
         self.setback.as_ref()
+    }
+
+    /// Makes the next start compare the database with the guests.
+    pub fn note_setback(&mut self) {
+        self.setback.get_or_insert_default();
+    }
+
+    pub fn begin_run(&mut self) {
+        self.runs.push(format::hexadecimal(&rand::random::<[u8; 8]>()));
+        self.runs.drain(..self.runs.len().saturating_sub(MAX_RUNS));
+    }
+
+    /// The newest last.
+    pub fn runs(&self) -> &[String] {
+        &self.runs
     }
 
     pub fn clear_setback(&mut self) {

@@ -14,7 +14,7 @@ const NO_DRIVER: &str = "clone-of-";
 /// The copy of a zone also forgets the other zones of its federation.
 pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String> {
     federation::detach(settings, paths).await?;
-    let mut statements = vec![offline_statement(), "DELETE FROM hook_pool".to_owned()];
+    let mut statements = vec![hosts_offline(), "DELETE FROM hook_pool".to_owned()];
     let tables = query::tables(settings, paths).await?;
     if tables.iter().any(|table| table == "schedaction_pool") {
         // oned runs those with `time > done`. Virtual machines refer to the rows, so they stay.
@@ -36,8 +36,9 @@ pub async fn disconnect(settings: &Settings, paths: &Paths) -> Result<(), String
     Ok(query::execute(&statements, settings, paths).await?)
 }
 
-/// oned neither monitors nor uses a host in this state, which is in a column and in the XML.
-fn offline_statement() -> String {
+/// The statement that sets all hosts offline, unless a condition follows. oned neither monitors nor uses a host in this state, which
+/// is in a column and in the XML.
+pub fn hosts_offline() -> String {
     const OFFLINE: u8 = 8;
     let body = (0..OFFLINE).fold("body".to_owned(), |body, state| {
         format!("REPLACE({body}, '<STATE>{state}</STATE>', '<STATE>{OFFLINE}</STATE>')")

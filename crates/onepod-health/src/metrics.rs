@@ -6,6 +6,7 @@ use std::fmt;
 
 use onepod_status::declared::DeclaredState;
 use onepod_status::hosts::HostsView;
+use onepod_status::ownership::OwnershipView;
 use onepod_status::probes::{BOUNDS, ProbeStats};
 use onepod_status::storage::{StorageView, VolumeState};
 use onepod_status::view::{Phase, Role, Status};
@@ -23,6 +24,7 @@ use super::Sources;
 use super::usage::{self, Usage};
 
 mod hosts;
+mod ownership;
 
 pub(super) const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -32,6 +34,7 @@ pub(super) fn render(sources: &Sources) -> Result<String, fmt::Error> {
         status: sources.status(),
         storage: sources.board.storage(),
         hosts: sources.board.hosts(),
+        ownership: sources.board.ownership(),
         probes: sources.board.probes(),
         start_seconds: sources.board.start_seconds(),
         records: sources.log.totals(),
@@ -48,6 +51,7 @@ struct Scrape {
     status: Status,
     storage: StorageView,
     hosts: HostsView,
+    ownership: OwnershipView,
     probes: Vec<ProbeStats>,
     start_seconds: Vec<(String, f64)>,
     records: Vec<(String, u64)>,
@@ -71,6 +75,7 @@ impl Collector for Scrape {
         self.lease(&mut out)?;
         self.interrupted(&mut out)?;
         hosts::encode(&self.hosts, &mut out)?;
+        ownership::encode(&self.ownership, &mut out)?;
         self.declared(&mut out)?;
         self.zones(&mut out)?;
         self.backup(&mut out)?;

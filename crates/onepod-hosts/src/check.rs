@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::{Driver, Host, HostName, HostState, monitor_log};
 
 mod front_end;
-mod key_exchange;
+pub(crate) mod key_exchange;
 mod manifest;
 pub(crate) mod names;
 pub(crate) mod probe;
@@ -100,9 +100,10 @@ pub async fn run(
     if let Some(host) = &target.registered {
         let lacks_data = member.is_some_and(|member| front_end.expects_agent(member))
             && front_end.without_data.contains(&host.id);
-        let state = facts
-            .ok()
-            .and_then(|facts| verdict::of_agent(facts, host))
+        let manager = front_end.other_managers.get(&host.id);
+        let state = manager
+            .map(|manager| verdict::of_other_manager(manager, &host.name))
+            .or_else(|| verdict::of_agent(facts.ok()?, host))
             .or_else(|| lacks_data.then(verdict::without_data));
         verdicts.push((
             Check::State,

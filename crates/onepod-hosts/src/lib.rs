@@ -1,4 +1,4 @@
-//! Hypervisors: the script that prepares one, its checks and its registration, and the loop that repairs or fences it.
+//! Hypervisors: the script that prepares one, its checks and its registration, whose it is, and the loop that repairs or fences it.
 
 #![expect(
     missing_docs,
@@ -22,10 +22,12 @@ mod compat;
 mod directories;
 pub mod drivers;
 pub mod fencing;
+pub mod guard;
 pub mod join;
 mod monitor_log;
 mod monitord;
 pub mod onegate;
+pub mod ownership;
 mod pool;
 mod reconcile;
 pub mod register;

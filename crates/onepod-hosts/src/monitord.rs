@@ -12,7 +12,7 @@ use onepod_os::paths::Paths;
 use onepod_settings::vendor::keys;
 use tokio::net::UdpSocket;
 
-const DEFAULT_PORT: u16 = 4124;
+pub(crate) const DEFAULT_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 4124);
 
 /// Where monitord listens, as the pod itself reaches it.
 pub(crate) fn address(paths: &Paths) -> Result<SocketAddr, BoxError> {
@@ -24,8 +24,8 @@ pub(crate) fn address(paths: &Paths) -> Result<SocketAddr, BoxError> {
     Ok(SocketAddr::new(
         bound
             .filter(|address| !address.is_unspecified())
-            .unwrap_or(Ipv4Addr::LOCALHOST.into()),
-        port.unwrap_or(DEFAULT_PORT),
+            .unwrap_or(DEFAULT_ADDRESS.ip()),
+        port.unwrap_or(DEFAULT_ADDRESS.port()),
     ))
 }
 

@@ -132,7 +132,7 @@ fn host(object: &Object) -> Option<Host> {
 }
 
 /// `enum HostState` in `include/Host.h`, 7.0.2 to 7.4.0.
-fn state_of(number: &str) -> HostState {
+pub(crate) fn state_of(number: &str) -> HostState {
     match number {
         "2" => HostState::Monitored,
         "3" => HostState::Error,

@@ -35,6 +35,7 @@ mod report;
 pub(crate) mod requests;
 mod worker;
 
+pub(crate) use decide::rest_between_looks;
 use pod::Pod;
 use report::Report;
 use requests::Requests;

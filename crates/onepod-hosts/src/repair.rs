@@ -56,6 +56,7 @@ pub(crate) async fn stop_old_agents(host: &Host, directory: &str, tools: &Tools)
         &[("directory", directory), ("id", &host.id.to_string())],
     );
     Shell::new(tools, SCRIPT_TIMEOUT)
+        .guarded()
         .output(Some(&host.name), &["bash", "-s"], &script)
         .await
         .map(drop)
@@ -81,6 +82,7 @@ pub(crate) async fn set_route(
         ],
     );
     Shell::new(tools, SCRIPT_TIMEOUT)
+        .guarded()
         .with_agent(paths)
         .output(Some(&host.name), &["bash", "-s"], &script)
         .await

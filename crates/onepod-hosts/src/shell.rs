@@ -12,6 +12,8 @@ use tokio::net::unix::pipe::{Receiver, Sender};
 use tokio::sync::Semaphore;
 use tokio::time::{Duration, Instant, timeout_at};
 
+use crate::guard::REAL_SSH;
+
 /// That of [`SSH_OPTIONS`].
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -58,6 +60,7 @@ pub struct Shell<'a> {
     max_output_bytes: u64,
     options: &'a [&'a str],
     agent: Option<PathBuf>,
+    is_guarded: bool,
 }
 
 impl<'a> Shell<'a> {
@@ -70,6 +73,7 @@ impl<'a> Shell<'a> {
             max_output_bytes: DEFAULT_OUTPUT_BYTES,
             options: &[],
             agent: None,
+            is_guarded: false,
         }
     }
 
@@ -90,6 +94,14 @@ impl<'a> Shell<'a> {
     pub(crate) fn with_agent(self, paths: &Paths) -> Self {
         Self {
             agent: Some(paths.run_one().join("ssh-agent.sock")),
+            ..self
+        }
+    }
+
+    /// Runs nothing on a host that another installation manages. For all that changes a host, or leads to a change.
+    pub(crate) fn guarded(self) -> Self {
+        Self {
+            is_guarded: true,
             ..self
         }
     }
@@ -149,17 +161,19 @@ impl<'a> Shell<'a> {
             .collect::<Vec<_>>()
             .join(" ");
         let forward = self.agent.as_ref().map(|_| "-A");
+        let login = |name| {
+            [
+                self.options,
+                &SSH_OPTIONS,
+                forward.as_slice(),
+                &["--", name, &command],
+            ]
+            .concat()
+        };
         let (program, arguments) = match host {
-            Some(name) => (
-                "/usr/bin/ssh",
-                [
-                    self.options,
-                    &SSH_OPTIONS,
-                    forward.as_slice(),
-                    &["--", name, &command],
-                ]
-                .concat(),
-            ),
+            // The guard is the first ssh in PATH.
+            Some(name) if self.is_guarded => ("/usr/bin/env", [vec!["ssh"], login(name)].concat()),
+            Some(name) => (REAL_SSH, login(name)),
             None => ("/usr/bin/env", words.to_vec()),
         };
         Tool {

@@ -197,6 +197,10 @@ paths! {
     unexamined_hosts = "run/onepod/unexamined-hosts"
     /// A file for each request of a command to look at hosts again.
     host_requests = "run/onepod/host-requests"
+    /// The id of this front-end's present run, by which a host tells it from a copy.
+    run_id = "run/onepod/run-id"
+    /// The socket on which process 1 says whether a host is this installation's.
+    ownership_socket = "run/onepod/ownership"
     /// The logins of the BMCs. Fencing is on if this directory exists.
     fencing_logins = "run/secrets/fencing"
     /// oned writes its configuration here at each start.

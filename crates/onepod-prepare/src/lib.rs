@@ -10,7 +10,10 @@
     reason = "public only for the other crates of onepod"
 )]
 
+use std::sync::Arc;
+
 use onepod_database::proxy::Proxy;
+use onepod_hosts::ownership::Ownership;
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
 use onepod_settings::{Restore, Settings};
@@ -68,6 +71,8 @@ pub struct Prepared {
     pub proxy: Option<Proxy>,
     /// Whether oned has yet to finish creating its tables and first objects in this database.
     pub bootstrapping: bool,
+    /// Knows which hosts this installation manages.
+    pub ownership: Arc<Ownership>,
 }
 
 /// Runs all steps (stages) that prepare a front-end for its services. Cancelling the future stops the start.
@@ -89,10 +94,11 @@ pub async fn prepare(
         let zone = Box::pin(start.admit_zone(database, &installation.id)).await?;
         // The configuration comes before the migration, because OpenNebula's migration tool reads oned.conf.
         start.render(database)?;
+        let ownership = start.answer_hosts(database, installation)?;
         start.migrate(database, interrupted).await?;
         start.credentials(database)?;
         start.ssh(database)?;
-        let was_set_back = Box::pin(start.recover(database, installation)).await?;
+        let was_set_back = Box::pin(start.recover(database, installation, &ownership)).await?;
         if let Some(zone) = zone {
             Box::pin(start.enter_zone(zone, database, installation)).await?;
         }
@@ -109,18 +115,19 @@ pub async fn prepare(
                 .await
                 .map_err(|error| PrepareError::Restore(error.into()))?;
         }
-        Ok(proxy)
+        Ok((proxy, ownership))
     };
     let outcome = Box::pin(with_lease).await;
     let database = content.database;
     let restored = content.ready.restored;
     match outcome {
-        Ok(proxy) => Ok(Prepared {
+        Ok((proxy, ownership)) => Ok(Prepared {
             bootstrapping: database.is_bootstrapping(),
             settings: database.settings,
             database: database.guard,
             unrestored: restored.map(|report| report.problems).unwrap_or_default(),
             proxy,
+            ownership: Arc::new(ownership),
         }),
         Err(error) => {
             // Release the lease at once. Another front-end may be able to use the database, for example if

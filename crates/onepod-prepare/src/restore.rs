@@ -146,7 +146,7 @@ pub(crate) async fn run(
         match Box::pin(restoring.run(plan, request, database)).await? {
             Attempt::Restored { installation, report } => {
                 database.refresh(paths, board, stage).await?;
-                let mut installation = installation.unwrap_or_default();
+                let mut installation = *installation.unwrap_or_default();
                 decision::settle(&mut installation, &facts, RequestState::Done);
                 database.store(&installation, paths, stage).await?;
                 return Ok(Outcome::Ready(Box::new(Ready {
@@ -252,7 +252,7 @@ async fn list_backups(
 
 enum Attempt {
     Restored {
-        installation: Option<Installation>,
+        installation: Option<Box<Installation>>,
         report: RestoreReport,
     },
     /// The backup cannot be used, and nothing was changed.
@@ -292,7 +292,10 @@ impl Restoring<'_> {
             tracing::info!("restore: {}", candidate.describe());
             let installation = facts.reader.installation.cloned();
             let (installation, report) = candidate.restore(installation, settings, paths, tools).await?;
-            Ok(Attempt::Restored { installation, report })
+            Ok(Attempt::Restored {
+                installation: installation.map(Box::new),
+                report,
+            })
         };
         let result = tokio::select! {
             biased;

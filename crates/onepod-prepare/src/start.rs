@@ -12,6 +12,7 @@ use onepod_database::state::DatabaseState;
 use onepod_database::{context_grants, counters, mysql};
 use onepod_federation::RoleError;
 use onepod_federation::role::{self, Admitted, Fit};
+use onepod_hosts::ownership::{Identity, Ownership};
 use onepod_os::error::{BoxError, fail};
 use onepod_os::paths::Paths;
 use onepod_os::process::tool::Tools;
@@ -272,7 +273,7 @@ impl<'a> Start<'a> {
         let board = self.board;
         let tools = self.tools;
         let database = &mut content.database;
-        let installation = &content.ready.installation;
+        let installation = &mut content.ready.installation;
         // If no backup can be written, refuse to initialize a new database. With an existing database only
         // warn, because an outage would be worse than missing backups.
         match backup_directory::check(self.settings).await {
@@ -299,6 +300,7 @@ impl<'a> Start<'a> {
         if interrupted.is_none() {
             database.begin_bootstrap(paths, &stage).await?;
         }
+        installation.begin_run();
         database
             .store(installation, paths, &stage)
             .await
@@ -357,11 +359,31 @@ impl<'a> Start<'a> {
         Ok(Some(admitted))
     }
 
+    /// From here on, hosts can ask this front-end who it is. A long migration then does not make it count as gone.
+    pub(crate) fn answer_hosts(
+        &self,
+        database: &OpenDatabase,
+        installation: &Installation,
+    ) -> Result<Ownership, PrepareError> {
+        let identity = Identity::new(&installation.id, installation.runs(), installation.is_clone);
+        let lease = database.guard.lease_state();
+        Ownership::start(
+            identity,
+            lease,
+            &database.settings,
+            self.paths,
+            self.tools,
+            self.board,
+        )
+        .map_err(PrepareError::Layout)
+    }
+
     /// Returns whether the database was set back, and shows no stage otherwise.
     pub(crate) async fn recover(
         &self,
         database: &mut OpenDatabase,
         installation: &mut Installation,
+        ownership: &Ownership,
     ) -> Result<bool, PrepareError> {
         let Self {
             paths, board, tools, ..
@@ -381,6 +403,9 @@ impl<'a> Start<'a> {
             if database.is_bootstrapping() {
                 oned::create_tables(&database.settings, paths, tools).await?;
             }
+            // First, so that no other front-end changes a guest after its examination.
+            let settled = ownership.settle_before_oned(&database.settings, |reason| stage.waiting(reason));
+            Box::pin(settled).await?;
             recovery::run(installation, &database.settings, paths, tools).await
         };
         let outcome = tokio::select! {

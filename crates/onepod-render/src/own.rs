@@ -2,6 +2,7 @@
 //! and logs that the supervisor can follow.
 
 use oned_conf::Document;
+use onepod_settings::advertised::MONITORD_BEHIND_RELAY;
 use onepod_settings::federation::GRPC_BRIDGE;
 use onepod_settings::overrides::Override;
 use onepod_settings::vendor::File;
@@ -55,11 +56,15 @@ pub(super) fn edits(
                 &keys::MONITOR_ADDRESS,
                 settings.monitor_address(),
             );
-            // It has :: by default, with which it does not start on a kernel without IPv6, and neither does oned.
-            Ok([address]
-                .into_iter()
-                .chain(listening(&keys::MONITORD_ADDRESS))
-                .collect())
+            let mut edits = vec![address];
+            if !is_mounted {
+                edits.push(edit(
+                    LISTENING,
+                    &keys::MONITORD_ADDRESS,
+                    &MONITORD_BEHIND_RELAY.to_string(),
+                ));
+            }
+            Ok(edits)
         }
         // `default_zone` stays 0 in a slave. Sunstone always takes zone 0 for the default, so with another value it would show this
         // zone's objects under the master's name (7.0.2 and 7.4.0, `PRELOAD_STATE` in `routes/entrypoints/App.js`).

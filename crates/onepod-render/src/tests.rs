@@ -190,10 +190,10 @@ fn doubtful_values_with_which_oned_runs_get_a_warning() {
 }
 
 #[test]
-fn monitord_conf_without_an_address_stays_as_it_is() {
+fn monitord_conf_without_an_address_only_moves_behind_the_relay() {
     assert_eq!(
         edited("monitord", MONITORD, &load(&[("OPENNEBULA_HOSTNAME", "x")])).unwrap(),
-        MONITORD
+        MONITORD.replace("\"::\"", "\"127.0.0.2\"")
     );
 }
 
@@ -226,7 +226,7 @@ fn servers_listen_on_ipv4_without_ipv6() {
         (
             "monitord",
             "NETWORK = [ ADDRESS = \"::\" ]\n",
-            "ADDRESS = \"0.0.0.0\"",
+            "ADDRESS = \"127.0.0.2\"",
         ),
         ("oneflow", ONEFLOW, ":host: 0.0.0.0"),
         ("fireedge", "host: '::'\n", "host: '0.0.0.0'"),

@@ -1,7 +1,7 @@
 //! How hypervisors reach the front-end: one address, from which its name, the address for monitoring data and the endpoint of
 //! `OneGate` follow.
 
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use super::values::{self, InvalidValue, invalid};
 
@@ -11,6 +11,9 @@ const SSH_ALIAS: &str = "opennebula-front-end";
 /// Where guests reach the proxy on their hypervisor (`vnm/OpenNebulaNetwork.conf`, 7.0.0 to 7.4.0).
 pub const ONEGATE_PROXY_ADDRESS: &str = "169.254.16.9";
 pub(crate) const ONEGATE_PROXY_PORT: u16 = 5030;
+
+/// monitord listens only here, and onepod passes it the reports that arrive at the pod's other addresses.
+pub const MONITORD_BEHIND_RELAY: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
 
 #[derive(Debug, Clone)]
 pub struct Advertised {

@@ -424,7 +424,7 @@ pub(crate) const TABLE: &[Setting] = &[
         name: "OPENNEBULA_INSTALLATION_NAME",
         helm_values: &[],
         default: "none",
-        description: "Names this installation in its backups, which tells it from copies and from other clouds in the repository. The chart gives NAMESPACE/RELEASE.",
+        description: "Names this installation in its backups and on its hosts, which tells it from copies and from other clouds. The chart gives NAMESPACE/RELEASE.",
         form: Form::Plain,
     },
     Setting {

@@ -24,6 +24,7 @@ pub mod growth;
 pub mod guests;
 pub mod hosts;
 pub mod inventory;
+pub mod ownership;
 pub mod probes;
 mod reasons;
 pub mod report;
@@ -85,6 +86,7 @@ struct Shared {
     failed_timers: BTreeSet<String>,
     guests: guests::GuestsView,
     hosts: hosts::HostsView,
+    ownership: ownership::OwnershipView,
     checks: checks::ChecksView,
 }
 
@@ -109,6 +111,7 @@ impl Default for Shared {
             failed_timers: BTreeSet::new(),
             guests: guests::GuestsView::default(),
             hosts: hosts::HostsView::default(),
+            ownership: ownership::OwnershipView::default(),
             checks: checks::ChecksView::default(),
         }
     }

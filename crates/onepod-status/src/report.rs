@@ -9,6 +9,7 @@ use crate::checks::ChecksView;
 use crate::guests::GuestsView;
 use crate::hosts::HostsView;
 use crate::inventory::InventoryView;
+use crate::ownership::OwnershipView;
 use crate::storage::StorageView;
 use crate::view::Status;
 
@@ -31,6 +32,8 @@ pub struct StatusReport {
     pub checks: ChecksView,
     #[serde(default)]
     pub hosts: HostsView,
+    #[serde(default)]
+    pub ownership: OwnershipView,
 }
 
 impl From<Status> for StatusReport {
@@ -53,6 +56,7 @@ impl StatusBoard {
             guests: shared.guests.clone(),
             checks: shared.checks.clone(),
             hosts: shared.hosts.clone(),
+            ownership: shared.ownership.clone(),
         }
     }
 }

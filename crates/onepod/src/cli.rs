@@ -12,8 +12,8 @@ use onepod_settings::schema::schema;
 use crate::commands::{
     CommandResult, EXIT_USAGE, advice, backup, check, cloud, discover, drill, dump, guard_image, host,
     import, inspect_image, layout, logs, preflight, print_error, print_verbatim, probe, proxy, quiesce,
-    recover, refresh, render, restart, restore, rotate, route, run, secrets, ssh_key, status, upload, verify,
-    zone,
+    recover, refresh, render, restart, restore, rotate, route, run, secrets, ssh, ssh_key, status, upload,
+    verify, zone,
 };
 
 mod unread_input;
@@ -254,7 +254,7 @@ Examples:
     Import(import::Args),
     /// Prepare, add and check hypervisors
     #[command(after_help = "\
-Hypervisors need an address of the front-end: service.hypervisors.type in the chart, or OPENNEBULA_ADVERTISED_ADDRESS. All three
+Hypervisors need an address of the front-end: service.hypervisors.type in the chart, or OPENNEBULA_ADVERTISED_ADDRESS. All
 commands are safe to repeat.
 
 Exit codes:
@@ -458,6 +458,9 @@ fn through_plugin(plugin: &str) -> clap::Command {
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn run() -> ExitCode {
+    if ssh::is_called() {
+        return ssh::run();
+    }
     let code = parse_and_dispatch();
     if code != ExitCode::SUCCESS {
         unread_input::discard(std::env::args_os());

@@ -40,6 +40,7 @@ pub(crate) mod rotate;
 pub(crate) mod route;
 pub(crate) mod run;
 pub(crate) mod secrets;
+pub(crate) mod ssh;
 pub(crate) mod ssh_key;
 pub(crate) mod status;
 mod table;

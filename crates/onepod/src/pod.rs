@@ -44,9 +44,15 @@ pub(crate) struct Pod {
     cloud: CloudMetrics,
 }
 
+/// What follows when the services have stopped.
+enum End {
+    Exit(ShutdownReason),
+    Restart,
+}
+
 impl Pod {
     /// Runs the stages, then the services until a signal or a failure. A signal during the stages ends them immediately.
-    /// With `restart`, a failed start is repeated.
+    /// Without `restart`, the process never starts again by itself.
     pub(crate) async fn run(
         mut self,
         config: Config,
@@ -67,7 +73,22 @@ impl Pod {
                 tracing::info!("stopped before any service was started");
                 ShutdownReason::Requested
             }
-            Some(Ok(prepared)) => self.serve(config, prepared).await,
+            Some(Ok(prepared)) => match self.serve(config, prepared).await {
+                End::Exit(reason) => reason,
+                End::Restart => {
+                    log.finish(LOG_FLUSH_TIMEOUT);
+                    let Some(restart) = restart else {
+                        return ExitCode::FAILURE;
+                    };
+                    return match restart.after(Duration::ZERO).await {
+                        Ok(()) => ExitCode::SUCCESS,
+                        Err(error) => {
+                            termination_message::write(paths.root(), &format!("cannot restart: {error}"));
+                            ExitCode::FAILURE
+                        }
+                    };
+                }
+            },
             Some(Err(error)) => {
                 let message = with_causes(&error);
                 tracing::error!("{message}");
@@ -78,11 +99,13 @@ impl Pod {
             ShutdownReason::Requested => ExitCode::SUCCESS,
             ShutdownReason::Failed(reason) => {
                 termination_message::write(paths.root(), &log.without_secrets(&reason));
-                if let Some(restart) = restart.filter(|_| !board.started_up()) {
+                if let Some(restart) =
+                    restart.filter(|restart| restart.repeats_failed_start && !board.started_up())
+                {
                     board.fail(&log.without_secrets(&reason));
                     board.expect_others();
                     tracing::warn!("the start has failed, and is repeated in this container after a delay");
-                    if let Err(error) = restart.run(&paths).await {
+                    if let Err(error) = restart.after_failure(&paths).await {
                         tracing::error!("cannot repeat the start: {error}");
                     }
                 }
@@ -94,7 +117,7 @@ impl Pod {
     }
 
     /// Runs the services and the tasks. `prepared` holds the lease, which is released when the last service has stopped.
-    async fn serve(mut self, config: Config, prepared: Option<Prepared>) -> ShutdownReason {
+    async fn serve(mut self, config: Config, prepared: Option<Prepared>) -> End {
         let mut supervisor = self.context;
         supervisor.log.hide(redaction::of_volume(&supervisor.paths));
         supervisor.bootstrapping = prepared.as_ref().is_some_and(|prepared| prepared.bootstrapping);
@@ -134,6 +157,11 @@ impl Pod {
         if let Some(prepared) = prepared {
             let _ = time::timeout(RELEASE_TIMEOUT, prepared.database.release()).await;
         }
-        reason
+        if context.is_some_and(|context| context.restarts()) {
+            // The tasks' programs must not outlive them in the container.
+            running.shutdown().await;
+            return End::Restart;
+        }
+        End::Exit(reason)
     }
 }

@@ -631,6 +631,25 @@ tests:
                 For the reason and its guests: "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
       - {alertname: OpenNebulaHostFencing, eval_time: 20m}
 
+  - name: a restore waits for a silent manager, and stands back when that one answers
+    interval: 1m
+    input_series:
+      - series: onepod_other_front_ends{namespace="NAMESPACE", pod="FULLNAME-0", role="awaited"}
+        values: 1x2 0x17
+      - series: onepod_other_front_ends{namespace="NAMESPACE", pod="FULLNAME-0", role="manager"}
+        values: 0x2 1x7 0x9
+    alert_rule_test:
+      - {alertname: OpenNebulaOtherFrontEnd, eval_time: 2m}
+      - alertname: OpenNebulaOtherFrontEnd
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: NAMESPACE, pod: FULLNAME-0, role: manager}
+            exp_annotations:
+              summary: Another installation is the manager on hosts of the cloud NAMESPACE/FULLNAME-0
+              description: >-
+                For its name and the hosts: "kubectl -n NAMESPACE exec FULLNAME-0 -c opennebula -- onepod status".
+      - {alertname: OpenNebulaOtherFrontEnd, eval_time: 15m}
+
   - name: a download fails and is repeated, then the zone is quiesced
     interval: 1m
     input_series:

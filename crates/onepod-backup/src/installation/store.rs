@@ -74,7 +74,7 @@ pub async fn load(settings: &Settings, paths: &Paths) -> Result<Stored, BackupEr
         if named.id != found.id {
             notes.push(format!(
                 "this cloud was installation {} at {}. If it has moved here, `onepod backup adopt {0}` takes over its backups. If it \
-                 is a copy, it acts on the same hosts as the original: stop it, and restore a backup as a clone instead",
+                 is a copy, stop it, and restore a backup as a clone instead",
                 found.id,
                 found.name.unwrap_or_default()
             ));

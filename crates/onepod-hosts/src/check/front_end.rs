@@ -1,6 +1,6 @@
 //! What hypervisors must reach and match.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::os::unix::fs::MetadataExt as _;
 
@@ -18,6 +18,7 @@ use tokio::net::UdpSocket;
 
 use super::manifest;
 use crate::directories::Directories;
+use crate::ownership::take_over;
 use crate::pool::{self, Member, Members};
 use crate::{configuration, monitor_log};
 
@@ -36,6 +37,8 @@ pub struct FrontEnd {
     pub(super) uid: u32,
     pub(crate) directories: Directories,
     pub(crate) hostname: String,
+    /// The id of its present run.
+    pub(super) run: String,
     /// Address and port of its ssh server; `None` without an address for hypervisors.
     pub(crate) ssh: Option<(String, u16)>,
     pub(crate) monitor_address: String,
@@ -46,6 +49,8 @@ pub struct FrontEnd {
     pub(super) remotes: Remotes,
     pub(super) members: Members,
     pub(super) without_data: BTreeSet<i32>,
+    /// The other installation of each host on which it stands back.
+    pub(super) other_managers: BTreeMap<i32, String>,
 }
 
 /// The default compares nothing, as for a host that is about to be added.
@@ -77,6 +82,7 @@ impl FrontEnd {
         self.remotes = Remotes::read(paths, tools).await?;
         self.members = pool::members(client).await?;
         self.without_data = hosts_without_data(settings, paths).await?;
+        self.other_managers = take_over::managers(settings, paths).await?;
         Ok(())
     }
 
@@ -112,6 +118,10 @@ impl FrontEnd {
             uid: rustix::process::geteuid().as_raw(),
             directories: Directories::read(paths)?,
             hostname: settings.hostname().to_owned(),
+            run: files::read_text(&paths.run_id())?
+                .unwrap_or_default()
+                .trim()
+                .to_owned(),
             ssh: advertised
                 .ssh_address
                 .clone()
@@ -123,6 +133,7 @@ impl FrontEnd {
             remotes: Remotes::default(),
             members: Members::new(),
             without_data: BTreeSet::new(),
+            other_managers: BTreeMap::new(),
         })
     }
 }

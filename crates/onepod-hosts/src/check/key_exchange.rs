@@ -3,14 +3,15 @@
 
 use onepod_os::process::tool::Tools;
 
+use crate::guard::REAL_SSH;
 use crate::shell::{CONNECT_TIMEOUT, Shell};
 
 const CHEAP: &str = "curve25519-sha256";
 
 /// An option of ssh that only reorders the methods that the user's settings allow for this host.
-pub(super) async fn cheapest_first(host: &str, tools: &Tools) -> Option<String> {
+pub(crate) async fn cheapest_first(host: &str, tools: &Tools) -> Option<String> {
     let settings = Shell::new(tools, CONNECT_TIMEOUT)
-        .output(None, &["/usr/bin/ssh", "-G", "--", host], "")
+        .output(None, &[REAL_SSH, "-G", "--", host], "")
         .await;
     // The login itself reports a wrong setting.
     reordered(&settings.ok()?)

@@ -10,7 +10,7 @@ use onepod_os::process::tool::Tools;
 use super::{Check, FrontEnd, Target, manifest};
 use crate::pool::Member;
 use crate::shell::{Shell, printable, whole_error};
-use crate::{HostName, monitor_log, with_variables};
+use crate::{HostName, guard, monitor_log, with_variables};
 
 /// Longer than the connection and one round of probes.
 const STATE_TIMEOUT: Duration = Duration::from_secs(40);
@@ -27,7 +27,7 @@ pub(crate) struct Facts(BTreeMap<String, Result<String, String>>);
 
 impl Facts {
     /// Ignores what login scripts print.
-    pub(super) fn parse(output: &str) -> Self {
+    pub(crate) fn parse(output: &str) -> Self {
         let fact = |line: &str| {
             let mut fields = line.split_once("onepod\t")?.1.splitn(3, '\t');
             let name = fields.next()?;
@@ -137,6 +137,7 @@ fn state_script(member: Option<&Member>, front_end: &FrontEnd) -> String {
             ("manifest", member.map_or("", |_| &front_end.remotes.manifest)),
             ("library", front_end.remotes.library.unwrap_or_default()),
             ("front_end", if logs_in { &front_end.hostname } else { "" }),
+            ("expect_run", &guard::expect_run(&front_end.run)),
             ("monitor_address", &front_end.monitor_address),
             ("monitor_port", &front_end.monitor_port.to_string()),
         ],

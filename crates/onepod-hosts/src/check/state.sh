@@ -93,7 +93,7 @@ probe version sh -c 'dpkg-query -Wf "\${db:Status-Status} \${Version}" "$0" 2>/d
   rpm -q --qf "installed %{VERSION}" "$0" 2>/dev/null' opennebula-node-kvm
 probe remotes bash -c 'writable "$@"' - "$drivers_directory" ${state_directory:+"$state_directory"}
 probe libvirt virsh --quiet --connect qemu:///system uri
-[[ ! $front_end ]] || probe ssh-to-front-end "${ssh[@]}" "$front_end" test -S /run/onepod/control
+[[ ! $front_end ]] || probe ssh-to-front-end "${ssh[@]}" "$front_end" "$expect_run"
 [[ ! $library ]] || probe library ruby -e 'begin; require ARGV[0]; rescue LoadError; print "missing"; end' "$library"
 [[ ! $manifest ]] || fact drivers drivers
 [[ ! $id ]] || fact agent agent

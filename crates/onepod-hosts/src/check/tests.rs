@@ -20,6 +20,8 @@ fn front_end() -> FrontEnd {
         remotes: front_end::Remotes::default(),
         members: [].into(),
         without_data: [].into(),
+        other_managers: [].into(),
+        run: "f00d".to_owned(),
     }
 }
 

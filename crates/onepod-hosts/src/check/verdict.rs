@@ -3,6 +3,7 @@
 use super::probe::Facts;
 use super::{Check, FrontEnd, Outcome, Target, Verdict};
 use crate::fencing::witnesses::is_silence;
+use crate::guard::OTHER_FRONT_END;
 use crate::pool::Member;
 use crate::{Driver, Host, HostState, NO_ADDRESS};
 
@@ -90,6 +91,13 @@ pub(super) fn of_agent(facts: &Facts, host: &Host) -> Option<Verdict> {
         format!("its monitoring agent {problem}"),
         "the front-end restarts it; if this lasts, see `onepod logs oned`",
     ))
+}
+
+pub(super) fn of_other_manager(manager: &str, name: &str) -> Verdict {
+    failed(
+        format!("another installation manages it: {manager}"),
+        format!("to manage it here, run `onepod host take-over {name}`"),
+    )
 }
 
 pub(crate) fn without_data() -> Verdict {
@@ -282,6 +290,12 @@ fn ssh_to_front_end(facts: &Facts, name: &str, front_end: &FrontEnd) -> Verdict 
     match (facts.get("ssh-to-front-end"), &front_end.ssh) {
         (Ok(_), _) => ok(&front_end.hostname),
         (Err(error), None) => failed(error, NO_ADDRESS),
+        (Err(OTHER_FRONT_END), Some((address, port))) => failed(
+            OTHER_FRONT_END,
+            format!(
+                "stop that front-end, or lead TCP port {port} of {address} to this one. Until then, disks stay on the host"
+            ),
+        ),
         (Err(error), Some((address, port))) => match SshFailure::of(error) {
             SshFailure::Silence | SshFailure::Connection => {
                 let path = allow(&format!("TCP port {port} of {address}"));

@@ -149,10 +149,11 @@ impl<'a> Witnesses<'a> {
         count(stream::iter(questions).buffer_unordered(at_a_time), needed).await
     }
 
-    /// The witness with the output of its own ssh, unless the witness is out of reach.
+    /// The witness with the output of its own ssh, unless the witness is out of reach or obeys another installation.
     async fn ask(&self, witness: &'a str) -> (&'a str, Option<String>) {
         let words = [&["sh", "-c", ASK, "sh"][..], &SSH_OPTIONS, &["--", self.name]].concat();
         let output = Shell::new(self.tools, TIMEOUT)
+            .guarded()
             .with_agent(self.paths)
             .output(Some(witness), &words, "")
             .await

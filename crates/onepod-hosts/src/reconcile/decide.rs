@@ -218,7 +218,12 @@ fn back_off(situation: &Situation, memory: &mut Memory, now: Instant) -> Duratio
 }
 
 fn rest(situation: &Situation) -> Duration {
-    MIN_REST.max(REST_PER_HOST * situation.hosts)
+    rest_between_looks(situation.hosts)
+}
+
+/// For a healthy host in a cloud with this number of hosts.
+pub(crate) fn rest_between_looks(hosts: u32) -> Duration {
+    MIN_REST.max(REST_PER_HOST * hosts)
 }
 
 fn is_monitored(state: HostState) -> bool {

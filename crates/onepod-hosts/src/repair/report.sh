@@ -14,4 +14,7 @@ if grep -q 'PUBLIC KEY' "$agent_config"; then exit; fi
 data=$(for probe in "$directory/im/$driver-probes.d/host/monitor"/*; do
   [[ ! -x $probe ]] || LANG=C "$probe" "$driver" "$id" "$name" <"$agent_config" || exit
 done)
-ruby -r "$directory/im/lib/monitord_client" -e 'MonitorClient.new(*ARGV).monitor_host_udp(true, STDIN.read.strip)' "$address" "$port" "$id" <<<"$data"
+# The second line signs the report, as in guard/agent.rb.
+ruby -r "$directory/im/lib/monitord_client" -e 'name = ARGV.pop; client = MonitorClient.new(*ARGV)
+  client.define_singleton_method(:pack) { |text| "#{super(text)}\n#{name}" }
+  client.monitor_host_udp(true, STDIN.read.strip)' "$address" "$port" "$id" "$name" <<<"$data"

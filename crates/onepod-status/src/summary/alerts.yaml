@@ -14,6 +14,9 @@ OperationsInterrupted:
   report: {interrupted: {since: "2027-01-15T07:00:00Z", operations: [{object: VM, id: 7, state: PROLOG}]}}
   finding: was interrupted
 HostFencing: {report: {hosts: {fencing: [{host: 3, state: not-fenced, reason: why}]}}, finding: "3 is not fenced, and its guests stay: why"}
+OtherFrontEnd:
+  report: {ownership: {other_front_ends: [{role: manager, description: production, hosts: [3], is_answering: true}]}}
+  finding: "manages host 3: production"
 NotAsDeclared:
   report: {declared: {state: failed, checked_at: "2027-01-15T08:00:00Z", differing: 1, objects: []}}
   finding: not as declared

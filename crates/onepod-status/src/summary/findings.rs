@@ -14,6 +14,7 @@ use crate::zones::ZoneState;
 use crate::{DatabaseLock, Phase, Role, ServiceState};
 
 mod hosts;
+mod ownership;
 mod results;
 
 /// The stages whose notes count, and for how long, as in the alert `OpenNebulaStartWarnings`.
@@ -80,7 +81,8 @@ impl Severity {
 /// Causes come before their likely effects: a full volume can be why oned is not ready.
 pub(super) fn problems(report: &StatusReport, inventory: Option<&Inventory>, now: Timestamp) -> Vec<Finding> {
     let status = &report.status;
-    let mut found = volumes(&report.storage, now);
+    let mut found = ownership::problems(&report.ownership);
+    found.extend(volumes(&report.storage, now));
     found.extend(status.reasons.iter().map(|reason| unready(status, reason)));
     found.extend(
         status

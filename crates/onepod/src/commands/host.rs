@@ -18,6 +18,7 @@ mod add;
 mod check;
 mod fencing;
 mod onegate;
+mod take_over;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -42,6 +43,8 @@ pub(crate) enum Command {
     },
     /// Power a silent host off, for a hook of your own; it moves no guest
     Fence(fencing::Args),
+    /// Take hosts from another installation, which then stands back; this restarts the front-end
+    TakeOver(take_over::Args),
     /// Give the guests with another address for OneGate that of this front-end
     UpdateOnegate(onegate::Args),
 }
@@ -76,6 +79,7 @@ pub(crate) async fn run(command: Command, paths: &Paths) -> CommandResult {
         Command::Check(args) => check::run(&args, paths).await,
         Command::CheckFencing { api } => fencing::check(&api, paths).await,
         Command::Fence(args) => fencing::fence(&args, paths).await,
+        Command::TakeOver(args) => take_over::run(&args, paths).await,
         Command::UpdateOnegate(args) => onegate::run(&args, paths).await,
     }
 }

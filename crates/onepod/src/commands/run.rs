@@ -52,6 +52,6 @@ async fn start(services: Option<PathBuf>, paths: Paths) -> CommandResult {
         prepared.map(Some)
     };
     Ok(pod
-        .run(config, Restart::new(&settings, stop_of_restart), stages)
+        .run(config, Some(Restart::new(&settings, stop_of_restart)), stages)
         .await)
 }

@@ -1,10 +1,12 @@
 //! What the tasks share while OpenNebula runs.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use one_xmlrpc::{Client, Endpoint};
 use onepod_backup::BackupError;
 use onepod_backup::create::{Backups, status};
+use onepod_backup::installation::store;
 use onepod_cloud::exporter::CloudMetrics;
 use onepod_cloud::purge::HistoryPurge;
 use onepod_cloud::recover::Interrupted;
@@ -12,6 +14,7 @@ use onepod_cloud::settle::Settle;
 use onepod_cloud::{declared, operations};
 use onepod_credentials::Reconciler;
 use onepod_database::proxy::{Proxy, Traffic};
+use onepod_hosts::ownership::Ownership;
 use onepod_hosts::sync::HostSync;
 use onepod_os::error::BoxError;
 use onepod_os::paths::Paths;
@@ -38,6 +41,7 @@ pub(super) struct Context {
     pub(super) credentials: Reconciler,
     pub(super) resume: Resume,
     pub(super) host_sync: HostSync,
+    pub(super) ownership: Arc<Ownership>,
     pub(super) settle: Settle,
     pub(super) history_purge: HistoryPurge,
     /// `None` without a proxy.
@@ -45,6 +49,8 @@ pub(super) struct Context {
     lease: Option<watch::Receiver<LeaseState>>,
     readiness: watch::Receiver<PodReadiness>,
     is_bootstrapping: AtomicBool,
+    /// Whether the services stop only to start again.
+    restarts: AtomicBool,
 }
 
 impl Context {
@@ -83,6 +89,7 @@ impl Context {
                 supervisor.tools(),
                 board.clone(),
             ),
+            ownership: Arc::clone(&prepared.ownership),
             settle: Settle::new(
                 oned.clone(),
                 paths.clone(),
@@ -103,6 +110,7 @@ impl Context {
             lease: prepared.database.lease_state(),
             readiness: supervisor.readiness.subscribe(),
             is_bootstrapping: prepared.bootstrapping.into(),
+            restarts: AtomicBool::new(false),
         })
     }
 
@@ -155,6 +163,10 @@ impl Context {
         self.is_bootstrapping.load(Ordering::Relaxed)
     }
 
+    pub(super) fn restarts(&self) -> bool {
+        self.restarts.load(Ordering::Relaxed)
+    }
+
     pub(super) async fn confirm_bootstrap(&self) -> Result<(), BoxError> {
         if self.is_bootstrapping() {
             prepare::confirm_bootstrap(&self.settings, &self.paths).await?;
@@ -173,6 +185,29 @@ impl onepod_hosts::sync::Pod for Context {
     /// Until an upgrade is final, the hosts keep the drivers of the release to which a rollback returns.
     fn is_in_charge(&self) -> bool {
         *self.readiness.borrow() == PodReadiness::Ready && !self.resume.is_provisional()
+    }
+}
+
+impl onepod_hosts::ownership::Pod for Context {
+    fn settings(&self) -> Settings {
+        self.credentials.current_settings()
+    }
+
+    fn oned(&self) -> &Endpoint {
+        &self.oned
+    }
+
+    async fn request_recovery(&self) -> Result<(), BoxError> {
+        let settings = self.credentials.current_settings();
+        let mut installation = store::current(&settings, &self.paths).await?;
+        installation.note_setback();
+        Ok(store::save(&installation, &settings, &self.paths).await?)
+    }
+
+    fn restart(&self, reason: &str) {
+        self.restarts.store(true, Ordering::Relaxed);
+        self.handle
+            .shut_down(format!("the front-end restarts, because {reason}"));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Repeats a failed start in the same container.
+//! Starts again in the same container: after a failed start, and when hosts were taken over.
 //!
 //! Helm 4 gives up when it finds a pod of a `StatefulSet` in `CrashLoopBackOff`. That would fail the rollback of a broken upgrade, which
 //! replaces one pod after the other. So only the pod that is replaced first leaves its restarts to the kubelet.
@@ -22,23 +22,30 @@ const MAX_DELAY: Duration = Duration::from_mins(5);
 pub(crate) struct Restart {
     /// Also has the requests that the supervisor has seen.
     stop: StopRequests,
+    /// Otherwise this pod exits. Only process 1 can end everything that a failed start has left.
+    pub(super) repeats_failed_start: bool,
 }
 
 impl Restart {
-    /// `None` if this pod exits instead. Only process 1 can end everything that a start has left.
-    pub(crate) fn new(settings: &Settings, stop: StopRequests) -> Option<Self> {
-        let is_first = settings.pod_updated_first()? == onepod_os::host::name();
-        (settings.has_standby() && !is_first && getpid().is_init()).then_some(Self { stop })
+    pub(crate) fn new(settings: &Settings, stop: StopRequests) -> Self {
+        let is_later = settings
+            .pod_updated_first()
+            .is_some_and(|first| first != onepod_os::host::name());
+        Self {
+            stop,
+            repeats_failed_start: settings.has_standby() && is_later && getpid().is_init(),
+        }
+    }
+
+    pub(super) async fn after_failure(self, paths: &Paths) -> io::Result<()> {
+        // This is kill(-1), which fails if the container has no other process.
+        let _ = kill_process_group(Pid::INIT, Signal::KILL);
+        self.after(next_delay(&paths.restart_delay())?).await
     }
 
     /// Replaces this process. Returns only if the pod is stopped meanwhile, or with an error.
-    pub(crate) async fn run(mut self, paths: &Paths) -> io::Result<()> {
-        // This is kill(-1), which fails if the container has no other process.
-        let _ = kill_process_group(Pid::INIT, Signal::KILL);
-        if time::timeout(next_delay(&paths.restart_delay())?, self.stop.next())
-            .await
-            .is_ok()
-        {
+    pub(super) async fn after(mut self, delay: Duration) -> io::Result<()> {
+        if time::timeout(delay, self.stop.next()).await.is_ok() {
             return Ok(());
         }
         Err(Command::new(env::current_exe()?)

@@ -39,6 +39,7 @@ fn register(tasks: &mut Tasks) {
     tasks.background(async |cx| counters::watch(&cx.settings, &cx.paths, &cx.board).await);
     tasks.background(async |cx| cx.backups().take_over().await);
     tasks.background(watch_guests);
+    tasks.background(async |cx| Box::pin(cx.ownership.watch(&*cx)).await);
     tasks.background(watch_hosts);
     tasks.background(check_results);
     tasks.background(report_missing_drivers);

@@ -137,6 +137,7 @@ fn values_of(metric: &str, label: &str) -> Option<BTreeSet<String>> {
         "state" if metric == "onepod_volume_state" => "| `onepod_volume_state{",
         "state" => "| `onepod_service_state{",
         "phase" => "| `onepod_phase{",
+        "role" if metric == "onepod_other_front_ends" => "| `onepod_other_front_ends{",
         "role" => "| `onepod_role{",
         "stage" => return Some(stages()),
         "service" => return Some(keys("services").chain(keys("tasks")).collect()),

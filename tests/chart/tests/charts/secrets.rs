@@ -232,6 +232,7 @@ fn keys_of_existing_secrets_get_the_names_that_the_programs_read() {
         "FIREEDGE_KEY_FILE",
         "SSH_PRIVATE_KEY_FILE",
         "DB_PASSWORD_FILE",
+        "OPENNEBULA_INSTALLATION_NAME",
     ];
     assert_eq!(variables.collect::<Vec<_>>(), expected);
     // The Job has nothing to create.

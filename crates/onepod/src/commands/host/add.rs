@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use onepod_hosts::check::{Check, Outcome, Target};
+use onepod_hosts::ownership::take_over;
 use onepod_hosts::register::{self, RegisterError};
 use onepod_hosts::{Host, HostName, HostState, NO_ADDRESS, sync};
 use onepod_os::format;
@@ -66,11 +67,16 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
         .into());
     }
 
+    if let Some(host) = registered {
+        expect_own(host.id, name, &cloud, paths).await?;
+    }
     let id = match registered {
         None => {
-            client
+            let id = client
                 .host_allocate(&name.to_string(), driver.name(), driver.name(), cluster)
-                .await?
+                .await?;
+            expect_own(id, name, &cloud, paths).await?;
+            id
         }
         Some(host) => match host.state {
             HostState::Monitored => return Ok(report(host)),
@@ -108,6 +114,17 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
             })
         }
         Err(error) => Err(format!("{name}: {error}").into()),
+    }
+}
+
+async fn expect_own(id: i32, name: &HostName, cloud: &Cloud, paths: &Paths) -> Result<(), Failure> {
+    match take_over::other_manager((id, &name.to_string()), &cloud.command.settings, paths).await? {
+        None => Ok(()),
+        Some(manager) => Err(format!(
+            "{name} is registered as host {id}, and stays offline, because another installation manages it: {manager}. To manage it \
+             here, run `onepod host take-over {name}`"
+        )
+        .into()),
     }
 }
 

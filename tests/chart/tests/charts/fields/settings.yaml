@@ -10,6 +10,18 @@ The host name is the name of the pod unless it is set:
       ConfigMap/opennebula:
         equals: {/data/OPENNEBULA_HOSTNAME: cloud.example.org}
 
+An installation without backups has a name too, which tells it from a copy of its namespace:
+  - values: {}
+    objects:
+      StatefulSet/opennebula:
+        contains:
+          /spec/template/spec/containers/0/env/OPENNEBULA_INSTALLATION_NAME/value: [$(INSTALLATION_NAMESPACE)/]
+  - values: {extraEnv: [{name: OPENNEBULA_INSTALLATION_NAME, value: madrid}]}
+    objects:
+      StatefulSet/opennebula:
+        equals:
+          /spec/template/spec/containers/0/env/OPENNEBULA_INSTALLATION_NAME/value: madrid
+
 OneForm can be disabled:
   - values: {oneform: {enabled: false}}
     objects:

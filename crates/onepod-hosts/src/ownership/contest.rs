@@ -1,0 +1,250 @@
+//! Surveys together all hosts that are not known to be this front-end's, and carries the verdicts out.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures_util::{StreamExt as _, stream};
+use onepod_database::rows::Rows;
+use onepod_os::error::BoxError;
+use onepod_os::format;
+use onepod_settings::Settings;
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::decide::{self, Basis, Case, GONE_AFTER, Moment, Sighting, Verdict};
+use super::question::Purpose;
+use super::survey::{self, Claim};
+use super::yielded::{Entry, Service};
+use super::{Shared, Standing, State, listing};
+use crate::HostState;
+
+/// Between two contests while a host is undecided.
+pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(5);
+
+pub(super) const CONCURRENT_LOGINS: usize = 32;
+
+/// How long the hosts together may delay a start. The others are surveyed beside oned.
+const START_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The hosts whose verdict is [`Basis::Outdated`], which the caller must take over.
+pub(super) type Outdated = BTreeMap<i32, Sighting>;
+
+pub(super) async fn before_oned(
+    shared: &Shared,
+    settings: &Settings,
+    waiting: impl Fn(&str) + Sync,
+) -> Result<(), BoxError> {
+    if !shared.claims_hosts {
+        return Ok(());
+    }
+    loop {
+        listing::refresh(shared, settings).await?;
+        run(Moment::SetBack, shared, settings).await?;
+        let undecided = shared.state.borrow().standings.values().find_map(|standing| match standing {
+            Standing::Waiting { other, .. } => Some(format!(
+                "the hosts belong to {other}, which does not answer. This front-end takes them when that has lasted {} s",
+                GONE_AFTER.as_secs()
+            )),
+            Standing::Contested => Some("another front-end is taking the hosts".to_owned()),
+            _ => None,
+        });
+        let Some(reason) = undecided else {
+            return listing::refresh(shared, settings).await;
+        };
+        waiting(&reason);
+        sleep(RETRY_PAUSE).await;
+    }
+}
+
+pub(super) async fn run(moment: Moment, shared: &Shared, settings: &Settings) -> Result<Outdated, BoxError> {
+    let cases = gather(moment, shared).await;
+    let has_own_hosts = {
+        let state = shared.state.borrow();
+        state.hosts.keys().any(|id| state.is_own(*id))
+    };
+    let verdicts = decide::all(&cases, has_own_hosts, moment, &shared.me);
+    store_yielded(&verdicts, moment, shared, settings).await?;
+
+    let (mut claims, mut outdated) = (Vec::new(), Outdated::new());
+    let mut standings = BTreeMap::new();
+    let now = Instant::now();
+    for ((id, case), verdict) in cases.into_iter().zip(verdicts.into_values()) {
+        match (verdict, case.sighting) {
+            (Verdict::Claim(Basis::Outdated), Some(sighting)) => _ = outdated.insert(id, sighting),
+            (Verdict::Claim(basis), Some(sighting)) => claims.push((id, sighting, basis)),
+            (Verdict::Own, _) => _ = standings.insert(id, shared.own(now)),
+            (Verdict::Wait(other), _) => {
+                let since = now - case.waited;
+                standings.insert(id, Standing::Waiting { other, since });
+            }
+            (Verdict::StandBack { is_answering, .. }, _) => {
+                standings.insert(id, Standing::Foreign { is_answering });
+            }
+            (Verdict::Unreachable | Verdict::Claim(_), _) => {
+                standings.insert(id, Standing::Unreachable { at: now });
+            }
+        }
+    }
+    shared.update(|state| state.standings.extend(standings));
+    claim_all(claims, shared).await;
+    Ok(outdated)
+}
+
+async fn gather(moment: Moment, shared: &Shared) -> BTreeMap<i32, Case> {
+    let (names, mut cases) = {
+        let state = shared.state.borrow();
+        let is_open = |id: i32, state_of_host: HostState| {
+            !state.is_own(id)
+                && (state_of_host != HostState::Offline || state.has_yielded(id) || state.is_undecided(id))
+        };
+        let open = state
+            .hosts
+            .iter()
+            .filter(|(id, host)| !host.is_shared && is_open(**id, host.state));
+        let names: Vec<_> = open
+            .map(|(id, host)| (*id, host.name.clone(), state.has_yielded(*id)))
+            .collect();
+        let cases: BTreeMap<_, _> = names.iter().map(|(id, ..)| (*id, case(*id, &state))).collect();
+        (names, cases)
+    };
+    let visit = |(id, name, has_yielded): (i32, String, bool)| async move {
+        let purpose = if has_yielded {
+            Purpose::StandsBack
+        } else {
+            Purpose::Looks
+        };
+        (id, survey::survey(&name, purpose, shared).await.ok())
+    };
+    let mut sightings = stream::iter(names).map(visit).buffer_unordered(CONCURRENT_LOGINS);
+    let collect = async {
+        while let Some((id, sighting)) = sightings.next().await {
+            cases.entry(id).and_modify(|case| case.sighting = sighting);
+        }
+    };
+    match moment {
+        Moment::SetBack => _ = timeout_at(Instant::now() + START_TIMEOUT, collect).await,
+        Moment::Running => collect.await,
+    }
+    cases
+}
+
+/// Without a sighting.
+pub(super) fn case(id: i32, state: &State) -> Case {
+    let yielded = state.yielded.as_ref().map(|yielded| &yielded.hosts);
+    Case {
+        sighting: None,
+        is_new: state.hosts.get(&id).is_some_and(|host| host.is_new),
+        yielded_to: yielded
+            .and_then(|hosts| hosts.get(&id))
+            .map(|entry| entry.manager.clone()),
+        waited: match state.standings.get(&id) {
+            Some(Standing::Waiting { since, .. }) => since.elapsed(),
+            _ => Duration::ZERO,
+        },
+    }
+}
+
+async fn store_yielded(
+    verdicts: &BTreeMap<i32, Verdict>,
+    moment: Moment,
+    shared: &Shared,
+    settings: &Settings,
+) -> Result<(), BoxError> {
+    let stored = shared.state.borrow().yielded.clone().unwrap_or_default();
+    let mut yielded = stored.clone();
+    let mut news: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for (id, verdict) in verdicts {
+        let Verdict::StandBack { other, .. } = verdict else {
+            continue;
+        };
+        let Some(host) = shared.state.borrow().hosts.get(id).cloned() else {
+            continue;
+        };
+        let entry = stored.hosts.get(id);
+        if entry.is_none() {
+            news.entry(other).or_default().push(host.name);
+        }
+        let before = entry.map_or(Service::of(host.state), |entry| entry.before);
+        yielded.hosts.insert(
+            *id,
+            Entry {
+                manager: other.clone(),
+                before,
+            },
+        );
+    }
+    if yielded == stored {
+        return Ok(());
+    }
+    let rows = Rows::new(settings, &shared.paths);
+    match moment {
+        Moment::SetBack => yielded.store_before_oned(rows).await?,
+        Moment::Running => yielded.store(rows).await?,
+    }
+    for (other, names) in &news {
+        tracing::warn!(
+            "hosts: {other} manages {}, so this front-end stands back: see `onepod status`",
+            format::list(names)
+        );
+    }
+    shared.update(|state| state.yielded = Some(yielded));
+    // The next contest tells the manager.
+    shared.wants_contest.notify_one();
+    Ok(())
+}
+
+/// The first host goes alone. Of two front-ends that start at the same time, one loses that host, and then leaves the others too.
+async fn claim_all(claims: Vec<(i32, Sighting, Basis)>, shared: &Shared) {
+    let mut claims = claims.into_iter();
+    let Some((id, sighting, basis)) = claims.next() else {
+        return;
+    };
+    if claim(id, &sighting, basis, shared).await == Claim::Lost {
+        let rest: Vec<_> = claims.map(|(id, ..)| (id, Standing::Contested)).collect();
+        shared.update(|state| state.standings.extend(rest));
+        return;
+    }
+    let claim_one = |(id, sighting, basis)| async move { _ = claim(id, &sighting, basis, shared).await };
+    stream::iter(claims)
+        .for_each_concurrent(CONCURRENT_LOGINS, claim_one)
+        .await;
+}
+
+pub(super) async fn claim(id: i32, sighting: &Sighting, basis: Basis, shared: &Shared) -> Claim {
+    let name = shared.name_of(id);
+    let outcome = survey::claim((id, &name), sighting, basis, shared).await;
+    let standing = match &outcome {
+        Ok(Claim::Won) => shared.own(Instant::now()),
+        Ok(Claim::Lost) => Standing::Contested,
+        // A host with a full disk must still obey.
+        Err(error) => {
+            tracing::warn!("hosts: cannot record on {name} that this front-end manages it: {error}");
+            Standing::Own {
+                recorded_run: sighting.first_word.clone(),
+                at: Instant::now(),
+            }
+        }
+    };
+    if let (Ok(Claim::Won), Some(record), true) = (&outcome, &sighting.record, basis.replaces_another()) {
+        tracing::info!("hosts: {name} was taken from {}", record.front_end);
+    }
+    shared.update(|state| _ = state.standings.insert(id, standing));
+    outcome.unwrap_or(Claim::Won)
+}
+
+impl Shared {
+    pub(super) fn own(&self, at: Instant) -> Standing {
+        Standing::Own {
+            recorded_run: self.me.run.clone(),
+            at,
+        }
+    }
+
+    pub(super) fn name_of(&self, id: i32) -> String {
+        let state = self.state.borrow();
+        state
+            .hosts
+            .get(&id)
+            .map(|host| host.name.clone())
+            .unwrap_or_default()
+    }
+}

@@ -1,0 +1,73 @@
+#!/bin/bash
+# Runs on a hypervisor as oneadmin, before a call of `survey` or `claim`. Prints facts as state.sh does.
+# shellcheck disable=SC2154,SC2016
+
+# VARIABLES
+
+read -r machine 2>/dev/null </etc/machine-id
+folder=~/.front-end/$machine
+[[ $own_address != auto ]] || own_address=${SSH_CLIENT%% *}
+
+fact() { printf '\nonepod\t%s\t0\t%s\n' "$1" "$2"; }
+
+read_record() { record=$(head -n 1 "$folder/owner" 2>/dev/null); }
+
+# Prints the process id and the host's id of each monitoring agent, the newest first. The command line is:
+# ruby DIRECTORY/im/DRIVER.d/monitord-client.rb DRIVER HOST_ID HOST_NAME
+agents() { ps -ww -u "$UID" -o pid=,args= --sort=etimes | awk '$3 ~ /\/monitord-client\.rb$/ { print $1, $5 }'; }
+
+agent_setting() {
+  sed -nE "s,.*<NETWORK>(.*)</NETWORK>.*,\1,; T; s,.*<$1>(<!\[CDATA\[)?([^]<]*).*,\2,p" "$agent_config" 2>/dev/null
+}
+
+# Sets address, port and id. A front-end of an earlier release or from packages writes no record, but its agent shows where it is.
+find_manager() {
+  local pid
+  read -r _ id address port _ <<<"$record"
+  [[ ! $record ]] || return 0
+  read -r pid id < <(agents) || return
+  address=$(agent_setting MONITOR_ADDRESS) port=$(agent_setting PORT)
+  [[ $address != auto ]] || address=$(sed -zn 's/^SSH_CLIENT=\([^ ]*\).*/\1/p' "/proc/$pid/environ" | tr -d '\0')
+  [[ $address ]]
+}
+
+# ask PURPOSE: prints the manager's reply, or "listener" if the connection stays open without one, as monitord leaves it.
+ask() {
+  local output
+  output=$(timeout 3 bash -c 'exec 3<>"$0" && echo connected && echo "$1" >&3 && head -c 1000 <&3' \
+    "/dev/tcp/$address/$port" "ONEPOD $id $1 $run $own_address $own_words" 2>/dev/null </dev/null)
+  if [[ $? == 124 && $output == connected ]]; then echo listener; else sed -n 2p <<<"$output"; fi
+}
+
+# survey PURPOSE: changes nothing.
+survey() {
+  local since
+  read_record
+  fact record "$record"
+  fact own-address "$own_address"
+  [[ ${record%% *} != "$run" ]] && find_manager || return 0
+  fact asked "$address $port"
+  fact answer "$(ask "$1")"
+  if since=$(stat -c %Y "$folder/unanswered" 2>/dev/null); then fact unanswered $(($(date +%s) - since)); fi
+}
+
+# claim EXPECTED_RUN REPLACED_RUNS HOST_ID: writes this run's record, unless another front-end has written one since the survey.
+claim() {
+  mkdir -p "$folder" && exec 9>"$folder/lock" || exit
+  # A home on a file server may have no locks.
+  flock --timeout 5 9 2>/dev/null
+  read_record
+  [[ ${record%% *} == "$1" || ${record%% *} == "$run" ]] || { fact claim lost; exit; }
+  echo "$run $3 $own_address $own_words $2" >"$folder/new" && mv "$folder/new" "$folder/owner" || exit
+  rm -f "$folder/unanswered"
+  exec 9>&-
+  fact claim won
+}
+
+# dismiss HOST_ID: follows the claim of another installation's host. monitord replaces only the agent with its own id of the host.
+dismiss() {
+  local pid other
+  ! find_manager || ask has-taken >/dev/null
+  agents | while read -r pid other; do [[ $other == "$1" ]] || kill -KILL "$pid"; done
+  return 0
+}

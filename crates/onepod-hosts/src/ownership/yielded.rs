@@ -1,0 +1,99 @@
+//! The hosts on which this front-end stands back. They are offline in its database, so that oned neither monitors them, nor schedules
+//! guests on them, nor runs the hooks of a failed host. A row of the same database has their earlier states.
+
+use std::collections::BTreeMap;
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use one_xmlrpc::HostStatus;
+use onepod_database::clone;
+use onepod_database::federation::attribute;
+use onepod_database::rows::Rows;
+use onepod_os::error::BoxError;
+use onepod_os::files::versioned::{self, Versioned};
+use serde::{Deserialize, Serialize};
+
+use super::record::FrontEndId;
+use crate::HostState;
+
+const ROW: &str = "ONEPOD_YIELDED_HOSTS";
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Yielded {
+    pub(super) hosts: BTreeMap<i32, Entry>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Entry {
+    pub(super) manager: FrontEndId,
+    pub(super) before: Service,
+}
+
+/// What the operator had chosen for a host.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Service {
+    Enabled,
+    Disabled,
+    Offline,
+}
+
+impl Versioned for Yielded {
+    const NAME: &'static str = "the list of hosts that another installation manages";
+    const VERSION: u32 = 1;
+}
+
+impl Service {
+    pub(super) fn of(state: HostState) -> Self {
+        match state {
+            HostState::Disabled => Self::Disabled,
+            HostState::Offline => Self::Offline,
+            HostState::Init | HostState::Monitored | HostState::Error => Self::Enabled,
+        }
+    }
+
+    pub(super) fn status(self) -> HostStatus {
+        match self {
+            Self::Enabled => HostStatus::Enabled,
+            Self::Disabled => HostStatus::Disabled,
+            Self::Offline => HostStatus::Offline,
+        }
+    }
+}
+
+pub(super) async fn load(rows: Rows<'_>) -> Result<Yielded, BoxError> {
+    let mut found = rows
+        .select(["0", "body"], "system_attributes", &format!("name = '{ROW}'"))
+        .await?;
+    let Some((_, body)) = found.pop_first() else {
+        return Ok(Yielded::default());
+    };
+    Ok(versioned::parse(
+        &BASE64_STANDARD.decode(attribute(&body, "HOSTS"))?,
+    )?)
+}
+
+impl Yielded {
+    pub(super) async fn store(&self, rows: Rows<'_>) -> Result<(), BoxError> {
+        Ok(rows.commit(&[self.statement()?]).await?)
+    }
+
+    /// Also sets the hosts offline, which a running oned would not notice.
+    pub(super) async fn store_before_oned(&self, rows: Rows<'_>) -> Result<(), BoxError> {
+        let mut statements = vec![self.statement()?];
+        for id in self.hosts.keys() {
+            statements.push(format!("{} WHERE oid = {id}", clone::hosts_offline()));
+        }
+        Ok(rows.commit(&statements).await?)
+    }
+
+    /// The vendor's tools expect XML in every body.
+    fn statement(&self) -> Result<String, BoxError> {
+        if self.hosts.is_empty() {
+            return Ok(format!("DELETE FROM system_attributes WHERE name = '{ROW}'"));
+        }
+        let text = BASE64_STANDARD.encode(versioned::to_json(self)?);
+        Ok(format!(
+            "REPLACE INTO system_attributes (name, body) VALUES ('{ROW}', '<HOSTS>{text}</HOSTS>')"
+        ))
+    }
+}
