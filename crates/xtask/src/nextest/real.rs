@@ -23,6 +23,8 @@ pub(crate) enum Part {
     Guests,
     /// The scenarios of restores beside guests, and of tenants who restore their guests
     Restores,
+    /// The scenarios of two front-ends with the same hosts
+    Ownership,
     /// The seeded series of tenants' work and restores
     Series,
     /// The scenario of an old cloud that moves in
@@ -43,16 +45,19 @@ impl Part {
     pub(crate) fn tests(self) -> Tests {
         match self {
             Self::Faults => Tests::Faults(FAULTS),
-            Self::Hosts => Tests::Faults("test(/^(tenants|hosts::dead|hosts::following)::/)"),
+            Self::Hosts => {
+                Tests::Faults("test(/^(tenants|hosts::dead|hosts::following|hosts::ownership)::/)")
+            }
             Self::Federation => Tests::Faults("test(/^federation::/) - test(/::series::/)"),
             Self::Isolation => Tests::Faults("test(/^federation::series::/)"),
             Self::Zones => Tests::Scenarios("test(/^federation::/)"),
             Self::Guests => Tests::Scenarios(
-                "test(/^hypervisors::/) - test(/::(moves|ordinary_work|production|restores|tenants)::/)",
+                "test(/^hypervisors::/) - test(/::(moves|ordinary_work|ownership|production|restores|tenants)::/)",
             ),
             Self::Restores => {
                 Tests::Scenarios("test(/^hypervisors::(restores|tenants)::/) - test(/::series::/)")
             }
+            Self::Ownership => Tests::Scenarios("test(/^hypervisors::ownership::/)"),
             Self::Series => Tests::Scenarios("test(/^hypervisors::restores::series::/)"),
             Self::Move => Tests::Scenarios("test(/^hypervisors::moves::/) - test(is_undone)"),
             Self::Undo => Tests::Scenarios("test(/^hypervisors::moves::/) & test(is_undone)"),
@@ -107,6 +112,8 @@ const FAULTS: &str = "\
     | test(=setback::persistent_copies::a_datastore_without_its_times_loses_no_data) \
     | test(=stalls::clients_read_while_the_server_is_read_only) \
     | test(=stored_recovery::an_open_recovery_of_2931480f_continues) \
+    | test(=stored_recovery::an_open_recovery_of_4469da95_continues) \
+    | test(=stored_recovery::the_orders_of_4469da95_wait_and_can_be_released) \
     | test(=sunstone::a_link_leads_to_its_page) \
     | test(=sunstone::only_a_long_list_gets_a_process) \
     | test(=unfinished::a_resumed_service_gets_its_owner_back) \

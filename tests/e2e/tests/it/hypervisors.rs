@@ -12,6 +12,7 @@ mod inspect;
 mod joining;
 mod moves;
 mod ordinary_work;
+mod ownership;
 mod production;
 mod restart;
 mod restores;

@@ -96,15 +96,21 @@ fn copied_namespace() -> Result<()> {
 
 /// Stops the release, whose directories then serve as the volumes of the copy.
 fn copy_objects(release: &Release, namespace: &str) -> Result<()> {
+    let list = objects_for(release, namespace)?;
+    Shell::new(release)?.run("kubectl --namespace it delete statefulsets --all --cascade=foreground")?;
+    apply(release, &list.to_string())
+}
+
+/// The objects of a release as a list for another namespace. It begins with volumes that have the same directories.
+pub(crate) fn objects_for(release: &Release, namespace: &str) -> Result<Value> {
     let shell = Shell::new(release)?;
     let get = |what: &str| -> Result<Value> {
         Ok(serde_json::from_str(&shell.run(&format!(
             "kubectl --namespace it get {what} --output json"
         ))?)?)
     };
-    let mut list =
-        get("secrets,configmaps,serviceaccounts,services,pvc,statefulsets --selector owner!=helm")?;
-    shell.run("kubectl --namespace it delete statefulsets --all --cascade=foreground")?;
+    let kinds = "secrets,configmaps,serviceaccounts,roles,rolebindings,services,pvc,statefulsets";
+    let mut list = get(&format!("{kinds} --selector owner!=helm"))?;
     let objects = list["items"]
         .as_array_mut()
         .context("kubectl has printed no list")?;
@@ -113,8 +119,11 @@ fn copy_objects(release: &Release, namespace: &str) -> Result<()> {
         object["metadata"] = json!({"namespace": namespace, "name": object["metadata"]["name"], "labels": object["metadata"]["labels"]});
         if let Some(name) = object["spec"]["volumeName"].as_str().map(str::to_owned) {
             let mut volume = get(&format!("pv {name}"))?;
-            volume["metadata"] =
-                json!({"name": format!("copy-{name}"), "labels": {"borrowed-by": namespace}});
+            volume["metadata"] = json!({
+                "name": format!("{name}-copy"),
+                "labels": {"borrowed-by": namespace},
+                "annotations": volume["metadata"]["annotations"],
+            });
             // Without this reservation, a claim of another scenario can take the volume first.
             volume["spec"]["claimRef"] = json!({"namespace": namespace, "name": object["metadata"]["name"]});
             volume["spec"]["persistentVolumeReclaimPolicy"] = json!("Retain");
@@ -123,11 +132,20 @@ fn copy_objects(release: &Release, namespace: &str) -> Result<()> {
         } else if object["kind"] == "Service" && object["spec"]["clusterIP"] != "None" {
             object["spec"]["clusterIP"] = Value::Null;
             object["spec"]["clusterIPs"] = Value::Null;
+        } else if object["kind"] == "RoleBinding" {
+            for subject in object["subjects"].as_array_mut().into_iter().flatten() {
+                subject["namespace"] = json!(namespace);
+            }
         }
     }
     // A claim that comes before its volume stays pending until the controller's next periodic pass.
     objects.splice(..0, volumes);
-    shell.write("copy.json", &list.to_string())?;
+    Ok(list)
+}
+
+pub(crate) fn apply(release: &Release, list: &str) -> Result<()> {
+    let shell = Shell::new(release)?;
+    shell.write("copy.json", list)?;
     shell
         .run("kubectl apply --server-side --filename - <copy.json")
         .map(drop)

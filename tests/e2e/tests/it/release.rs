@@ -70,7 +70,11 @@ pub(crate) fn scenario<T: Copy>(_test: T, body: impl FnOnce(&mut Release) -> Res
         .next()
         .unwrap_or_default()
         .replace('_', "-");
-    let mut release = Release::new(&format!("e2e-{name}"))?;
+    in_namespace(&format!("e2e-{name}"), body)
+}
+
+fn in_namespace(namespace: &str, body: impl FnOnce(&mut Release) -> Result<()>) -> Result<()> {
+    let mut release = Release::new(namespace)?;
     release.step("create the namespace", |release| {
         release.cluster.create_namespace()
     })?;
@@ -118,6 +122,16 @@ impl Release {
             python: pyone::prepare(&cache.join("pyone"))?,
             vm: None,
         })
+    }
+
+    /// Gives `body` this release and a second one, whose namespace has a suffix and is removed afterwards.
+    pub(crate) fn beside(
+        &mut self,
+        suffix: &str,
+        body: impl FnOnce(&mut Self, &mut Self) -> Result<()>,
+    ) -> Result<()> {
+        let namespace = format!("{}-{suffix}", self.cluster.namespace);
+        in_namespace(&namespace, |second| body(self, second))
     }
 
     /// Runs a step, and shows how long it took.

@@ -8,6 +8,7 @@ use crate::prelude::*;
 mod dead;
 mod following;
 mod misbehaving;
+mod ownership;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const TIMEOUT: Duration = Duration::from_secs(30);

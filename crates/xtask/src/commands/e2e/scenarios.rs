@@ -192,7 +192,7 @@ fn needs<'a>(
             variable: "TEST_HYPERVISORS",
             value: target.hypervisors.as_deref().map(AsRef::as_ref),
             what: "test hosts, which only the offline cluster has",
-            tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::(ordinary_work|production|restores|tenants|upgrades)::/)",
+            tests: "test(/^hypervisors::joining::/) | test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::(ordinary_work|ownership|production|restores|tenants|upgrades)::/)",
         },
         Need {
             variable: "TEST_OLD_HYPERVISORS",
@@ -210,7 +210,7 @@ fn needs<'a>(
             variable: "TEST_REAL_PACKAGES",
             value: target.has_guest.then_some(OsStr::new("1")),
             what: "real packages on test hosts: set ONE_REPOSITORY",
-            tests: "test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::(ordinary_work|production|restores|tenants|upgrades)::/) | test(/^(federation|nodes::api_proxy)::/)",
+            tests: "test(=hypervisors::tutorial::tutorial) | test(/^hypervisors::(ordinary_work|ownership|production|restores|tenants|upgrades)::/) | test(/^(federation|nodes::api_proxy)::/)",
         },
         Need {
             variable: "TEST_OLDER_TAG",

@@ -54,6 +54,16 @@ pub(super) fn write_image(release: &Release) -> Result<&'static str> {
     Ok(PATH)
 }
 
+/// The markers of the local disks on the machine on which `run` runs a script, by the id in the disk's name.
+pub(super) fn local_markers(run: impl FnOnce(&str) -> Result<String>) -> Result<BTreeMap<i64, String>> {
+    run(READ_FILES)?.lines().map(id_and_marker).collect()
+}
+
+fn id_and_marker(line: &str) -> Result<(i64, String)> {
+    let (id, marker) = line.split_once(' ').context(line.to_owned())?;
+    Ok((id.parse()?, marker.to_owned()))
+}
+
 /// The markers of all disks, by the id in the disk's name.
 pub(super) fn markers(release: &Release, hosts: &Hosts) -> Result<BTreeMap<i64, Vec<String>>> {
     let outputs = [
@@ -63,8 +73,8 @@ pub(super) fn markers(release: &Release, hosts: &Hosts) -> Result<BTreeMap<i64, 
     ];
     let mut markers: BTreeMap<i64, Vec<String>> = BTreeMap::new();
     for line in outputs.iter().flat_map(|output| output.lines()) {
-        let (id, marker) = line.split_once(' ').context(line.to_owned())?;
-        markers.entry(id.parse()?).or_default().push(marker.to_owned());
+        let (id, marker) = id_and_marker(line)?;
+        markers.entry(id).or_default().push(marker);
     }
     Ok(markers)
 }
