@@ -150,8 +150,16 @@ pub async fn save(
 /// that waits to take over (a standby) needs this copy: if the database is lost, only the volume tells that
 /// front-end that a cloud has existed.
 pub fn keep_on_volume(installation: &Installation, paths: &Paths) -> Result<(), BackupError> {
-    if versioned::load(&paths.installation())?.as_ref() != Some(installation) {
-        versioned::save(&paths.installation(), installation, 0o600)?;
+    let kept: Option<Installation> = versioned::load(&paths.installation())?;
+    if kept.as_ref() == Some(installation) {
+        return Ok(());
+    }
+    let runs = installation.runs.clone();
+    let differs_only_in_runs = kept.is_some_and(|kept| Installation { runs, ..kept } == *installation);
+    match versioned::save(&paths.installation(), installation, 0o600) {
+        // Each start adds a run, and a full volume must not stop it. A run that is forgotten costs only a recovery.
+        Err(error) if differs_only_in_runs => tracing::warn!("{error}"),
+        saved => saved?,
     }
     Ok(())
 }
