@@ -52,11 +52,12 @@ fn view(state: &State, heard: &Heard) -> OwnershipView {
             (_, None) => {}
         }
     }
+    let is_managed_here = |id: i32| {
+        state.hosts.get(&id).is_some_and(|host| !host.is_shared)
+            && (state.is_own(id) || !state.has_yielded(id))
+    };
     for (newcomer, hosts) in &heard.newcomers {
-        for id in hosts
-            .keys()
-            .filter(|id| state.is_own(**id) || !state.has_yielded(**id))
-        {
+        for id in hosts.keys().filter(|id| is_managed_here(**id)) {
             add(OtherRole::Newcomer, newcomer.to_string(), *id, true);
         }
     }
