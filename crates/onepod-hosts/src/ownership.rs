@@ -30,6 +30,7 @@ use tokio::time::Instant;
 use crate::monitord;
 
 mod admit;
+mod collisions;
 mod contest;
 mod decide;
 mod listing;

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs on a hypervisor as oneadmin, before a call of `survey` or `claim`. Prints facts as state.sh does.
+# Runs on a hypervisor as oneadmin, before a call of `survey`, `claim` or `guests`. Prints facts as state.sh does.
 # shellcheck disable=SC2154,SC2016
 
 # VARIABLES
@@ -70,4 +70,15 @@ dismiss() {
   ! find_manager || ask has-taken >/dev/null
   agents | while read -r pid other; do [[ $other == "$1" ]] || kill -KILL "$pid"; done
   return 0
+}
+
+# guests DATASTORE_LOCATION: prints ID:STIME for the folder of each guest.
+guests() {
+  local file found=() pattern='<STIME>([0-9]+)'
+  for file in "$1"/*/*/vm.xml; do
+    [[ -r $file && $(<"$file") =~ $pattern ]] || continue
+    file=${file%/*}
+    found+=("${file##*/}:${BASH_REMATCH[1]}")
+  done
+  fact guests "${found[*]}"
 }

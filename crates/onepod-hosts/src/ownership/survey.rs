@@ -70,7 +70,7 @@ pub(super) async fn claim(
     }
 }
 
-async fn run(name: &str, call: &str, shared: &Shared) -> Result<Facts, BoxError> {
+pub(super) async fn run(name: &str, call: &str, shared: &Shared) -> Result<Facts, BoxError> {
     let me = &shared.me;
     let read_path = async || Directories::read(&shared.paths).map(|directories| directories.agent_config());
     let agent_config = shared.agent_config.get_or_try_init(read_path).await?;

@@ -17,7 +17,7 @@ use super::decide::{Answer, Basis};
 use super::question::Purpose;
 use super::requests::{self, Request};
 use super::survey::{self, Claim};
-use super::{Pod, Shared, yielded};
+use super::{Pod, Shared, collisions, yielded};
 use crate::guard::Admission;
 
 const LISTING_TIMEOUT: Duration = Duration::from_secs(30);
@@ -99,8 +99,12 @@ pub(super) async fn carry_out(
             }
         }
     }
+    let settings = &pod.settings();
     let visit = |(id, name): (i32, String)| async move {
-        let sighting = survey::survey(&name, Purpose::Looks, shared).await;
+        let sighting = match collisions::expect_none(&name, shared, settings).await {
+            Ok(()) => survey::survey(&name, Purpose::Looks, shared).await,
+            Err(error) => Err(error),
+        };
         (id, name, sighting)
     };
     let visits: Vec<_> = stream::iter(wanted)

@@ -30,7 +30,7 @@ pub(super) async fn run(args: &Args, paths: &Paths) -> CommandResult {
     let outcome = take_over::request(&args.names, paths)?;
     for (name, reason) in &outcome.left {
         print_error(&format!(
-            "{name} was not taken: {reason}. Repeat this command when it answers"
+            "{name} was not taken: {reason}. Repeat this command when that is solved"
         ));
     }
     let code = if outcome.left.is_empty() {

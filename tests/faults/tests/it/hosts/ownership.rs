@@ -214,6 +214,32 @@ fn a_front_end_that_was_cut_off_has_lost_its_host(bed: &mut TestBed) -> Result<(
     wait_for_summary(&successor, &["stands back: lost (installation"])
 }
 
+#[fault]
+fn a_take_over_overwrites_no_guest_with_the_same_id(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("guests on libvirt") {
+        return Ok(());
+    }
+    let (hosts, _original) = start(bed, 40)?;
+    let mut copy = Copy::of(bed)?;
+    let front_end = copy.start(bed)?;
+    wait_for_summary(&front_end, &["manages host 0"])?;
+    let template = format!("{GUEST} DISK=[IMAGE_ID=0]");
+    bed.call("one.vm.allocate", &[Text(&template), Bool(false)])?;
+    wait_for(bed, "vm", 1, RUNNING)?;
+    copy.call("one.vm.allocate", &[Text(&template), Bool(false)])?;
+    let guest = "stat --format=%i ~oneadmin/datastores/0/1/disk.0; cat /run/libvirt/qemu/one-1.pid";
+    let before = hosts.first.run(guest)?;
+
+    let take_over = ["onepod", "host", "take-over"];
+    front_end
+        .exec(&[], &take_over)?
+        .expect_exit(1, &["with the same ids there: 1."])?;
+    copy.call("one.vm.action", &[Text("terminate-hard"), Int(1)])?;
+    front_end.run(&take_over)?;
+    ensure!(hosts.first.run(guest)? == before, "the guest has changed");
+    Ok(())
+}
+
 /// The first front-end writes no record and has monitord on its port, like one from packages or of an earlier release.
 #[fault]
 fn a_front_end_without_records_keeps_its_host_while_it_runs(bed: &mut TestBed) -> Result<()> {
