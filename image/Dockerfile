@@ -71,7 +71,7 @@ COPY --chmod=0644 image/services.toml image/check_*.rb image/drivers/* image/fir
 COPY --chmod=0755 image/hooks/* /usr/share/onepod/hooks/
 # Under the name ssh, onepod keeps commands away from the hosts of other installations.
 RUN ln -s /var/lib/one/remotes/hooks/ft/host_error.rb /usr/share/onepod/hooks/ && ln -s fence_host.rb /usr/share/onepod/hooks/fence_host.sh && \
-    ln -s onepod /usr/local/bin/ssh
+    ln -sf onepod /usr/local/bin/ssh
 # Fails if a program of an installed service is missing, or a key of a configuration file that onepod depends on.
 RUN ["/usr/local/bin/onepod", "check", "--image"]
 
