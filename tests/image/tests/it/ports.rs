@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use attributes::contract;
-use support::process::run;
+use support::process::{run, run_line};
 use support::wait::until;
 
 use crate::sockets::{self, Ports};
@@ -21,6 +21,9 @@ const DRIVERS_TIMEOUT: Duration = Duration::from_mins(1);
 /// It listens on the ports that the image exposes, and on no others.
 #[contract]
 fn ports_are_the_exposed_ones(standalone: &mut Standalone) -> Result<()> {
+    // The monitoring port is bound address by address, and the test's namespace has only the loopback interface.
+    run_line("ip link add eth0 up type bridge", &[])?;
+    run_line("ip address add 192.0.2.2/24 dev eth0", &[])?;
     let mut container = standalone.start_services()?;
     let exposed = exposed_ports(&standalone.unpacked.config);
     let exposed: BTreeSet<&str> = exposed

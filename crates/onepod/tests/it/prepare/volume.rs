@@ -77,12 +77,20 @@ async fn a_new_volume_gets_everything_that_oned_needs_and_no_service_credentials
 }
 
 #[tokio::test]
-async fn a_second_start_changes_nothing() {
+async fn a_second_start_only_notes_its_run() {
     let front = Front::new();
+    let snapshot = || {
+        let mut files = front.snapshot();
+        let (_, record) = files.remove(&front.paths.installation()).unwrap();
+        let installation: serde_json::Value = serde_json::from_slice(&record).unwrap();
+        (files, installation)
+    };
     front.prepare(&[]).await.unwrap();
-    let before = front.snapshot();
+    let before = snapshot();
     let stages = front.prepare(&[]).await.unwrap();
-    assert_eq!(front.snapshot(), before);
+    let (files, mut installation) = snapshot();
+    installation["runs"].as_array_mut().unwrap().pop();
+    assert_eq!((files, installation), before);
     assert_eq!(notes(&stages), "");
 }
 
