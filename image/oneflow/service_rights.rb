@@ -1,8 +1,8 @@
 # frozen_string_literal: true
 
 # The client of a service during one step. The service's owner writes its document, so the document proves nothing about
-# the objects that it names: each call goes to oned as the owner, and oned decides. Whoever has begun the step keeps
-# their own rights only for the document, and for objects that are the service's by oned's own records.
+# the objects that it names: each call goes to oned as the owner, and oned decides. The user who has begun the step
+# keeps their own rights only for the document, and for objects that are the service's by oned's own records.
 class OnepodServiceRights
   # These calls put the document's text into a new object.
   CREATIONS = %w[template.info template.instantiate vrouter.allocate vrouter.instantiate vntemplate.instantiate
