@@ -2,39 +2,71 @@
 
 require_relative 'api'
 
-# A backup of a job begins only if the job's owner may manage the machine, by its permissions or by a rule of the ACL.
+# A backup job has only the machines that its owner may manage, by their permissions or by a rule of the ACL.
 class OnepodBackupJob
   NO_JOB = '-'
   ADMINISTRATORS = '0'
+  HIGHEST_ID = (2**31) - 1
+  MERGE = 1
 
-  # `id` is the word of a backup's command, and `config` is oned's configuration as the driver has read it.
-  def initialize(id, config)
-    @id = id
+  # Raises an OnepodRefusal. `id` is the word of the backup's command, which oned takes from the machine.
+  def self.check_backup(id, machine_id, config)
+    jobs = OnepodApi.pool('backupjob', -2, -1, -1).map { |job| new(job, config) }
+    raise OnepodRefusal, "Backup job #{id} does not exist any more." unless [NO_JOB, *jobs.map(&:id)].include?(id)
+
+    ordering = jobs.select { |job| job.id == id || job.waits_for?(machine_id) }
+    foreign = ordering.find { |job| !job.may_have?(machine_id) } or return
+    raise OnepodRefusal, "The owner of backup job #{foreign.id} may not manage this virtual machine."
+  end
+
+  # `job` is oned's XML element, and `config` is oned's configuration as the driver has read it.
+  def initialize(job, config)
+    @job = job
     @zone = config['FEDERATION'].to_s[/ZONE_ID=(\d+)/, 1] || '0'
   end
 
-  # Raises an OnepodRefusal.
-  def check(machine_id)
-    return if @id == NO_JOB
+  def id
+    @job.text('ID')
+  end
 
-    job = OnepodApi.info('backupjob', @id) or raise OnepodRefusal, "Backup job #{@id} does not exist any more."
-    return if may_manage?(job.text('UID'), OnepodApi.info('vm', machine_id))
+  def waits_for?(machine_id)
+    @job.get_elements('OUTDATED_VMS/ID | BACKING_UP_VMS/ID').map(&:text).include?(machine_id.to_s)
+  end
 
-    raise OnepodRefusal, "The owner of backup job #{@id} may not manage this virtual machine."
+  # Anybody's next machine can get an id that is not in use yet.
+  def may_have?(machine_id)
+    return true if groups.include?(ADMINISTRATORS)
+
+    machine = OnepodApi.info('vm', machine_id) if machine_id.to_i <= HIGHEST_ID
+    !machine.nil? && may_manage?(machine)
+  end
+
+  # Takes the other machines out of the job, and names them in its ERROR.
+  def remove_foreign_machines
+    own, foreign = @job.text('TEMPLATE/BACKUP_VMS').to_s.scan(/\d+/).partition { |machine_id| may_have?(machine_id) }
+    return if foreign.empty?
+
+    OnepodApi.call('one.backupjob.unlock', Integer(id)) if @job.elements['LOCK']
+    error = "Removed VM #{foreign.join(', ')}, which the owner of this job may not manage."
+    OnepodApi.call('one.backupjob.update', Integer(id), %(BACKUP_VMS="#{own.join(',')}" ERROR="#{error}"), MERGE)
   end
 
   private
 
-  def may_manage?(user_id, machine)
-    return true if machine.text('UID') == user_id
-
-    groups = OnepodApi.info('user', user_id)&.get_elements('GROUPS/ID').to_a.map(&:text)
-    return true if groups.include?(ADMINISTRATORS) || shared?(machine, groups)
-
-    granted?(['*', "##{user_id}", *groups.map { |group| "@#{group}" }], names_of(machine))
+  def owner
+    @job.text('UID')
   end
 
-  def shared?(machine, groups)
+  def groups
+    @groups ||= OnepodApi.info('user', owner)&.get_elements('GROUPS/ID').to_a.map(&:text)
+  end
+
+  def may_manage?(machine)
+    machine.text('UID') == owner || shared?(machine) ||
+      granted?(['*', "##{owner}", *groups.map { |group| "@#{group}" }], names_of(machine))
+  end
+
+  def shared?(machine)
     machine.text('PERMISSIONS/OTHER_M') == '1' ||
       (machine.text('PERMISSIONS/GROUP_M') == '1' && groups.include?(machine.text('GID')))
   end

@@ -52,7 +52,7 @@ class OnepodTransfer
 
   # A backup's first command ends with the ids of its job, its machine and its datastore.
   def check_backup_job
-    OnepodBackupJob.new(@arguments[-3], @config).check(@id) if @action.match?(/\APREBACKUP/i)
+    OnepodBackupJob.check_backup(@arguments[-3], @id, @config) if @action.match?(/\APREBACKUP/i)
   end
 
   # One malformed disk must not keep a terminated machine's other disks from being saved or deleted.

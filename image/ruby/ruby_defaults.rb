@@ -16,6 +16,7 @@ when %r{/mads/one_(tm|vmm_exec)\.rb\0}
   require '/usr/share/onepod/redact_errors'
 when %r{/mads/one_hm\.rb\0}
   require '/usr/share/onepod/record_grants'
+  require '/usr/share/onepod/review_backup_jobs'
 when %r{/tm/[^/\0]+/restore\0}
   require '/usr/share/onepod/guard_restore'
 when %r{/oneflow/oneflow-server\.rb\0}

@@ -8,11 +8,12 @@ class BackupJobTest < PodTest
   def setup
     super
     add('vm', 7, '<UID>2</UID><GID>100</GID><HISTORY_RECORDS><HISTORY><CID>0</CID></HISTORY></HISTORY_RECORDS>')
+    @objects[['acl', nil]] = '<ACL_POOL/>'
   end
 
   def test_the_owner_and_administrators_need_no_rule
     [2, 4].each { |user| assert_equal 'accepted', check(user) }
-    assert_equal('accepted', verdict { OnepodBackupJob.new('-', @config).check(7) })
+    assert_equal('accepted', verdict { OnepodBackupJob.check_backup('-', 7, @config) })
   end
 
   def test_another_user_needs_a_rule_to_manage_the_machine
@@ -24,7 +25,23 @@ class BackupJobTest < PodTest
   end
 
   def test_a_deleted_job_is_refused
-    assert_includes verdict { OnepodBackupJob.new('9', @config).check(7) }, 'does not exist'
+    assert_includes verdict { OnepodBackupJob.check_backup('9', 7, @config) }, 'does not exist'
+  end
+
+  def test_a_job_that_waits_for_the_machine_is_checked_too
+    %w[OUTDATED_VMS BACKING_UP_VMS].each do |list|
+      add('backupjob', 1, "<UID>3</UID><#{list}><ID>7</ID></#{list}>")
+      assert_includes verdict { OnepodBackupJob.check_backup('-', 7, @config) }, 'may not manage'
+    end
+  end
+
+  def test_a_job_keeps_only_the_machines_of_its_owner
+    add('vm', 8, '<UID>3</UID>')
+    [2, 3, 4].each do |user|
+      job = add('backupjob', user, "<UID>#{user}</UID><TEMPLATE><BACKUP_VMS>7,8,9,4294967295</BACKUP_VMS></TEMPLATE>")
+      OnepodBackupJob.new(job, @config).remove_foreign_machines
+    end
+    assert_equal([[2, '7'], [3, '8']], @calls.map { |_, id, template| [id, template[/BACKUP_VMS="(.*?)"/, 1]] })
   end
 
   private
@@ -32,6 +49,6 @@ class BackupJobTest < PodTest
   def check(user, rule = '@1 VM/* CREATE *')
     add('backupjob', 1, "<UID>#{user}</UID>")
     @objects[['acl', nil]] = "<ACL_POOL><ACL><STRING>#{rule}</STRING></ACL></ACL_POOL>"
-    verdict { OnepodBackupJob.new('1', @config).check(7) }
+    verdict { OnepodBackupJob.check_backup('1', 7, @config) }
   end
 end

@@ -66,7 +66,7 @@ class PodTest < Minitest::Test
     raise EOFError, 'oned is gone' unless (@outages -= 1).negative?
 
     case method
-    when 'one.templatepool.info' then "<POOL>#{all('template').values.join}</POOL>"
+    when /\Aone\.(template|backupjob)pool\.info/ then "<POOL>#{all(Regexp.last_match(1)).values.join}</POOL>"
     when 'one.system.sqlquery' then "<SQL><RESULT>#{machine_rows}</RESULT></SQL>"
     when /\Aone\.(\w+)\.(info|config)/ then @objects[[Regexp.last_match(1), arguments.first]]
     else @calls << [method, *arguments]

@@ -50,3 +50,36 @@ fn a_job_has_the_rights_of_its_owner(bed: &mut TestBed) -> Result<()> {
     front_end.run(&["oneacl", "create", &format!("#{} VM+NET/@1 USE+MANAGE", owner.id)])?;
     expect(&back_up()?, &[accepted])
 }
+
+#[fault]
+fn a_job_keeps_no_machine_of_another_tenant(bed: &mut TestBed) -> Result<()> {
+    if !bed.has_real_packages_for("backup jobs") {
+        return Ok(());
+    }
+    let _front_end = start_with_host(bed)?;
+    let (owner, neighbour) = (Tenant::create(bed)?, Tenant::create(bed)?);
+    let own = allocate_vm(&owner.login(), "")?;
+    let foreign = allocate_vm(&neighbour.login(), "")?;
+    let machines = format!("BACKUP_VMS = \"{foreign},{own},999\"");
+    let template = format!("NAME = nightly KEEP_LAST = 1 {machines}");
+    let job = owner
+        .call("one.backupjob.allocate", &[Text(&template)])?
+        .parse()?;
+    let expect_review = || {
+        until("a job with its owner's machine", DRIVER_TIMEOUT, || {
+            expect(
+                &bed.call("one.backupjob.info", &[Int(job)])?,
+                &[
+                    &format!("<BACKUP_VMS><![CDATA[{own}]]>"),
+                    &format!("Removed VM {foreign}, 999,"),
+                ],
+            )
+        })?;
+        let machine = bed.call("one.vm.info", &[Int(foreign)])?;
+        ensure!(!machine.contains("BACKUP_JOB_ID"), "{machine}");
+        expect(&bed.call("one.vm.info", &[Int(own)])?, &["BACKUP_JOB_ID"])
+    };
+    expect_review()?;
+    owner.call("one.backupjob.update", &[Int(job), Text(&machines), Int(0)])?;
+    expect_review()
+}
