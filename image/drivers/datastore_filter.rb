@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require_relative 'image_request'
+require_relative 'shared_storage'
 
 # Checks each request of oned before the datastore driver sees it, so no datastore needs an attribute. The filter runs
 # inside the driver to have the XML parser and the working directory of the driver's scripts.
@@ -38,6 +39,7 @@ module OnepodDatastoreFilter
 
   def self.refusal(action, request)
     OnepodImageRequest.new(action, request).check
+    OnepodSharedStorage.check(action)
     nil
   rescue OnepodRefusal => e
     e.message

@@ -213,6 +213,11 @@ impl Ownership {
         contest::before_oned(&self.shared, settings, waiting).await
     }
 
+    /// Fails while this front-end stands back on all hosts, because it may then be a copy with its original's storage.
+    pub async fn expect_own_storage(&self) -> Result<(), BoxError> {
+        Ok(admit::expect_own_storage(&self.shared).await?)
+    }
+
     /// Follows the hosts and serves the guard, until it is dropped.
     pub async fn watch(&self, pod: &impl Pod) {
         watch::run(&self.shared, pod).await;

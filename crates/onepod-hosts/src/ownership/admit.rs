@@ -65,6 +65,30 @@ pub(super) async fn admit(destination: &str, shared: &Shared) -> Admission {
     }
 }
 
+/// Fails while this front-end stands back on all hosts. Its images and its backup repository may then be the manager's.
+pub(super) async fn expect_own_storage(shared: &Shared) -> Result<(), String> {
+    if !shared.claims_hosts {
+        return Ok(());
+    }
+    if shared.state.borrow().listed_at.is_none() {
+        shared.list_again(LISTING_TIMEOUT).await;
+    }
+    // A contest covers all hosts, so just after a start it is enough to wait for one.
+    let unchecked = {
+        let state = shared.state.borrow();
+        let has_own_host = state.hosts.keys().any(|id| state.is_own(*id));
+        let is_open = |id: &i32| !state.standings.contains_key(id) || state.is_undecided(*id);
+        in_service(&state).find(|id| !has_own_host && !state.hosts[id].is_shared && is_open(id))
+    };
+    if let Some(id) = unchecked {
+        establish(id, shared).await;
+    }
+    match of_other_machine(&shared.state.borrow()) {
+        Admission::Refused(reason) => Err(reason),
+        Admission::Unguarded | Admission::Guarded(_) => Ok(()),
+    }
+}
+
 async fn establish(id: i32, shared: &Shared) {
     let standing = shared.state.borrow().standings.get(&id).cloned();
     match standing {
@@ -92,17 +116,22 @@ async fn establish(id: i32, shared: &Shared) {
 /// The copy of a running cloud must leave that cloud's storage alone too, which drivers reach through the front-end and through
 /// machines that are not hosts.
 fn of_other_machine(state: &State) -> Admission {
-    let in_service = state
-        .hosts
-        .iter()
-        .filter(|(id, host)| host.state != HostState::Offline || state.has_yielded(**id));
-    let managers: Option<Vec<_>> = in_service
-        .map(|(id, _)| manager(*id, state).filter(|_| !state.is_own(*id)))
+    let managers: Option<Vec<_>> = in_service(state)
+        .map(|id| manager(id, state).filter(|_| !state.is_own(id)))
         .collect();
     match managers.unwrap_or_default().first() {
         Some(manager) => refused("all hosts", manager),
         None => Admission::Unguarded,
     }
+}
+
+/// The hosts that the operator has not set offline.
+fn in_service(state: &State) -> impl Iterator<Item = i32> {
+    state
+        .hosts
+        .iter()
+        .filter(|(id, host)| host.state != HostState::Offline || state.has_yielded(**id))
+        .map(|(id, _)| *id)
 }
 
 fn manager(id: i32, state: &State) -> Option<String> {

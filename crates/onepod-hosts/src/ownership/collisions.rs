@@ -34,7 +34,7 @@ pub(super) async fn expect_none(host: &str, shared: &Shared, settings: &Settings
     }
     fail(format!(
         "VMs of this cloud would overwrite the disks of other guests with the same ids there: {}. Terminate these VMs here, or move \
-         those guests off the host in the other installation",
+         those guests off the host in the other installation. If no cloud has such a guest, delete its folder on the host",
         format::list(&colliding)
     ))
 }

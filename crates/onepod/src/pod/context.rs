@@ -123,11 +123,13 @@ impl Context {
         }
     }
 
-    /// Cancels the work as soon as a standby may take over, which would take its lock on the repository for abandoned.
+    /// Runs work on the backup repository, unless this front-end stands back. Cancels it as soon as a standby may take over, which would
+    /// take its lock on the repository for abandoned.
     pub(super) async fn while_active(
         &self,
         work: impl Future<Output = Result<(), BackupError>>,
     ) -> Result<(), BoxError> {
+        self.ownership.expect_own_storage().await?;
         let Some(mut lease) = self.lease.clone().filter(|_| self.settings.has_standby()) else {
             return Ok(work.await?);
         };

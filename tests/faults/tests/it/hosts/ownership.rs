@@ -19,6 +19,8 @@ const RUNNING: (&str, &str) = ("LCM_STATE", "3");
 const UNDEPLOYED: (&str, &str) = ("STATE", "9");
 const FAILED_UNDEPLOYMENT: &str = "<LCM_STATE>42<";
 const OFFLINE: &str = "<STATE>8<";
+const IMAGE_READY: &str = "1";
+const IMAGE_ERROR: &str = "5";
 /// Of `one.vm.recover`.
 const RETRY: i64 = 2;
 
@@ -99,6 +101,10 @@ fn an_exact_copy_changes_nothing_and_gets_no_disk(bed: &mut TestBed) -> Result<(
     let host = &hosts.first;
     let before = host.run(FINGERPRINT)?;
     let mut copy = Copy::of(bed)?;
+    copy.pod.add_volume("/backup")?;
+    copy.pod.set("ONEPOD_BACKUP_REPOSITORY", "/backup");
+    copy.pod
+        .set("ONEPOD_BACKUP_PASSWORD", "password of the repository");
     let front_end = copy.start(bed)?;
     wait_for_summary(
         &front_end,
@@ -136,6 +142,26 @@ fn an_exact_copy_changes_nothing_and_gets_no_disk(bed: &mut TestBed) -> Result<(
         .exec(&[], &check)?
         .expect_exit(1, &["another installation manages it"])?;
     ensure!(host.run(FINGERPRINT)? == before, "the copy has changed the host");
+
+    let image = copy
+        .call(
+            "one.image.allocate",
+            &[Text("NAME=data TYPE=DATABLOCK SIZE=1"), Int(1), Bool(true)],
+        )?
+        .parse()?;
+    let wait_for_image = |state| {
+        wait("the image's state", || {
+            let xml = copy.call("one.image.info", &[Int(image)])?;
+            ensure!(text(&xml, "STATE") == state, "{xml}");
+            Ok(text(&xml, "SOURCE").to_owned())
+        })
+    };
+    wait_for_image(IMAGE_READY)?;
+    copy.call("one.image.delete", &[Int(image)])?;
+    front_end.run(&["test", "-e", &wait_for_image(IMAGE_ERROR)?])?;
+    front_end
+        .exec(&[], &["onepod", "backup", "now"])?
+        .expect_exit(1, &["another installation manages all hosts"])?;
 
     // An earlier release leads the route to itself.
     host.run(&format!(
